@@ -31,7 +31,7 @@ function filesUnder(folder: string): string[] {
     .flatMap((path) => (statSync(path).isDirectory() ? filesUnder(path) : [path]));
 }
 
-/** The build is named after its sources: equal sources give an equal name on every machine. */
+/** Returns a hash of the sources, so that the build ID is reproducible across machines. */
 function buildName(): string {
   const hash = createHash('sha256');
   for (const folder of [...SOURCE_FOLDERS, ...SHARED_FOLDERS]) {

@@ -7,7 +7,7 @@ export interface CallOptions<O extends Operation> {
   readonly params?: ParamsOf<O>;
   readonly query?: QueryOf<O>;
   readonly body?: BodyOf<O>;
-  /** Version of the object the change was made against. */
+  /** The object's version, for optimistic concurrency control. */
   readonly ifMatch?: number;
   readonly signal?: AbortSignal;
 }
@@ -30,7 +30,7 @@ export async function call<O extends Operation>(
   });
 }
 
-/** Where a `GET` of the API is, for a link by which the browser saves the answer as a file. */
+/** Returns the URL of a `GET` operation, for download links. */
 export function linkTo<O extends Operation>(
   operation: O,
   { params, query }: { readonly params: ParamsOf<O>; readonly query?: QueryOf<O> },

@@ -4,7 +4,7 @@ export interface FieldProblem {
   readonly message: string;
 }
 
-/** RFC 9457 body of a refused request. */
+/** RFC 9457 problem details of an error response. */
 export interface Problem {
   readonly title: string;
   readonly status: number;
@@ -17,7 +17,7 @@ export interface Problem {
   readonly [extension: string]: unknown;
 }
 
-/** A request that was refused or never arrived. `problem.code` is stable and translated; see `features/shell/problem.tsx`. */
+/** An error response or a network failure. `problem.code` is stable, and `ui/status/problem.tsx` translates it. */
 export class ApiError extends Error {
   override readonly name = 'ApiError';
   readonly problem: Problem;
@@ -28,16 +28,16 @@ export class ApiError extends Error {
   }
 }
 
-/** A list is sent as one parameter for each of its values. */
+/** Query parameters. An array is sent as a repeated parameter. */
 export type Query = Readonly<
   Record<string, string | number | boolean | readonly (string | number | boolean)[] | undefined>
 >;
 
 export interface RequestOptions {
-  /** Sent as JSON; a `Blob` as it is. */
+  /** Sent as JSON, except for a `Blob`, which is sent as raw bytes. */
   readonly body?: unknown;
   readonly query?: Query;
-  /** Revision the change was made against; the manager refuses when the object moved on. */
+  /** The object's version. The manager rejects the request if the object has changed since. */
   readonly ifMatch?: number;
   readonly signal?: AbortSignal;
 }
@@ -46,12 +46,12 @@ export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
 let signIn: (() => Promise<void>) | undefined;
 
-/** Sets what happens when the session ended: a promise that resolves when someone signed in again. */
+/** Registers the handler for an expired session. Its promise resolves after the user has signed in again. */
 export function onUnauthenticated(ask: (() => Promise<void>) | undefined): void {
   signIn = ask;
 }
 
-/** Where `path` of the API is, for requests and for links that the browser follows itself. */
+/** Returns the URL of an API path. */
 export function address(path: string, query: Query = {}): string {
   const search = new URLSearchParams();
   for (const [key, value] of Object.entries(query)) {
@@ -69,7 +69,7 @@ async function send(method: Method, path: string, options: RequestOptions): Prom
   const headers: Record<string, string> = {
     accept: 'application/json',
     'x-requested-with': 'console',
-    // The language of the console, which need not be the browser's.
+    // The console's language can differ from the browser's.
     'accept-language': document.documentElement.lang,
   };
   if (options.body !== undefined) {
@@ -113,8 +113,8 @@ async function toProblem(response: Response): Promise<Problem> {
 }
 
 /**
- * One request to the manager that served this page. A session that ended is asked for again in place and the request
- * is sent once more, so nothing typed is lost. Throws {@link ApiError}.
+ * Sends a request to the manager that served this page. If the session has expired, it prompts for sign-in without
+ * leaving the page and retries once, so that no input is lost. Throws {@link ApiError}.
  */
 export async function request<T>(method: Method, path: string, options: RequestOptions = {}): Promise<T> {
   let response = await send(method, path, options);

@@ -12,14 +12,14 @@ import { usePolled } from './use-polled.ts';
 const INTERVAL_MS = 500;
 
 export interface BackupJob {
-  /** The job that was started last. */
+  /** The most recently started job. */
   readonly job: BackupJobView | undefined;
   readonly isBusy: boolean;
   /** The type of the job while it is queued or running. */
   readonly activeType: BackupJobView['type'] | undefined;
   /** Why the job did not start, or why its progress is unavailable. */
   readonly error: unknown;
-  /** The leader changed, which ends its jobs. */
+  /** The job was lost in a leader change. */
   readonly isLost: boolean;
   readonly start: (body: BodyOf<'startBackupJob'>) => void;
 }

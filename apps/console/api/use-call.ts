@@ -2,7 +2,7 @@
 
 import { useCallback, useEffect, useRef, useState } from 'react';
 
-/** The result of asking once: nothing yet, an answer, or a refusal. An old answer stays while a new one is awaited. */
+/** The state of a query. `data` keeps the previous response while a new one is loading. */
 export interface Asked<T> {
   readonly data: T | undefined;
   readonly error: unknown;
@@ -10,17 +10,14 @@ export interface Asked<T> {
   readonly reload: () => void;
 }
 
-/**
- * The answer to what is asked now. One that stays in sight from the question before, or beside a refusal, is none: nobody
- * should decide by it.
- */
+/** Returns the data for the current key. Returns `undefined` while loading or after an error, when `data` is stale. */
 export function answerOf<T>({ data, error, isLoading }: Omit<Asked<T>, 'reload'>): T | undefined {
   return isLoading || error !== undefined ? undefined : data;
 }
 
 /**
- * Asks when `key` changes, and again on `reload`. For requests whose answers are not in the stream: history, tokens,
- * texts. A late answer to an earlier question is dropped.
+ * Fetches when `key` changes and on `reload`. Use it for data that the stream does not carry, such as history and
+ * tokens. Late responses for a previous key are discarded.
  */
 export function useAsk<T>(key: string | undefined, ask: (signal: AbortSignal) => Promise<T>): Asked<T> {
   const [state, setState] = useState<{
@@ -75,7 +72,10 @@ export interface Action<A extends readonly unknown[], T> {
   readonly clear: () => void;
 }
 
-/** A change someone asks for: one at a time, its refusal kept until the next try. Resolves `undefined` when refused. */
+/**
+ * Wraps a write request with busy and error state. `run` resolves to `undefined` on failure, and the error stays until
+ * the next attempt.
+ */
 export function useAction<A extends readonly unknown[], T>(act: (...args: A) => Promise<T>): Action<A, T> {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();

@@ -14,14 +14,14 @@ const REFRESH_MS = 2_000;
 export interface EventsWanted {
   readonly limit: number;
   readonly target?: string;
-  /** Kinds of what the events are about. */
+  /** Kinds of the target object. */
   readonly kind?: readonly string[];
-  /** What the actions begin with. */
+  /** Action prefixes. */
   readonly action?: readonly string[];
   readonly severity?: readonly EventRow['severity'][];
-  /** Id of a node: what happened to it and to the tasks on it. */
+  /** A node ID. Matches the events of the node and of its tasks. */
   readonly node?: string;
-  /** Only about services that this person changed. */
+  /** Matches only events of services that the current user changed. */
   readonly mine?: boolean;
 }
 
@@ -31,7 +31,7 @@ export interface EventQuery extends EventsWanted {
 
 export type EventPage = ResponseOf<'listEvents'>;
 
-/** One page: the newest, or what came before the event with the id `cursor`. */
+/** Fetches the newest page of events, or the page before the event with the ID `cursor`. */
 export function askEvents(
   { kind, action, severity, ...rest }: EventsWanted,
   more: { readonly cursor?: string; readonly signal?: AbortSignal },
@@ -49,15 +49,12 @@ export function askEvents(
   });
 }
 
-/**
- * The newest events of the cluster, as managers wrote them. Asked again when its state moved, every two seconds at most
- * unless said otherwise.
- */
+/** Queries the newest events, untranslated. Refetches after the cluster state changes, at most once per `refreshMs`. */
 export function useEventRows({ refreshMs = REFRESH_MS, ...query }: EventQuery): Asked<EventPage> {
   const { store } = useLive();
   const asked = useAsk(JSON.stringify(query), (signal) => askEvents(query, { signal }));
   const { reload } = asked;
-  // Heard of, not read: a page that lists events is not drawn again for each change of the cluster.
+  // Subscribes to the store directly, so that a cluster change does not rerender the page.
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
     const askSoon = () => {
@@ -66,7 +63,7 @@ export function useEventRows({ refreshMs = REFRESH_MS, ...query }: EventQuery): 
         reload();
       }, refreshMs);
     };
-    // What happened just before may not be in the history yet.
+    // The latest change may not be in the history yet.
     askSoon();
     const unsubscribe = store.subscribe('rev', askSoon);
     return () => {

@@ -3,8 +3,8 @@
 import { useAsk, type Asked } from './use-call.ts';
 
 /**
- * Asks for the plan of a change a moment after it stopped changing. The plan before stays in sight meanwhile; beside a
- * refusal, or when there is nothing to plan, there is none: what it speaks of is no longer what would be done.
+ * Debounced query for the plan of a change. The previous plan stays visible while loading. It is cleared after an error
+ * or without a key, because it would be misleading.
  */
 export function usePlanned<T>(
   key: string | undefined,

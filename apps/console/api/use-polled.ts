@@ -2,17 +2,17 @@
 
 import { useCallback, useEffect, useRef, useState } from 'react';
 
-/** The last answer to a question that is asked again and again, and why there is no newer one. */
+/** The last successful response of a polling query, and the error of the last attempt. */
 export interface Polled<T> {
   readonly data: T | undefined;
   readonly error: unknown;
-  /** Asks at once. */
+  /** Refetches immediately. */
   readonly reload: () => void;
 }
 
 /**
- * Asks when `key` changes, and again `everyMs(data)` after each answer, as long as somebody looks at the page. For what
- * changes without a word in the stream.
+ * Fetches when `key` changes, and again `intervalMs(data)` after each response, while the page is visible. Use it for
+ * data that changes without a stream update.
  */
 export function usePolled<T>(
   key: string | undefined,

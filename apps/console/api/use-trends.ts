@@ -7,12 +7,12 @@ import type { QueryOf, UsageTrend } from '@skep/contract';
 import { call } from './call.ts';
 import { usePolled } from './use-polled.ts';
 
-/** A new value comes every three minutes. */
+/** The trends gain one sample every three minutes. */
 const PACE_MS = 180_000;
 
 /**
- * What all nodes, all services or the whole cluster have used in the last hour, by id, in one answer for the whole page.
- * Without it, as with managers of an earlier version, pages show the present alone.
+ * Polls the last hour's usage of all nodes, all services or the cluster in one request, keyed by ID. The map is empty
+ * with older managers, and pages then show only current usage.
  */
 export function useTrends(
   of: Exclude<QueryOf<'listUsageTrends'>['of'], 'tasks'>,

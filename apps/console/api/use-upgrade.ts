@@ -8,7 +8,7 @@ import { usePolled, type Polled } from './use-polled.ts';
 const PACE_MS = 10_000;
 const RUNNING_PACE_MS = 1_500;
 
-/** The last upgrade of the cluster, if there was one. */
+/** Polls the cluster's most recent upgrade, if any. */
 export function useUpgrade(): Polled<{ readonly upgrade: UpgradeView | undefined }> {
   return usePolled(
     'upgrade',

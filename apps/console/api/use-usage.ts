@@ -7,7 +7,7 @@ import type { NodeUsage, ServiceUsage, TaskUsage } from '@skep/contract';
 import { call } from './call.ts';
 import { usePolled } from './use-polled.ts';
 
-/** Nodes measure no more often. */
+/** The shortest reporting interval of a node. */
 const PACE_MIN_MS = 10_000;
 /** More than a page of the console can show. */
 const TASKS_MAX = 10_000;
@@ -19,22 +19,22 @@ interface Measured {
   readonly usage?: { readonly intervalMs: number } | undefined;
 }
 
-/** What is used now, by id. `isAsked` is false until the first answer or refusal is here. */
+/** Current usage by ID. The flag is false until the first response or error. */
 export interface Usage<T> {
   readonly isAsked: boolean;
   readonly of: (id: string) => T | undefined;
   readonly all: readonly T[];
 }
 
-/** A new question when a new measurement can be expected. */
+/** Returns the polling interval: the shortest reporting interval among the items. */
 function paceOf(page: { readonly items: readonly Measured[] } | undefined): number {
   const paces = page?.items.flatMap(({ usage }) => (usage === undefined ? [] : [usage.intervalMs])) ?? [];
   return Math.max(PACE_MIN_MS, Math.min(...(paces.length === 0 ? [PACE_MIN_MS] : paces)));
 }
 
 /**
- * Managers of an earlier version cannot tell, and a new leader has yet to hear: then there are no figures, and the page says
- * only what is reserved.
+ * Polls usage. Older managers have no usage data, and a new leader has none yet. The result is then empty, and pages
+ * show only reservations.
  */
 function useUsage<T extends Measured>(
   key: string | undefined,
@@ -48,28 +48,28 @@ function useUsage<T extends Measured>(
   }, [data, error]);
 }
 
-/** Of one node, or of all. */
+/** Polls the usage of one node, or of all nodes. */
 export function useNodeUsage(id?: string): Usage<NodeUsage> {
   return useUsage(`nodes ${id ?? ''}`, (signal) =>
     call('listNodeUsage', { query: id === undefined ? {} : { id }, signal }),
   );
 }
 
-/** Of one service, or of all. */
+/** Polls the usage of one service, or of all services. */
 export function useServiceUsage(id?: string): Usage<ServiceUsage> {
   return useUsage(`services ${id ?? ''}`, (signal) =>
     call('listServiceUsage', { query: id === undefined ? {} : { id }, signal }),
   );
 }
 
-/** Of every running task, as long as somebody wants it. */
+/** Polls the usage of every running task while enabled. */
 export function useAllTaskUsage(isWanted: boolean): Usage<TaskUsage> {
   return useUsage(isWanted ? 'tasks' : undefined, (signal) =>
     call('listTaskUsage', { query: { limit: TASKS_MAX }, signal }),
   );
 }
 
-/** Of one task, or of those of a service or a node. */
+/** Polls the usage of one task, or of the tasks of a service or node. */
 export function useTaskUsage(by: 'id' | 'service' | 'node', id: string): Usage<TaskUsage> {
   return useUsage(`tasks ${by} ${id}`, (signal) => call('listTaskUsage', { query: { [by]: id }, signal }));
 }

@@ -2,12 +2,12 @@
 
 import { useEffect, useState } from 'react';
 
-/** How long after a change the history has it, as a rule. */
+/** Typical delay until a change appears in the history. */
 export const HISTORY_LAG_MS = 1_500;
 
 /**
- * Whether `version` has been there for a while. The history is written a moment after the change, so whoever shows it
- * asks twice.
+ * Returns true once `version` has been unchanged for the history lag. The history is written asynchronously, so callers
+ * refetch when this turns true.
  */
 export function useWritten(version: number | undefined): boolean {
   const [written, setWritten] = useState<number>();

@@ -24,7 +24,7 @@ interface Loaded extends Catalogue {
 
 const ReasonsContext = createContext<Texts | undefined>(undefined);
 
-/** The sentences about what is wrong, in the reader's language. */
+/** Returns the texts of `@skep/reasons` in the user's language. */
 export function useReasonTexts(): Texts {
   const texts = useContext(ReasonsContext);
   if (texts === undefined) {
@@ -39,7 +39,10 @@ function reportMissing(error: { readonly message: string }): void {
   }
 }
 
-/** Loads the one catalogue that is needed and keeps the old one on screen until the new one is there. */
+/**
+ * Provides the translations. It loads only the active catalogue, and keeps the previous one until the new one has
+ * loaded.
+ */
 export function Localised({
   children,
   fallback,

@@ -14,7 +14,7 @@ test.each([
   expect(unseenCount(events, seenIndex)).toBe(count);
 });
 
-/** By service: the state of its rollout, and when that began. */
+/** Builds rollouts from each service's state and start time. */
 function rollouts(states: Readonly<Record<string, readonly [string, number] | undefined>>) {
   return rolloutsOf(
     Object.entries(states).map(([id, rollout]) => {

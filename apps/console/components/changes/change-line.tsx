@@ -10,11 +10,11 @@ interface ChangeLineProps {
   readonly path: string;
   readonly before?: unknown;
   readonly after?: unknown;
-  /** The path is no field of a spec but a name that people gave, of a variable for one. */
+  /** The path is a user-defined name, such as a variable, instead of a spec field. */
   readonly isOwnName?: boolean;
 }
 
-/** One field: what it was and what it becomes. Of long lists only what differs. */
+/** Shows the old and new value of one field. For unordered lists, it shows only the entries that differ. */
 export function ChangeLine({ path, before, after, isOwnName = false }: ChangeLineProps) {
   const t = useTranslations('plan');
   const items = setChange(path, before, after);
@@ -46,7 +46,7 @@ export function ChangeLine({ path, before, after, isOwnName = false }: ChangeLin
   );
 }
 
-/** What people call the field, or its path. */
+/** Shows the field's label, or its path if it has none. */
 function FieldName({ path }: { readonly path: string }) {
   const t = useTranslations('plan');
   const named = nameField(path);

@@ -16,7 +16,7 @@ const SIGNS: Readonly<Record<PlanAction['op'], { readonly sign: string; readonly
   keep: { sign: '=', tone: 'text-off' },
 };
 
-/** What happens to the tasks of a service, as one short phrase each. */
+/** Returns a function that summarizes how many tasks an action starts, restarts and stops. */
 function useImpact(): (action: PlanAction) => string {
   const t = useTranslations('plan');
   return ({ tasksStarted, tasksRestarted, tasksStopped }) =>
@@ -33,7 +33,7 @@ const CHANGES_SHOWN = 40;
 
 interface ActionLineProps {
   readonly action: PlanAction;
-  /** The only one: what it does to tasks is what the whole plan does. */
+  /** The plan has no other service action, so the plan's summary already shows this impact. */
   readonly isAlone: boolean;
 }
 
@@ -78,10 +78,10 @@ export function Changes({ changes }: { readonly changes: readonly FieldChange[] 
   );
 }
 
-/** Whether a service was changed since the last deploy, and stays so. */
+/** Returns whether the service has drifted since the last deploy in a way that the plan does not revert. */
 export const isDrifted = ({ drift = [] }: PlanAction) => drift.length > 0;
 
-/** Services that were changed since the last deploy, and stay so. */
+/** Lists the services whose drift the plan does not revert. */
 function Drifted({ actions }: { readonly actions: readonly PlanAction[] }) {
   const t = useTranslations('plan');
   return (
@@ -108,7 +108,7 @@ interface RemarkProps {
   readonly onGo: PlanPanelProps['onGo'];
 }
 
-/** One thing that stands in the way, or should be known; its place in the text is a press away. */
+/** Shows one blocker or warning, with a link to its position in the source. */
 function RemarkLine({ remark: { line, column = 1, path, message }, family, onGo }: RemarkProps) {
   const t = useTranslations('plan');
   return (
@@ -162,7 +162,7 @@ export function Remarks({
   );
 }
 
-/** Tasks that would find no node are told where their service is. */
+/** Returns whether this is an unplaceable-task warning that the service's action already shows. */
 function isTold({ code, message }: FieldProblem, acting: readonly PlanAction[]): boolean {
   return (
     code === 'unplaceable' &&
@@ -172,11 +172,11 @@ function isTold({ code, message }: FieldProblem, acting: readonly PlanAction[]):
 
 interface PlanPanelProps {
   readonly plan: Plan;
-  /** Leads to a place in the text that was planned, where there is one to see. */
+  /** Moves the editor's cursor to a position in the source. Absent without an editor. */
   readonly onGo?: ((line: number, column: number) => void) | undefined;
 }
 
-/** What a change would do, resource by resource, before anything is done. */
+/** Shows a preview of a change, resource by resource. */
 export function PlanPanel({ plan, onGo }: PlanPanelProps) {
   const t = useTranslations('plan');
   const acting = plan.actions.filter((action) => action.op !== 'keep');

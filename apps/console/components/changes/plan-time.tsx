@@ -8,10 +8,10 @@ import { useRows } from '../../live/live.tsx';
 import { leastPlanMs } from '../../live/rollout-time.ts';
 import { useDuration } from '../../ui/format/quantity.tsx';
 
-/** Below this nobody plans their day by it. */
+/** Shorter durations are not worth showing. */
 const TOLD_MS_MIN = 10_000;
 
-/** How long an update takes at the least, from how its policy spaces the tasks. */
+/** Shows the minimum duration of a rollout, derived from the update policy. */
 export function PlanTime({ plan }: { readonly plan: Plan }) {
   const t = useTranslations('plan');
   const duration = useDuration();

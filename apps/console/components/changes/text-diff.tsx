@@ -18,7 +18,7 @@ interface TextDiffProps {
   readonly after: string;
 }
 
-/** Two texts as one: lines that go, lines that come, and what is around them. The rest is a press away. */
+/** Shows a unified diff. Unchanged lines beyond the context are collapsed and expand on click. */
 export function TextDiff({ label, before, after }: TextDiffProps) {
   const parts = useMemo(() => diffParts(lineDiff(before, after)), [before, after]);
   const digits = String(Math.max(...[before, after].map((text) => text.split('\n').length))).length;

@@ -8,7 +8,7 @@ import { NO_NAMES, type LiveNames } from '../../edit/yaml/live-names.ts';
 import type { OutlineItem } from '../../edit/yaml/yaml-spot.ts';
 import { Select } from '../../ui/controls/field.tsx';
 
-/** Fewer things need no list to find them. */
+/** The outline is hidden with fewer entries. */
 const OUTLINE_MIN = 4;
 
 export interface YamlEditorHandle {
@@ -19,14 +19,14 @@ interface YamlEditorProps {
   readonly text: string;
   readonly label: string;
   readonly remarks?: readonly Remark[];
-  /** What the cluster has, to be proposed where it fits. */
+  /** Names of cluster objects, for completion. */
   readonly names?: LiveNames;
   readonly onChange?: (text: string) => void;
   readonly onSubmit?: () => void;
   readonly ref?: Ref<YamlEditorHandle>;
 }
 
-/** The editor is a chunk of its own; until it is here a plain text field of the same size takes the typing. */
+/** Shows a YAML editor. CodeMirror is loaded lazily, and a textarea of the same size accepts input until then. */
 export function YamlEditor({
   text,
   label,
@@ -72,7 +72,7 @@ export function YamlEditor({
       if (isInUse && field.readOnly) {
         made.focus();
       } else if (isInUse) {
-        // Whoever types goes on where they were.
+        // Keep the selection from the textarea.
         made.goToOffset(field.selectionEnd, field.selectionStart);
       }
       setReady(true);

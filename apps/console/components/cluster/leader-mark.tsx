@@ -1,6 +1,6 @@
 import { Crown } from 'lucide-react';
 
-/** Beside the name of the node that leads the managers. */
+/** Shows the icon that marks the Raft leader. */
 export function LeaderMark({ label }: { readonly label: string }) {
   return <Crown size={13} strokeWidth={1.75} className="shrink-0 text-muted" role="img" aria-label={label} />;
 }

@@ -10,7 +10,7 @@ import { SlotBar } from '../../ui/status/slot-bar.tsx';
 
 type Port = NonNullable<NonNullable<ServiceRow['endpoint']>['ports']>[number];
 
-/** Shortens a long reference: the registry's host goes first, then the middle; the tag always stays. */
+/** Shortens an image reference by eliding the registry host, then the middle. Keeps the tag. */
 export function middleEllipsis(full: string, max: number): string {
   if (full.length <= max) {
     return full;
@@ -35,7 +35,7 @@ export function ImageName({ image, max = 34 }: { readonly image: string; readonl
   );
 }
 
-/** Segmented bar and figures of a service's slots. */
+/** Shows a service's slot bar and its healthy and desired task counts. */
 export function TasksCell({ summary }: { readonly summary: ServiceSummary }) {
   const t = useTranslations('services');
   return (
@@ -55,7 +55,7 @@ export function TasksCell({ summary }: { readonly summary: ServiceSummary }) {
 
 interface PortsCellProps {
   readonly service: ServiceRow;
-  /** How many are written out; the others are counted, and named in a tooltip. */
+  /** The number of ports shown. The rest appear as a count with a tooltip. */
   readonly max?: number;
 }
 
@@ -64,7 +64,7 @@ function portText(port: Port): string {
   return `${port.hostIp ?? ''}${published === 0 ? '' : `:${String(published)}`}→${String(port.targetPort)}${port.protocol === 'tcp' ? '' : `/${port.protocol}`}`;
 }
 
-/** Published ports; those of the routing mesh are links to the host this console was opened on. */
+/** Shows published ports. Ingress TCP ports link to the host that serves the console. */
 export function PortsCell({ service, max = 3 }: PortsCellProps) {
   const ports = service.endpoint?.ports ?? service.spec.endpoint?.ports ?? [];
   return (

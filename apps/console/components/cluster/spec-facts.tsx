@@ -10,7 +10,7 @@ import { Fact } from '../../ui/layout/panel.tsx';
 
 type Container = ServiceRow['spec']['task']['container'];
 
-/** Said in the place of a list that is empty. */
+/** Shows the placeholder for an empty list. */
 export function Nothing() {
   const t = useTranslations('service');
   return (
@@ -20,7 +20,7 @@ export function Nothing() {
   );
 }
 
-/** The variables of a container, those that sound secret covered. */
+/** Shows a container's environment variables, and masks those whose names suggest a secret. */
 export function EnvironmentFacts({ env = [] }: { readonly env: Container['env'] }) {
   return env.map((entry) => {
     const at = entry.indexOf('=');
@@ -35,11 +35,11 @@ export function EnvironmentFacts({ env = [] }: { readonly env: Container['env'] 
 
 interface MountFactsProps {
   readonly mounts: Container['mounts'];
-  /** Where its volumes are, once it is somewhere. */
+  /** The node that holds the volumes, once the task is assigned. */
   readonly node?: string | undefined;
 }
 
-/** What a container finds at which path. */
+/** Shows a container's mounts by target path. */
 export function MountFacts({ mounts = [], node }: MountFactsProps) {
   const t = useTranslations('service');
   return mounts.map(({ type, source = '', target, readOnly }) => (

@@ -10,7 +10,7 @@ const FILTER_VALUES: Readonly<Record<Family, readonly string[]>> = {
   off: ['inactive'],
 };
 
-/** What `state:` can ask of a row; `word` is its state in the reader's language. */
+/** Returns the values that the `state:` filter matches for a row. `label` is the translated state. */
 export function stateFacts(state: ViewState, word: string): readonly string[] {
   return [word, ...FILTER_VALUES[state.family]];
 }

@@ -13,7 +13,7 @@ import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
 
 type Kind = 'cpu' | 'memory';
 
-/** CPU in billionths, memory in bytes. */
+/** Formats CPU in nano-CPUs, or memory in bytes. */
 function Amount({ kind, value }: { readonly kind: Kind; readonly value: number }) {
   return kind === 'cpu' ? <Cpus nanos={value} /> : <Bytes value={value} />;
 }
@@ -21,15 +21,15 @@ function Amount({ kind, value }: { readonly kind: Kind; readonly value: number }
 interface CapacityGaugeProps {
   readonly kind: Kind;
   readonly fill: Fill;
-  /** Undefined where nobody has measured it: then only the reservations are said. */
+  /** Undefined without a measurement. The gauge then shows only reservations. */
   readonly used: number | undefined;
   readonly isAsked: boolean;
   readonly size?: 'small' | 'large';
-  /** What was used in the last hour. */
+  /** Usage over the last hour. */
   readonly trend?: readonly (number | null)[] | undefined;
 }
 
-/** How much of what hosts have is in use, and how much of it is reserved. */
+/** Shows usage and reservations as a share of node capacity. */
 export function CapacityGauge({ kind, fill, used, isAsked, size = 'small', trend }: CapacityGaugeProps) {
   const t = useTranslations('usage');
   const format = useFormatter();
@@ -67,7 +67,7 @@ export function CapacityGauge({ kind, fill, used, isAsked, size = 'small', trend
           {trend === undefined ? null : (
             <Sparkline
               values={trend}
-              // Trends are in whole CPUs.
+              // Trends are in CPUs, not nano-CPUs.
               top={kind === 'cpu' ? capacity / 1e9 : capacity}
               className="h-5 w-20 min-w-0"
             />
@@ -143,13 +143,13 @@ function ContainerGauge({ kind, used, reserved, limit }: ContainerGaugeProps) {
 
 interface ContainerGaugesProps {
   readonly use: ServiceUsage['usage'];
-  /** Of one task. */
+  /** The resources of one task. */
   readonly resources: Resources | undefined;
-  /** Tasks that `use` is the sum of. */
+  /** The number of tasks that the usage is summed over. */
   readonly tasks?: number;
 }
 
-/** What containers use, beside what is reserved for them and what they may use at most. */
+/** Shows container usage against reservations and limits. */
 export function ContainerGauges({ use, resources, tasks = 1 }: ContainerGaugesProps) {
   const t = useTranslations('usage');
   const times = (value: number | undefined) => (value === undefined ? undefined : value * tasks);
@@ -192,7 +192,7 @@ interface ShareCellProps {
   readonly capacity: number | undefined;
 }
 
-/** The same in the cell of a table. */
+/** Shows usage as a share of capacity in a table cell. */
 export function ShareCell({ name, used, capacity }: ShareCellProps) {
   const t = useTranslations('usage');
   const format = useFormatter();
@@ -210,7 +210,7 @@ export function ShareCell({ name, used, capacity }: ShareCellProps) {
   );
 }
 
-/** CPU and memory of containers in the cells of a table. */
+/** Shows CPU usage in a table cell. */
 export function UsedCpus({ use }: { readonly use: ServiceUsage['usage'] }) {
   return use?.cpusUsed === undefined ? (
     <span className="text-muted">–</span>

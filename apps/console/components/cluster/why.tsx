@@ -25,7 +25,7 @@ import { useLoopsNow } from '../../live/task-state.ts';
 import { usePreferences } from '../../ui/browser/preferences.ts';
 import { dayParts } from '../../ui/format/wall-time.ts';
 
-/** Who reads: their language, and times the way they chose; the day is named once it is another one. */
+/** Returns the user's language and time format for explanations. Times on another day include the date. */
 export function useReader(): Reader {
   const texts = useReasonTexts();
   const format = useFormatter();
@@ -45,20 +45,20 @@ export function useReader(): Reader {
   );
 }
 
-/** Says what was found, and what to do about it, in the reader's language. */
+/** Returns a function that translates a finding into an explanation with remedies. */
 export function useSay(): (finding: Finding) => Why {
   const reader = useReader();
   return (finding) => explainFinding(finding, reader);
 }
 
-/** Why a task is as it is. */
+/** Returns a function that explains a task's state. */
 export function useTaskWhy(): (task: TaskRow) => Why {
   const tell = useSay();
   const nodeOf = useNodeOf();
   return (task) => tell(taskFinding(task, nodeOf));
 }
 
-/** The same in one sentence, for lists. */
+/** Returns a function that explains a task's state in one sentence, for lists. */
 export function useWhy(): (task: TaskRow) => string {
   const tell = useSay();
   const nodeOf = useNodeOf();
@@ -66,13 +66,13 @@ export function useWhy(): (task: TaskRow) => string {
   return (task) => tell(taskCause(task, nodeOf, nowMs)).headline;
 }
 
-/** How often a place ended, since when, and with what code. */
+/** Returns a function that explains a slot's crash loop: count, start time and exit code. */
 export function useLoopWhy(): (loop: Omit<CrashLoop, 'places'>, service: string) => Why {
   const tell = useSay();
   return (loop, service) => tell(loopFinding(loop, service));
 }
 
-/** Why a service is not well: its crash loop, and what ended the last attempt. */
+/** Returns a function that explains why a service is unhealthy: its crash loop and the last failure. */
 export function useCauseWhy(): (service: Pick<ServiceSummary, 'culprit' | 'loop'>) => Why | undefined {
   const tell = useSay();
   const nodeOf = useNodeOf();
@@ -82,13 +82,13 @@ export function useCauseWhy(): (service: Pick<ServiceSummary, 'culprit' | 'loop'
   };
 }
 
-/** The same in one sentence, for lists. */
+/** Like {@link useServiceExplanation}, but in one sentence, for lists. */
 export function useCause(): (service: Pick<ServiceSummary, 'culprit' | 'loop'>) => string | undefined {
   const why = useCauseWhy();
   return (service) => why(service)?.headline;
 }
 
-/** What an exit code means, where it means something. */
+/** Returns a function that describes a well-known exit code. */
 export function useExitMeaning(): (code: number) => string | undefined {
   const texts = useReasonTexts();
   return (code) => exitMeaning(code, texts);

@@ -4,23 +4,23 @@ import type { LogChoice } from '../../logs/choice.ts';
 import type { LogRange } from '../../logs/messages.ts';
 import type { ShellTarget } from '../../terminal/browser-socket.ts';
 
-/** How logs were read when they were pinned. */
+/** The log viewer's settings at the time it was pinned. */
 export interface PinnedView {
-  /** Socket of a container that is of no service. */
+  /** The WebSocket path for a standalone container. */
   readonly path?: string;
-  /** What was chosen, where names come and go by themselves. */
+  /** A stable key for a selection whose members change dynamically. */
   readonly chosen?: string;
   readonly range: LogRange;
   readonly isCurrentOnly: boolean;
   readonly first: LogChoice;
 }
 
-/** What may be put into the dock. This file is in every page; the dock itself is loaded with the first request. */
+/** A request to the dock. Every page bundles this module, and the first request loads the dock lazily. */
 export type DockRequest =
   | (ShellTarget & {
       readonly kind: 'shell';
       readonly name: string;
-      /** Goes on with this one. */
+      /** The exec session to resume. */
       readonly session?: string;
     })
   | {
@@ -31,12 +31,12 @@ export type DockRequest =
     }
   | { readonly kind: 'toggle' };
 
-/** Where tabs are remembered until the window is closed. */
+/** The sessionStorage key of the dock's tabs. */
 export const DOCK_KEY = 'skep.dock';
 
 const waiting: DockRequest[] = [];
 const listeners = new Set<(request: DockRequest) => void>();
-/** What was typed for the shell that was asked for last, before its terminal was there. */
+/** Input typed for the most recently requested shell before its terminal mounted. */
 let early = '';
 
 export function askDock(request: DockRequest): void {

@@ -10,34 +10,34 @@ export type DockTab = {
 } & (
   | (ShellTarget & {
       readonly kind: 'shell';
-      /** By which a reload finds the shell again. */
+      /** The exec session to resume after a reload. */
       readonly session?: string;
-      /** How it ended: a reload says so again, and starts no other. */
+      /** The final state. A reload shows it again instead of starting a new shell. */
       readonly over?: ShellState;
     })
-  /** Windows from before an update have tabs without a view. */
+  /** Tabs stored by an older version have no view. */
   | { readonly kind: 'logs'; readonly select: LogsSelect; readonly view?: PinnedView }
 );
 
-/** What is in the dock, as it is remembered over a reload. */
+/** The dock's state, which persists across reloads. */
 export interface DockTabs {
   readonly tabs: readonly DockTab[];
   readonly current: number;
   readonly isOpen: boolean;
   readonly heightPx: number;
   readonly nextKey: number;
-  /** Name of what found no place, until the person has read it. */
+  /** The name of the tab that was rejected because the dock is full, until the user dismisses the notice. */
   readonly refused?: string | undefined;
 }
 
 export const TABS_MAX = 12;
 export const HEIGHT_MIN_PX = 160;
-/** The frame leaves it four fifths of a lower window. */
+/** The layout also limits the dock to 80% of the window height. */
 export const HEIGHT_MAX_PX = 1200;
 
 export const EMPTY_DOCK: DockTabs = { tabs: [], current: 0, isOpen: false, heightPx: 384, nextKey: 1 };
 
-/** Reads what an earlier page of this window left; anything else is an empty dock. */
+/** Parses the stored state. Returns an empty dock for invalid data. */
 export function readDock(text: string | null): DockTabs {
   try {
     const known = JSON.parse(text ?? '{}') as Partial<DockTabs>;
@@ -48,17 +48,17 @@ export function readDock(text: string | null): DockTabs {
   }
 }
 
-/** Each shell takes room on its node, so that there is an end to them. */
+/** Tabs are limited because each shell uses resources on its node. */
 export function isFull({ tabs }: DockTabs): boolean {
   return tabs.length >= TABS_MAX;
 }
 
-/** A shell that has never run: its terminal takes the focus. */
+/** Returns whether the tab is a shell that has not started yet. Its terminal gets the focus. */
 export function isNew(tab: DockTab): boolean {
   return tab.kind === 'shell' && tab.session === undefined && tab.over === undefined;
 }
 
-/** With every place taken nothing is added, and that is told. */
+/** Applies a request. A full dock adds no tab and records the rejection. */
 export function answerRequest(dock: DockTabs, request: DockRequest): DockTabs {
   if (request.kind === 'toggle') {
     return { ...dock, isOpen: !dock.isOpen };
@@ -76,7 +76,7 @@ export function answerRequest(dock: DockTabs, request: DockRequest): DockTabs {
   };
 }
 
-/** The neighbour comes forward; without one the dock closes. */
+/** Closes a tab and activates its neighbour. Closing the last tab closes the dock. */
 export function closeTab(dock: DockTabs, key: number): DockTabs {
   const at = dock.tabs.findIndex((tab) => tab.key === key);
   const tabs = dock.tabs.filter((tab) => tab.key !== key);
@@ -96,7 +96,7 @@ export function renameTab(dock: DockTabs, key: number, name: string): DockTabs {
     : { ...dock, tabs: dock.tabs.map((tab) => (tab.key === key ? { ...tab, name: wanted } : tab)) };
 }
 
-/** Remembers what a reload needs to know of a shell. */
+/** Records a shell's session or final state for the next reload. */
 export function noteShell(
   dock: DockTabs,
   key: number,
@@ -117,7 +117,7 @@ export function noteShell(
   };
 }
 
-/** The tab that an arrow key goes to, in a circle. */
+/** Returns the key of the next or previous tab, wrapping around. */
 export function tabBeside({ tabs, current }: DockTabs, step: 1 | -1): number {
   const at = tabs.findIndex(({ key }) => key === current);
   return tabs[(at + step + tabs.length) % tabs.length]?.key ?? current;

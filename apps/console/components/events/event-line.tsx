@@ -18,7 +18,7 @@ export const SEVERITY_FAMILY: Readonly<Record<EventRow['severity'], Family>> = {
   error: 'bad',
 };
 const SEVERITY_GLYPH = { info: 'stopped', warning: 'attention', error: 'failed' } as const;
-/** Single events shown of one line; a crash loop of a night has thousands. */
+/** The maximum number of events in an expanded group. An overnight crash loop has thousands. */
 const SINGLES_MAX = 100;
 
 interface EventLinesProps {
@@ -27,7 +27,7 @@ interface EventLinesProps {
   readonly maxLines?: number;
 }
 
-/** What happened in the cluster, a line each; what happened again and again takes one, which opens. */
+/** Shows cluster events, one per line. Repeated events are grouped into one expandable line. */
 export function EventLines({ events, maxLines }: EventLinesProps) {
   const { time } = useReader();
   const dayHead = useDayHead();
@@ -40,7 +40,10 @@ export function EventLines({ events, maxLines }: EventLinesProps) {
   ));
 }
 
-/** The date above what happened on another day than the line before it, and than today. */
+/**
+ * Returns a function that renders a date heading where the day differs from the previous line, or from today for the
+ * first line.
+ */
 function useDayHead(): (atMs: number, newerMs: number | undefined) => ReactNode {
   const format = useFormatter();
   const nowMs = useNow(60_000);
@@ -58,7 +61,7 @@ interface EventLineProps {
   readonly time: (atMs: number) => string;
 }
 
-/** One happening in the cluster: when, how grave, what, and how often since when if it is more than once. */
+/** Shows an event's time, severity and message. A group also shows its count and first occurrence. */
 function EventLine({ folded: { event, message, events }, time }: EventLineProps) {
   const t = useTranslations('common');
   const [isOpen, setOpen] = useState(false);

@@ -8,11 +8,11 @@ import { NO_EVENTS, withNewest, withOlder, type EventList } from '../../live/eve
 import type { EventRow } from '../../live/rows.ts';
 import { useTold } from './use-events.ts';
 
-/** The most that managers give at once: in a crash loop that is a quarter of an hour. */
+/** The API's maximum page size. It covers about 15 minutes of a crash loop. */
 const OLDER_PAGE = 1_000;
 
 export interface EventHistory extends Pick<Asked<unknown>, 'error' | 'reload'> {
-  /** Newest first, in the reader's language; undefined until there is an answer. */
+  /** Translated events, newest first. Undefined until the first response. */
   readonly events: readonly EventRow[] | undefined;
   readonly source: EventPage['source'] | undefined;
   readonly hasMore: boolean;
@@ -20,14 +20,14 @@ export interface EventHistory extends Pick<Asked<unknown>, 'error' | 'reload'> {
 }
 
 interface Known {
-  /** The question that the list answers. */
+  /** The key of the query that the list belongs to. */
   readonly key: string;
-  /** The newest page that is in the list. */
+  /** The newest page in the list. */
   readonly page: EventPage | undefined;
   readonly list: EventList;
 }
 
-/** Events as far back as was asked for. New ones come by themselves. */
+/** Paginated event history that also picks up new events. */
 export function useEventHistory({ refreshMs, ...query }: EventQuery): EventHistory {
   const key = JSON.stringify(query);
   const { data, error, isLoading, reload } = useEventRows({
@@ -35,7 +35,7 @@ export function useEventHistory({ refreshMs, ...query }: EventQuery): EventHisto
     ...(refreshMs === undefined ? {} : { refreshMs }),
   });
   const [known, setKnown] = useState<Known>({ key, page: undefined, list: NO_EVENTS });
-  // While a question is under way, `data` still answers the one before.
+  // While loading, `data` still belongs to the previous query.
   if (data !== undefined && !isLoading && data !== known.page) {
     setKnown({ key, page: data, list: withNewest(known.key === key ? known.list : NO_EVENTS, data) });
   }
@@ -45,7 +45,7 @@ export function useEventHistory({ refreshMs, ...query }: EventQuery): EventHisto
       return;
     }
     const page = await askEvents({ ...query, limit: OLDER_PAGE }, { cursor });
-    // The list may have begun anew meanwhile, and the page would leave a gap.
+    // If the list was reset meanwhile, appending this page would leave a gap.
     setKnown((now) =>
       now.key === key && now.list.items.at(-1)?.id === cursor
         ? { ...now, list: withOlder(now.list, page) }

@@ -11,7 +11,7 @@ import { nodeName, type EventRow } from '../../live/rows.ts';
 import { tellOrSay } from '../../live/say-event.ts';
 import { useReader } from '../cluster/why.tsx';
 
-/** The newest events of the cluster, in the reader's language. */
+/** Queries the newest events and translates them. */
 export function useEvents(query: EventQuery): Asked<ResponseOf<'listEvents'>> {
   const asked = useEventRows(query);
   const { data } = asked;
@@ -23,7 +23,7 @@ export function useEvents(query: EventQuery): Asked<ResponseOf<'listEvents'>> {
   return { ...asked, data: said };
 }
 
-/** Events as managers wrote them, in the reader's language. */
+/** Translates events into the user's language. */
 export function useTold(events: readonly EventRow[] | undefined): EventRow[] | undefined {
   const nodes = useRows('nodes');
   const reader = useReader();

@@ -1,7 +1,7 @@
 import Anser from 'anser';
 import type { ReactNode } from 'react';
 
-/** Terminal colours become the families of the theme: readable in both, and never HTML. */
+/** Maps ANSI colours to theme classes that are readable in both themes. */
 const COLOURS: Readonly<Record<string, string>> = {
   'ansi-red': 'text-bad',
   'ansi-bright-red': 'text-bad',
@@ -19,7 +19,7 @@ const COLOURS: Readonly<Record<string, string>> = {
   'ansi-bright-black': 'text-muted',
 };
 
-/** `text`, which begins at `offset` of the line, with what is marked there. */
+/** Highlights the matches in `text`, which starts at `offset` in the line. */
 function marked(text: string, offset: number, marks: readonly number[]): ReactNode {
   const pieces: ReactNode[] = [];
   let at = 0;
@@ -41,11 +41,11 @@ function marked(text: string, offset: number, marks: readonly number[]): ReactNo
 
 interface AnsiProps {
   readonly text: string;
-  /** Beginning and end of each marked place, in the text without its escapes. */
+  /** Start and end offsets of each match, in the text without escape sequences. */
   readonly marks?: readonly number[] | undefined;
 }
 
-/** Text with terminal escapes as spans. */
+/** Renders text with ANSI escape sequences as styled spans, never as raw HTML. */
 export function Ansi({ text, marks = [] }: AnsiProps): ReactNode {
   if (!text.includes('\u001b')) {
     return marked(text, 0, marks);

@@ -31,7 +31,10 @@ interface LogHistogramProps {
   readonly onCut: (cut: Cut | undefined) => void;
 }
 
-/** Lines per level over time. A part of it is chosen by dragging across, or by its two edges with the arrow keys. */
+/**
+ * Shows lines per level over time. The user selects a time range by dragging, or by moving its edges with the arrow
+ * keys.
+ */
 export function LogHistogram({ histogram, cut, onCut }: LogHistogramProps) {
   const t = useTranslations('logs');
   const format = useFormatter();
@@ -40,7 +43,7 @@ export function LogHistogram({ histogram, cut, onCut }: LogHistogramProps) {
   const { bars, fromMs, stepMs } = histogram;
   const count = bars.length;
   const edges = edgesOf(histogram, cut);
-  // The bar where the drag began belongs to the part, whichever way it went.
+  // The selection includes the bar where the drag started, in either direction.
   const shown: Edges =
     dragged === undefined ? edges : [Math.min(...dragged), Math.min(count, Math.max(...dragged) + 1)];
   const most = Math.max(1, ...bars.map((bar) => bar.reduce((sum, each) => sum + each, 0)));

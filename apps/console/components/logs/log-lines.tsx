@@ -27,7 +27,7 @@ export const LEVEL_TEXT: Readonly<Record<Level, string>> = {
 interface LinesProps {
   readonly logs: LogsHandle;
   readonly names: readonly string[];
-  /** The place of each task in the series of colours. */
+  /** Each task's index in the colour palette. */
   readonly colours: readonly number[];
   readonly isWrapped: boolean;
   readonly isFollowing: boolean;
@@ -39,17 +39,20 @@ function endOf(element: HTMLElement): number {
   return element.scrollHeight - element.clientHeight;
 }
 
-/** Whether the reader has scrolled up from where the end was. That lines came meanwhile is no leaving. */
+/** Returns whether the user scrolled up from the last followed position. New lines alone do not count. */
 function hasLeft(element: HTMLElement, stuckAtPx: number): boolean {
   return element.scrollTop < Math.min(stuckAtPx, endOf(element)) - ROW_PX;
 }
 
-/** What is selected must stay where it is. */
+/** Auto-scroll pauses while text is selected. */
 function isSelecting(): boolean {
   return (window.getSelection()?.toString() ?? '') !== '';
 }
 
-/** Fixed rows of 20 px when lines do not wrap; else the last few hundred, measured by the browser. */
+/**
+ * Shows log lines as a virtual list of 20 px rows. With wrapping, it renders the last few hundred lines at their
+ * natural height.
+ */
 export function Lines({ logs, names, colours, isWrapped, isFollowing, onFollow }: LinesProps) {
   const t = useTranslations('logs');
   const clock = useClock();
@@ -73,7 +76,7 @@ export function Lines({ logs, names, colours, isWrapped, isFollowing, onFollow }
     setWindow(Math.max(0, first - OVERSCAN_ROWS), first + count + OVERSCAN_ROWS);
   }, [isWrapped, setWindow, shown]);
 
-  /** Forgets where the end was, or who follows again would be taken for one who has just left. */
+  /** Stops following. Resets the followed position, which would otherwise stop the next follow immediately. */
   const leave = useCallback(() => {
     seenAt.current = shown;
     stuckAt.current = 0;
@@ -85,14 +88,14 @@ export function Lines({ logs, names, colours, isWrapped, isFollowing, onFollow }
     if (element === null) {
       return;
     }
-    // The scroll event comes a frame late: a reader who just left the end must not be pulled back to it.
+    // The scroll event arrives a frame late, so check here to avoid pulling the user back to the end.
     if (isFollowing && hasLeft(element, stuckAt.current)) {
       leave();
     } else if (isFollowing && !isSelecting()) {
       element.scrollTop = endOf(element);
       stuckAt.current = element.scrollTop;
       seenAt.current = shown;
-      // What was missed follows from the scroll position, which only the DOM knows.
+      // The count of missed lines depends on the scroll position, which only the DOM has.
       // oxlint-disable-next-line react/set-state-in-effect
       setMissed(0);
     } else {
@@ -101,7 +104,7 @@ export function Lines({ logs, names, colours, isWrapped, isFollowing, onFollow }
     look();
   }, [shown, isFollowing, leave, look, lines.length]);
 
-  // The histogram comes a second after the lines, and warnings at any time: the list gets lower, and its end would hide.
+  // The histogram and notices appear later and shrink the list, which would hide its last lines.
   const resized = useRef<() => void>(() => undefined);
   useLayoutEffect(() => {
     resized.current = () => {

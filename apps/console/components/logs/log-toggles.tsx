@@ -35,7 +35,7 @@ interface SocketStateProps {
   readonly isFollowing: boolean;
 }
 
-/** Whether new lines come, and whether they are shown as they come. */
+/** Shows the connection state, and whether following is paused. */
 export function SocketState({ state, isFollowing }: SocketStateProps) {
   const t = useTranslations('logs');
   const isPaused = state === 'open' && !isFollowing;
@@ -105,7 +105,7 @@ interface TaskTogglesProps {
   readonly onChange: (hidden: readonly string[]) => void;
 }
 
-/** One chip per place in its colour; a press hides its lines, alt or a double press shows it alone. */
+/** Shows one coloured chip per slot. A click hides its lines. An Alt-click or double click hides all others. */
 export function TaskToggles({ names, hidden, onChange }: TaskTogglesProps) {
   const t = useTranslations('logs');
   if (names.length < 2) {

@@ -27,24 +27,24 @@ const NO_KEYS: Readonly<Record<string, () => void>> = {};
 
 interface LogViewerProps {
   readonly select: LogsSelect;
-  /** What was chosen, where names join or leave `select` by themselves: the lines stay as long as it is the same. */
+  /** A stable key for a `select` whose members change dynamically. The buffer is kept while the key is unchanged. */
   readonly chosen?: string;
-  /** Another socket that speaks as that of the logs does. */
+  /** An alternative WebSocket path with the same protocol. */
   readonly path?: string;
-  /** For the name of the downloaded file. */
+  /** The prefix of the downloaded file's name. */
   readonly name: string;
   readonly emptyHint?: string;
   readonly range?: LogRange;
-  /** Leaves out tasks that have ended. */
+  /** Hides tasks that have ended. */
   readonly isCurrentOnly?: boolean;
-  /** How the reader begins, and where each change of it is kept. */
+  /** The initial filter settings. */
   readonly first?: LogChoice;
   readonly onChoice?: (choice: LogChoice) => void;
-  /** It is in the dock already. */
+  /** The viewer is in the dock. */
   readonly isPinned?: boolean;
 }
 
-/** Merged, labelled, filtered and followed logs. */
+/** Shows the merged logs of several tasks, with filters and a follow mode. */
 export function LogViewer(props: LogViewerProps) {
   return <Viewer key={JSON.stringify([props.chosen ?? props.select, props.range, props.path])} {...props} />;
 }
@@ -71,7 +71,7 @@ function Viewer(props: LogViewerProps) {
         return task === undefined || isEnded(task) ? [index] : [];
       })
     : [];
-  // As text: tasks that join change the names, but seldom what is hidden.
+  // Serialized, so that new tasks retrigger the effect only if the filter really changes.
   const filter = JSON.stringify(filterOf(choice, names, new Set(ended)));
   const { setFilter } = logs;
   useEffect(() => {
@@ -86,7 +86,7 @@ function Viewer(props: LogViewerProps) {
     },
     [choice, onChoice],
   );
-  // A viewer in the dock is there on every page, hidden too: the keys are for the one of the page.
+  // A pinned viewer stays mounted on every page, even when hidden, so only the page's viewer handles shortcuts.
   useKeys(isPinned ? NO_KEYS : { f: () => setFollowing(true), w: () => setWrap(!isWrapped) });
   const save = () => {
     void logs.toText(names).then((text) => {

@@ -4,7 +4,7 @@ import { nodeName, stackOf, taskName, type NodeRow, type TaskRow } from '../../l
 import type { Facts } from '../../ui/lists/filter.ts';
 import { stateFacts } from '../cluster/state-facts.ts';
 
-/** What a list or the map of tasks can be asked about; `word` is the state in the reader's language. */
+/** Returns the filterable fields of a task, for lists and the map. `word` is the translated state. */
 export function taskFacts(
   task: TaskRow,
   node: NodeRow | undefined,

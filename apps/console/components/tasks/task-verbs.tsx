@@ -10,7 +10,7 @@ import { routes } from '../../navigation/routes.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { askDock } from '../dock/dock-door.ts';
 
-/** Logs and shell of a task, beside its row. */
+/** Shows the logs and shell buttons of a task row. */
 export function TaskVerbs({ task, name }: { readonly task: TaskRow; readonly name: string }) {
   const t = useTranslations('tasks');
   const router = useRouter();

@@ -40,7 +40,7 @@ interface TasksTableProps {
   readonly usage: Usage<TaskUsage>;
 }
 
-/** Tasks with what they use, and the reason of each that is not well, where it is listed. */
+/** Shows tasks with their usage, and the reason below each failed or blocked task. */
 export function TasksTable({ tasks, label, usage }: TasksTableProps) {
   const t = useTranslations('tasks');
   const router = useRouter();

@@ -24,7 +24,7 @@ test.each(['', 'task', 'task.container', 'names', 'task.container.init', 'update
   },
 );
 
-/** Has each field that has a word: one that is renamed in the model does not compile here. */
+/** Sets every labelled field, so that a rename in the model fails to compile here. */
 const full = {
   name: 'web',
   labels: { team: 'shop' },

@@ -1,7 +1,4 @@
-/**
- * Fields of a service that have words of their own, by path. They stand for all below them too, except where a longer path
- * has its own.
- */
+/** Message keys of the labels of service fields, by path. The longest matching prefix wins. */
 export const FIELD_WORDS = {
   name: 'name',
   labels: 'labels',
@@ -38,13 +35,13 @@ export type FieldWord = (typeof FIELD_WORDS)[keyof typeof FIELD_WORDS];
 
 export interface NamedField {
   readonly word: FieldWord;
-  /** What is left of the path: a part of the field, such as `order` of the update policy. */
+  /** The remainder of the path, such as `order` in the update policy. */
   readonly part: string;
 }
 
 const LONGEST_FIRST = Object.entries(FIELD_WORDS).toSorted(([a], [b]) => b.length - a.length);
 
-/** What to call a field of a spec; undefined where only its path says it. */
+/** Returns the label of a spec field, or `undefined` if it has none. */
 export function nameField(path: string): NamedField | undefined {
   const found = LONGEST_FIRST.find(
     ([known]) => path === known || path.startsWith(`${known}.`) || path.startsWith(`${known}[`),

@@ -47,7 +47,7 @@ test('both texts can be read from the lines, with their numbers, and no change i
   );
 });
 
-/** By trying everything. */
+/** Reference implementation: exhaustive search with memoization. */
 function fewestChanges(before: string, after: string): number {
   const [a, b] = [before, after].map((text) =>
     text.split('\n').slice(0, text.endsWith('\n') || text === '' ? -1 : undefined),

@@ -10,7 +10,7 @@ export interface DiffLine {
   readonly after?: number;
 }
 
-/** A run of consecutive lines. With `isQuiet`, they are unchanged and far from any change. */
+/** A run of consecutive lines. A collapsed run is unchanged and far from any change. */
 export interface DiffPart {
   readonly isQuiet: boolean;
   readonly lines: readonly DiffLine[];

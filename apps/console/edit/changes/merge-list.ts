@@ -1,14 +1,14 @@
 import { isDeepEqual } from '@skep/kernel/deep-equal';
 
 export interface MergedList<T> {
-  /** Changes of both sides; where both changed one entry, mine. */
+  /** The merged list, with conflicts resolved to mine. */
   readonly value: readonly T[];
-  /** The same, but with their entry where both changed one. */
+  /** The merged list, with conflicts resolved to theirs. */
   readonly theirsFirst: readonly T[];
   readonly hasConflict: boolean;
 }
 
-/** Entries by key; of several with one key each counts as its own. */
+/** Indexes entries by key. Duplicate keys are numbered, so that each entry stays distinct. */
 function byKey<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, T> {
   const seen = new Map<string, number>();
   return new Map(
@@ -21,7 +21,7 @@ function byKey<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<
   );
 }
 
-/** Carries both sides' changes of a list together, entry by entry, so that neither drops what the other added. */
+/** Three-way merge of a list, entry by entry. Additions from both sides are kept. */
 export function mergeList<T>(
   base: readonly T[],
   theirs: readonly T[],

@@ -1,13 +1,13 @@
 import { isDeepEqual } from '@skep/kernel/deep-equal';
 
-/** A merge patch (RFC 7396): named fields change, `null` removes one, everything else stays. */
+/** A JSON merge patch (RFC 7396): listed fields change, `null` removes a field, and the rest is kept. */
 export type Patch = Readonly<Record<string, unknown>>;
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** The smallest patch that turns `base` into `wanted`: only what the person changed is ever sent. */
+/** Returns the minimal patch from `base` to `desired`, so that only the user's changes are sent. */
 export function diffPatch(base: Patch, wanted: Patch): Patch {
   const patch: Record<string, unknown> = {};
   for (const key of new Set([...Object.keys(base), ...Object.keys(wanted)])) {
@@ -29,7 +29,7 @@ export function diffPatch(base: Patch, wanted: Patch): Patch {
   return patch;
 }
 
-/** What tells one entry of a list from another, in the order in which they are looked for. */
+/** The fields that identify a list entry, in order of precedence. */
 const IDENTITIES = ['secretId', 'configId', 'targetPort', 'target'] as const;
 
 export function identityOf(item: unknown): string | undefined {
@@ -40,7 +40,7 @@ export function identityOf(item: unknown): string | undefined {
   return key === undefined ? undefined : JSON.stringify([key, item[key], item['protocol'], item['hostIp']]);
 }
 
-/** Entries of a list keep the fields the form knows nothing of, when the same entry was there before. */
+/** Replaces a list. An entry that already existed keeps the fields that the form does not cover. */
 function mergeList(before: readonly unknown[], after: readonly unknown[]): readonly unknown[] {
   const known = new Map(before.map((item) => [identityOf(item), item]));
   return after.map((item) => {
@@ -50,7 +50,7 @@ function mergeList(before: readonly unknown[], after: readonly unknown[]): reado
   });
 }
 
-/** `target` with `patch` applied. */
+/** Returns `target` with `patch` applied. */
 export function applyPatch(target: unknown, patch: unknown): unknown {
   if (!isRecord(patch)) {
     return Array.isArray(target) && Array.isArray(patch) ? mergeList(target, patch) : patch;
@@ -66,14 +66,14 @@ export function applyPatch(target: unknown, patch: unknown): unknown {
   return result;
 }
 
-/** One field that two versions have differently; absent means it was not there. */
+/** A field that differs between two versions. An absent value means that the field was unset. */
 export interface SpecChange {
   readonly path: string;
   readonly before?: unknown;
   readonly after?: unknown;
 }
 
-/** Every field in which two versions of a spec differ, by path, in the order of the specs. Lists are one field. */
+/** Returns the fields that differ between two specs, in spec order. A list counts as one field. */
 export function specChanges(before: unknown, after: unknown, path = ''): readonly SpecChange[] {
   if (isDeepEqual(before, after)) {
     return [];

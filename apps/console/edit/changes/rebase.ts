@@ -2,7 +2,7 @@ import { isDeepEqual } from '@skep/kernel/deep-equal';
 
 import type { MergedList } from './merge-list.ts';
 
-/** A field that both sides changed, and not to the same. */
+/** A field that both sides changed to different values. */
 export interface Conflict<T> {
   readonly field: keyof T;
   readonly base: T[keyof T];
@@ -11,19 +11,19 @@ export interface Conflict<T> {
 }
 
 export interface Rebased<T> {
-  /** Theirs where only they changed something, mine everywhere else. */
+  /** Their value where only they changed a field, otherwise mine. */
   readonly value: T;
-  /** Fields taken from them. */
+  /** The fields that were taken from theirs. */
   readonly taken: readonly (keyof T)[];
   readonly conflicts: readonly Conflict<T>[];
 }
 
-/** Fields in which two records differ. */
+/** Returns the fields that differ between two records. */
 export function changedFields<T extends object>(base: T, other: T): readonly (keyof T)[] {
   return (Object.keys(base) as (keyof T)[]).filter((field) => !isDeepEqual(base[field], other[field]));
 }
 
-/** How fields that hold several entries are merged; both sides may change different entries of them. */
+/** Merge functions for fields with several entries, where both sides may change different entries. */
 export type Mergers<T> = {
   readonly [K in keyof T]?: (base: T[K], theirs: T[K], mine: T[K]) => FieldMerge<T[K]>;
 };
@@ -34,8 +34,8 @@ type FieldMerge<V> = Pick<MergedList<unknown>, 'hasConflict'> & {
 };
 
 /**
- * Carries the changes of `mine` from `base` over to `theirs`. Nothing the person typed is ever dropped: where both
- * changed a field, or one entry of a field in `mergers`, mine stays and the conflict is told.
+ * Rebases `mine` from `base` onto `theirs`. User input is never dropped: if both sides changed a field, or the same
+ * entry of a field in `mergers`, mine wins and a conflict is reported.
  */
 export function rebase<T extends object>(base: T, theirs: T, mine: T, mergers: Mergers<T> = {}): Rebased<T> {
   const changedByThem = changedFields(base, theirs);

@@ -1,4 +1,4 @@
-/** Lists of a spec in which it does not matter what comes first. */
+/** Spec lists whose order is irrelevant. */
 const SETS: ReadonlySet<string> = new Set([
   'capabilityAdd',
   'capabilityDrop',
@@ -20,8 +20,8 @@ export interface SetChange {
 }
 
 /**
- * What differs between two such lists, so that one variable in forty is not to be looked for. Undefined for other values,
- * and where nothing but the order differs.
+ * Returns the entries removed from and added to an unordered list. Returns `undefined` for other values, or if only the
+ * order differs.
  */
 export function setChange(path: string, before: unknown, after: unknown): SetChange | undefined {
   const isSet = SETS.has(path.split('.').at(-1) ?? '');

@@ -1,13 +1,13 @@
-/** Longer values are read in the field itself. */
+/** Longer values are shown only in the field itself. */
 const LENGTH_MAX = 60;
 
-/** `3 → 5`, where both values can be read in a line. */
+/** Formats a change as `3 → 5`, if both values fit on one line. */
 export function shortChange(before: unknown, after: unknown): string | undefined {
   const [from, to] = [shortText(before), shortText(after)];
   return from === undefined || to === undefined || from === to ? undefined : `${from} → ${to}`;
 }
 
-/** The digest of an image is for machines. */
+/** Omits the digest of an image. */
 function shortText(value: unknown): string | undefined {
   if (typeof value === 'number') {
     return String(value);

@@ -3,7 +3,6 @@ import { isDeepEqual } from '@skep/kernel/deep-equal';
 import { mergeList, type MergedList } from './merge-list.ts';
 import { identityOf, isRecord } from './patch.ts';
 
-/** One change of a value, by what it was before and after. */
 export interface Change {
   readonly before: unknown;
   readonly after: unknown;
@@ -11,11 +10,13 @@ export interface Change {
 
 export interface TakenBack {
   readonly value: unknown;
-  /** Fields of the change that were changed again since: they stay as they are. */
+  /** The fields that were not reverted because they changed again. */
   readonly kept: readonly string[];
 }
 
-/** Takes a change out of a value that has moved on: only what still is as the change left it goes back. */
+/**
+ * Reverts a change on a value that may have changed since. Only fields that still have the changed value are reverted.
+ */
 export function takeBack(change: Change, now: unknown): TakenBack {
   const kept: string[] = [];
   return { value: visit(change, { now, path: '' }, kept), kept };
@@ -50,7 +51,7 @@ function visit({ before, after }: Change, { now, path }: Place, kept: string[]):
   return merged === undefined ? now : merged.theirsFirst;
 }
 
-/** Lists whose entries have names, such as variables and ports, entry by entry; others are one field. */
+/** Merges lists of named entries, such as variables and ports. Returns `undefined` for other values. */
 function mergeNamed(before: unknown, after: unknown, now: unknown): MergedList<unknown> | undefined {
   if (!Array.isArray(before) || !Array.isArray(after) || !Array.isArray(now)) {
     return undefined;

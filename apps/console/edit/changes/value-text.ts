@@ -1,4 +1,4 @@
-/** As forms and compose files take it: `512M`. */
+/** Formats bytes in the syntax of forms and compose files, such as `512M`. */
 export function bytesText(bytes: number | undefined): string {
   if (bytes === undefined) {
     return '';
@@ -24,7 +24,7 @@ export function cpusText(nanos: number | undefined): string {
   return nanos === undefined ? '' : String(nanos / 1e9);
 }
 
-/** A value of a spec, to be read. Numbers that have a unit are exact, so that two that differ never look alike. */
+/** Formats a spec value for display. Numbers with units are exact, so that different values never look equal. */
 export function valueText(path: string, value: unknown): string {
   if (value === undefined || value === null) {
     return '';

@@ -1,18 +1,18 @@
-/** Where a draft is gone on with. */
+/** The editor that resumes a draft. */
 export type DraftPlace =
   | { readonly kind: 'deploy' }
   | { readonly kind: 'service'; readonly id: string }
   /** The compose file of a service. */
   | { readonly kind: 'text'; readonly id: string }
-  /** Without a name: a new one. */
+  /** An empty name means a new stack. */
   | { readonly kind: 'stack'; readonly name: string };
 
-/** What the drafts of one person in one cluster begin with. */
+/** Returns the key prefix of a user's drafts in a cluster. */
 export function draftOwner(clusterId: string, person: string): string {
   return `${clusterId}/${person}/`;
 }
 
-/** Drafts of a proposal, which only its own link opens, have no place. */
+/** Parses a draft key. Returns `undefined` for the draft of a recommendation, which only its link opens. */
 export function draftPlace(owner: string, key: string): DraftPlace | undefined {
   const [kind, of = '', ...more] = key.startsWith(owner) ? key.slice(owner.length).split('/') : [];
   if (more.length > 0) {

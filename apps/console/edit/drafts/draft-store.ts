@@ -1,4 +1,4 @@
-/** What someone typed and has not applied yet, kept in this browser. Secrets never come here. */
+/** Unapplied user input, stored in IndexedDB. Secrets are never stored. */
 export interface StoredDraft<T> {
   readonly value: T;
   readonly savedAtMs: number;
@@ -42,7 +42,7 @@ async function withDrafts<T>(
   }
 }
 
-/** The draft under `key`, or `undefined`; a browser that keeps nothing has none. */
+/** Returns the draft under `key`, or `undefined` if there is none or storage is unavailable. */
 export async function loadDraft<T>(key: string): Promise<StoredDraft<T> | undefined> {
   try {
     return (
@@ -58,7 +58,7 @@ export async function saveDraft<T>(key: string, draft: StoredDraft<T>): Promise<
   try {
     await withDrafts('readwrite', (store) => store.put(draft, key));
   } catch {
-    // Private windows may refuse; the text is still on the page.
+    // Storage can be unavailable in private windows. The text is still on the page.
   }
 }
 
@@ -66,11 +66,11 @@ export async function dropDraft(key: string): Promise<void> {
   try {
     await withDrafts('readwrite', (store) => store.delete(key) as IDBRequest<unknown>);
   } catch {
-    // Nothing was kept, so nothing is left.
+    // Without storage, there is no draft to delete.
   }
 }
 
-/** Keys of all drafts that begin with `prefix`; none in a browser that keeps nothing. */
+/** Returns the keys that start with `prefix`, or none if storage is unavailable. */
 export async function draftKeys(prefix: string): Promise<readonly string[]> {
   try {
     const keys = await withDrafts('readonly', (store) =>

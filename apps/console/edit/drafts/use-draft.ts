@@ -9,13 +9,13 @@ const SAVE_AFTER_MS = 500;
 export interface Draft<T> {
   readonly value: T;
   readonly set: (value: T) => void;
-  /** When the draft on screen was kept, if it came from an earlier visit. */
+  /** When the draft was saved, if it was restored from an earlier visit. */
   readonly restoredAtMs: number | undefined;
-  /** Forgets the draft and goes back to the base. */
+  /** Deletes the draft and resets the value to the base. */
   readonly discard: () => void;
-  /** Forgets the draft: it was applied. */
+  /** Deletes the draft after it was applied. */
   readonly done: () => void;
-  /** False until it is known whether there is a draft. */
+  /** False until the stored draft has been looked up. */
   readonly isReady: boolean;
   readonly isDirty: boolean;
 }
@@ -25,8 +25,8 @@ function same(a: unknown, b: unknown): boolean {
 }
 
 /**
- * An editor's value that survives reloads. It opens on the kept draft, else on `base`; what the stream brings later
- * never reaches it. `base` is `undefined` while it is being fetched.
+ * Editor state that survives reloads. It starts from the stored draft, or else from `base`, and ignores later stream
+ * updates. `base` is `undefined` while loading.
  */
 export function useDraft<T>(key: string, base: T | undefined): Draft<T | undefined> {
   const [value, setValue] = useState<T>();
@@ -36,7 +36,7 @@ export function useDraft<T>(key: string, base: T | undefined): Draft<T | undefin
   const unsaved = useRef<T>(undefined);
   const baseRef = useRef(base);
   const hasBase = base !== undefined;
-  /** The key whose value is on screen: a base that goes and comes back must not bring back older text. */
+  /** The key that is already loaded. A base that disappears and returns must not restore older text. */
   const opened = useRef<string>(undefined);
   useEffect(() => {
     baseRef.current = base;

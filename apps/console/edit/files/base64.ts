@@ -1,4 +1,4 @@
-/** Bytes as base64 (RFC 4648 section 4), in steps small enough for the argument limit of engines. */
+/** Encodes bytes as base64 (RFC 4648 section 4), in chunks that stay below the engine's argument limit. */
 export function toBase64(bytes: Uint8Array): string {
   const STEP = 0x8000;
   let text = '';
@@ -8,12 +8,12 @@ export function toBase64(bytes: Uint8Array): string {
   return btoa(text);
 }
 
-/** Whether bytes are those of a base64 text; most that differ do so in their length. */
+/** Compares bytes with base64 data. The length check avoids most of the encoding work. */
 export function isSameData(bytes: Uint8Array, base64: string): boolean {
   return Math.ceil(bytes.length / 3) * 4 === base64.length && toBase64(bytes) === base64;
 }
 
-/** Text of base64 bytes; bytes that are no UTF-8 are `undefined`. */
+/** Decodes base64 to text. Returns `undefined` for invalid UTF-8. */
 export function textOfBase64(base64: string): string | undefined {
   const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
   try {

@@ -1,32 +1,32 @@
 import { variablesOf } from './variables.ts';
 
-/** A file that someone dropped or chose. */
+/** A file that the user dropped or picked. */
 export interface GivenFile {
-  /** Its name, behind its folders where those are known. */
+  /** The file name, with its directories if available. */
   readonly path: string;
   readonly bytes: Uint8Array;
 }
 
-/** What files are to a stack. */
+/** Files by their role in a stack. */
 export interface SortedFiles {
-  /** Compose files, each to be laid over the one before; empty: the text stays. */
+  /** Compose files in merge order. If empty, the editor text is kept. */
   readonly layers: readonly GivenFile[];
-  /** Files with values for variables. */
+  /** Files with variable values. */
   readonly environments: readonly GivenFile[];
-  /** What the text may speak of. */
+  /** Files that the compose text may reference. */
   readonly others: readonly GivenFile[];
 }
 
-/** Largest text of a stack that the manager takes, in UTF-8. */
+/** The manager's limit for a stack's source, in UTF-8 bytes. */
 export const SOURCE_BYTES_MAX = 512 * 1024;
-/** The manager takes as much of a file, in base64. */
+/** The manager's limit for one file, before base64 encoding. */
 export const FILE_BYTES_MAX = 1_125_000;
 
 function nameOf({ path }: GivenFile): string {
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
-/** Text in UTF-8, or in UTF-16 as Windows writes it; undefined: no text. */
+/** Decodes UTF-8, or UTF-16 with a BOM as Windows writes it. Returns `undefined` for binary data. */
 export function textOf({ bytes }: GivenFile): string | undefined {
   const [first, second] = bytes;
   const encoding =
@@ -38,18 +38,18 @@ export function textOf({ bytes }: GivenFile): string | undefined {
   }
 }
 
-/** The file that others are laid over comes first, then by name; `override` says itself where it belongs. */
+/** Returns the merge rank: the base compose file first, overrides last. */
 function layerOf(file: GivenFile): number {
   const name = nameOf(file);
   return /^(?:docker-)?compose\.ya?ml$/i.test(name) ? 0 : /override/i.test(name) ? 2 : 1;
 }
 
-/** A text speaks of a file by its name, whatever folder it stands in there. */
+/** Matches by base name, whatever directory the text uses. */
 function speaksOf(text: string, file: GivenFile): boolean {
   return text.includes(nameOf(file));
 }
 
-/** Tells compose files, values and the rest apart. `text` is the one in the editor. */
+/** Classifies files into compose files, variable files and the rest. `text` is the editor's content. */
 export function sortFiles(given: readonly GivenFile[], text: string): SortedFiles {
   const isEnvironment = (file: GivenFile) => /^\.env(?:\.|$)|\.env$/i.test(nameOf(file));
   const candidates = given
@@ -61,7 +61,7 @@ export function sortFiles(given: readonly GivenFile[], text: string): SortedFile
     [text, ...candidates.map((other) => (other === file ? '' : (textOf(other) ?? '')))].some((other) =>
       speaksOf(other, file),
     );
-  // Overrides tell in remarks what they are laid over.
+  // The base file stays a layer even if a comment in an override mentions it.
   const layers = candidates.filter((file) => isCompose(file) && (layerOf(file) === 0 || !isNamed(file)));
   const whole = layers.length === 0 ? text : joinLayers(layers);
   const rest = given.filter((file) => !layers.includes(file));
@@ -71,12 +71,12 @@ export function sortFiles(given: readonly GivenFile[], text: string): SortedFile
   return { layers, environments, others: rest.filter((file) => !environments.includes(file)) };
 }
 
-/** Several files as the one text that means the same: documents of one text are laid one over the other. */
+/** Joins compose files into one multi-document text, whose documents merge in the same order. */
 export function joinLayers(layers: readonly GivenFile[]): string {
   return layers.map((file) => textOf(file) ?? '').join('\n---\n');
 }
 
-/** The stack's name that a file suggests; files that all stacks have suggest none. */
+/** Derives a stack name from a file name, or from its directory if the file has a generic name. */
 export function suggestedName({ path }: GivenFile): string | undefined {
   const [name = '', folder] = path.split('/').toReversed();
   const own = name.replace(/(?:\.stack)?\.ya?ml$/i, '');
@@ -84,7 +84,7 @@ export function suggestedName({ path }: GivenFile): string | undefined {
   return found?.replace(/[^a-zA-Z0-9-_]+/g, '-').replace(/^-+|-+$/g, '') || undefined;
 }
 
-/** Of files at hand, the one meant by a path in a text: the same name, and as many of its folders as possible. */
+/** Finds the file for a referenced path: the one with the longest common path suffix. */
 function findFile(path: string, given: readonly GivenFile[]): GivenFile | undefined {
   const wanted = path.split('/').toReversed();
   const sameSteps = (file: GivenFile) => {
@@ -98,7 +98,7 @@ function findFile(path: string, given: readonly GivenFile[]): GivenFile | undefi
     .at(0);
 }
 
-/** The way from a folder of this name, wherever that lies, to a file in it. */
+/** Returns the file's path relative to its first ancestor with the base name of `folder`. */
 function wayFrom(folder: string, { path }: GivenFile): string | undefined {
   const steps = path.split('/');
   const at = steps.indexOf(folder.slice(folder.lastIndexOf('/') + 1));
@@ -106,8 +106,8 @@ function wayFrom(folder: string, { path }: GivenFile): string | undefined {
 }
 
 /**
- * Files at hand by the paths that the manager asked for. A path with `/` at its end is mounted by a service: there may
- * lie a file, or a folder.
+ * Matches local files to the paths that the manager requested. A trailing `/` marks a bind mount, which can be a file
+ * or a directory.
  */
 export function placeFiles(
   asked: readonly string[],
@@ -126,7 +126,7 @@ export function placeFiles(
   });
 }
 
-/** Where files belong that someone chose for a path, whatever they are called. */
+/** Assigns the files that the user picked for a path, regardless of their names. */
 export function placeChosen(
   wanted: string,
   chosen: readonly GivenFile[],
@@ -140,7 +140,7 @@ export function placeChosen(
     : chosen.map((file) => [`${path}/${nameOf(file)}`, file] as const);
 }
 
-/** What was asked for and is not there; `.env` files are read where there are any, and missed nowhere. */
+/** Returns the requested paths that were not sent. `.env` files are optional. */
 export function stillMissing(asked: readonly string[], sent: readonly string[]): readonly string[] {
   return asked.filter((wanted) => {
     const path = wanted.replace(/\/$/, '');
@@ -148,19 +148,19 @@ export function stillMissing(asked: readonly string[], sent: readonly string[]):
   });
 }
 
-/** Whether a text still speaks of a path, or of a folder on the way to it. */
+/** Returns whether any text mentions a segment of the path. */
 export function isSpokenOf(path: string, texts: readonly string[]): boolean {
   const steps = path.split('/').filter((step) => !/^\.*$/.test(step));
   return texts.some((text) => steps.some((step) => text.includes(step)));
 }
 
-/** The values that a stack uses, of all that are known: nothing else leaves the browser. */
+/** Returns only the variables that the stack uses, so that no others leave the browser. */
 export function usedVariables(
   texts: readonly string[],
   known: Readonly<Record<string, string>>,
 ): Readonly<Record<string, string>> {
   const names = new Set(texts.flatMap((text) => variablesOf(text).map(({ name }) => name)));
-  // Profiles are no part of the text.
+  // Compose reads this variable although the text does not reference it.
   names.add('COMPOSE_PROFILES');
   return Object.fromEntries(Object.entries(known).filter(([name]) => names.has(name)));
 }

@@ -1,4 +1,4 @@
-/** One `${NAME}` of a compose text, with the default it names, if any. */
+/** A `${NAME}` reference in a compose text, with its default, if any. */
 export interface Variable {
   readonly name: string;
   readonly fallback: string | undefined;
@@ -7,7 +7,7 @@ export interface Variable {
 
 const VARIABLE = /\$(?:\{([A-Za-z_]\w*)(?:(:?[-?+])([^}]*))?\}|([A-Za-z_]\w*)|\$)/g;
 
-/** The variables of a text, each once, in order of appearance. `$$` is a dollar sign. */
+/** Returns the unique variables of a text in order of appearance. `$$` is an escaped dollar sign. */
 export function variablesOf(text: string): readonly Variable[] {
   const found = new Map<string, Variable>();
   for (const match of text.matchAll(VARIABLE)) {

@@ -1,6 +1,6 @@
 import { parseBytes, parseDurationMs } from '@skep/kernel/units';
 
-/** Splits a command as a shell would split words: blanks between, quotes and backslashes keep them. No expansion. */
+/** Splits a command into words like a shell, with quotes and backslashes but without expansion. */
 export function splitWords(text: string): readonly string[] {
   const words: string[] = [];
   let word: string | undefined;

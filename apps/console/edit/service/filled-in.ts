@@ -1,9 +1,9 @@
 import type { ServiceForm } from './service-form.ts';
 
-/** What an address may fill in; `routes.deploy` writes it. */
+/** The fields that the URL can prefill. `routes.deploy` writes them. */
 const FIELDS = ['cpuReserved', 'cpuLimit', 'memoryReserved', 'memoryLimit'] as const;
 
-/** The values that a proposal put into the address. They are checked as if they had been typed. */
+/** Returns the values that a recommendation put into the URL. They are validated like user input. */
 export function filledIn(search: URLSearchParams): Partial<Pick<ServiceForm, (typeof FIELDS)[number]>> {
   return Object.fromEntries(
     FIELDS.flatMap((field) => {

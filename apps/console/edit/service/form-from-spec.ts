@@ -38,8 +38,8 @@ function containerForm(container: ServiceSpec['task']['container']) {
 }
 
 /**
- * A spec as people edit it. What has no field here is not lost: a change is sent as the difference of two forms
- * (`diffPatch`), so that it never speaks of what it does not show.
+ * Converts a spec to a form. Fields that the form lacks are preserved, because a change is sent as the diff of two
+ * forms (`diffPatch`).
  */
 export function fromSpec(spec: ServiceSpec, networkName: (target: string) => string): ServiceForm {
   const { resources, placement, restart, networks } = spec.task;

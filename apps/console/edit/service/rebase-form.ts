@@ -2,7 +2,7 @@ import { mergeList, type MergedList } from '../changes/merge-list.ts';
 import { rebase, type Mergers, type Rebased } from '../changes/rebase.ts';
 import type { ServiceForm } from './service-form.ts';
 
-/** Entries of a text with one per line; `NAME=value` lines are one entry by their name. */
+/** Merges texts with one entry per line. `NAME=value` lines are keyed by name. */
 function mergeLines(base: string, theirs: string, mine: string): MergedText {
   const lines = (text: string) => (text === '' ? [] : text.split('\n'));
   const merged = mergeList(lines(base), lines(theirs), lines(mine), nameOfLine);
@@ -20,7 +20,7 @@ type MergedText = Pick<MergedList<string>, 'hasConflict'> & {
 
 function nameOfLine(line: string): string {
   const text = line.trim();
-  // Constraints have `==` and `!=`, and several of them may speak of one key.
+  // Constraints use `==` and `!=`, and several can share a key, so the full line is their key.
   return /^[^=!]+=(?!=)/.test(text) ? text.slice(0, text.indexOf('=')).trim() : text;
 }
 
@@ -41,7 +41,7 @@ const MERGERS: Mergers<ServiceForm> = {
   configs: by(({ id }) => id),
 };
 
-/** Carries the changes of a service's form over to what others have made of the service meanwhile. */
+/** Rebases the user's form edits onto concurrent changes to the service. */
 export function rebaseForm(base: ServiceForm, theirs: ServiceForm, mine: ServiceForm): Rebased<ServiceForm> {
   return rebase(base, theirs, mine, MERGERS);
 }

@@ -7,7 +7,7 @@ export interface PortLine {
   readonly target: string;
   readonly protocol: 'tcp' | 'udp';
   readonly mode: 'ingress' | 'host';
-  /** The address of the node that a port in host mode is opened on; kept as it is. */
+  /** The bind address of a host-mode port. The form preserves it. */
   readonly hostIp?: string | undefined;
 }
 
@@ -24,7 +24,7 @@ export interface PayloadLine {
   readonly target: string;
 }
 
-/** The deploy form as people fill it in: text, so that half-typed values are never lost or corrected away. */
+/** The state of the deploy form. Fields are strings, so that partial input is never lost or normalized. */
 export interface ServiceForm {
   readonly image: string;
   readonly name: string;
@@ -48,7 +48,7 @@ export interface ServiceForm {
   readonly command: string;
   readonly args: string;
   readonly user: string;
-  /** `custom`: a policy no name stands for; it is left as it is. */
+  /** `custom` is a policy that matches no preset. The form preserves it. */
   readonly update: 'careful' | 'balanced' | 'fast' | 'custom';
   readonly restart: 'any' | 'on-failure' | 'none';
   readonly labels: string;
@@ -83,7 +83,7 @@ export const EMPTY_FORM: ServiceForm = {
 
 export type FormField = keyof ServiceForm;
 
-/** A field that cannot be used; `code` is a key of the messages. */
+/** A validation error. `code` is a message key. */
 export interface FormError {
   readonly field: FormField;
   readonly code:
@@ -115,7 +115,7 @@ export const UPDATE_PRESETS: Readonly<
   fast: { parallelism: 0, monitorNs: 5e9, order: 'start-first', failureAction: 'pause' },
 };
 
-/** The name an image suggests: its last path segment without tag, made valid. */
+/** Derives a valid service name from the last path segment of an image, without the tag. */
 export function nameFromImage(image: string): string {
   const path = image.trim().replace(/@.*$/, '');
   const last = path.slice(path.lastIndexOf('/') + 1).replace(/:.*$/, '');
@@ -266,7 +266,7 @@ function resourcesOf(
   });
 }
 
-/** Absent and undefined are not the same in a spec: undefined must not be sent. */
+/** Removes undefined properties, which must not appear in a spec. */
 function withoutUndefined<T extends object>(value: T): { [K in keyof T]: Exclude<T[K], undefined> } {
   return Object.fromEntries(Object.entries(value).filter(([, each]) => each !== undefined)) as {
     [K in keyof T]: Exclude<T[K], undefined>;
@@ -335,7 +335,7 @@ function containerOf(
   };
 }
 
-/** The spec a form stands for, and what is wrong with it. Only what was filled in is sent: the rest takes its default. */
+/** Converts a form to a spec and validates it. Empty fields are omitted, so that their defaults apply. */
 export function toSpec(form: ServiceForm): {
   readonly spec: ServiceSpec;
   readonly errors: readonly FormError[];
@@ -396,7 +396,7 @@ const FIELD_PATHS: readonly (readonly [prefix: string, field: FormField])[] = [
   ['labels', 'labels'],
 ];
 
-/** The field of the form that a JSON path of the spec belongs to, as managers name it in field errors. */
+/** Maps the JSON path in a manager's field error to a form field. */
 export function fieldOfPath(path: string): FormField | undefined {
   const plain = path.replace(/^spec\./, '');
   return FIELD_PATHS.find(

@@ -26,7 +26,7 @@ import type { LiveNames } from './live-names.ts';
 import { applyFix, fixesAt, yamlHelp } from './yaml-help.ts';
 import { outlineOf, type OutlineItem } from './yaml-spot.ts';
 
-/** Something to say about a place in the text. Lines and columns count from 1. */
+/** An error or warning at a position in the text. Lines and columns start at 1. */
 export interface Remark {
   readonly line: number;
   readonly column: number;
@@ -40,25 +40,24 @@ export interface EditorOptions {
   readonly label: string;
   readonly isReadOnly: boolean;
   readonly locale: 'en' | 'fr';
-  /** What the cluster has now, to be proposed. */
+  /** Returns the current names of cluster objects, for completion. */
   readonly names: () => LiveNames;
-  /** Words of the button that mends a mistyped key. */
+  /** Returns the label of the quick fix for a misspelled key. */
   readonly nameFix: (key: string) => string;
-  /** What the text declares, at the start and a moment after each change. */
+  /** Receives the outline, initially and after each change (debounced). */
   readonly onOutline: (items: readonly OutlineItem[]) => void;
   readonly onChange: (text: string) => void;
-  /** Control or command with Enter. */
+  /** Called on Ctrl+Enter or Cmd+Enter. */
   readonly onSubmit: () => void;
 }
 
-/** The outline may be this much behind. */
 const OUTLINE_AFTER_MS = 300;
 
 export interface Editor {
   readonly setText: (text: string) => void;
   readonly setRemarks: (remarks: readonly Remark[]) => void;
   readonly goTo: (line: number, column: number) => void;
-  /** Selects back to `anchor`, if there is one. */
+  /** Selects from `anchor`, if given. */
   readonly goToOffset: (offset: number, anchor?: number) => void;
   readonly focus: () => void;
   readonly destroy: () => void;
@@ -156,8 +155,8 @@ function toDiagnostic(state: EditorState, remark: Remark, nameFix: EditorOptions
 }
 
 /**
- * A YAML editor in `parent`. Tab indents; Escape then Tab leaves it, as the label says (WCAG 2.1.2). Remarks show in
- * the gutter, under the text and in a list.
+ * Creates a YAML editor in `parent`. Tab indents. Escape followed by Tab moves the focus out, as the label explains
+ * (WCAG 2.1.2). Diagnostics appear in the gutter, as underlines and in a list.
  */
 export function createEditor(options: EditorOptions): Editor {
   let leaves = false;

@@ -1,10 +1,10 @@
-/** What the cluster has, by name: given by the page, as it is now. Apart from the editor, which pages load later. */
+/** The current names of cluster objects. This module is separate from the editor, which pages load lazily. */
 export interface LiveNames {
   readonly images: readonly string[];
   readonly networks: readonly string[];
   readonly secrets: readonly string[];
   readonly configs: readonly string[];
-  /** As constraints have them: `node.labels.disk == ssd`. */
+  /** In constraint syntax: `node.labels.disk == ssd`. */
   readonly constraints: readonly string[];
 }
 

@@ -8,10 +8,10 @@ export interface Proposal {
   readonly label: string;
   readonly insert: string;
   readonly kind: 'key' | 'value' | 'name';
-  /** Of a key: where its help stands. */
+  /** For a key, its name in the help texts. */
   readonly name?: string;
   readonly isRequired?: boolean;
-  /** A thing of the cluster that the file has to declare too. */
+  /** A cluster object that the file must also declare as external. */
   readonly declares?: { readonly section: Section; readonly name: string };
 }
 
@@ -21,7 +21,7 @@ export interface Proposals {
   readonly items: readonly Proposal[];
 }
 
-/** What may be written at a place of a compose file, the most wanted first; undefined where any text may stand. */
+/** Returns the completions at an offset in a compose file, best first, or `undefined` if there are none. */
 export function proposalsAt(text: string, offset: number, live: LiveNames): Proposals | undefined {
   const spot = spotAt(text, offset);
   if (spot === undefined) {
@@ -42,12 +42,12 @@ export function proposalsAt(text: string, offset: number, live: LiveNames): Prop
   return items.length === 0 || isWhole ? undefined : { from: spot.from, to: spot.to, items };
 }
 
-/** Required keys first; those that a cluster makes nothing of last. */
+/** Ranks required keys first, and keys that behave differently in a cluster last. */
 function rankOf({ isRequired, effect }: KeyView): number {
   return isRequired ? 0 : effect === 'changed' ? 2 : 1;
 }
 
-/** Blanks before the key, those of dashes included. */
+/** Returns the indentation up to the key. List dashes count as spaces. */
 function indentAt(text: string, from: number): string {
   return ' '.repeat(from - (text.lastIndexOf('\n', from - 1) + 1));
 }
@@ -105,13 +105,13 @@ function isConstraint({ path }: Spot): boolean {
 
 const asName = (name: string): Proposal => ({ label: name, insert: name, kind: 'name' });
 
-/** A name as the key of a mapping. */
+/** Returns a suggestion that inserts the name as a mapping key. */
 const asMember = (name: string, { hasColon }: Spot): Proposal => ({
   ...asName(name),
   insert: hasColon ? name : `${name}:`,
 });
 
-/** Things that the cluster has and the file does not speak of yet. */
+/** Suggests the cluster objects that the file does not declare yet. */
 function foreign(
   section: Section,
   names: readonly string[],
@@ -127,7 +127,10 @@ export interface Insertion {
   readonly insert: string;
 }
 
-/** What to add so that a file may use what the cluster has; undefined when it is declared, or when only a person can. */
+/**
+ * Returns the insertion that declares a cluster object as external. Returns `undefined` if it is already declared or
+ * the section is written inline.
+ */
 export function declaration(text: string, section: Section, name: string): Insertion | undefined {
   const keys = keysIn(text);
   const top = keys.find(({ path }) => path.length === 1 && path[0] === section);

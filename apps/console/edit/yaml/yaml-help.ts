@@ -16,18 +16,18 @@ const HELP: Readonly<Record<'en' | 'fr', () => Promise<{ readonly keyHelp: KeyHe
 
 export interface YamlHelpOptions {
   readonly locale: 'en' | 'fr';
-  /** What the cluster has now. */
+  /** Returns the current names of cluster objects. */
   readonly names: () => LiveNames;
 }
 
-/** Keys, values and names that may stand where someone types, and what a key is for. */
+/** Returns the CodeMirror extension for completion and for hover help on keys. */
 export function yamlHelp({ locale, names }: YamlHelpOptions): Extension {
   let help: KeyHelp = {};
   void HELP[locale]().then(
     ({ keyHelp }) => {
       help = keyHelp;
     },
-    // Without the sentences everything else works.
+    // The editor works without the help texts.
     () => undefined,
   );
   return [
@@ -84,7 +84,7 @@ const look = EditorView.theme({
   '.cm-completionInfo': { maxWidth: '44ch', fontFamily: 'var(--font-sans)' },
 });
 
-/** Text between backticks as code. */
+/** Renders text between backticks as code. */
 function withCode(words: string): Node[] {
   return words.split('`').map((part, index) => {
     if (index % 2 === 0) {
@@ -101,7 +101,7 @@ function toCompletion(item: Proposal, index: number, help: KeyHelp): Completion 
   return {
     label: item.label,
     type: item.kind === 'key' ? 'property' : 'constant',
-    // The list has its order already; what is typed counts more.
+    // Preserves the order of the list. Match quality still takes precedence.
     boost: Math.max(-99, 50 - index),
     ...(words === undefined
       ? {}
@@ -131,7 +131,7 @@ function toCompletion(item: Proposal, index: number, help: KeyHelp): Completion 
   };
 }
 
-/** Mends a mistyped key at a place; empty where nothing is near. `name` says it on the button. */
+/** Returns the quick fixes for a misspelled key at an offset. `name` returns the button label. */
 export function fixesAt(text: string, offset: number, name: (key: string) => string): readonly Action[] {
   const spot = keySpotAt(text, offset);
   return (spot === undefined ? [] : suggestKeys(spot.path)).map((key) => ({
@@ -145,7 +145,7 @@ export function fixesAt(text: string, offset: number, name: (key: string) => str
   }));
 }
 
-/** Takes the first proposal of the line that the cursor is on. */
+/** Applies the first quick fix on the cursor's line. */
 export const applyFix: Command = (view) => {
   const line = view.state.doc.lineAt(view.state.selection.main.head);
   let first: (() => void) | undefined;

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { keySpotAt, outlineOf, spotAt } from './yaml-spot.ts';
 
-/** `|` is where someone types. */
+/** `|` marks the cursor. */
 function spotIn(marked: string): ReturnType<typeof spotAt> {
   const offset = marked.indexOf('|');
   return spotAt(marked.slice(0, offset) + marked.slice(offset + 1), offset);
