@@ -11,6 +11,6 @@ test.each(Object.entries(ENDPOINTS))(
   },
 );
 
-test('the prefix is that of the contract', () => {
+test("the contract's API prefix is /api/v1", () => {
   expect(API_PREFIX).toBe('/api/v1');
 });

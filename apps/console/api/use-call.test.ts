@@ -15,6 +15,6 @@ test.each([
     undefined,
   ],
   ['nothing yet', { data: undefined, error: undefined, isLoading: true }, undefined],
-])('%s', (_name, asked, answer) => {
+])('currentData of %s', (_name, asked, answer) => {
   expect(answerOf<string>(asked)).toBe(answer);
 });

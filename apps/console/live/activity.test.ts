@@ -10,7 +10,7 @@ test.each([
   [3, 3],
   [7, 1],
   [9, 0],
-])('after index %i, %i happenings are new', (seenIndex, count) => {
+])('after index %i, %i events are unseen', (seenIndex, count) => {
   expect(unseenCount(events, seenIndex)).toBe(count);
 });
 
@@ -24,7 +24,7 @@ function rollouts(states: Readonly<Record<string, readonly [string, number] | un
   );
 }
 
-test('a rollout is told when it ends or stops, not when it begins, goes on or was never seen', () => {
+test('reports a rollout that ends or pauses, but not one that starts, resumes or is new', () => {
   const before = rollouts({
     done: ['updating', 1],
     begun: undefined,
@@ -52,7 +52,7 @@ test('a rollout is told when it ends or stops, not when it begins, goes on or wa
   ]);
 });
 
-test('the end of a rollout is not told by the one before it, nor by that of another service', () => {
+test('does not match the event of an earlier rollout or of another service', () => {
   const event = (id: string, action: string, atMs: number) =>
     ({ action, atMs, target: { kind: 'service', id } }) as EventRow;
   const ended = { service: 'web', action: 'rollout.completed', startedAtMs: 50 };

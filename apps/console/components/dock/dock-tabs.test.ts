@@ -16,7 +16,7 @@ import {
 const shell = (taskId: string) => ({ kind: 'shell', taskId, name: `web@${taskId}` }) as const;
 const two = [shell('a'), shell('b')].reduce(answerRequest, EMPTY_DOCK);
 
-test('what is asked for comes forward, and closing one shows its neighbour, then nothing', () => {
+test('activates a new tab, activates the neighbour on close, and closes with the last tab', () => {
   expect(two).toMatchObject({ current: 2, isOpen: true });
   const one = closeTab(two, 2);
   expect(one).toMatchObject({ current: 1, isOpen: true });
@@ -24,7 +24,7 @@ test('what is asked for comes forward, and closing one shows its neighbour, then
   expect(closeTab(two, 1).current).toBe(2);
 });
 
-test('a reload finds the tabs and their sessions; what is no dock is an empty one', () => {
+test('restores tabs and sessions, and falls back to an empty dock for invalid data', () => {
   const open = { phase: 'open', node: 'worker-1', isBack: false } as const;
   const noted = noteShell(two, 1, { state: open, session: 's1' });
   expect(noted.tabs[0]).toMatchObject({ taskId: 'a', session: 's1' });
@@ -36,7 +36,7 @@ test('a reload finds the tabs and their sessions; what is no dock is an empty on
   expect(readDock('nonsense')).toEqual(EMPTY_DOCK);
 });
 
-test('a shell that has ended is remembered as that, until another is started in its tab', () => {
+test('persists the final state of a shell until a new one starts in its tab', () => {
   const ended = { phase: 'ended', code: 3 } as const;
   const over = noteShell(two, 1, { state: ended, session: 's1' });
   expect(over.tabs[0]).toEqual({ ...two.tabs[0], over: ended });
@@ -44,12 +44,12 @@ test('a shell that has ended is remembered as that, until another is started in 
   expect(noteShell(over, 1, { state: { phase: 'connecting' }, session: undefined })).toEqual(two);
 });
 
-test('names can be changed but not emptied', () => {
+test('trims a new tab name and ignores a blank one', () => {
   expect(renameTab(two, 1, ' db ').tabs[0]?.name).toBe('db');
   expect(renameTab(two, 1, '  ')).toBe(two);
 });
 
-test('a full dock takes no more, and says what it did not take', () => {
+test('rejects a request when full and records the rejected name', () => {
   const full = Array.from({ length: TABS_MAX }, () => shell('a')).reduce(answerRequest, EMPTY_DOCK);
   expect([isFull(two), isFull(full), full.refused]).toEqual([false, true, undefined]);
   const asked = answerRequest({ ...full, isOpen: false }, shell('b'));
@@ -58,7 +58,7 @@ test('a full dock takes no more, and says what it did not take', () => {
   expect(answerRequest(closeTab(full, 1), shell('b')).tabs.at(-1)).toMatchObject({ taskId: 'b' });
 });
 
-test('arrows go round, and the dock closes without losing its tabs', () => {
+test('wraps around on arrow keys, and keeps the tabs when toggled closed', () => {
   expect([tabBeside(two, 1), tabBeside(two, -1)]).toEqual([1, 1]);
   expect(answerRequest(two, { kind: 'toggle' })).toMatchObject({ isOpen: false, tabs: two.tabs });
 });

@@ -13,12 +13,12 @@ test.each([
   ['endpoint.ports[0].publishedPort', 'ports', '[0].publishedPort'],
   ['update.order', 'update', 'order'],
   ['task.restart.condition', 'restart', 'condition'],
-])('%s is %s, %j', (path, word, part) => {
+])('labels %s as %s with the remainder %j', (path, word, part) => {
   expect(nameField(path)).toEqual({ word, part });
 });
 
 test.each(['', 'task', 'task.container', 'names', 'task.container.init', 'updates.order'])(
-  '%j has no word of its own',
+  '%j has no label',
   (path) => {
     expect(nameField(path)).toBeUndefined();
   },
@@ -59,7 +59,7 @@ const full = {
   rollback: { order: 'start-first' },
 } satisfies ServiceSpec;
 
-test.each(Object.keys(FIELD_WORDS))('%s is a field of a service', (path) => {
+test.each(Object.keys(FIELD_WORDS))('%s exists in the service spec', (path) => {
   const value = path
     .split('.')
     .reduce<unknown>((inner, key) => (isRecord(inner) ? inner[key] : undefined), full);

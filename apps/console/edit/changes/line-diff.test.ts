@@ -9,7 +9,7 @@ function drawn(lines: readonly DiffLine[]): readonly string[] {
   return lines.map(({ op, text }) => `${SIGNS[op]}${text}`);
 }
 
-test('what goes stands before what comes in its place', () => {
+test('lists removed lines before their replacements', () => {
   const before = 'services:\n  web:\n    image: nginx:1.27\n    ports: ["80:80"]\n';
   const after =
     'services:\n  web:\n    image: nginx:1.28\n    ports: ["80:80"]\n  cache:\n    image: valkey\n';
@@ -24,7 +24,7 @@ test('what goes stands before what comes in its place', () => {
   ]);
 });
 
-test('both texts can be read from the lines, with their numbers, and no change is told in vain', () => {
+test('produces a minimal diff that reconstructs both texts with line numbers', () => {
   const text = fc
     .array(fc.constantFrom('a', 'b', 'c', ''), { maxLength: 12 })
     .map((lines) => lines.join('\n'));
@@ -68,7 +68,7 @@ function fewestChanges(before: string, after: string): number {
   return from(0, 0);
 }
 
-test('texts that have little in common are told as one that goes and one that comes', () => {
+test('falls back to one removed and one added block for very different texts', () => {
   const many = (prefix: string) =>
     Array.from({ length: 3_000 }, (_, at) => `${prefix}${String(at)}`).join('\n');
   const lines = lineDiff(`top\n${many('a')}\nend`, `top\n${many('b')}\nend`);
@@ -80,7 +80,7 @@ test('texts that have little in common are told as one that goes and one that co
   ]);
 });
 
-test('lines far from any change are quiet, but for a single one', () => {
+test('collapses lines far from a change, except for a single line', () => {
   const before = Array.from({ length: 20 }, (_, at) => String(at));
   const parts = diffParts(lineDiff(before.join('\n'), before.with(10, 'new').join('\n')), 2);
   expect(parts.map(({ isQuiet, lines }) => [isQuiet, lines.length])).toEqual([

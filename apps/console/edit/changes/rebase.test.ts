@@ -15,7 +15,7 @@ const record = fc.record({
 });
 
 describe('rebase', () => {
-  test('takes what only they changed and keeps what I changed', () => {
+  test('combines changes to different fields', () => {
     const base = { image: 'web:1', replicas: 2, env: 'A=1' };
     const result = rebase(base, { ...base, replicas: 5 }, { ...base, image: 'web:2' });
     expect(result).toEqual({
@@ -25,7 +25,7 @@ describe('rebase', () => {
     });
   });
 
-  test('keeps mine where both changed, and tells', () => {
+  test('keeps my value and reports a conflict if both sides changed a field', () => {
     const result = rebase({ n: 1 }, { n: 2 }, { n: 3 });
     expect(result).toEqual({
       value: { n: 3 },
@@ -34,7 +34,7 @@ describe('rebase', () => {
     });
   });
 
-  test('the same change on both sides is no conflict', () => {
+  test('reports no conflict for identical changes', () => {
     expect(rebase({ n: [1] }, { n: [2] }, { n: [2] })).toEqual({
       value: { n: [2] },
       taken: [],
@@ -42,7 +42,7 @@ describe('rebase', () => {
     });
   });
 
-  test('never loses a change of mine', () => {
+  test('never loses a local change', () => {
     fc.assert(
       fc.property(record, record, record, (base, theirs, mine) => {
         const { value, conflicts, taken } = rebase(base, theirs, mine);
@@ -69,7 +69,7 @@ describe('patch', () => {
     object: fc.dictionary(fc.constantFrom('p', 'q', 'r'), tie('value'), { maxKeys: 3 }),
   })).object;
 
-  test('what differs, applied, gives what is wanted', () => {
+  test('applying the diff yields the desired value', () => {
     fc.assert(
       fc.property(json, json, (base, wanted) => {
         expect(applyPatch(base, diffPatch(base, wanted))).toEqual(wanted);
@@ -78,7 +78,7 @@ describe('patch', () => {
     );
   });
 
-  test('fields the form knows nothing of survive in lists', () => {
+  test('keeps unknown fields of list entries', () => {
     const target = {
       mounts: [{ type: 'bind', source: '/a', target: '/b', bind: { propagation: 'rslave' } }],
     };
@@ -97,7 +97,7 @@ describe('patch', () => {
   });
 });
 
-describe('a spec as a form', () => {
+describe('conversion between form and spec', () => {
   const rich: ServiceForm = {
     ...EMPTY_FORM,
     image: 'nginx:alpine',
@@ -122,7 +122,7 @@ describe('a spec as a form', () => {
     labels: 'team=shop',
   };
 
-  test('and back is the same form, and the same spec', () => {
+  test('round-trips', () => {
     const { spec } = toSpec(rich);
     const names = (id: string) => id;
     expect(fromSpec(spec, names)).toEqual(rich);
@@ -136,7 +136,7 @@ describe('a spec as a form', () => {
     expect(patch).toEqual({ mode: { replicas: 9 } });
   });
 
-  test('what the form cannot show is never touched', () => {
+  test('leaves fields that the form does not cover unchanged', () => {
     const { spec } = toSpec(rich);
     const exotic = {
       ...spec,

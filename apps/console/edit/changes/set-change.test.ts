@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { setChange } from './set-change.ts';
 
-test('of a list whose order says nothing, only what differs is told', () => {
+test('reports only the differing entries of an unordered list', () => {
   const before = ['TZ=UTC', 'LEVEL=info', 'OLD=1'];
   const after = ['LEVEL=debug', 'TZ=UTC'];
   expect(setChange('task.container.env', before, after)).toEqual({
@@ -15,6 +15,6 @@ test.each([
   ['the words of a command', 'task.container.args', ['-a', '-b'], ['-b', '-c']],
   ['a list that is new', 'task.container.env', undefined, ['A=1']],
   ['another order', 'task.container.env', ['A=1', 'B=2'], ['B=2', 'A=1']],
-])('%s are told whole', (_name, path, before, after) => {
+])('returns undefined for %s', (_name, path, before, after) => {
   expect(setChange(path, before, after)).toBeUndefined();
 });

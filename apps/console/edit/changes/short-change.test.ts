@@ -9,6 +9,6 @@ test.each([
   ['A=1', 'A=1\nB=2', undefined],
   ['', '256M', undefined],
   [[], [1], undefined],
-])('%j that became %j is told as %j', (before, after, told) => {
+])('formats the change from %j to %j as %j', (before, after, told) => {
   expect(shortChange(before, after)).toBe(told);
 });

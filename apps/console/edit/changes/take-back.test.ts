@@ -5,13 +5,13 @@ import { takeBack } from './take-back.ts';
 
 const spec = (image: string, more: object = {}): object => ({ name: 'web', task: { image, ...more } });
 
-describe('a change is taken back', () => {
-  test('where nothing else happened, to what was there', () => {
+describe('revertChange', () => {
+  test('restores the previous value if nothing else changed', () => {
     const change = { before: spec('a:1'), after: spec('a:2', { env: ['A=1'] }) };
     expect(takeBack(change, change.after)).toEqual({ value: change.before, kept: [] });
   });
 
-  test('without what others changed since', () => {
+  test('keeps later changes to other fields', () => {
     const change = { before: spec('a:1', { env: ['A=1'] }), after: spec('a:2', { env: ['A=2'] }) };
     const now = { ...spec('a:2', { env: ['A=2', 'B=1'], user: '7' }), mode: 5 };
     expect(takeBack(change, now)).toEqual({
@@ -20,7 +20,7 @@ describe('a change is taken back', () => {
     });
   });
 
-  test('but for what was changed again', () => {
+  test('skips fields that were changed again', () => {
     const change = { before: { n: 1, env: ['A=1'] }, after: { n: 2, env: ['A=2'] } };
     expect(takeBack(change, { n: 3, env: ['A=3'] })).toEqual({
       value: { n: 3, env: ['A=3'] },
@@ -28,7 +28,7 @@ describe('a change is taken back', () => {
     });
   });
 
-  test('and a list without names is one field', () => {
+  test('treats a list without named entries as one field', () => {
     const change = { before: { args: ['a'] }, after: { args: ['a', 'b'] } };
     expect(takeBack(change, { args: ['a', 'b'] }).value).toEqual({ args: ['a'] });
     expect(takeBack(change, { args: ['c', 'a', 'b'] })).toEqual({
@@ -37,14 +37,14 @@ describe('a change is taken back', () => {
     });
   });
 
-  test('and a list that the change brought goes, but for what others added', () => {
+  test('removes a list that the change added, but keeps entries added later', () => {
     const change = { before: {}, after: { env: ['A=1'] } };
     expect(takeBack(change, { env: ['A=1'] }).value).toEqual({});
     expect(takeBack(change, { env: ['A=1', 'B=1'] }).value).toEqual({ env: ['B=1'] });
   });
 });
 
-test('taken back at once, any change leaves what was before it', () => {
+test('an immediate revert restores the previous value for any change', () => {
   const value = fc.dictionary(
     fc.constantFrom('a', 'b', 'c'),
     fc.oneof(

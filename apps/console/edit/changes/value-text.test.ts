@@ -12,6 +12,6 @@ test.each([
   ['update.delayNs', 10_000_000_000, '10s'],
   ['update.delayNs', 1_500_000_000, '1500ms'],
   ['update.delayNs', undefined, ''],
-])('%s: %j reads %s', (path, value, text) => {
+])('%s: formats %j as %s', (path, value, text) => {
   expect(valueText(path, value)).toBe(text);
 });

@@ -13,6 +13,6 @@ test.each([
   ['c1/anna/deploy', undefined],
   ['c2/ann/deploy', undefined],
   ['c1/ann/moon', undefined],
-])('the draft %s is gone on with at %j', (key, place) => {
+])('maps the draft key %s to %j', (key, place) => {
   expect(draftPlace(draftOwner('c1', 'ann'), key)).toEqual(place);
 });

@@ -4,7 +4,7 @@ import { isSameData, textOfBase64, toBase64 } from './base64.ts';
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 
-test.each(['', 'a', 'ab', 'abc', 'é\n'])('%j is the same after it was base64', (text) => {
+test.each(['', 'a', 'ab', 'abc', 'é\n'])('round-trips %j', (text) => {
   expect(textOfBase64(toBase64(bytesOf(text)))).toBe(text);
   expect(isSameData(bytesOf(text), toBase64(bytesOf(text)))).toBe(true);
 });
@@ -13,10 +13,10 @@ test.each([
   ['abc', 'abd'],
   ['abc', 'abc\n'],
   ['', 'a'],
-])('%j is not %j', (text, other) => {
+])('%j differs from %j', (text, other) => {
   expect(isSameData(bytesOf(text), toBase64(bytesOf(other)))).toBe(false);
 });
 
-test('bytes that are no text are told from text', () => {
+test('returns undefined for invalid UTF-8', () => {
   expect(textOfBase64(toBase64(Uint8Array.of(0xff, 0xfe)))).toBeUndefined();
 });

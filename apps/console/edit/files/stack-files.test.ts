@@ -29,8 +29,8 @@ function sorted(files: readonly GivenFile[], text = '') {
 
 const WEB = 'services:\n  web:\n    image: nginx\n';
 
-describe('files that are dropped together', () => {
-  test('an override is laid over the compose file, and .env has the values', () => {
+describe('classifyFiles', () => {
+  test('orders the override after the compose file and recognizes .env', () => {
     const files = [
       file('.env', 'A=1'),
       file('compose.override.yaml', `# over compose.yaml\n${WEB}`),
@@ -43,7 +43,7 @@ describe('files that are dropped together', () => {
     });
   });
 
-  test('what the compose file speaks of is no layer and no list of values', () => {
+  test('does not treat referenced files as layers or variable files', () => {
     const text = `${WEB}    env_file: web.env\nconfigs:\n  rules: { file: ./conf/rules.yml }\ninclude: [db.yaml]\n`;
     const files = [
       file('rules.yml', 'groups: []'),
@@ -58,18 +58,18 @@ describe('files that are dropped together', () => {
     });
   });
 
-  test('a file that the text in the editor speaks of comes along, any other compose file takes its place', () => {
+  test('treats a YAML file as a layer unless the editor text references it', () => {
     const text = `${WEB}configs: { rules: { file: rules.yml } }`;
     expect(sorted([file('rules.yml')], text).layers).toEqual([]);
     expect(sorted([file('other.yml')], text).layers).toEqual(['other.yml']);
   });
 });
 
-test('layers become documents of one text', () => {
+test('joins layers into one multi-document text', () => {
   expect(joinLayers([file('a.yaml', 'a: 1'), file('b.yaml', 'b: 2')])).toBe('a: 1\n---\nb: 2');
 });
 
-test('text is read in the encodings that editors write', () => {
+test('decodes UTF-16 with a BOM and rejects invalid UTF-8', () => {
   const utf16 = Uint8Array.from([0xff, 0xfe, 0x61, 0, 0xe9, 0]);
   expect(textOf({ path: 'a', bytes: utf16 })).toBe('aé');
   expect(textOf({ path: 'a', bytes: Uint8Array.from([0xe9, 0x61]) })).toBeUndefined();
@@ -84,11 +84,11 @@ test.each([
   expect(suggestedName(file(path))).toBe(name);
 });
 
-describe('files that the manager asks for', () => {
+describe('files that the manager requests', () => {
   const paths = (placed: readonly (readonly [string, GivenFile])[]) =>
     placed.map(([path, { path: given }]) => `${path} = ${given}`);
 
-  test('are found by their names, with as many of their folders as possible', () => {
+  test('are matched by name and the longest common path suffix', () => {
     const given = [file('web/nginx.conf'), file('api/nginx.conf'), file('app.conf')];
     expect(paths(placeFiles(['./api/nginx.conf', 'conf/app.conf', 'conf/none.conf'], given))).toEqual([
       './api/nginx.conf = api/nginx.conf',
@@ -96,7 +96,7 @@ describe('files that the manager asks for', () => {
     ]);
   });
 
-  test('may be a folder where a service mounts one', () => {
+  test('can be a directory if a service mounts the path', () => {
     const given = [file('site/conf.d/a.conf'), file('site/conf.d/more/b.conf'), file('nginx.conf')];
     expect(paths(placeFiles(['conf.d/', 'nginx.conf/'], given))).toEqual([
       'conf.d/a.conf = site/conf.d/a.conf',
@@ -105,25 +105,25 @@ describe('files that the manager asks for', () => {
     ]);
   });
 
-  test('may be chosen under any name', () => {
+  test('can be picked under any name', () => {
     expect(paths(placeChosen('./page.html', [file('new.html')]))).toEqual(['./page.html = new.html']);
     expect(paths(placeChosen('nginx.conf/', [file('my.conf')]))).toEqual(['nginx.conf = my.conf']);
     expect(paths(placeChosen('conf.d/', [file('my.conf')]))).toEqual(['conf.d/my.conf = my.conf']);
   });
 
-  test('are missed until they are there, but for .env', () => {
+  test('are reported as missing until sent, except for .env', () => {
     const asked = ['.env', 'db/.env', 'conf.d/', 'a.conf', 'b.conf'];
     expect(stillMissing(asked, ['conf.d/x', 'a.conf'])).toEqual(['b.conf']);
   });
 
-  test('are left out once no text speaks of them', () => {
+  test('count as referenced only while a text mentions them', () => {
     const texts = ['volumes: ["./conf.d:/etc/conf.d:ro"]'];
     expect(isSpokenOf('./conf.d/a.conf', texts)).toBe(true);
     expect(isSpokenOf('./other/a.conf', texts)).toBe(false);
   });
 });
 
-test('only values that the texts use are sent', () => {
+test('sends only the variables that the texts use', () => {
   const known = { A: '1', B: '2', C: '3', COMPOSE_PROFILES: 'debug' };
   expect(usedVariables(['image: a:${A}', 'image: b:$B'], known)).toEqual({
     A: '1',
@@ -132,7 +132,7 @@ test('only values that the texts use are sent', () => {
   });
 });
 
-test('the limits are those of the manager', () => {
+test('the size limits match the contract', () => {
   expect(SOURCE_BYTES_MAX).toBe(STACK_SOURCE_BYTES_MAX);
   const takes = (bytes: number) =>
     ENDPOINTS.planStack.body.safeParse({

@@ -18,7 +18,7 @@ test.each([
   expect(splitWords(text)).toEqual(words);
 });
 
-test('quoting a word and splitting it gives it back', () => {
+test('round-trips quoted words', () => {
   fc.assert(
     fc.property(fc.array(fc.string()), (words) => {
       const text = words.map((word) => `'${word.replaceAll("'", `'"'"'`)}'`).join(' ');
@@ -56,7 +56,7 @@ test.each([
   expect(parseDurationField(text)).toBe(ns);
 });
 
-test('base64 goes both ways, whatever the length', () => {
+test('base64 round-trips at any length', () => {
   fc.assert(
     fc.property(fc.string({ maxLength: 200 }), (text) => {
       const bytes = new TextEncoder().encode(text);
@@ -68,7 +68,7 @@ test('base64 goes both ways, whatever the length', () => {
   expect(textOfBase64(Buffer.from([0xff, 0xfe]).toString('base64'))).toBeUndefined();
 });
 
-test('variables are found once each, with their defaults', () => {
+test('finds each variable once, with its default', () => {
   expect(variablesOf('a: ${TAG:-1.0}\nb: $TAG ${KEY:?needed} $$HOME ${X-} ${Y}')).toEqual([
     { name: 'TAG', fallback: '1.0', isRequired: false },
     { name: 'KEY', fallback: undefined, isRequired: true },

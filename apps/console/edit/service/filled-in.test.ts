@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { routes } from '../../navigation/routes.ts';
 import { filledIn } from './filled-in.ts';
 
-test('the edit form opens with what an address proposes, and with nothing else of it', () => {
+test('reads only non-empty resource fields from the URL', () => {
   const address = routes.deploy({
     service: 'web',
     cpuReserved: '0.25',

@@ -9,7 +9,7 @@ const port = (target: string, published: string) =>
   ({ target, published, protocol: 'tcp', mode: 'ingress' }) as const;
 const form = (part: Partial<ServiceForm>): ServiceForm => ({ ...EMPTY_FORM, image: 'web:1', ...part });
 
-describe('two people change one service', () => {
+describe('concurrent edits of a service', () => {
   test.each<[string, Partial<ServiceForm>, Partial<ServiceForm>, Partial<ServiceForm>, Partial<ServiceForm>]>(
     [
       ['variables', { env: 'A=1' }, { env: 'A=1\nTHEIRS=1' }, { env: 'A=2' }, { env: 'A=2\nTHEIRS=1' }],
@@ -31,13 +31,13 @@ describe('two people change one service', () => {
       ],
       ['networks', { networks: ['a'] }, { networks: ['a', 'b'] }, { networks: [] }, { networks: ['b'] }],
     ],
-  )('%s', (_name, base, theirs, mine, expected) => {
+  )('merges %s', (_name, base, theirs, mine, expected) => {
     const { value, conflicts } = rebaseForm(form(base), form(theirs), form(mine));
     expect(value).toEqual(form(expected));
     expect(conflicts).toEqual([]);
   });
 
-  test('one variable changed by both is told, and taking theirs keeps the rest of mine', () => {
+  test('reports a conflict on one variable, and keeps my other variables in their resolution', () => {
     const { value, conflicts } = rebaseForm(
       form({ env: 'A=1' }),
       form({ env: 'A=theirs\nT=1' }),
@@ -48,7 +48,7 @@ describe('two people change one service', () => {
   });
 });
 
-test('no entry that either side added or changed alone is ever lost', () => {
+test('never loses an entry that only one side added or changed', () => {
   const side = fc.dictionary(fc.constantFrom('a', 'b', 'c', 'd'), fc.nat(2), { maxKeys: 4 });
   const lines = (record: Record<string, number>) =>
     Object.entries(record).map(([key, value]) => `${key}=${String(value)}`);

@@ -16,7 +16,7 @@ test.each([
   expect(nameFromImage(image)).toBe(name);
 });
 
-test('an image alone is a whole service, and nothing else is sent', () => {
+test('builds a minimal spec from an image alone', () => {
   const { spec, errors } = toSpec(form({}));
   expect(errors).toEqual([]);
   expect(spec).toEqual({
@@ -26,7 +26,7 @@ test('an image alone is a whole service, and nothing else is sent', () => {
   });
 });
 
-test('a form filled to the brim is a valid spec of the model', () => {
+test('builds a valid spec from a fully filled form', () => {
   const { spec, errors } = toSpec(
     form({
       name: 'shop',

@@ -19,13 +19,13 @@ function propose(marked: string) {
 const labels = (marked: string) => propose(marked).map(({ label }) => label);
 
 describe('keys', () => {
-  test('that are there are not proposed again, and required ones come first', () => {
+  test('omits existing keys and lists required keys first', () => {
     expect(labels('services:\n  web:\n    |\n')[0]).toBe('image');
     expect(labels(`${WEB}    |\n`)).not.toContain('image');
     expect(labels(`${WEB}    |\n`)).toContain('deploy');
   });
 
-  test('that no cluster takes are not proposed', () => {
+  test('omits unsupported keys', () => {
     expect(labels(`${WEB}    |\n`)).not.toContain('provider');
   });
 
@@ -33,7 +33,7 @@ describe('keys', () => {
     ['deploy', 'deploy:\n      '],
     ['ports', 'ports:\n      - '],
     ['tty', 'tty: '],
-  ])('%s comes with the start of what it holds', (key, insert) => {
+  ])('inserts %s with the start of its value', (key, insert) => {
     expect(propose(`${WEB}    |\n`).find(({ label }) => label === key)?.insert).toBe(insert);
     expect(propose(`${WEB}    |: x\n`).find(({ label }) => label === key)?.insert).toBe(key);
   });
@@ -52,11 +52,11 @@ test.each([
   expect(labels(marked)).toContain(label);
 });
 
-test('a value that is whole has nothing to add, so that Enter ends the line', () => {
+test('suggests nothing for a complete value, so that Enter ends the line', () => {
   expect(labels(`${WEB}    deploy:\n      mode: global|\n`)).toEqual([]);
 });
 
-describe('what the cluster has is declared where it is used', () => {
+describe('declares a cluster object as external', () => {
   const apply = (text: string) => {
     const { at, insert } = declaration(text, 'secrets', 'tls_key') ?? { at: 0, insert: '' };
     return text.slice(0, at) + insert + text.slice(at);

@@ -10,7 +10,7 @@ function spotIn(marked: string): ReturnType<typeof spotAt> {
 
 const WEB = 'services:\n  web:\n    image: nginx\n';
 
-describe('a key that is typed', () => {
+describe('cursor in a key', () => {
   test.each([
     ['on a line of its own', `${WEB}    rep|`, 'services.web', ['image']],
     ['on an empty line', `${WEB}    |\n`, 'services.web', ['image']],
@@ -58,14 +58,14 @@ describe('a key that is typed', () => {
     expect(spot?.path.join('.')).toBe(path);
   });
 
-  test('is replaced whole, and keeps its colon', () => {
+  test('covers the entire key and detects its colon', () => {
     const spot = spotIn(`${WEB}    re|plica: 2\n`);
     expect(spot).toMatchObject({ typed: 're', hasColon: true, isAlone: false });
     expect((spot?.to ?? 0) - (spot?.from ?? 0)).toBe('replica'.length);
   });
 });
 
-describe('a value that is typed', () => {
+describe('cursor in a value', () => {
   test.each([
     ['after its key', `${WEB}    restart: al|\n`, 'services.web.restart'],
     ['not begun', `${WEB}    restart: |\n`, 'services.web.restart'],
@@ -79,7 +79,7 @@ describe('a value that is typed', () => {
     expect(spot?.path.join('.')).toBe(path);
   });
 
-  test('an item of a list may become a mapping or stay a single value', () => {
+  test('a list item can become a mapping or stay a scalar', () => {
     expect(spotIn(`${WEB}    networks:\n      - fr|\n`)).toMatchObject({
       kind: 'key',
       isAlone: true,
@@ -93,17 +93,17 @@ test.each([
   ['a comment after a value', 'services:\n  web:\n    image: nginx # st|\n'],
   ['a block of text', 'configs:\n  page:\n    content: |-\n      im|\n'.replace('|-', '>-')],
   ['the middle of a sentence', `${WEB}    command: nginx -g da|\n`],
-])('nothing is known within %s', (_name, marked) => {
+])('returns undefined in %s', (_name, marked) => {
   expect(spotIn(marked)).toBeUndefined();
 });
 
-test('the key under the pointer, with the way to it', () => {
+test('finds the key at an offset, with its path', () => {
   const text = `${WEB}    deploy: {replicas: 2}\n`;
   expect(keySpotAt(text, text.indexOf('plicas'))?.path).toEqual(['services', 'web', 'deploy', 'replicas']);
   expect(keySpotAt(text, text.indexOf('nginx') + 1)).toBeUndefined();
 });
 
-test('the outline has what a file declares, while it is typed too', () => {
+test('outlines an incomplete file', () => {
   const text = `${WEB}  db:\n    image: x\nvolumes:\n  data:\nsecr`;
   expect(outlineOf(text).map(({ section, name }) => `${section}.${name}`)).toEqual([
     'services.web',
