@@ -24,25 +24,25 @@ const SHARED_FOLDERS = ['kernel', 'model', 'contract', 'compose', 'reasons', 'te
   (name) => `../../libs/${name}/src`,
 );
 
-function filesUnder(folder: string): string[] {
+function listFiles(folder: string): string[] {
   return readdirSync(folder)
     .sort()
     .map((name) => join(folder, name))
-    .flatMap((path) => (statSync(path).isDirectory() ? filesUnder(path) : [path]));
+    .flatMap((path) => (statSync(path).isDirectory() ? listFiles(path) : [path]));
 }
 
 /** Returns a hash of the sources, so that the build ID is reproducible across machines. */
-function buildName(): string {
+function computeBuildId(): string {
   const hash = createHash('sha256');
   for (const folder of [...SOURCE_FOLDERS, ...SHARED_FOLDERS]) {
-    for (const path of filesUnder(join(import.meta.dirname, folder))) {
+    for (const path of listFiles(join(import.meta.dirname, folder))) {
       hash.update(readFileSync(path));
     }
   }
   return hash.digest('hex').slice(0, 12);
 }
 
-const build = buildName();
+const build = computeBuildId();
 
 const config: NextConfig = {
   output: 'export',

@@ -1,6 +1,6 @@
 import type { BodyOf, Operation, ParamsOf, QueryOf, ResponseOf } from '@skep/contract';
 
-import { address, request } from './http.ts';
+import { apiUrl, request } from './http.ts';
 import { endpointOf } from './operations.ts';
 
 export interface CallOptions<O extends Operation> {
@@ -31,9 +31,9 @@ export async function call<O extends Operation>(
 }
 
 /** Returns the URL of a `GET` operation, for download links. */
-export function linkTo<O extends Operation>(
+export function operationUrl<O extends Operation>(
   operation: O,
   { params, query }: { readonly params: ParamsOf<O>; readonly query?: QueryOf<O> },
 ): string {
-  return address(fillPath(endpointOf(operation)[1], params), query);
+  return apiUrl(fillPath(endpointOf(operation)[1], params), query);
 }

@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
 
-import { linkTo } from './call.ts';
-import { address } from './http.ts';
+import { operationUrl } from './call.ts';
+import { apiUrl } from './http.ts';
 
 test('encodes an array as repeated query parameters', () => {
-  expect(address('/images', { node: ['a b', 'c'], unused: true, name: undefined })).toBe(
+  expect(apiUrl('/images', { node: ['a b', 'c'], unused: true, name: undefined })).toBe(
     '/api/v1/images?node=a+b&node=c&unused=true',
   );
 });
 
 test('escapes special characters in a download URL', () => {
   const query = { node: 'n', path: '/50% off & more.txt' };
-  expect(linkTo('downloadVolumeFile', { params: { volume: 'a/b' }, query })).toBe(
+  expect(operationUrl('downloadVolumeFile', { params: { volume: 'a/b' }, query })).toBe(
     '/api/v1/volumes/a%2Fb/file?node=n&path=%2F50%25+off+%26+more.txt',
   );
 });

@@ -47,12 +47,12 @@ export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 let signIn: (() => Promise<void>) | undefined;
 
 /** Registers the handler for an expired session. Its promise resolves after the user has signed in again. */
-export function onUnauthenticated(ask: (() => Promise<void>) | undefined): void {
-  signIn = ask;
+export function onUnauthenticated(handler: (() => Promise<void>) | undefined): void {
+  signIn = handler;
 }
 
 /** Returns the URL of an API path. */
-export function address(path: string, query: Query = {}): string {
+export function apiUrl(path: string, query: Query = {}): string {
   const search = new URLSearchParams();
   for (const [key, value] of Object.entries(query)) {
     for (const each of typeof value === 'object' ? value : [value]) {
@@ -79,7 +79,7 @@ async function send(method: Method, path: string, options: RequestOptions): Prom
     headers['if-match'] = `"${String(options.ifMatch)}"`;
   }
   try {
-    return await fetch(address(path, options.query), {
+    return await fetch(apiUrl(path, options.query), {
       method,
       headers,
       credentials: 'same-origin',
@@ -105,8 +105,8 @@ async function toProblem(response: Response): Promise<Problem> {
   const requestId = response.headers.get('x-request-id');
   try {
     const body: unknown = await response.json();
-    const found = typeof body === 'object' && body !== null ? (body as Partial<Problem>) : {};
-    return { ...fallback, ...(requestId === null ? {} : { requestId }), ...found };
+    const problem = typeof body === 'object' && body !== null ? (body as Partial<Problem>) : {};
+    return { ...fallback, ...(requestId === null ? {} : { requestId }), ...problem };
   } catch {
     return requestId === null ? fallback : { ...fallback, requestId };
   }

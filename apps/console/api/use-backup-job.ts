@@ -6,8 +6,8 @@ import type { BackupJobView, BodyOf } from '@skep/contract';
 
 import { call } from './call.ts';
 import { ApiError } from './http.ts';
-import { useAction } from './use-call.ts';
-import { usePolled } from './use-polled.ts';
+import { useMutation } from './use-call.ts';
+import { usePolling } from './use-polled.ts';
 
 const INTERVAL_MS = 500;
 
@@ -28,13 +28,13 @@ export interface BackupJob {
 export function useBackupJob(onEnd: () => void): BackupJob {
   const [job, setJob] = useState<BackupJobView>();
   const [isLost, setLost] = useState(false);
-  const starting = useAction(async (body: BodyOf<'startBackupJob'>) => {
+  const starting = useMutation(async (body: BodyOf<'startBackupJob'>) => {
     setJob(undefined);
     setLost(false);
     setJob((await call('startBackupJob', { body })).item);
   });
   const activeId = job?.state === 'queued' || job?.state === 'running' ? job.id : undefined;
-  const polled = usePolled(
+  const polled = usePolling(
     activeId,
     async (signal) => {
       try {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { answerOf } from './use-call.ts';
+import { currentData } from './use-call.ts';
 
 test.each([
   ['an answer', { data: 'plan', error: undefined, isLoading: false }, 'plan'],
@@ -15,6 +15,6 @@ test.each([
     undefined,
   ],
   ['nothing yet', { data: undefined, error: undefined, isLoading: true }, undefined],
-])('currentData of %s', (_name, asked, answer) => {
-  expect(answerOf<string>(asked)).toBe(answer);
+])('currentData of %s', (_name, result, expected) => {
+  expect(currentData<string>(result)).toBe(expected);
 });

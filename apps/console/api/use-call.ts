@@ -3,7 +3,7 @@
 import { useCallback, useEffect, useRef, useState } from 'react';
 
 /** The state of a query. `data` keeps the previous response while a new one is loading. */
-export interface Asked<T> {
+export interface QueryResult<T> {
   readonly data: T | undefined;
   readonly error: unknown;
   readonly isLoading: boolean;
@@ -11,7 +11,7 @@ export interface Asked<T> {
 }
 
 /** Returns the data for the current key. Returns `undefined` while loading or after an error, when `data` is stale. */
-export function answerOf<T>({ data, error, isLoading }: Omit<Asked<T>, 'reload'>): T | undefined {
+export function currentData<T>({ data, error, isLoading }: Omit<QueryResult<T>, 'reload'>): T | undefined {
   return isLoading || error !== undefined ? undefined : data;
 }
 
@@ -19,7 +19,10 @@ export function answerOf<T>({ data, error, isLoading }: Omit<Asked<T>, 'reload'>
  * Fetches when `key` changes and on `reload`. Use it for data that the stream does not carry, such as history and
  * tokens. Late responses for a previous key are discarded.
  */
-export function useAsk<T>(key: string | undefined, ask: (signal: AbortSignal) => Promise<T>): Asked<T> {
+export function useQuery<T>(
+  key: string | undefined,
+  fetcher: (signal: AbortSignal) => Promise<T>,
+): QueryResult<T> {
   const [state, setState] = useState<{
     readonly key: string | undefined;
     readonly data?: T;
@@ -27,10 +30,10 @@ export function useAsk<T>(key: string | undefined, ask: (signal: AbortSignal) =>
   }>({
     key: undefined,
   });
-  const [turn, setTurn] = useState(0);
-  const latest = useRef(ask);
+  const [reloadCount, setReloadCount] = useState(0);
+  const latest = useRef(fetcher);
   useEffect(() => {
-    latest.current = ask;
+    latest.current = fetcher;
   });
   useEffect(() => {
     if (key === undefined) {
@@ -52,10 +55,10 @@ export function useAsk<T>(key: string | undefined, ask: (signal: AbortSignal) =>
     return () => {
       controller.abort();
     };
-  }, [key, turn]);
+  }, [key, reloadCount]);
   const reload = useCallback(() => {
     setState((old) => ({ ...old, key: undefined, error: undefined }));
-    setTurn((old) => old + 1);
+    setReloadCount((old) => old + 1);
   }, []);
   return {
     data: state.data,
@@ -65,7 +68,7 @@ export function useAsk<T>(key: string | undefined, ask: (signal: AbortSignal) =>
   };
 }
 
-export interface Action<A extends readonly unknown[], T> {
+export interface Mutation<A extends readonly unknown[], T> {
   readonly run: (...args: A) => Promise<T | undefined>;
   readonly isBusy: boolean;
   readonly error: unknown;
@@ -76,12 +79,14 @@ export interface Action<A extends readonly unknown[], T> {
  * Wraps a write request with busy and error state. `run` resolves to `undefined` on failure, and the error stays until
  * the next attempt.
  */
-export function useAction<A extends readonly unknown[], T>(act: (...args: A) => Promise<T>): Action<A, T> {
+export function useMutation<A extends readonly unknown[], T>(
+  mutate: (...args: A) => Promise<T>,
+): Mutation<A, T> {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
-  const latest = useRef(act);
+  const latest = useRef(mutate);
   useEffect(() => {
-    latest.current = act;
+    latest.current = mutate;
   });
   const run = useCallback(async (...args: A) => {
     setBusy(true);

@@ -7,11 +7,11 @@ import type { ResponseOf } from '@skep/contract';
 import { useLive } from '../live/live.tsx';
 import type { EventRow } from '../live/rows.ts';
 import { call } from './call.ts';
-import { useAsk, type Asked } from './use-call.ts';
+import { useQuery, type QueryResult } from './use-call.ts';
 
 const REFRESH_MS = 2_000;
 
-export interface EventsWanted {
+export interface EventFilter {
   readonly limit: number;
   readonly target?: string;
   /** Kinds of the target object. */
@@ -25,18 +25,18 @@ export interface EventsWanted {
   readonly mine?: boolean;
 }
 
-export interface EventQuery extends EventsWanted {
+export interface EventQuery extends EventFilter {
   readonly refreshMs?: number;
 }
 
 export type EventPage = ResponseOf<'listEvents'>;
 
 /** Fetches the newest page of events, or the page before the event with the ID `cursor`. */
-export function askEvents(
-  { kind, action, severity, ...rest }: EventsWanted,
-  more: { readonly cursor?: string; readonly signal?: AbortSignal },
+export function fetchEvents(
+  { kind, action, severity, ...rest }: EventFilter,
+  options: { readonly cursor?: string; readonly signal?: AbortSignal },
 ): Promise<EventPage> {
-  const { cursor, signal } = more;
+  const { cursor, signal } = options;
   return call('listEvents', {
     query: {
       ...rest,
@@ -50,26 +50,26 @@ export function askEvents(
 }
 
 /** Queries the newest events, untranslated. Refetches after the cluster state changes, at most once per `refreshMs`. */
-export function useEventRows({ refreshMs = REFRESH_MS, ...query }: EventQuery): Asked<EventPage> {
+export function useEventRows({ refreshMs = REFRESH_MS, ...query }: EventQuery): QueryResult<EventPage> {
   const { store } = useLive();
-  const asked = useAsk(JSON.stringify(query), (signal) => askEvents(query, { signal }));
-  const { reload } = asked;
+  const result = useQuery(JSON.stringify(query), (signal) => fetchEvents(query, { signal }));
+  const { reload } = result;
   // Subscribes to the store directly, so that a cluster change does not rerender the page.
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
-    const askSoon = () => {
+    const scheduleReload = () => {
       timer ??= setTimeout(() => {
         timer = undefined;
         reload();
       }, refreshMs);
     };
     // The latest change may not be in the history yet.
-    askSoon();
-    const unsubscribe = store.subscribe('rev', askSoon);
+    scheduleReload();
+    const unsubscribe = store.subscribe('rev', scheduleReload);
     return () => {
       unsubscribe();
       clearTimeout(timer);
     };
   }, [store, reload, refreshMs]);
-  return asked;
+  return result;
 }

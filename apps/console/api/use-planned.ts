@@ -1,20 +1,20 @@
 'use client';
 
-import { useAsk, type Asked } from './use-call.ts';
+import { useQuery, type QueryResult } from './use-call.ts';
 
 /**
  * Debounced query for the plan of a change. The previous plan stays visible while loading. It is cleared after an error
  * or without a key, because it would be misleading.
  */
-export function usePlanned<T>(
+export function usePlanQuery<T>(
   key: string | undefined,
-  ask: (signal: AbortSignal) => Promise<T>,
-  afterMs: number,
-): Asked<T> {
-  const asked = useAsk<T>(key, async (signal) => {
-    await new Promise((resolve) => setTimeout(resolve, afterMs));
+  fetcher: (signal: AbortSignal) => Promise<T>,
+  debounceMs: number,
+): QueryResult<T> {
+  const result = useQuery<T>(key, async (signal) => {
+    await new Promise((resolve) => setTimeout(resolve, debounceMs));
     signal.throwIfAborted();
-    return ask(signal);
+    return fetcher(signal);
   });
-  return key === undefined || asked.error !== undefined ? { ...asked, data: undefined } : asked;
+  return key === undefined || result.error !== undefined ? { ...result, data: undefined } : result;
 }

@@ -3,7 +3,7 @@
 import { useCallback, useEffect, useRef, useState } from 'react';
 
 /** The last successful response of a polling query, and the error of the last attempt. */
-export interface Polled<T> {
+export interface PollingResult<T> {
   readonly data: T | undefined;
   readonly error: unknown;
   /** Refetches immediately. */
@@ -14,18 +14,18 @@ export interface Polled<T> {
  * Fetches when `key` changes, and again `intervalMs(data)` after each response, while the page is visible. Use it for
  * data that changes without a stream update.
  */
-export function usePolled<T>(
+export function usePolling<T>(
   key: string | undefined,
-  ask: (signal: AbortSignal) => Promise<T>,
-  everyMs: (data: T | undefined) => number,
-): Polled<T> {
+  fetcher: (signal: AbortSignal) => Promise<T>,
+  intervalMs: (data: T | undefined) => number,
+): PollingResult<T> {
   const [state, setState] = useState<{ readonly key?: string; readonly data?: T; readonly error?: unknown }>(
     {},
   );
-  const [turn, setTurn] = useState(0);
-  const latest = useRef({ ask, everyMs });
+  const [reloadCount, setReloadCount] = useState(0);
+  const latest = useRef({ ask: fetcher, everyMs: intervalMs });
   useEffect(() => {
-    latest.current = { ask, everyMs };
+    latest.current = { ask: fetcher, everyMs: intervalMs };
   });
   useEffect(() => {
     if (key === undefined) {
@@ -35,45 +35,45 @@ export function usePolled<T>(
     const { signal } = controller;
     let timer: ReturnType<typeof setTimeout> | undefined;
     let isDue = false;
-    const next = (data: T | undefined) => {
+    const scheduleNext = (data: T | undefined) => {
       timer = setTimeout(() => {
         isDue = true;
-        askIfSeen();
+        pollIfVisible();
       }, latest.current.everyMs(data));
     };
-    const askNow = () => {
+    const poll = () => {
       isDue = false;
       latest.current.ask(signal).then(
         (data) => {
           if (!signal.aborted) {
             setState({ key, data });
-            next(data);
+            scheduleNext(data);
           }
         },
         (error: unknown) => {
           if (!signal.aborted) {
             setState((old) => (old.key === key ? { ...old, error } : { key, error }));
-            next(undefined);
+            scheduleNext(undefined);
           }
         },
       );
     };
-    const askIfSeen = () => {
+    const pollIfVisible = () => {
       if (isDue && !document.hidden) {
-        askNow();
+        poll();
       }
     };
-    askNow();
-    document.addEventListener('visibilitychange', askIfSeen);
+    poll();
+    document.addEventListener('visibilitychange', pollIfVisible);
     return () => {
       controller.abort();
       clearTimeout(timer);
-      document.removeEventListener('visibilitychange', askIfSeen);
+      document.removeEventListener('visibilitychange', pollIfVisible);
     };
-  }, [key, turn]);
+  }, [key, reloadCount]);
   const reload = useCallback(() => {
-    setTurn((old) => old + 1);
+    setReloadCount((old) => old + 1);
   }, []);
-  const isHere = state.key === key;
-  return { data: isHere ? state.data : undefined, error: isHere ? state.error : undefined, reload };
+  const isCurrent = state.key === key;
+  return { data: isCurrent ? state.data : undefined, error: isCurrent ? state.error : undefined, reload };
 }

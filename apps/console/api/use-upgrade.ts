@@ -3,19 +3,19 @@
 import type { UpgradeView } from '@skep/contract';
 
 import { call } from './call.ts';
-import { usePolled, type Polled } from './use-polled.ts';
+import { usePolling, type PollingResult } from './use-polled.ts';
 
-const PACE_MS = 10_000;
-const RUNNING_PACE_MS = 1_500;
+const IDLE_INTERVAL_MS = 10_000;
+const RUNNING_INTERVAL_MS = 1_500;
 
 /** Polls the cluster's most recent upgrade, if any. */
-export function useUpgrade(): Polled<{ readonly upgrade: UpgradeView | undefined }> {
-  return usePolled(
+export function useUpgrade(): PollingResult<{ readonly upgrade: UpgradeView | undefined }> {
+  return usePolling(
     'upgrade',
     async (signal) => {
       const { item } = await call('getUpgrade', { signal });
       return { upgrade: item };
     },
-    (answer) => (answer?.upgrade?.state === 'running' ? RUNNING_PACE_MS : PACE_MS),
+    (data) => (data?.upgrade?.state === 'running' ? RUNNING_INTERVAL_MS : IDLE_INTERVAL_MS),
   );
 }

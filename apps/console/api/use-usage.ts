@@ -5,14 +5,14 @@ import { useMemo } from 'react';
 import type { NodeUsage, ServiceUsage, TaskUsage } from '@skep/contract';
 
 import { call } from './call.ts';
-import { usePolled } from './use-polled.ts';
+import { usePolling } from './use-polled.ts';
 
 /** The shortest reporting interval of a node. */
-const PACE_MIN_MS = 10_000;
+const INTERVAL_MIN_MS = 10_000;
 /** More than a page of the console can show. */
 const TASKS_MAX = 10_000;
 
-export type ContainerUse = NonNullable<TaskUsage['usage']>;
+export type ContainerUsage = NonNullable<TaskUsage['usage']>;
 
 interface Measured {
   readonly id: string;
@@ -27,9 +27,9 @@ export interface Usage<T> {
 }
 
 /** Returns the polling interval: the shortest reporting interval among the items. */
-function paceOf(page: { readonly items: readonly Measured[] } | undefined): number {
-  const paces = page?.items.flatMap(({ usage }) => (usage === undefined ? [] : [usage.intervalMs])) ?? [];
-  return Math.max(PACE_MIN_MS, Math.min(...(paces.length === 0 ? [PACE_MIN_MS] : paces)));
+function pollIntervalMs(page: { readonly items: readonly Measured[] } | undefined): number {
+  const intervals = page?.items.flatMap(({ usage }) => (usage === undefined ? [] : [usage.intervalMs])) ?? [];
+  return Math.max(INTERVAL_MIN_MS, Math.min(...(intervals.length === 0 ? [INTERVAL_MIN_MS] : intervals)));
 }
 
 /**
@@ -38,9 +38,9 @@ function paceOf(page: { readonly items: readonly Measured[] } | undefined): numb
  */
 function useUsage<T extends Measured>(
   key: string | undefined,
-  ask: (signal: AbortSignal) => Promise<{ readonly items: readonly T[] }>,
+  fetcher: (signal: AbortSignal) => Promise<{ readonly items: readonly T[] }>,
 ): Usage<T> {
-  const { data, error } = usePolled(key, ask, paceOf);
+  const { data, error } = usePolling(key, fetcher, pollIntervalMs);
   return useMemo(() => {
     const all = error === undefined ? (data?.items ?? []) : [];
     const byId = new Map(all.map((item) => [item.id, item]));
@@ -63,8 +63,8 @@ export function useServiceUsage(id?: string): Usage<ServiceUsage> {
 }
 
 /** Polls the usage of every running task while enabled. */
-export function useAllTaskUsage(isWanted: boolean): Usage<TaskUsage> {
-  return useUsage(isWanted ? 'tasks' : undefined, (signal) =>
+export function useAllTaskUsage(isEnabled: boolean): Usage<TaskUsage> {
+  return useUsage(isEnabled ? 'tasks' : undefined, (signal) =>
     call('listTaskUsage', { query: { limit: TASKS_MAX }, signal }),
   );
 }

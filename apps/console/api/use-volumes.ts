@@ -6,10 +6,10 @@ import type { ResponseOf, VolumeTransferView } from '@skep/contract';
 
 import { useRows } from '../live/live.tsx';
 import { call } from './call.ts';
-import { usePolled, type Polled } from './use-polled.ts';
+import { usePolling, type PollingResult } from './use-polled.ts';
 
-export type Placements = Polled<ResponseOf<'listVolumePlacements'>>;
-export type Transfers = Polled<ResponseOf<'listVolumeTransfers'>>;
+export type Placements = PollingResult<ResponseOf<'listVolumePlacements'>>;
+export type Transfers = PollingResult<ResponseOf<'listVolumeTransfers'>>;
 
 const IDLE_INTERVAL_MS = 10_000;
 const ACTIVE_INTERVAL_MS = 1_000;
@@ -34,7 +34,7 @@ export function usePlacements({ volume, node }: { volume?: string; node?: string
     ...(volume === undefined || volume === '' ? {} : { volume }),
     ...(node === undefined ? {} : { node }),
   };
-  const placements = usePolled(
+  const placements = usePolling(
     JSON.stringify(query),
     (signal) => call('listVolumePlacements', { query, signal }),
     () => IDLE_INTERVAL_MS,
@@ -47,7 +47,7 @@ export function usePlacements({ volume, node }: { volume?: string; node?: string
 
 /** Polls moves and restores, faster while one is active. Calls `onPhaseChange` when one starts, advances or ends. */
 export function useTransfers(onPhaseChange: () => void): Transfers {
-  const transfers: Transfers = usePolled(
+  const transfers: Transfers = usePolling(
     'transfers',
     (signal) => call('listVolumeTransfers', { signal }),
     (data) => (data?.items.some(isActive) === true ? ACTIVE_INTERVAL_MS : IDLE_INTERVAL_MS),

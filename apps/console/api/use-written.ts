@@ -9,15 +9,15 @@ export const HISTORY_LAG_MS = 1_500;
  * Returns true once `version` has been unchanged for the history lag. The history is written asynchronously, so callers
  * refetch when this turns true.
  */
-export function useWritten(version: number | undefined): boolean {
-  const [written, setWritten] = useState<number>();
+export function useHistoryCaughtUp(version: number | undefined): boolean {
+  const [settledVersion, setSettledVersion] = useState<number>();
   useEffect(() => {
     const timer = setTimeout(() => {
-      setWritten(version);
+      setSettledVersion(version);
     }, HISTORY_LAG_MS);
     return () => {
       clearTimeout(timer);
     };
   }, [version]);
-  return written === version;
+  return settledVersion === version;
 }

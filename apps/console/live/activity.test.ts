@@ -60,6 +60,6 @@ test('does not match the event of an earlier rollout or of another service', () 
   expect(endingOf(ended, older)).toBeUndefined();
   const resumed = event('web', 'rollout.resumed', 55);
   expect(endingOf(ended, [resumed, ...older])).toBeUndefined();
-  const own = event('web', 'rollout.completed', 70);
-  expect(endingOf(ended, [own, resumed, ...older])).toBe(own);
+  const matching = event('web', 'rollout.completed', 70);
+  expect(endingOf(ended, [matching, resumed, ...older])).toBe(matching);
 });

@@ -2,8 +2,8 @@
 
 import { useTranslations } from 'use-intl';
 
-import { nameField } from '../../edit/changes/field-words.ts';
-import { setChange } from '../../edit/changes/set-change.ts';
+import { fieldLabel } from '../../edit/changes/field-words.ts';
+import { diffSet } from '../../edit/changes/set-change.ts';
 import { valueText } from '../../edit/changes/value-text.ts';
 
 interface ChangeLineProps {
@@ -17,7 +17,7 @@ interface ChangeLineProps {
 /** Shows the old and new value of one field. For unordered lists, it shows only the entries that differ. */
 export function ChangeLine({ path, before, after, isOwnName = false }: ChangeLineProps) {
   const t = useTranslations('plan');
-  const items = setChange(path, before, after);
+  const items = diffSet(path, before, after);
   const asText = (value: unknown) => valueText(path, value);
   const asList = (values: readonly unknown[]) => values.map((value) => asText(value)).join(', ');
   const from = items === undefined ? asText(before) : asList(items.removed);
@@ -49,13 +49,13 @@ export function ChangeLine({ path, before, after, isOwnName = false }: ChangeLin
 /** Shows the field's label, or its path if it has none. */
 function FieldName({ path }: { readonly path: string }) {
   const t = useTranslations('plan');
-  const named = nameField(path);
-  return named === undefined ? (
+  const field = fieldLabel(path);
+  return field === undefined ? (
     <span className="mono">{path}</span>
   ) : (
     <>
-      {t(`fields.${named.word}`)}
-      {named.part === '' ? null : <span className="mono">{` ${named.part}`}</span>}
+      {t(`fields.${field.word}`)}
+      {field.part === '' ? null : <span className="mono">{` ${field.part}`}</span>}
     </>
   );
 }

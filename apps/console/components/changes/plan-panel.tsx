@@ -82,7 +82,7 @@ export function Changes({ changes }: { readonly changes: readonly FieldChange[] 
 export const isDrifted = ({ drift = [] }: PlanAction) => drift.length > 0;
 
 /** Lists the services whose drift the plan does not revert. */
-function Drifted({ actions }: { readonly actions: readonly PlanAction[] }) {
+function DriftList({ actions }: { readonly actions: readonly PlanAction[] }) {
   const t = useTranslations('plan');
   return (
     <div>
@@ -102,14 +102,14 @@ function Drifted({ actions }: { readonly actions: readonly PlanAction[] }) {
   );
 }
 
-interface RemarkProps {
+interface DiagnosticLineProps {
   readonly remark: FieldProblem;
   readonly family: 'bad' | 'warn';
   readonly onGo: PlanPanelProps['onGo'];
 }
 
 /** Shows one blocker or warning, with a link to its position in the source. */
-function RemarkLine({ remark: { line, column = 1, path, message }, family, onGo }: RemarkProps) {
+function DiagnosticLine({ remark: { line, column = 1, path, message }, family, onGo }: DiagnosticLineProps) {
   const t = useTranslations('plan');
   return (
     <li className="flex gap-2">
@@ -139,7 +139,7 @@ function RemarkLine({ remark: { line, column = 1, path, message }, family, onGo 
   );
 }
 
-export function Remarks({
+export function Diagnostics({
   remarks,
   family,
   onGo,
@@ -151,7 +151,7 @@ export function Remarks({
   return remarks.length === 0 ? null : (
     <ul className="space-y-1">
       {remarks.map((remark) => (
-        <RemarkLine
+        <DiagnosticLine
           key={`${String(remark.line)} ${String(remark.column)} ${remark.path} ${remark.message}`}
           remark={remark}
           family={family}
@@ -163,10 +163,10 @@ export function Remarks({
 }
 
 /** Returns whether this is an unplaceable-task warning that the service's action already shows. */
-function isTold({ code, message }: FieldProblem, acting: readonly PlanAction[]): boolean {
+function isShownWithAction({ code, message }: FieldProblem, changed: readonly PlanAction[]): boolean {
   return (
     code === 'unplaceable' &&
-    acting.some(({ name, waiting }) => waiting !== undefined && message.startsWith(`${name}: `))
+    changed.some(({ name, waiting }) => waiting !== undefined && message.startsWith(`${name}: `))
   );
 }
 
@@ -179,37 +179,37 @@ interface PlanPanelProps {
 /** Shows a preview of a change, resource by resource. */
 export function PlanPanel({ plan, onGo }: PlanPanelProps) {
   const t = useTranslations('plan');
-  const acting = plan.actions.filter((action) => action.op !== 'keep');
+  const changed = plan.actions.filter((action) => action.op !== 'keep');
   const drifted = plan.actions.filter(isDrifted);
-  const kept = plan.actions.filter((action) => action.op === 'keep' && !drifted.includes(action));
+  const unchanged = plan.actions.filter((action) => action.op === 'keep' && !drifted.includes(action));
   const { tasksStarted, tasksRestarted, tasksStopped } = plan.impact;
   return (
     <div className="space-y-3">
-      <Remarks remarks={plan.blockers} family="bad" onGo={onGo} />
-      {acting.length === 0 && plan.blockers.length === 0 ? (
+      <Diagnostics remarks={plan.blockers} family="bad" onGo={onGo} />
+      {changed.length === 0 && plan.blockers.length === 0 ? (
         <p className="flex items-center gap-2 text-muted">
           <StateGlyph glyph="complete" family="ok" />
           {t('nothing')}
         </p>
       ) : (
         <ul>
-          {acting.map((action) => (
+          {changed.map((action) => (
             <ActionLine
               key={`${action.kind} ${action.name}`}
               action={action}
-              isAlone={acting.filter(({ kind }) => kind === 'service').length === 1}
+              isAlone={changed.filter(({ kind }) => kind === 'service').length === 1}
             />
           ))}
         </ul>
       )}
-      {drifted.length === 0 ? null : <Drifted actions={drifted} />}
-      {kept.length === 0 || acting.length === 0 ? null : <Kept actions={kept} />}
-      <Remarks
-        remarks={plan.warnings.filter((warning) => !isTold(warning, acting))}
+      {drifted.length === 0 ? null : <DriftList actions={drifted} />}
+      {unchanged.length === 0 || changed.length === 0 ? null : <UnchangedList actions={unchanged} />}
+      <Diagnostics
+        remarks={plan.warnings.filter((warning) => !isShownWithAction(warning, changed))}
         family="warn"
         onGo={onGo}
       />
-      {acting.length === 0 ? null : (
+      {changed.length === 0 ? null : (
         <p className="border-t border-line pt-2 font-medium figures">
           {t('impact', { started: tasksStarted, restarted: tasksRestarted, stopped: tasksStopped })}
         </p>
@@ -218,7 +218,7 @@ export function PlanPanel({ plan, onGo }: PlanPanelProps) {
   );
 }
 
-function Kept({ actions }: { readonly actions: readonly PlanAction[] }) {
+function UnchangedList({ actions }: { readonly actions: readonly PlanAction[] }) {
   const t = useTranslations('plan');
   return (
     <details className="text-xs text-muted">

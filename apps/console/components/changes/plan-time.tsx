@@ -9,14 +9,14 @@ import { leastPlanMs } from '../../live/rollout-time.ts';
 import { useDuration } from '../../ui/format/quantity.tsx';
 
 /** Shorter durations are not worth showing. */
-const TOLD_MS_MIN = 10_000;
+const SHOWN_MS_MIN = 10_000;
 
 /** Shows the minimum duration of a rollout, derived from the update policy. */
-export function PlanTime({ plan }: { readonly plan: Plan }) {
+export function PlanDuration({ plan }: { readonly plan: Plan }) {
   const t = useTranslations('plan');
   const duration = useDuration();
-  const leastMs = leastPlanMs(plan.actions, useRows('services'));
-  return leastMs < TOLD_MS_MIN || plan.blockers.length > 0 ? null : (
-    <p className="mt-2 text-muted figures">{t('least', { least: duration(leastMs) })}</p>
+  const minMs = leastPlanMs(plan.actions, useRows('services'));
+  return minMs < SHOWN_MS_MIN || plan.blockers.length > 0 ? null : (
+    <p className="mt-2 text-muted figures">{t('least', { least: duration(minMs) })}</p>
   );
 }

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 
 import { diffParts, lineDiff, type DiffLine, type DiffPart } from '../../edit/changes/line-diff.ts';
 
-const LOOKS = {
+const LINE_STYLES = {
   same: { sign: ' ', ground: '', tone: 'text-muted' },
   added: { sign: '+', ground: 'tinted tone-ok', tone: 'text-ok' },
   removed: { sign: '−', ground: 'tinted tone-bad', tone: 'text-bad' },
@@ -56,9 +56,9 @@ function Part({ part }: { readonly part: DiffPart }) {
 
 function Line({ line: { op, text, before, after } }: { readonly line: DiffLine }) {
   const t = useTranslations('plan');
-  const { sign, ground, tone } = LOOKS[op];
+  const { sign, ground, tone } = LINE_STYLES[op];
   const number = 'w-(--digits) shrink-0 text-right text-muted select-none max-sm:hidden';
-  const words = <span className="min-w-0 flex-1 break-words whitespace-pre-wrap">{text}</span>;
+  const content = <span className="min-w-0 flex-1 break-words whitespace-pre-wrap">{text}</span>;
   return (
     <div className={clsx('flex gap-2 px-2', ground)}>
       <span aria-hidden="true" className={number}>
@@ -73,7 +73,7 @@ function Line({ line: { op, text, before, after } }: { readonly line: DiffLine }
       {op === 'same' ? null : (
         <span className="sr-only">{t(op === 'added' ? 'lineAdded' : 'lineRemoved')}</span>
       )}
-      {words}
+      {content}
     </div>
   );
 }

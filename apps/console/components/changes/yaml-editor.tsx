@@ -3,7 +3,7 @@
 import { useEffect, useImperativeHandle, useRef, useState, type Ref } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
-import type { Editor, Remark } from '../../edit/yaml/code-mirror.ts';
+import type { Editor, EditorDiagnostic } from '../../edit/yaml/code-mirror.ts';
 import { NO_NAMES, type LiveNames } from '../../edit/yaml/live-names.ts';
 import type { OutlineItem } from '../../edit/yaml/yaml-spot.ts';
 import { Select } from '../../ui/controls/field.tsx';
@@ -18,7 +18,7 @@ export interface YamlEditorHandle {
 interface YamlEditorProps {
   readonly text: string;
   readonly label: string;
-  readonly remarks?: readonly Remark[];
+  readonly remarks?: readonly EditorDiagnostic[];
   /** Names of cluster objects, for completion. */
   readonly names?: LiveNames;
   readonly onChange?: (text: string) => void;
@@ -40,7 +40,7 @@ export function YamlEditor({
   const locale = useLocale();
   const [outline, setOutline] = useState<readonly OutlineItem[]>([]);
   const parent = useRef<HTMLDivElement>(null);
-  const standIn = useRef<HTMLTextAreaElement>(null);
+  const fallback = useRef<HTMLTextAreaElement>(null);
   const editor = useRef<Editor>(undefined);
   const [isReady, setReady] = useState(false);
   const latest = useRef({ text, names, onChange, onSubmit, t });
@@ -54,9 +54,9 @@ export function YamlEditor({
       if (!isCurrent || parent.current === null) {
         return;
       }
-      const field = standIn.current;
-      const isInUse = field !== null && field === document.activeElement;
-      const made = createEditor({
+      const field = fallback.current;
+      const hasFocus = field !== null && field === document.activeElement;
+      const created = createEditor({
         parent: parent.current,
         text: latest.current.text,
         label,
@@ -68,12 +68,12 @@ export function YamlEditor({
         onChange: (next) => latest.current.onChange?.(next),
         onSubmit: () => latest.current.onSubmit?.(),
       });
-      editor.current = made;
-      if (isInUse && field.readOnly) {
-        made.focus();
-      } else if (isInUse) {
+      editor.current = created;
+      if (hasFocus && field.readOnly) {
+        created.focus();
+      } else if (hasFocus) {
         // Keep the selection from the textarea.
-        made.goToOffset(field.selectionEnd, field.selectionStart);
+        created.goToOffset(field.selectionEnd, field.selectionStart);
       }
       setReady(true);
     });
@@ -105,7 +105,7 @@ export function YamlEditor({
         <div ref={parent} className="absolute inset-0" />
         {isReady ? null : (
           <textarea
-            ref={standIn}
+            ref={fallback}
             aria-label={label}
             readOnly={onChange === undefined}
             spellCheck={false}

@@ -11,7 +11,7 @@ import { Fact } from '../../ui/layout/panel.tsx';
 type Container = ServiceRow['spec']['task']['container'];
 
 /** Shows the placeholder for an empty list. */
-export function Nothing() {
+export function EmptyFact() {
   const t = useTranslations('service');
   return (
     <Fact name={<span className="text-muted">{t('nothing')}</span>}>

@@ -11,6 +11,6 @@ const FILTER_VALUES: Readonly<Record<Family, readonly string[]>> = {
 };
 
 /** Returns the values that the `state:` filter matches for a row. `label` is the translated state. */
-export function stateFacts(state: ViewState, word: string): readonly string[] {
-  return [word, ...FILTER_VALUES[state.family]];
+export function stateFilterValues(state: ViewState, label: string): readonly string[] {
+  return [label, ...FILTER_VALUES[state.family]];
 }

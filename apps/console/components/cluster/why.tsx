@@ -46,46 +46,50 @@ export function useReader(): Reader {
 }
 
 /** Returns a function that translates a finding into an explanation with remedies. */
-export function useSay(): (finding: Finding) => Why {
+export function useExplainFinding(): (finding: Finding) => Why {
   const reader = useReader();
   return (finding) => explainFinding(finding, reader);
 }
 
 /** Returns a function that explains a task's state. */
-export function useTaskWhy(): (task: TaskRow) => Why {
-  const tell = useSay();
+export function useTaskExplanation(): (task: TaskRow) => Why {
+  const explain = useExplainFinding();
   const nodeOf = useNodeOf();
-  return (task) => tell(taskFinding(task, nodeOf));
+  return (task) => explain(taskFinding(task, nodeOf));
 }
 
 /** Returns a function that explains a task's state in one sentence, for lists. */
-export function useWhy(): (task: TaskRow) => string {
-  const tell = useSay();
+export function useTaskHeadline(): (task: TaskRow) => string {
+  const explain = useExplainFinding();
   const nodeOf = useNodeOf();
   const nowMs = useLoopsNow();
-  return (task) => tell(taskCause(task, nodeOf, nowMs)).headline;
+  return (task) => explain(taskCause(task, nodeOf, nowMs)).headline;
 }
 
 /** Returns a function that explains a slot's crash loop: count, start time and exit code. */
-export function useLoopWhy(): (loop: Omit<CrashLoop, 'places'>, service: string) => Why {
-  const tell = useSay();
-  return (loop, service) => tell(loopFinding(loop, service));
+export function useCrashLoopExplanation(): (loop: Omit<CrashLoop, 'places'>, service: string) => Why {
+  const explain = useExplainFinding();
+  return (loop, service) => explain(loopFinding(loop, service));
 }
 
 /** Returns a function that explains why a service is unhealthy: its crash loop and the last failure. */
-export function useCauseWhy(): (service: Pick<ServiceSummary, 'culprit' | 'loop'>) => Why | undefined {
-  const tell = useSay();
+export function useServiceExplanation(): (
+  service: Pick<ServiceSummary, 'culprit' | 'loop'>,
+) => Why | undefined {
+  const explain = useExplainFinding();
   const nodeOf = useNodeOf();
   return (service) => {
     const cause = causeFinding(service, nodeOf);
-    return cause === undefined ? undefined : tell(cause);
+    return cause === undefined ? undefined : explain(cause);
   };
 }
 
 /** Like {@link useServiceExplanation}, but in one sentence, for lists. */
-export function useCause(): (service: Pick<ServiceSummary, 'culprit' | 'loop'>) => string | undefined {
-  const why = useCauseWhy();
-  return (service) => why(service)?.headline;
+export function useServiceHeadline(): (
+  service: Pick<ServiceSummary, 'culprit' | 'loop'>,
+) => string | undefined {
+  const explain = useServiceExplanation();
+  return (service) => explain(service)?.headline;
 }
 
 /** Returns a function that describes a well-known exit code. */

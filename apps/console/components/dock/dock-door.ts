@@ -34,30 +34,30 @@ export type DockRequest =
 /** The sessionStorage key of the dock's tabs. */
 export const DOCK_KEY = 'skep.dock';
 
-const waiting: DockRequest[] = [];
+const pending: DockRequest[] = [];
 const listeners = new Set<(request: DockRequest) => void>();
 /** Input typed for the most recently requested shell before its terminal mounted. */
-let early = '';
+let typeAhead = '';
 
-export function askDock(request: DockRequest): void {
-  early = '';
-  waiting.push(request);
+export function sendDockRequest(request: DockRequest): void {
+  typeAhead = '';
+  pending.push(request);
   listeners.forEach((listener) => {
     listener(request);
   });
 }
 
 export function takeDockRequests(): readonly DockRequest[] {
-  return waiting.splice(0);
+  return pending.splice(0);
 }
 
-export function keepForShell(text: string): void {
-  early += text;
+export function bufferTypeAhead(text: string): void {
+  typeAhead += text;
 }
 
-export function takeForShell(): string {
-  const text = early;
-  early = '';
+export function takeTypeAhead(): string {
+  const text = typeAhead;
+  typeAhead = '';
   return text;
 }
 

@@ -20,7 +20,7 @@ export type DockTab = {
 );
 
 /** The dock's state, which persists across reloads. */
-export interface DockTabs {
+export interface DockState {
   readonly tabs: readonly DockTab[];
   readonly current: number;
   readonly isOpen: boolean;
@@ -35,13 +35,13 @@ export const HEIGHT_MIN_PX = 160;
 /** The layout also limits the dock to 80% of the window height. */
 export const HEIGHT_MAX_PX = 1200;
 
-export const EMPTY_DOCK: DockTabs = { tabs: [], current: 0, isOpen: false, heightPx: 384, nextKey: 1 };
+export const EMPTY_DOCK: DockState = { tabs: [], current: 0, isOpen: false, heightPx: 384, nextKey: 1 };
 
 /** Parses the stored state. Returns an empty dock for invalid data. */
-export function readDock(text: string | null): DockTabs {
+export function parseDockState(text: string | null): DockState {
   try {
-    const known = JSON.parse(text ?? '{}') as Partial<DockTabs>;
-    const stored = { ...EMPTY_DOCK, ...known, refused: undefined };
+    const parsed = JSON.parse(text ?? '{}') as Partial<DockState>;
+    const stored = { ...EMPTY_DOCK, ...parsed, refused: undefined };
     return Array.isArray(stored.tabs) ? stored : EMPTY_DOCK;
   } catch {
     return EMPTY_DOCK;
@@ -49,7 +49,7 @@ export function readDock(text: string | null): DockTabs {
 }
 
 /** Tabs are limited because each shell uses resources on its node. */
-export function isFull({ tabs }: DockTabs): boolean {
+export function isFull({ tabs }: DockState): boolean {
   return tabs.length >= TABS_MAX;
 }
 
@@ -59,7 +59,7 @@ export function isNew(tab: DockTab): boolean {
 }
 
 /** Applies a request. A full dock adds no tab and records the rejection. */
-export function answerRequest(dock: DockTabs, request: DockRequest): DockTabs {
+export function applyDockRequest(dock: DockState, request: DockRequest): DockState {
   if (request.kind === 'toggle') {
     return { ...dock, isOpen: !dock.isOpen };
   }
@@ -77,7 +77,7 @@ export function answerRequest(dock: DockTabs, request: DockRequest): DockTabs {
 }
 
 /** Closes a tab and activates its neighbour. Closing the last tab closes the dock. */
-export function closeTab(dock: DockTabs, key: number): DockTabs {
+export function closeTab(dock: DockState, key: number): DockState {
   const at = dock.tabs.findIndex((tab) => tab.key === key);
   const tabs = dock.tabs.filter((tab) => tab.key !== key);
   const neighbour = tabs[Math.min(at, tabs.length - 1)];
@@ -89,19 +89,19 @@ export function closeTab(dock: DockTabs, key: number): DockTabs {
   };
 }
 
-export function renameTab(dock: DockTabs, key: number, name: string): DockTabs {
-  const wanted = name.trim().slice(0, 64);
-  return wanted === ''
+export function renameTab(dock: DockState, key: number, name: string): DockState {
+  const trimmed = name.trim().slice(0, 64);
+  return trimmed === ''
     ? dock
-    : { ...dock, tabs: dock.tabs.map((tab) => (tab.key === key ? { ...tab, name: wanted } : tab)) };
+    : { ...dock, tabs: dock.tabs.map((tab) => (tab.key === key ? { ...tab, name: trimmed } : tab)) };
 }
 
 /** Records a shell's session or final state for the next reload. */
-export function noteShell(
-  dock: DockTabs,
+export function recordShellState(
+  dock: DockState,
   key: number,
   { state, session }: { readonly state: ShellState; readonly session: string | undefined },
-): DockTabs {
+): DockState {
   return {
     ...dock,
     tabs: dock.tabs.map((tab) => {
@@ -118,7 +118,7 @@ export function noteShell(
 }
 
 /** Returns the key of the next or previous tab, wrapping around. */
-export function tabBeside({ tabs, current }: DockTabs, step: 1 | -1): number {
+export function adjacentTab({ tabs, current }: DockState, step: 1 | -1): number {
   const at = tabs.findIndex(({ key }) => key === current);
   return tabs[(at + step + tabs.length) % tabs.length]?.key ?? current;
 }

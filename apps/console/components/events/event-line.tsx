@@ -19,7 +19,7 @@ export const SEVERITY_FAMILY: Readonly<Record<EventRow['severity'], Family>> = {
 };
 const SEVERITY_GLYPH = { info: 'stopped', warning: 'attention', error: 'failed' } as const;
 /** The maximum number of events in an expanded group. An overnight crash loop has thousands. */
-const SINGLES_MAX = 100;
+const EXPANDED_MAX = 100;
 
 interface EventLinesProps {
   /** Newest first. */
@@ -30,11 +30,11 @@ interface EventLinesProps {
 /** Shows cluster events, one per line. Repeated events are grouped into one expandable line. */
 export function EventLines({ events, maxLines }: EventLinesProps) {
   const { time } = useReader();
-  const dayHead = useDayHead();
+  const dateHeading = useDateHeading();
   const lines = useMemo(() => foldEvents(events).slice(0, maxLines), [events, maxLines]);
   return lines.map((folded, at) => (
     <Fragment key={folded.key}>
-      {dayHead(folded.event.atMs, lines[at - 1]?.event.atMs)}
+      {dateHeading(folded.event.atMs, lines[at - 1]?.event.atMs)}
       <EventLine folded={folded} time={time} />
     </Fragment>
   ));
@@ -44,7 +44,7 @@ export function EventLines({ events, maxLines }: EventLinesProps) {
  * Returns a function that renders a date heading where the day differs from the previous line, or from today for the
  * first line.
  */
-function useDayHead(): (atMs: number, newerMs: number | undefined) => ReactNode {
+function useDateHeading(): (atMs: number, newerMs: number | undefined) => ReactNode {
   const format = useFormatter();
   const nowMs = useNow(60_000);
   const dayOf = (atMs: number) => format.dateTime(atMs, { dateStyle: 'long' });
@@ -97,20 +97,20 @@ function EventLine({ folded: { event, message, events }, time }: EventLineProps)
           )}
         </span>
       </div>
-      {isOpen && events.length > 1 ? <SingleEvents events={events} /> : null}
+      {isOpen && events.length > 1 ? <ExpandedEvents events={events} /> : null}
     </li>
   );
 }
 
-function SingleEvents({ events }: { readonly events: readonly EventRow[] }) {
+function ExpandedEvents({ events }: { readonly events: readonly EventRow[] }) {
   const t = useTranslations('common');
-  const dayHead = useDayHead();
-  const shown = events.slice(0, SINGLES_MAX);
+  const dateHeading = useDateHeading();
+  const shown = events.slice(0, EXPANDED_MAX);
   return (
     <ul className="my-1 ml-2 border-l border-line text-muted">
       {shown.map(({ id, atMs, message }, at) => (
         <Fragment key={id}>
-          {dayHead(atMs, shown[at - 1]?.atMs ?? atMs)}
+          {dateHeading(atMs, shown[at - 1]?.atMs ?? atMs)}
           <li className="flex items-baseline gap-2 px-4 py-0.5">
             <span className="mono shrink-0 text-xs">
               <Clock atMs={atMs} isHourOnly />

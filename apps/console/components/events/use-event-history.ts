@@ -2,24 +2,24 @@
 
 import { useState } from 'react';
 
-import { useAction, type Action, type Asked } from '../../api/use-call.ts';
-import { askEvents, useEventRows, type EventPage, type EventQuery } from '../../api/use-event-rows.ts';
+import { useMutation, type Mutation, type QueryResult } from '../../api/use-call.ts';
+import { fetchEvents, useEventRows, type EventPage, type EventQuery } from '../../api/use-event-rows.ts';
 import { NO_EVENTS, withNewest, withOlder, type EventList } from '../../live/event-list.ts';
 import type { EventRow } from '../../live/rows.ts';
-import { useTold } from './use-events.ts';
+import { useTranslatedEvents } from './use-events.ts';
 
 /** The API's maximum page size. It covers about 15 minutes of a crash loop. */
-const OLDER_PAGE = 1_000;
+const OLDER_PAGE_SIZE = 1_000;
 
-export interface EventHistory extends Pick<Asked<unknown>, 'error' | 'reload'> {
+export interface EventHistory extends Pick<QueryResult<unknown>, 'error' | 'reload'> {
   /** Translated events, newest first. Undefined until the first response. */
   readonly events: readonly EventRow[] | undefined;
   readonly source: EventPage['source'] | undefined;
   readonly hasMore: boolean;
-  readonly older: Action<[], void>;
+  readonly older: Mutation<[], void>;
 }
 
-interface Known {
+interface LoadedEvents {
   /** The key of the query that the list belongs to. */
   readonly key: string;
   /** The newest page in the list. */
@@ -34,25 +34,25 @@ export function useEventHistory({ refreshMs, ...query }: EventQuery): EventHisto
     ...query,
     ...(refreshMs === undefined ? {} : { refreshMs }),
   });
-  const [known, setKnown] = useState<Known>({ key, page: undefined, list: NO_EVENTS });
+  const [loaded, setLoaded] = useState<LoadedEvents>({ key, page: undefined, list: NO_EVENTS });
   // While loading, `data` still belongs to the previous query.
-  if (data !== undefined && !isLoading && data !== known.page) {
-    setKnown({ key, page: data, list: withNewest(known.key === key ? known.list : NO_EVENTS, data) });
+  if (data !== undefined && !isLoading && data !== loaded.page) {
+    setLoaded({ key, page: data, list: withNewest(loaded.key === key ? loaded.list : NO_EVENTS, data) });
   }
-  const older = useAction(async () => {
-    const cursor = known.list.items.at(-1)?.id;
+  const older = useMutation(async () => {
+    const cursor = loaded.list.items.at(-1)?.id;
     if (cursor === undefined) {
       return;
     }
-    const page = await askEvents({ ...query, limit: OLDER_PAGE }, { cursor });
+    const page = await fetchEvents({ ...query, limit: OLDER_PAGE_SIZE }, { cursor });
     // If the list was reset meanwhile, appending this page would leave a gap.
-    setKnown((now) =>
-      now.key === key && now.list.items.at(-1)?.id === cursor
-        ? { ...now, list: withOlder(now.list, page) }
-        : now,
+    setLoaded((current) =>
+      current.key === key && current.list.items.at(-1)?.id === cursor
+        ? { ...current, list: withOlder(current.list, page) }
+        : current,
     );
   });
-  const page = known.key === key ? known.page : undefined;
-  const events = useTold(page === undefined ? undefined : known.list.items);
-  return { events, source: page?.source, hasMore: known.list.hasMore, older, error, reload };
+  const page = loaded.key === key ? loaded.page : undefined;
+  const events = useTranslatedEvents(page === undefined ? undefined : loaded.list.items);
+  return { events, source: page?.source, hasMore: loaded.list.hasMore, older, error, reload };
 }

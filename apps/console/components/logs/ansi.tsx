@@ -20,7 +20,7 @@ const COLOURS: Readonly<Record<string, string>> = {
 };
 
 /** Highlights the matches in `text`, which starts at `offset` in the line. */
-function marked(text: string, offset: number, marks: readonly number[]): ReactNode {
+function highlight(text: string, offset: number, marks: readonly number[]): ReactNode {
   const pieces: ReactNode[] = [];
   let at = 0;
   for (let mark = 0; mark < marks.length; mark += 2) {
@@ -48,7 +48,7 @@ interface AnsiProps {
 /** Renders text with ANSI escape sequences as styled spans, never as raw HTML. */
 export function Ansi({ text, marks = [] }: AnsiProps): ReactNode {
   if (!text.includes('\u001b')) {
-    return marked(text, 0, marks);
+    return highlight(text, 0, marks);
   }
   let offset = 0;
   return Anser.ansiToJson(text, { use_classes: true, remove_empty: true }).map((part, index) => {
@@ -60,7 +60,7 @@ export function Ansi({ text, marks = [] }: AnsiProps): ReactNode {
     ]
       .filter((each) => each !== '')
       .join(' ');
-    const content = marked(part.content, offset, marks);
+    const content = highlight(part.content, offset, marks);
     offset += part.content.length;
     return (
       <span key={index} className={classes}>

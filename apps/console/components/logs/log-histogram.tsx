@@ -46,14 +46,14 @@ export function LogHistogram({ histogram, cut, onCut }: LogHistogramProps) {
   // The selection includes the bar where the drag started, in either direction.
   const shown: Edges =
     dragged === undefined ? edges : [Math.min(...dragged), Math.min(count, Math.max(...dragged) + 1)];
-  const most = Math.max(1, ...bars.map((bar) => bar.reduce((sum, each) => sum + each, 0)));
+  const maxCount = Math.max(1, ...bars.map((bar) => bar.reduce((sum, each) => sum + each, 0)));
   const totals = LEVELS.map((_, at) => bars.reduce((sum, bar) => sum + (bar[at] ?? 0), 0));
   const barAt = ({ clientX }: PointerEvent): number => {
     const { left, width } = box.current?.getBoundingClientRect() ?? { left: 0, width: 1 };
     return Math.max(0, Math.min(count - 1, Math.floor(((clientX - left) / Math.max(1, width)) * count)));
   };
-  const onKey = (event: KeyboardEvent, which: 0 | 1) => {
-    const moved = moveEdge(edges, which, event.key, count);
+  const onKey = (event: KeyboardEvent, side: 0 | 1) => {
+    const moved = moveEdge(edges, side, event.key, count);
     if (moved !== undefined) {
       event.preventDefault();
       onCut(cutOf(histogram, moved));
@@ -61,7 +61,7 @@ export function LogHistogram({ histogram, cut, onCut }: LogHistogramProps) {
   };
   const timeAt = (edge: number) =>
     format.dateTime(fromMs + edge * stepMs, { dateStyle: 'medium', timeStyle: 'medium', hourCycle: 'h23' });
-  const place = (edge: number) => `${String((edge / count) * 100)}%`;
+  const leftOf = (edge: number) => `${String((edge / count) * 100)}%`;
   return (
     <div className="border-b border-line px-4 pt-2 pb-1 sm:px-6">
       <div
@@ -111,28 +111,28 @@ export function LogHistogram({ histogram, cut, onCut }: LogHistogramProps) {
                   <span
                     key={level}
                     className={clsx('min-h-0.5', FILL[level])}
-                    style={{ height: `${String((lines / most) * 100)}%` }}
+                    style={{ height: `${String((lines / maxCount) * 100)}%` }}
                   />
                 );
               })}
             </span>
           ))}
         </div>
-        {SIDES.map((which) => (
+        {SIDES.map((side) => (
           <span
-            key={which}
+            key={side}
             role="slider"
             tabIndex={0}
-            aria-label={t(which === 0 ? 'edgeFrom' : 'edgeTo')}
+            aria-label={t(side === 0 ? 'edgeFrom' : 'edgeTo')}
             aria-valuemin={0}
             aria-valuemax={count}
-            aria-valuenow={edges[which]}
-            aria-valuetext={timeAt(edges[which])}
+            aria-valuenow={edges[side]}
+            aria-valuetext={timeAt(edges[side])}
             onKeyDown={(event) => {
-              onKey(event, which);
+              onKey(event, side);
             }}
             className="absolute inset-y-0 -ml-px w-0.5 rounded-full bg-control"
-            style={{ left: place(shown[which]) }}
+            style={{ left: leftOf(shown[side]) }}
           />
         ))}
       </div>

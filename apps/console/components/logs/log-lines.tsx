@@ -24,7 +24,7 @@ export const LEVEL_TEXT: Readonly<Record<Level, string>> = {
   D: 'text-off',
 };
 
-interface LinesProps {
+interface LogLinesProps {
   readonly logs: LogsHandle;
   readonly names: readonly string[];
   /** Each task's index in the colour palette. */
@@ -40,8 +40,8 @@ function endOf(element: HTMLElement): number {
 }
 
 /** Returns whether the user scrolled up from the last followed position. New lines alone do not count. */
-function hasLeft(element: HTMLElement, stuckAtPx: number): boolean {
-  return element.scrollTop < Math.min(stuckAtPx, endOf(element)) - ROW_PX;
+function hasScrolledUp(element: HTMLElement, followedAtPx: number): boolean {
+  return element.scrollTop < Math.min(followedAtPx, endOf(element)) - ROW_PX;
 }
 
 /** Auto-scroll pauses while text is selected. */
@@ -53,16 +53,16 @@ function isSelecting(): boolean {
  * Shows log lines as a virtual list of 20 px rows. With wrapping, it renders the last few hundred lines at their
  * natural height.
  */
-export function Lines({ logs, names, colours, isWrapped, isFollowing, onFollow }: LinesProps) {
+export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollow }: LogLinesProps) {
   const t = useTranslations('logs');
   const clock = useClock();
   const box = useRef<HTMLDivElement>(null);
-  const seenAt = useRef(0);
-  const stuckAt = useRef(0);
+  const seenCount = useRef(0);
+  const followedAt = useRef(0);
   const [missed, setMissed] = useState(0);
   const { setWindow, shown, from, lines } = logs;
 
-  const look = useCallback(() => {
+  const updateWindow = useCallback(() => {
     const element = box.current;
     if (element === null) {
       return;
@@ -77,9 +77,9 @@ export function Lines({ logs, names, colours, isWrapped, isFollowing, onFollow }
   }, [isWrapped, setWindow, shown]);
 
   /** Stops following. Resets the followed position, which would otherwise stop the next follow immediately. */
-  const leave = useCallback(() => {
-    seenAt.current = shown;
-    stuckAt.current = 0;
+  const stopFollowing = useCallback(() => {
+    seenCount.current = shown;
+    followedAt.current = 0;
     onFollow(false);
   }, [onFollow, shown]);
 
@@ -89,36 +89,36 @@ export function Lines({ logs, names, colours, isWrapped, isFollowing, onFollow }
       return;
     }
     // The scroll event arrives a frame late, so check here to avoid pulling the user back to the end.
-    if (isFollowing && hasLeft(element, stuckAt.current)) {
-      leave();
+    if (isFollowing && hasScrolledUp(element, followedAt.current)) {
+      stopFollowing();
     } else if (isFollowing && !isSelecting()) {
       element.scrollTop = endOf(element);
-      stuckAt.current = element.scrollTop;
-      seenAt.current = shown;
+      followedAt.current = element.scrollTop;
+      seenCount.current = shown;
       // The count of missed lines depends on the scroll position, which only the DOM has.
       // oxlint-disable-next-line react/set-state-in-effect
       setMissed(0);
     } else {
-      setMissed(Math.max(0, shown - seenAt.current));
+      setMissed(Math.max(0, shown - seenCount.current));
     }
-    look();
-  }, [shown, isFollowing, leave, look, lines.length]);
+    updateWindow();
+  }, [shown, isFollowing, stopFollowing, updateWindow, lines.length]);
 
   // The histogram and notices appear later and shrink the list, which would hide its last lines.
-  const resized = useRef<() => void>(() => undefined);
+  const onResize = useRef<() => void>(() => undefined);
   useLayoutEffect(() => {
-    resized.current = () => {
+    onResize.current = () => {
       const element = box.current;
-      if (element !== null && isFollowing && !hasLeft(element, stuckAt.current) && !isSelecting()) {
+      if (element !== null && isFollowing && !hasScrolledUp(element, followedAt.current) && !isSelecting()) {
         element.scrollTop = endOf(element);
-        stuckAt.current = element.scrollTop;
+        followedAt.current = element.scrollTop;
       }
-      look();
+      updateWindow();
     };
-  }, [isFollowing, look]);
+  }, [isFollowing, updateWindow]);
   useEffect(() => {
     const observer = new ResizeObserver(() => {
-      resized.current();
+      onResize.current();
     });
     if (box.current !== null) {
       observer.observe(box.current);
@@ -148,12 +148,12 @@ export function Lines({ logs, names, colours, isWrapped, isFollowing, onFollow }
         tabIndex={0}
         onScroll={() => {
           const element = box.current;
-          if (element !== null && isFollowing && hasLeft(element, stuckAt.current)) {
-            leave();
+          if (element !== null && isFollowing && hasScrolledUp(element, followedAt.current)) {
+            stopFollowing();
           } else if (element !== null && !isFollowing && endOf(element) - element.scrollTop < ROW_PX * 2) {
             onFollow(true);
           }
-          look();
+          updateWindow();
         }}
         onKeyDown={(event) => {
           if (event.key === 'End') {

@@ -17,9 +17,9 @@ import { useIsPhone } from '../../ui/browser/media.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
 import { FilterBox } from '../../ui/lists/filter-box.tsx';
-import { askDock } from '../dock/dock-door.ts';
+import { sendDockRequest } from '../dock/dock-door.ts';
 import { LogHistogram } from './log-histogram.tsx';
-import { Lines } from './log-lines.tsx';
+import { LogLines } from './log-lines.tsx';
 import { LevelToggles, Notices, SocketState, TaskToggles, Toggle } from './log-toggles.tsx';
 
 const LAST_LINES: LogRange = { tail: 500 };
@@ -61,8 +61,8 @@ function Viewer(props: LogViewerProps) {
   const [isFollowing, setFollowing] = useState(true);
   const isWrapped = wrapChoice ?? isPhone;
   const names = useMemo(() => namesOf(logs.tasks), [logs.tasks]);
-  const places = useMemo(() => [...new Set(names)], [names]);
-  const colours = useMemo(() => names.map((each) => places.indexOf(each)), [names, places]);
+  const slotNames = useMemo(() => [...new Set(names)], [names]);
+  const colours = useMemo(() => names.map((each) => slotNames.indexOf(each)), [names, slotNames]);
 
   const { store } = useLive();
   const ended = isCurrentOnly
@@ -80,9 +80,9 @@ function Viewer(props: LogViewerProps) {
 
   const change = useCallback(
     (part: Partial<LogChoice>) => {
-      const wanted = { ...choice, ...part };
-      setChoice(wanted);
-      onChoice?.(wanted);
+      const next = { ...choice, ...part };
+      setChoice(next);
+      onChoice?.(next);
     },
     [choice, onChoice],
   );
@@ -101,7 +101,7 @@ function Viewer(props: LogViewerProps) {
       ...(path === undefined ? {} : { path }),
       ...(chosen === undefined ? {} : { chosen }),
     };
-    askDock({ kind: 'logs', select, name, view });
+    sendDockRequest({ kind: 'logs', select, name, view });
   };
   return (
     <section className="flex min-h-0 flex-1 flex-col" aria-label={t('title')}>
@@ -138,7 +138,7 @@ function Viewer(props: LogViewerProps) {
           onChange={(hiddenLevels) => change({ hiddenLevels })}
         />
         <TaskToggles
-          names={places}
+          names={slotNames}
           hidden={choice.hiddenNames}
           onChange={(hiddenNames) => change({ hiddenNames })}
         />
@@ -173,7 +173,7 @@ function Viewer(props: LogViewerProps) {
               : (emptyHint ?? t('empty'))}
         </p>
       ) : null}
-      <Lines
+      <LogLines
         logs={logs}
         names={names}
         colours={colours}

@@ -2,10 +2,10 @@ import type { ViewState } from '@skep/reasons';
 
 import { nodeName, stackOf, taskName, type NodeRow, type TaskRow } from '../../live/rows.ts';
 import type { Facts } from '../../ui/lists/filter.ts';
-import { stateFacts } from '../cluster/state-facts.ts';
+import { stateFilterValues } from '../cluster/state-facts.ts';
 
 /** Returns the filterable fields of a task, for lists and the map. `word` is the translated state. */
-export function taskFacts(
+export function taskFilterFields(
   task: TaskRow,
   node: NodeRow | undefined,
   { state, word }: { readonly state: ViewState; readonly word: string },
@@ -14,7 +14,7 @@ export function taskFacts(
     name: taskName(task, node),
     service: task.serviceName,
     stack: stackOf(task.labels),
-    state: [...stateFacts(state, word), task.status.state],
+    state: [...stateFilterValues(state, word), task.status.state],
     node: node === undefined ? undefined : nodeName(node),
     image: task.image,
     id: task.id,

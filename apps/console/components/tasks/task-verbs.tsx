@@ -8,10 +8,10 @@ import { useRow } from '../../live/live.tsx';
 import { shellName, type TaskRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
-import { askDock } from '../dock/dock-door.ts';
+import { sendDockRequest } from '../dock/dock-door.ts';
 
 /** Shows the logs and shell buttons of a task row. */
-export function TaskVerbs({ task, name }: { readonly task: TaskRow; readonly name: string }) {
+export function TaskActions({ task, name }: { readonly task: TaskRow; readonly name: string }) {
   const t = useTranslations('tasks');
   const router = useRouter();
   const node = useRow('nodes', task.nodeId);
@@ -29,7 +29,7 @@ export function TaskVerbs({ task, name }: { readonly task: TaskRow; readonly nam
         label={t('shellOf', { name })}
         blocked={task.status.state === 'running' ? undefined : t('shellNot')}
         onClick={() => {
-          askDock({ kind: 'shell', taskId: task.id, name: shellName(task, node) });
+          sendDockRequest({ kind: 'shell', taskId: task.id, name: shellName(task, node) });
         }}
       >
         <SquareTerminal size={14} strokeWidth={1.75} />

@@ -21,18 +21,18 @@ import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { ImageName } from '../cluster/service-cells.tsx';
 import { UsedCpus, UsedMemory } from '../cluster/use-gauges.tsx';
-import { useWhy } from '../cluster/why.tsx';
-import { askDock } from '../dock/dock-door.ts';
-import { taskFacts } from './task-facts.ts';
-import { TaskVerbs } from './task-verbs.tsx';
+import { useTaskHeadline } from '../cluster/why.tsx';
+import { sendDockRequest } from '../dock/dock-door.ts';
+import { taskFilterFields } from './task-facts.ts';
+import { TaskActions } from './task-verbs.tsx';
 
-interface Line {
+interface Row {
   readonly task: TaskRow;
   readonly node: NodeRow | undefined;
   readonly state: ViewState;
 }
 
-const CHOSEN_BY = ['state', 'node'];
+const CHIP_FIELDS = ['state', 'node'];
 
 interface TasksTableProps {
   readonly tasks: readonly TaskRow[];
@@ -46,9 +46,9 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
   const router = useRouter();
   const nodeOf = useNodeOf();
   const stateOf = useTaskState();
-  const why = useWhy();
+  const headlineOf = useTaskHeadline();
   const stateLabel = useStateLabel();
-  const lines = useMemo<readonly Line[]>(
+  const rows = useMemo<readonly Row[]>(
     () =>
       tasks
         .map((task) => {
@@ -63,20 +63,20 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
         ),
     [tasks, nodeOf, stateOf],
   );
-  const factsOf = useCallback(
-    ({ task, node, state }: Line) => taskFacts(task, node, { state, word: stateLabel(state) }),
+  const fieldsOf = useCallback(
+    ({ task, node, state }: Row) => taskFilterFields(task, node, { state, word: stateLabel(state) }),
     [stateLabel],
   );
-  const list = useFiltered(lines, factsOf, CHOSEN_BY);
+  const list = useFiltered(rows, fieldsOf, CHIP_FIELDS);
   const { shown, filter, setFilter } = list;
   const columns = useColumns(usage);
-  const reason = ({ task, state }: Line) =>
+  const reason = ({ task, state }: Row) =>
     state.family === 'bad' || (state.family === 'wait' && task.status.reason !== undefined) ? (
       <span className="flex gap-1.5">
         <span aria-hidden="true" className="text-muted">
           └
         </span>
-        <span className="truncate">{why(task)}</span>
+        <span className="truncate">{headlineOf(task)}</span>
       </span>
     ) : null;
   return (
@@ -98,11 +98,11 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
             l: ({ task }) => router.push(routes.task({ id: task.id, tab: 'logs' })),
             x: ({ task, node }) => {
               if (task.status.state === 'running') {
-                askDock({ kind: 'shell', taskId: task.id, name: shellName(task, node) });
+                sendDockRequest({ kind: 'shell', taskId: task.id, name: shellName(task, node) });
               }
             },
           }}
-          verbs={({ task, node }) => <TaskVerbs task={task} name={taskName(task, node)} />}
+          verbs={({ task, node }) => <TaskActions task={task} name={taskName(task, node)} />}
           isDim={({ task }) => isEnded(task)}
           card={({ task, node, state }) => (
             <div className="space-y-0.5">
@@ -116,7 +116,7 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
                 <span>{node === undefined ? t('noNode') : nodeName(node)}</span>
                 <RelTime atMs={task.status.atMs} />
               </p>
-              {state.family === 'bad' ? <p className="text-xs">{why(task)}</p> : null}
+              {state.family === 'bad' ? <p className="text-xs">{headlineOf(task)}</p> : null}
             </div>
           )}
         />
@@ -125,7 +125,7 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
   );
 }
 
-function useColumns(usage: Usage<TaskUsage>): readonly Column<Line>[] {
+function useColumns(usage: Usage<TaskUsage>): readonly Column<Row>[] {
   const t = useTranslations('tasks');
   return useMemo(
     () => [

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { ServiceSpec } from '@skep/model';
 
-import { FIELD_WORDS, nameField } from './field-words.ts';
+import { FIELD_LABELS, fieldLabel } from './field-words.ts';
 import { isRecord } from './patch.ts';
 
 test.each([
@@ -14,13 +14,13 @@ test.each([
   ['update.order', 'update', 'order'],
   ['task.restart.condition', 'restart', 'condition'],
 ])('labels %s as %s with the remainder %j', (path, word, part) => {
-  expect(nameField(path)).toEqual({ word, part });
+  expect(fieldLabel(path)).toEqual({ word, part });
 });
 
 test.each(['', 'task', 'task.container', 'names', 'task.container.init', 'updates.order'])(
   '%j has no label',
   (path) => {
-    expect(nameField(path)).toBeUndefined();
+    expect(fieldLabel(path)).toBeUndefined();
   },
 );
 
@@ -59,7 +59,7 @@ const full = {
   rollback: { order: 'start-first' },
 } satisfies ServiceSpec;
 
-test.each(Object.keys(FIELD_WORDS))('%s exists in the service spec', (path) => {
+test.each(Object.keys(FIELD_LABELS))('%s exists in the service spec', (path) => {
   const value = path
     .split('.')
     .reduce<unknown>((inner, key) => (isRecord(inner) ? inner[key] : undefined), full);

@@ -1,5 +1,5 @@
 /** Message keys of the labels of service fields, by path. The longest matching prefix wins. */
-export const FIELD_WORDS = {
+export const FIELD_LABELS = {
   name: 'name',
   labels: 'labels',
   'mode.type': 'mode',
@@ -31,20 +31,20 @@ export const FIELD_WORDS = {
   rollback: 'rollback',
 } as const;
 
-export type FieldWord = (typeof FIELD_WORDS)[keyof typeof FIELD_WORDS];
+export type FieldLabelKey = (typeof FIELD_LABELS)[keyof typeof FIELD_LABELS];
 
-export interface NamedField {
-  readonly word: FieldWord;
+export interface FieldLabel {
+  readonly word: FieldLabelKey;
   /** The remainder of the path, such as `order` in the update policy. */
   readonly part: string;
 }
 
-const LONGEST_FIRST = Object.entries(FIELD_WORDS).toSorted(([a], [b]) => b.length - a.length);
+const LONGEST_FIRST = Object.entries(FIELD_LABELS).toSorted(([a], [b]) => b.length - a.length);
 
 /** Returns the label of a spec field, or `undefined` if it has none. */
-export function nameField(path: string): NamedField | undefined {
+export function fieldLabel(path: string): FieldLabel | undefined {
   const found = LONGEST_FIRST.find(
-    ([known]) => path === known || path.startsWith(`${known}.`) || path.startsWith(`${known}[`),
+    ([prefix]) => path === prefix || path.startsWith(`${prefix}.`) || path.startsWith(`${prefix}[`),
   );
   return found === undefined
     ? undefined

@@ -5,7 +5,7 @@ import { diffParts, lineDiff, type DiffLine } from './line-diff.ts';
 
 const SIGNS = { same: ' ', added: '+', removed: '-' } as const;
 
-function drawn(lines: readonly DiffLine[]): readonly string[] {
+function render(lines: readonly DiffLine[]): readonly string[] {
   return lines.map(({ op, text }) => `${SIGNS[op]}${text}`);
 }
 
@@ -13,7 +13,7 @@ test('lists removed lines before their replacements', () => {
   const before = 'services:\n  web:\n    image: nginx:1.27\n    ports: ["80:80"]\n';
   const after =
     'services:\n  web:\n    image: nginx:1.28\n    ports: ["80:80"]\n  cache:\n    image: valkey\n';
-  expect(drawn(lineDiff(before, after))).toEqual([
+  expect(render(lineDiff(before, after))).toEqual([
     ' services:',
     '   web:',
     '-    image: nginx:1.27',
@@ -33,15 +33,15 @@ test('produces a minimal diff that reconstructs both texts with line numbers', (
       const lines = lineDiff(before, after);
       const of = (side: 'before' | 'after') =>
         lines.flatMap((line) => (line[side] === undefined ? [] : [[line[side], line.text]]));
-      const wanted = (one: string) =>
+      const expected = (one: string) =>
         one.replace(/\n$/, '') === '' && !one.includes('\n')
           ? []
           : one
               .replace(/\n$/, '')
               .split('\n')
               .map((line, at) => [at + 1, line]);
-      expect(of('before')).toEqual(wanted(before));
-      expect(of('after')).toEqual(wanted(after));
+      expect(of('before')).toEqual(expected(before));
+      expect(of('after')).toEqual(expected(after));
       expect(lines.filter(({ op }) => op !== 'same').length).toBe(fewestChanges(before, after));
     }),
   );
@@ -52,17 +52,17 @@ function fewestChanges(before: string, after: string): number {
   const [a, b] = [before, after].map((text) =>
     text.split('\n').slice(0, text.endsWith('\n') || text === '' ? -1 : undefined),
   );
-  const known = new Map<string, number>();
+  const memo = new Map<string, number>();
   const from = (x: number, y: number): number => {
     const key = `${String(x)} ${String(y)}`;
     const found =
-      known.get(key) ??
+      memo.get(key) ??
       (x === a!.length || y === b!.length
         ? a!.length - x + b!.length - y
         : a![x] === b![y]
           ? from(x + 1, y + 1)
           : 1 + Math.min(from(x + 1, y), from(x, y + 1)));
-    known.set(key, found);
+    memo.set(key, found);
     return found;
   };
   return from(0, 0);

@@ -61,11 +61,11 @@ function replaceMiddle(a: readonly string[], b: readonly string[]) {
 }
 
 /** Splits a diff into hunks with `near` lines of context, and the unchanged runs between them. */
-export function diffParts(lines: readonly DiffLine[], near = 3): readonly DiffPart[] {
+export function diffParts(lines: readonly DiffLine[], context = 3): readonly DiffPart[] {
   const isNear = new Uint8Array(lines.length);
   lines.forEach(({ op }, at) => {
     if (op !== 'same') {
-      isNear.fill(1, Math.max(0, at - near), at + near + 1);
+      isNear.fill(1, Math.max(0, at - context), at + context + 1);
     }
   });
   const parts: { isQuiet: boolean; lines: DiffLine[] }[] = [];

@@ -14,9 +14,9 @@ function byKey<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<
   return new Map(
     items.map((item) => {
       const key = keyOf(item);
-      const turn = seen.get(key) ?? 0;
-      seen.set(key, turn + 1);
-      return [`${String(turn)} ${key}`, item];
+      const occurrence = seen.get(key) ?? 0;
+      seen.set(key, occurrence + 1);
+      return [`${String(occurrence)} ${key}`, item];
     }),
   );
 }
@@ -28,7 +28,7 @@ export function mergeList<T>(
   mine: readonly T[],
   keyOf: (item: T) => string,
 ): MergedList<T> {
-  const [before, there, here] = [base, theirs, mine].map((items) => byKey(items, keyOf)) as [
+  const [baseByKey, theirsByKey, mineByKey] = [base, theirs, mine].map((items) => byKey(items, keyOf)) as [
     ReadonlyMap<string, T>,
     ReadonlyMap<string, T>,
     ReadonlyMap<string, T>,
@@ -36,13 +36,13 @@ export function mergeList<T>(
   const value: T[] = [];
   const theirsFirst: T[] = [];
   let hasConflict = false;
-  for (const key of new Set([...here.keys(), ...there.keys()])) {
-    const [old, their, my] = [before.get(key), there.get(key), here.get(key)];
+  for (const key of new Set([...mineByKey.keys(), ...theirsByKey.keys()])) {
+    const [old, their, my] = [baseByKey.get(key), theirsByKey.get(key), mineByKey.get(key)];
     const isTheirs = isDeepEqual(old, my);
-    const isBoth = !isTheirs && !isDeepEqual(old, their) && !isDeepEqual(my, their);
+    const isConflict = !isTheirs && !isDeepEqual(old, their) && !isDeepEqual(my, their);
     const chosen = isTheirs ? their : my;
-    const other = isBoth ? their : chosen;
-    hasConflict ||= isBoth;
+    const other = isConflict ? their : chosen;
+    hasConflict ||= isConflict;
     value.push(...(chosen === undefined ? [] : [chosen]));
     theirsFirst.push(...(other === undefined ? [] : [other]));
   }

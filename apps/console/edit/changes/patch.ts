@@ -8,11 +8,11 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
 }
 
 /** Returns the minimal patch from `base` to `desired`, so that only the user's changes are sent. */
-export function diffPatch(base: Patch, wanted: Patch): Patch {
+export function diffPatch(base: Patch, desired: Patch): Patch {
   const patch: Record<string, unknown> = {};
-  for (const key of new Set([...Object.keys(base), ...Object.keys(wanted)])) {
+  for (const key of new Set([...Object.keys(base), ...Object.keys(desired)])) {
     const before = base[key];
-    const after = wanted[key];
+    const after = desired[key];
     if (after === undefined) {
       if (before !== undefined) {
         patch[key] = null;
@@ -30,22 +30,22 @@ export function diffPatch(base: Patch, wanted: Patch): Patch {
 }
 
 /** The fields that identify a list entry, in order of precedence. */
-const IDENTITIES = ['secretId', 'configId', 'targetPort', 'target'] as const;
+const IDENTITY_FIELDS = ['secretId', 'configId', 'targetPort', 'target'] as const;
 
 export function identityOf(item: unknown): string | undefined {
   if (!isRecord(item)) {
     return undefined;
   }
-  const key = IDENTITIES.find((each) => item[each] !== undefined);
+  const key = IDENTITY_FIELDS.find((each) => item[each] !== undefined);
   return key === undefined ? undefined : JSON.stringify([key, item[key], item['protocol'], item['hostIp']]);
 }
 
 /** Replaces a list. An entry that already existed keeps the fields that the form does not cover. */
 function mergeList(before: readonly unknown[], after: readonly unknown[]): readonly unknown[] {
-  const known = new Map(before.map((item) => [identityOf(item), item]));
+  const existing = new Map(before.map((item) => [identityOf(item), item]));
   return after.map((item) => {
     const identity = identityOf(item);
-    const old = identity === undefined ? undefined : known.get(identity);
+    const old = identity === undefined ? undefined : existing.get(identity);
     return isRecord(old) && isRecord(item) ? { ...old, ...item } : item;
   });
 }

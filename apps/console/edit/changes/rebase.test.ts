@@ -71,8 +71,8 @@ describe('patch', () => {
 
   test('applying the diff yields the desired value', () => {
     fc.assert(
-      fc.property(json, json, (base, wanted) => {
-        expect(applyPatch(base, diffPatch(base, wanted))).toEqual(wanted);
+      fc.property(json, json, (base, desired) => {
+        expect(applyPatch(base, diffPatch(base, desired))).toEqual(desired);
         expect(diffPatch(base, base)).toEqual({});
       }),
     );

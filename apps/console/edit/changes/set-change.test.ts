@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 
-import { setChange } from './set-change.ts';
+import { diffSet } from './set-change.ts';
 
 test('reports only the differing entries of an unordered list', () => {
   const before = ['TZ=UTC', 'LEVEL=info', 'OLD=1'];
   const after = ['LEVEL=debug', 'TZ=UTC'];
-  expect(setChange('task.container.env', before, after)).toEqual({
+  expect(diffSet('task.container.env', before, after)).toEqual({
     removed: ['LEVEL=info', 'OLD=1'],
     added: ['LEVEL=debug'],
   });
@@ -16,5 +16,5 @@ test.each([
   ['a list that is new', 'task.container.env', undefined, ['A=1']],
   ['another order', 'task.container.env', ['A=1', 'B=2'], ['B=2', 'A=1']],
 ])('returns undefined for %s', (_name, path, before, after) => {
-  expect(setChange(path, before, after)).toBeUndefined();
+  expect(diffSet(path, before, after)).toBeUndefined();
 });

@@ -1,5 +1,5 @@
 /** Spec lists whose order is irrelevant. */
-const SETS: ReadonlySet<string> = new Set([
+const UNORDERED_FIELDS: ReadonlySet<string> = new Set([
   'capabilityAdd',
   'capabilityDrop',
   'configs',
@@ -14,7 +14,7 @@ const SETS: ReadonlySet<string> = new Set([
   'ulimits',
 ]);
 
-export interface SetChange {
+export interface SetDiff {
   readonly removed: readonly unknown[];
   readonly added: readonly unknown[];
 }
@@ -23,8 +23,8 @@ export interface SetChange {
  * Returns the entries removed from and added to an unordered list. Returns `undefined` for other values, or if only the
  * order differs.
  */
-export function setChange(path: string, before: unknown, after: unknown): SetChange | undefined {
-  const isSet = SETS.has(path.split('.').at(-1) ?? '');
+export function diffSet(path: string, before: unknown, after: unknown): SetDiff | undefined {
+  const isSet = UNORDERED_FIELDS.has(path.split('.').at(-1) ?? '');
   if (!isSet || !Array.isArray(before) || !Array.isArray(after)) {
     return undefined;
   }
@@ -34,6 +34,6 @@ export function setChange(path: string, before: unknown, after: unknown): SetCha
 }
 
 function without(items: readonly unknown[], others: readonly unknown[]): readonly unknown[] {
-  const known = new Set(others.map((item) => JSON.stringify(item)));
-  return items.filter((item) => !known.has(JSON.stringify(item)));
+  const excluded = new Set(others.map((item) => JSON.stringify(item)));
+  return items.filter((item) => !excluded.has(JSON.stringify(item)));
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { shortChange } from './short-change.ts';
+import { formatShortChange } from './short-change.ts';
 
 test.each([
   [3, 5, '3 → 5'],
@@ -9,6 +9,6 @@ test.each([
   ['A=1', 'A=1\nB=2', undefined],
   ['', '256M', undefined],
   [[], [1], undefined],
-])('formats the change from %j to %j as %j', (before, after, told) => {
-  expect(shortChange(before, after)).toBe(told);
+])('formats the change from %j to %j as %j', (before, after, expected) => {
+  expect(formatShortChange(before, after)).toBe(expected);
 });

@@ -2,7 +2,7 @@
 const LENGTH_MAX = 60;
 
 /** Formats a change as `3 → 5`, if both values fit on one line. */
-export function shortChange(before: unknown, after: unknown): string | undefined {
+export function formatShortChange(before: unknown, after: unknown): string | undefined {
   const [from, to] = [shortText(before), shortText(after)];
   return from === undefined || to === undefined || from === to ? undefined : `${from} → ${to}`;
 }

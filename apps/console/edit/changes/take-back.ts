@@ -8,7 +8,7 @@ export interface Change {
   readonly after: unknown;
 }
 
-export interface TakenBack {
+export interface RevertResult {
   readonly value: unknown;
   /** The fields that were not reverted because they changed again. */
   readonly kept: readonly string[];
@@ -17,17 +17,17 @@ export interface TakenBack {
 /**
  * Reverts a change on a value that may have changed since. Only fields that still have the changed value are reverted.
  */
-export function takeBack(change: Change, now: unknown): TakenBack {
+export function revertChange(change: Change, now: unknown): RevertResult {
   const kept: string[] = [];
   return { value: visit(change, { now, path: '' }, kept), kept };
 }
 
-interface Place {
+interface Cursor {
   readonly now: unknown;
   readonly path: string;
 }
 
-function visit({ before, after }: Change, { now, path }: Place, kept: string[]): unknown {
+function visit({ before, after }: Change, { now, path }: Cursor, kept: string[]): unknown {
   if (isDeepEqual(before, after) || isDeepEqual(before, now)) {
     return now;
   }
@@ -38,8 +38,8 @@ function visit({ before, after }: Change, { now, path }: Place, kept: string[]):
     const keys = [...new Set([...Object.keys(now), ...Object.keys(before)])];
     return Object.fromEntries(
       keys.flatMap((key) => {
-        const place = { now: now[key], path: path === '' ? key : `${path}.${key}` };
-        const value = visit({ before: before[key], after: after[key] }, place, kept);
+        const cursor = { now: now[key], path: path === '' ? key : `${path}.${key}` };
+        const value = visit({ before: before[key], after: after[key] }, cursor, kept);
         return value === undefined ? [] : [[key, value] as const];
       }),
     );

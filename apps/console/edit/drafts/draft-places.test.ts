@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { draftOwner, draftPlace } from './draft-places.ts';
+import { draftKeyPrefix, parseDraftKey } from './draft-places.ts';
 
 test.each([
   ['c1/ann/deploy', { kind: 'deploy' }],
@@ -13,6 +13,6 @@ test.each([
   ['c1/anna/deploy', undefined],
   ['c2/ann/deploy', undefined],
   ['c1/ann/moon', undefined],
-])('maps the draft key %s to %j', (key, place) => {
-  expect(draftPlace(draftOwner('c1', 'ann'), key)).toEqual(place);
+])('maps the draft key %s to %j', (key, target) => {
+  expect(parseDraftKey(draftKeyPrefix('c1', 'ann'), key)).toEqual(target);
 });

@@ -1,5 +1,5 @@
 /** The editor that resumes a draft. */
-export type DraftPlace =
+export type DraftTarget =
   | { readonly kind: 'deploy' }
   | { readonly kind: 'service'; readonly id: string }
   /** The compose file of a service. */
@@ -8,15 +8,15 @@ export type DraftPlace =
   | { readonly kind: 'stack'; readonly name: string };
 
 /** Returns the key prefix of a user's drafts in a cluster. */
-export function draftOwner(clusterId: string, person: string): string {
-  return `${clusterId}/${person}/`;
+export function draftKeyPrefix(clusterId: string, user: string): string {
+  return `${clusterId}/${user}/`;
 }
 
 /** Parses a draft key. Returns `undefined` for the draft of a recommendation, which only its link opens. */
-export function draftPlace(owner: string, key: string): DraftPlace | undefined {
-  const [kind, of = '', ...more] = key.startsWith(owner) ? key.slice(owner.length).split('/') : [];
-  if (more.length > 0) {
-    return kind === 'service' && more.join('/') === 'text' ? { kind: 'text', id: of } : undefined;
+export function parseDraftKey(prefix: string, key: string): DraftTarget | undefined {
+  const [kind, of = '', ...rest] = key.startsWith(prefix) ? key.slice(prefix.length).split('/') : [];
+  if (rest.length > 0) {
+    return kind === 'service' && rest.join('/') === 'text' ? { kind: 'text', id: of } : undefined;
   }
   switch (kind) {
     case 'deploy':

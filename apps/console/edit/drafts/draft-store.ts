@@ -24,12 +24,12 @@ function openDatabase(): Promise<IDBDatabase> {
 
 async function withDrafts<T>(
   mode: IDBTransactionMode,
-  act: (store: IDBObjectStore) => IDBRequest<T>,
+  operation: (store: IDBObjectStore) => IDBRequest<T>,
 ): Promise<T> {
   const database = await openDatabase();
   try {
     return await new Promise<T>((resolve, reject) => {
-      const request = act(database.transaction(DRAFTS, mode).objectStore(DRAFTS));
+      const request = operation(database.transaction(DRAFTS, mode).objectStore(DRAFTS));
       request.onsuccess = () => {
         resolve(request.result);
       };
@@ -62,7 +62,7 @@ export async function saveDraft<T>(key: string, draft: StoredDraft<T>): Promise<
   }
 }
 
-export async function dropDraft(key: string): Promise<void> {
+export async function deleteDraft(key: string): Promise<void> {
   try {
     await withDrafts('readwrite', (store) => store.delete(key) as IDBRequest<unknown>);
   } catch {

@@ -2,7 +2,7 @@
 
 import { useCallback, useEffect, useRef, useState } from 'react';
 
-import { dropDraft, loadDraft, saveDraft } from './draft-store.ts';
+import { deleteDraft, loadDraft, saveDraft } from './draft-store.ts';
 
 const SAVE_AFTER_MS = 500;
 
@@ -20,7 +20,7 @@ export interface Draft<T> {
   readonly isDirty: boolean;
 }
 
-function same(a: unknown, b: unknown): boolean {
+function isJsonEqual(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }
 
@@ -37,13 +37,13 @@ export function useDraft<T>(key: string, base: T | undefined): Draft<T | undefin
   const baseRef = useRef(base);
   const hasBase = base !== undefined;
   /** The key that is already loaded. A base that disappears and returns must not restore older text. */
-  const opened = useRef<string>(undefined);
+  const loadedKey = useRef<string>(undefined);
   useEffect(() => {
     baseRef.current = base;
   });
 
   useEffect(() => {
-    if (!hasBase || opened.current === key) {
+    if (!hasBase || loadedKey.current === key) {
       return undefined;
     }
     let isCurrent = true;
@@ -51,8 +51,8 @@ export function useDraft<T>(key: string, base: T | undefined): Draft<T | undefin
       if (!isCurrent) {
         return;
       }
-      opened.current = key;
-      const isUseful = draft !== undefined && !same(draft.value, baseRef.current);
+      loadedKey.current = key;
+      const isUseful = draft !== undefined && !isJsonEqual(draft.value, baseRef.current);
       setValue(isUseful ? draft.value : baseRef.current);
       setRestoredAtMs(isUseful ? draft.savedAtMs : undefined);
       setReady(true);
@@ -66,9 +66,9 @@ export function useDraft<T>(key: string, base: T | undefined): Draft<T | undefin
     clearTimeout(timer.current);
     timer.current = undefined;
     if (unsaved.current !== undefined) {
-      const kept = unsaved.current;
+      const pending = unsaved.current;
       unsaved.current = undefined;
-      void saveDraft(key, { value: kept, savedAtMs: Date.now() });
+      void saveDraft(key, { value: pending, savedAtMs: Date.now() });
     }
   }, [key]);
 
@@ -93,11 +93,11 @@ export function useDraft<T>(key: string, base: T | undefined): Draft<T | undefin
     timer.current = undefined;
     unsaved.current = undefined;
     setRestoredAtMs(undefined);
-    void dropDraft(key);
+    void deleteDraft(key);
   }, [key]);
   const discard = useCallback(() => {
     done();
     setValue(baseRef.current);
   }, [done]);
-  return { value, set, restoredAtMs, discard, done, isReady, isDirty: isReady && !same(value, base) };
+  return { value, set, restoredAtMs, discard, done, isReady, isDirty: isReady && !isJsonEqual(value, base) };
 }

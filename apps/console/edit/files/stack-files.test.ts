@@ -5,25 +5,25 @@ import { ENDPOINTS, STACK_SOURCE_BYTES_MAX } from '@skep/contract';
 import {
   FILE_BYTES_MAX,
   SOURCE_BYTES_MAX,
-  isSpokenOf,
+  isPathReferenced,
   joinLayers,
-  placeChosen,
-  placeFiles,
-  sortFiles,
-  stillMissing,
+  assignPickedFiles,
+  matchFiles,
+  classifyFiles,
+  missingPaths,
   suggestedName,
   textOf,
   usedVariables,
-  type GivenFile,
+  type LocalFile,
 } from './stack-files.ts';
 
-function file(path: string, text = ''): GivenFile {
+function file(path: string, text = ''): LocalFile {
   return { path, bytes: new TextEncoder().encode(text) };
 }
 
-function sorted(files: readonly GivenFile[], text = '') {
-  const { layers, environments, others } = sortFiles(files, text);
-  const paths = (list: readonly GivenFile[]) => list.map(({ path }) => path);
+function classify(files: readonly LocalFile[], text = '') {
+  const { layers, environments, others } = classifyFiles(files, text);
+  const paths = (list: readonly LocalFile[]) => list.map(({ path }) => path);
   return { layers: paths(layers), environments: paths(environments), others: paths(others) };
 }
 
@@ -36,7 +36,7 @@ describe('classifyFiles', () => {
       file('compose.override.yaml', `# over compose.yaml\n${WEB}`),
       file('compose.yaml', WEB),
     ];
-    expect(sorted(files)).toEqual({
+    expect(classify(files)).toEqual({
       layers: ['compose.yaml', 'compose.override.yaml'],
       environments: ['.env'],
       others: [],
@@ -51,7 +51,7 @@ describe('classifyFiles', () => {
       file('web.env'),
       file('db.yaml', WEB),
     ];
-    expect(sorted(files)).toEqual({
+    expect(classify(files)).toEqual({
       layers: ['shop.yaml'],
       environments: [],
       others: ['rules.yml', 'web.env', 'db.yaml'],
@@ -60,8 +60,8 @@ describe('classifyFiles', () => {
 
   test('treats a YAML file as a layer unless the editor text references it', () => {
     const text = `${WEB}configs: { rules: { file: rules.yml } }`;
-    expect(sorted([file('rules.yml')], text).layers).toEqual([]);
-    expect(sorted([file('other.yml')], text).layers).toEqual(['other.yml']);
+    expect(classify([file('rules.yml')], text).layers).toEqual([]);
+    expect(classify([file('other.yml')], text).layers).toEqual(['other.yml']);
   });
 });
 
@@ -85,12 +85,12 @@ test.each([
 });
 
 describe('files that the manager requests', () => {
-  const paths = (placed: readonly (readonly [string, GivenFile])[]) =>
+  const paths = (placed: readonly (readonly [string, LocalFile])[]) =>
     placed.map(([path, { path: given }]) => `${path} = ${given}`);
 
   test('are matched by name and the longest common path suffix', () => {
     const given = [file('web/nginx.conf'), file('api/nginx.conf'), file('app.conf')];
-    expect(paths(placeFiles(['./api/nginx.conf', 'conf/app.conf', 'conf/none.conf'], given))).toEqual([
+    expect(paths(matchFiles(['./api/nginx.conf', 'conf/app.conf', 'conf/none.conf'], given))).toEqual([
       './api/nginx.conf = api/nginx.conf',
       'conf/app.conf = app.conf',
     ]);
@@ -98,7 +98,7 @@ describe('files that the manager requests', () => {
 
   test('can be a directory if a service mounts the path', () => {
     const given = [file('site/conf.d/a.conf'), file('site/conf.d/more/b.conf'), file('nginx.conf')];
-    expect(paths(placeFiles(['conf.d/', 'nginx.conf/'], given))).toEqual([
+    expect(paths(matchFiles(['conf.d/', 'nginx.conf/'], given))).toEqual([
       'conf.d/a.conf = site/conf.d/a.conf',
       'conf.d/more/b.conf = site/conf.d/more/b.conf',
       'nginx.conf = nginx.conf',
@@ -106,26 +106,26 @@ describe('files that the manager requests', () => {
   });
 
   test('can be picked under any name', () => {
-    expect(paths(placeChosen('./page.html', [file('new.html')]))).toEqual(['./page.html = new.html']);
-    expect(paths(placeChosen('nginx.conf/', [file('my.conf')]))).toEqual(['nginx.conf = my.conf']);
-    expect(paths(placeChosen('conf.d/', [file('my.conf')]))).toEqual(['conf.d/my.conf = my.conf']);
+    expect(paths(assignPickedFiles('./page.html', [file('new.html')]))).toEqual(['./page.html = new.html']);
+    expect(paths(assignPickedFiles('nginx.conf/', [file('my.conf')]))).toEqual(['nginx.conf = my.conf']);
+    expect(paths(assignPickedFiles('conf.d/', [file('my.conf')]))).toEqual(['conf.d/my.conf = my.conf']);
   });
 
   test('are reported as missing until sent, except for .env', () => {
-    const asked = ['.env', 'db/.env', 'conf.d/', 'a.conf', 'b.conf'];
-    expect(stillMissing(asked, ['conf.d/x', 'a.conf'])).toEqual(['b.conf']);
+    const requested = ['.env', 'db/.env', 'conf.d/', 'a.conf', 'b.conf'];
+    expect(missingPaths(requested, ['conf.d/x', 'a.conf'])).toEqual(['b.conf']);
   });
 
   test('count as referenced only while a text mentions them', () => {
     const texts = ['volumes: ["./conf.d:/etc/conf.d:ro"]'];
-    expect(isSpokenOf('./conf.d/a.conf', texts)).toBe(true);
-    expect(isSpokenOf('./other/a.conf', texts)).toBe(false);
+    expect(isPathReferenced('./conf.d/a.conf', texts)).toBe(true);
+    expect(isPathReferenced('./other/a.conf', texts)).toBe(false);
   });
 });
 
 test('sends only the variables that the texts use', () => {
-  const known = { A: '1', B: '2', C: '3', COMPOSE_PROFILES: 'debug' };
-  expect(usedVariables(['image: a:${A}', 'image: b:$B'], known)).toEqual({
+  const values = { A: '1', B: '2', C: '3', COMPOSE_PROFILES: 'debug' };
+  expect(usedVariables(['image: a:${A}', 'image: b:$B'], values)).toEqual({
     A: '1',
     B: '2',
     COMPOSE_PROFILES: 'debug',
@@ -134,10 +134,10 @@ test('sends only the variables that the texts use', () => {
 
 test('the size limits match the contract', () => {
   expect(SOURCE_BYTES_MAX).toBe(STACK_SOURCE_BYTES_MAX);
-  const takes = (bytes: number) =>
+  const accepts = (bytes: number) =>
     ENDPOINTS.planStack.body.safeParse({
       source: 'services: {}',
       files: { big: btoa('a'.repeat(bytes)) },
     }).success;
-  expect([takes(FILE_BYTES_MAX), takes(FILE_BYTES_MAX + 1)]).toEqual([true, false]);
+  expect([accepts(FILE_BYTES_MAX), accepts(FILE_BYTES_MAX + 1)]).toEqual([true, false]);
 });

@@ -4,7 +4,9 @@ import type { ServiceForm } from './service-form.ts';
 const FIELDS = ['cpuReserved', 'cpuLimit', 'memoryReserved', 'memoryLimit'] as const;
 
 /** Returns the values that a recommendation put into the URL. They are validated like user input. */
-export function filledIn(search: URLSearchParams): Partial<Pick<ServiceForm, (typeof FIELDS)[number]>> {
+export function prefilledFields(
+  search: URLSearchParams,
+): Partial<Pick<ServiceForm, (typeof FIELDS)[number]>> {
   return Object.fromEntries(
     FIELDS.flatMap((field) => {
       const value = search.get(field);

@@ -24,7 +24,7 @@ function nameOfLine(line: string): string {
   return /^[^=!]+=(?!=)/.test(text) ? text.slice(0, text.indexOf('=')).trim() : text;
 }
 
-function by<T>(
+function mergeBy<T>(
   keyOf: (item: T) => string,
 ): (base: readonly T[], theirs: readonly T[], mine: readonly T[]) => MergedList<T> {
   return (base, theirs, mine) => mergeList(base, theirs, mine, keyOf);
@@ -34,11 +34,13 @@ const MERGERS: Mergers<ServiceForm> = {
   env: mergeLines,
   labels: mergeLines,
   constraints: mergeLines,
-  ports: by(({ target, protocol, published, hostIp = '' }) => `${target}/${protocol}/${published}/${hostIp}`),
-  mounts: by(({ target }) => target),
-  networks: by((name) => name),
-  secrets: by(({ id }) => id),
-  configs: by(({ id }) => id),
+  ports: mergeBy(
+    ({ target, protocol, published, hostIp = '' }) => `${target}/${protocol}/${published}/${hostIp}`,
+  ),
+  mounts: mergeBy(({ target }) => target),
+  networks: mergeBy((name) => name),
+  secrets: mergeBy(({ id }) => id),
+  configs: mergeBy(({ id }) => id),
 };
 
 /** Rebases the user's form edits onto concurrent changes to the service. */

@@ -200,7 +200,7 @@ function parsePorts(lines: readonly PortLine[]): Parsed<PortConfigs> {
   return { value: ports, errors };
 }
 
-class Reader {
+class FieldParser {
   readonly errors: FormError[] = [];
 
   cpus(field: FormField, text: string): number | undefined {
@@ -246,15 +246,15 @@ class Reader {
 
 function resourcesOf(
   form: ServiceForm,
-  reader: Reader,
+  parser: FieldParser,
 ): NonNullable<ServiceSpec['task']['resources']> | undefined {
   const reservations = {
-    nanoCpus: reader.cpus('cpuReserved', form.cpuReserved),
-    memoryBytes: reader.bytes('memoryReserved', form.memoryReserved),
+    nanoCpus: parser.cpus('cpuReserved', form.cpuReserved),
+    memoryBytes: parser.bytes('memoryReserved', form.memoryReserved),
   };
   const limits = {
-    nanoCpus: reader.cpus('cpuLimit', form.cpuLimit),
-    memoryBytes: reader.bytes('memoryLimit', form.memoryLimit),
+    nanoCpus: parser.cpus('cpuLimit', form.cpuLimit),
+    memoryBytes: parser.bytes('memoryLimit', form.memoryLimit),
   };
   const has = (part: typeof limits) => part.nanoCpus !== undefined || part.memoryBytes !== undefined;
   if (!has(reservations) && !has(limits)) {
@@ -280,10 +280,10 @@ function payloadFile(line: PayloadLine, mode: number) {
 function containerOf(
   form: ServiceForm,
   env: readonly string[],
-  reader: Reader,
+  parser: FieldParser,
 ): ServiceSpec['task']['container'] {
-  const interval = reader.duration('healthInterval', form.healthInterval);
-  const retries = reader.count('healthRetries', form.healthRetries);
+  const interval = parser.duration('healthInterval', form.healthInterval);
+  const retries = parser.count('healthRetries', form.healthRetries);
   const mounts = form.mounts
     .filter((mount) => mount.target.trim() !== '')
     .map((mount) => ({
@@ -295,7 +295,7 @@ function containerOf(
   for (const mount of form.mounts) {
     const isBlank = mount.target.trim() === '' && mount.source.trim() === '';
     if (!isBlank && !mount.target.trim().startsWith('/')) {
-      reader.errors.push({ field: 'mounts', code: 'target', detail: mount.target });
+      parser.errors.push({ field: 'mounts', code: 'target', detail: mount.target });
     }
   }
   return {
@@ -340,24 +340,24 @@ export function toSpec(form: ServiceForm): {
   readonly spec: ServiceSpec;
   readonly errors: readonly FormError[];
 } {
-  const reader = new Reader();
+  const parser = new FieldParser();
   const env = parseEnv(form.env);
   const labels = parseLabels(form.labels);
   const ports = parsePorts(form.ports);
-  const resources = resourcesOf(form, reader);
+  const resources = resourcesOf(form, parser);
   const constraints = linesOf(form.constraints);
   if (form.image.trim() === '') {
-    reader.errors.push({ field: 'image', code: 'missing', detail: '' });
+    parser.errors.push({ field: 'image', code: 'missing', detail: '' });
   }
   const name = form.name.trim() === '' ? nameFromImage(form.image) : form.name.trim();
   if (name === '' && form.image.trim() !== '') {
-    reader.errors.push({ field: 'name', code: 'missing', detail: '' });
+    parser.errors.push({ field: 'name', code: 'missing', detail: '' });
   }
   const spec: ServiceSpec = {
     name,
     ...(Object.keys(labels.value).length === 0 ? {} : { labels: labels.value }),
     task: {
-      container: containerOf(form, env.value, reader),
+      container: containerOf(form, env.value, parser),
       ...(resources === undefined ? {} : { resources }),
       ...(form.restart === 'any' ? {} : { restart: { condition: form.restart } }),
       ...(constraints.length === 0 ? {} : { placement: { constraints: [...constraints] } }),
@@ -369,7 +369,7 @@ export function toSpec(form: ServiceForm): {
       : { update: UPDATE_PRESETS[form.update] }),
     ...(ports.value.length === 0 ? {} : { endpoint: { ports: ports.value } }),
   };
-  return { spec, errors: [...reader.errors, ...env.errors, ...labels.errors, ...ports.errors] };
+  return { spec, errors: [...parser.errors, ...env.errors, ...labels.errors, ...ports.errors] };
 }
 
 const FIELD_PATHS: readonly (readonly [prefix: string, field: FormField])[] = [

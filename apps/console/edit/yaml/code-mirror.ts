@@ -27,7 +27,7 @@ import { applyFix, fixesAt, yamlHelp } from './yaml-help.ts';
 import { outlineOf, type OutlineItem } from './yaml-spot.ts';
 
 /** An error or warning at a position in the text. Lines and columns start at 1. */
-export interface Remark {
+export interface EditorDiagnostic {
   readonly line: number;
   readonly column: number;
   readonly severity: 'error' | 'warning';
@@ -51,11 +51,11 @@ export interface EditorOptions {
   readonly onSubmit: () => void;
 }
 
-const OUTLINE_AFTER_MS = 300;
+const OUTLINE_DEBOUNCE_MS = 300;
 
 export interface Editor {
   readonly setText: (text: string) => void;
-  readonly setRemarks: (remarks: readonly Remark[]) => void;
+  readonly setRemarks: (diagnostics: readonly EditorDiagnostic[]) => void;
   readonly goTo: (line: number, column: number) => void;
   /** Selects from `anchor`, if given. */
   readonly goToOffset: (offset: number, anchor?: number) => void;
@@ -72,7 +72,7 @@ const highlight = HighlightStyle.define([
   { tag: [tags.punctuation, tags.separator], color: 'var(--muted)' },
 ]);
 
-const look = EditorView.theme({
+const theme = EditorView.theme({
   '&': { height: '100%', backgroundColor: 'var(--bg)', color: 'var(--text)', fontSize: '13px' },
   '&.cm-focused': { outline: '2px solid var(--accent)', outlineOffset: '-2px' },
   '.cm-scroller': { fontFamily: 'var(--font-mono)', lineHeight: '20px' },
@@ -141,16 +141,20 @@ function offsetOf(state: EditorState, line: number, column: number): number {
   return Math.min(found.from + Math.max(0, column - 1), found.to);
 }
 
-function toDiagnostic(state: EditorState, remark: Remark, nameFix: EditorOptions['nameFix']): Diagnostic {
-  const from = offsetOf(state, remark.line, remark.column);
+function toDiagnostic(
+  state: EditorState,
+  diagnostic: EditorDiagnostic,
+  nameFix: EditorOptions['nameFix'],
+): Diagnostic {
+  const from = offsetOf(state, diagnostic.line, diagnostic.column);
   const line = state.doc.lineAt(from);
   const word = /^[\w.-]+/.exec(state.doc.sliceString(from, line.to))?.[0].length ?? 1;
-  const actions = remark.severity === 'error' ? fixesAt(state.doc.toString(), from, nameFix) : [];
+  const actions = diagnostic.severity === 'error' ? fixesAt(state.doc.toString(), from, nameFix) : [];
   return {
     ...{ from, actions },
     to: Math.min(line.to, from + Math.max(1, word)),
-    severity: remark.severity,
-    message: remark.message,
+    severity: diagnostic.severity,
+    message: diagnostic.message,
   };
 }
 
@@ -159,15 +163,15 @@ function toDiagnostic(state: EditorState, remark: Remark, nameFix: EditorOptions
  * (WCAG 2.1.2). Diagnostics appear in the gutter, as underlines and in a list.
  */
 export function createEditor(options: EditorOptions): Editor {
-  let leaves = false;
-  let outlining: ReturnType<typeof setTimeout> | undefined;
-  const outline = (text: string) => {
-    clearTimeout(outlining);
-    outlining = setTimeout(() => {
+  let tabMovesFocus = false;
+  let outlineTimer: ReturnType<typeof setTimeout> | undefined;
+  const scheduleOutline = (text: string) => {
+    clearTimeout(outlineTimer);
+    outlineTimer = setTimeout(() => {
       options.onOutline(outlineOf(text));
-    }, OUTLINE_AFTER_MS);
+    }, OUTLINE_DEBOUNCE_MS);
   };
-  outline(options.text);
+  scheduleOutline(options.text);
   const view = new EditorView({
     parent: options.parent,
     state: EditorState.create({
@@ -188,7 +192,7 @@ export function createEditor(options: EditorOptions): Editor {
         yaml(),
         syntaxHighlighting(highlight),
         lintGutter(),
-        look,
+        theme,
         yamlHelp(options),
         EditorView.contentAttributes.of({
           'aria-label': options.label,
@@ -209,11 +213,11 @@ export function createEditor(options: EditorOptions): Editor {
           {
             key: 'Escape',
             run: () => {
-              leaves = true;
+              tabMovesFocus = true;
               return false;
             },
           },
-          { key: 'Tab', run: () => leaves },
+          { key: 'Tab', run: () => tabMovesFocus },
           { key: 'Mod-y', run: redo },
           { key: 'Mod-z', run: undo },
           ...searchKeymap,
@@ -225,12 +229,12 @@ export function createEditor(options: EditorOptions): Editor {
         ]),
         EditorView.domEventHandlers({
           keydown: (event, target) => {
-            if (leaves && event.key === 'Tab') {
+            if (tabMovesFocus && event.key === 'Tab') {
               target.contentDOM.blur();
               return true;
             }
             if (event.key !== 'Escape') {
-              leaves = false;
+              tabMovesFocus = false;
             }
             return false;
           },
@@ -239,7 +243,7 @@ export function createEditor(options: EditorOptions): Editor {
           if (update.docChanged) {
             const text = update.state.doc.toString();
             options.onChange(text);
-            outline(text);
+            scheduleOutline(text);
           }
         }),
       ],
@@ -261,11 +265,11 @@ export function createEditor(options: EditorOptions): Editor {
         view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text } });
       }
     },
-    setRemarks: (remarks) => {
+    setRemarks: (diagnostics) => {
       view.dispatch(
         setDiagnostics(
           view.state,
-          remarks.map((remark) => toDiagnostic(view.state, remark, options.nameFix)),
+          diagnostics.map((diagnostic) => toDiagnostic(view.state, diagnostic, options.nameFix)),
         ),
       );
     },
@@ -276,7 +280,7 @@ export function createEditor(options: EditorOptions): Editor {
       view.focus();
     },
     destroy: () => {
-      clearTimeout(outlining);
+      clearTimeout(outlineTimer);
       view.destroy();
     },
   };

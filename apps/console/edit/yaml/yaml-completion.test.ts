@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { NO_NAMES } from './live-names.ts';
-import { declaration, proposalsAt } from './yaml-completion.ts';
+import { externalDeclaration, suggestionsAt } from './yaml-completion.ts';
 
 const WEB = 'services:\n  web:\n    image: nginx\n';
 const LIVE = {
@@ -12,11 +12,11 @@ const LIVE = {
   constraints: ['node.labels.disk == ssd'],
 };
 
-function propose(marked: string) {
+function suggest(marked: string) {
   const offset = marked.indexOf('|');
-  return proposalsAt(marked.slice(0, offset) + marked.slice(offset + 1), offset, LIVE)?.items ?? [];
+  return suggestionsAt(marked.slice(0, offset) + marked.slice(offset + 1), offset, LIVE)?.items ?? [];
 }
-const labels = (marked: string) => propose(marked).map(({ label }) => label);
+const labels = (marked: string) => suggest(marked).map(({ label }) => label);
 
 describe('keys', () => {
   test('omits existing keys and lists required keys first', () => {
@@ -34,8 +34,8 @@ describe('keys', () => {
     ['ports', 'ports:\n      - '],
     ['tty', 'tty: '],
   ])('inserts %s with the start of its value', (key, insert) => {
-    expect(propose(`${WEB}    |\n`).find(({ label }) => label === key)?.insert).toBe(insert);
-    expect(propose(`${WEB}    |: x\n`).find(({ label }) => label === key)?.insert).toBe(key);
+    expect(suggest(`${WEB}    |\n`).find(({ label }) => label === key)?.insert).toBe(insert);
+    expect(suggest(`${WEB}    |: x\n`).find(({ label }) => label === key)?.insert).toBe(key);
   });
 });
 
@@ -58,7 +58,7 @@ test('suggests nothing for a complete value, so that Enter ends the line', () =>
 
 describe('declares a cluster object as external', () => {
   const apply = (text: string) => {
-    const { at, insert } = declaration(text, 'secrets', 'tls_key') ?? { at: 0, insert: '' };
+    const { at, insert } = externalDeclaration(text, 'secrets', 'tls_key') ?? { at: 0, insert: '' };
     return text.slice(0, at) + insert + text.slice(at);
   };
 
@@ -71,7 +71,7 @@ describe('declares a cluster object as external', () => {
     ],
     ['once', 'secrets:\n  tls_key: {file: a}\n', 'secrets:\n  tls_key: {file: a}\n'],
     ['not in braces', 'secrets: {a: {file: a}}\n', 'secrets: {a: {file: a}}\n'],
-  ])('%s', (_name, text, wanted) => {
-    expect(apply(text)).toBe(wanted);
+  ])('%s', (_name, text, expected) => {
+    expect(apply(text)).toBe(expected);
   });
 });

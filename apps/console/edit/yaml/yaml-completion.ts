@@ -4,7 +4,7 @@ import { isDeepEqual } from '@skep/kernel/deep-equal';
 import type { LiveNames } from './live-names.ts';
 import { keysIn, outlineOf, spotAt, type Section, type Spot } from './yaml-spot.ts';
 
-export interface Proposal {
+export interface Suggestion {
   readonly label: string;
   readonly insert: string;
   readonly kind: 'key' | 'value' | 'name';
@@ -15,31 +15,31 @@ export interface Proposal {
   readonly declares?: { readonly section: Section; readonly name: string };
 }
 
-export interface Proposals {
+export interface Suggestions {
   readonly from: number;
   readonly to: number;
-  readonly items: readonly Proposal[];
+  readonly items: readonly Suggestion[];
 }
 
 /** Returns the completions at an offset in a compose file, best first, or `undefined` if there are none. */
-export function proposalsAt(text: string, offset: number, live: LiveNames): Proposals | undefined {
-  const spot = spotAt(text, offset);
-  if (spot === undefined) {
+export function suggestionsAt(text: string, offset: number, live: LiveNames): Suggestions | undefined {
+  const cursor = spotAt(text, offset);
+  if (cursor === undefined) {
     return undefined;
   }
-  const view = completionsAt(spot.path);
-  const keys = spot.kind === 'key' ? view.keys : [];
-  const isValue = spot.kind === 'value' || spot.isAlone;
+  const view = completionsAt(cursor.path);
+  const keys = cursor.kind === 'key' ? view.keys : [];
+  const isValue = cursor.kind === 'value' || cursor.isAlone;
   const items = [
-    ...namesAt(spot, text, live),
+    ...namesAt(cursor, text, live),
     ...(isValue ? view.words.map((word) => ({ label: word, insert: word, kind: 'value' }) as const) : []),
     ...keys
-      .filter(({ key, effect }) => !spot.beside.includes(key) && effect !== 'refused')
+      .filter(({ key, effect }) => !cursor.beside.includes(key) && effect !== 'refused')
       .toSorted((a, b) => rankOf(a) - rankOf(b) || (a.key < b.key ? -1 : 1))
-      .map((view) => toProposal(view, spot, indentAt(text, spot.from))),
+      .map((view) => toSuggestion(view, cursor, indentAt(text, cursor.from))),
   ];
-  const isWhole = items.some(({ label }) => label === spot.typed) && isValue;
-  return items.length === 0 || isWhole ? undefined : { from: spot.from, to: spot.to, items };
+  const isComplete = items.some(({ label }) => label === cursor.typed) && isValue;
+  return items.length === 0 || isComplete ? undefined : { from: cursor.from, to: cursor.to, items };
 }
 
 /** Ranks required keys first, and keys that behave differently in a cluster last. */
@@ -52,40 +52,43 @@ function indentAt(text: string, from: number): string {
   return ' '.repeat(from - (text.lastIndexOf('\n', from - 1) + 1));
 }
 
-function toProposal({ key, name, holds, isRequired }: KeyView, spot: Spot, indent: string): Proposal {
-  const below = { value: ' ', map: `\n${indent}  `, list: `\n${indent}  - ` }[spot.isFlow ? 'value' : holds];
-  return { label: key, insert: spot.hasColon ? key : `${key}:${below}`, kind: 'key', name, isRequired };
+function toSuggestion({ key, name, holds, isRequired }: KeyView, cursor: Spot, indent: string): Suggestion {
+  const below = { value: ' ', map: `\n${indent}  `, list: `\n${indent}  - ` }[
+    cursor.isFlow ? 'value' : holds
+  ];
+  return { label: key, insert: cursor.hasColon ? key : `${key}:${below}`, kind: 'key', name, isRequired };
 }
 
 const PAYLOADS = ['secrets', 'configs'] as const;
 
-function namesAt(spot: Spot, text: string, live: LiveNames): readonly Proposal[] {
-  const [section, , key, ...rest] = spot.path;
+function namesAt(cursor: Spot, text: string, live: LiveNames): readonly Suggestion[] {
+  const [section, , key, ...rest] = cursor.path;
   if (section !== 'services' || key === undefined) {
     return [];
   }
-  const isSource = rest.at(-1) === 'source' && spot.kind === 'value';
-  const isItem = rest.length === 1 && typeof rest[0] === 'number' && (spot.kind === 'value' || spot.isAlone);
-  const isName = rest.length === 0 && spot.kind === 'key';
-  const declared = (wanted: Section) =>
+  const isSource = rest.at(-1) === 'source' && cursor.kind === 'value';
+  const isItem =
+    rest.length === 1 && typeof rest[0] === 'number' && (cursor.kind === 'value' || cursor.isAlone);
+  const isName = rest.length === 0 && cursor.kind === 'key';
+  const declared = (target: Section) =>
     outlineOf(text)
-      .filter((item) => item.section === wanted && !spot.beside.includes(item.name))
+      .filter((item) => item.section === target && !cursor.beside.includes(item.name))
       .map(({ name }) => name);
-  if (key === 'image' && spot.kind === 'value') {
+  if (key === 'image' && cursor.kind === 'value') {
     return live.images.map(asName);
   }
   if (key === 'depends_on' && (isItem || isName)) {
-    const own = spot.path[1];
+    const currentService = cursor.path[1];
     return declared('services')
-      .filter((name) => name !== own)
-      .map((name) => (isName ? asMember(name, spot) : asName(name)));
+      .filter((name) => name !== currentService)
+      .map((name) => (isName ? asMember(name, cursor) : asName(name)));
   }
   if (key === 'networks' && (isItem || isName)) {
-    const mine = declared('networks');
-    const make = (name: string) => (isName ? asMember(name, spot) : asName(name));
+    const local = declared('networks');
+    const suggest = (name: string) => (isName ? asMember(name, cursor) : asName(name));
     return [
-      ...mine.map(make),
-      ...foreign('networks', live.networks, mine).map((one) => ({ ...make(one.label), ...one })),
+      ...local.map(suggest),
+      ...undeclared('networks', live.networks, local).map((one) => ({ ...suggest(one.label), ...one })),
     ];
   }
   if (key === 'volumes' && (isItem || isSource)) {
@@ -93,30 +96,30 @@ function namesAt(spot: Spot, text: string, live: LiveNames): readonly Proposal[]
   }
   const payload = PAYLOADS.find((one) => one === key);
   if (payload !== undefined && (isItem || isSource)) {
-    const mine = declared(payload);
-    return [...mine.map(asName), ...foreign(payload, live[payload], mine)];
+    const local = declared(payload);
+    return [...local.map(asName), ...undeclared(payload, live[payload], local)];
   }
-  return isConstraint(spot) ? live.constraints.map(asName) : [];
+  return isConstraint(cursor) ? live.constraints.map(asName) : [];
 }
 
 function isConstraint({ path }: Spot): boolean {
   return path.length === 6 && path.slice(2, 5).join('.') === 'deploy.placement.constraints';
 }
 
-const asName = (name: string): Proposal => ({ label: name, insert: name, kind: 'name' });
+const asName = (name: string): Suggestion => ({ label: name, insert: name, kind: 'name' });
 
 /** Returns a suggestion that inserts the name as a mapping key. */
-const asMember = (name: string, { hasColon }: Spot): Proposal => ({
+const asMember = (name: string, { hasColon }: Spot): Suggestion => ({
   ...asName(name),
   insert: hasColon ? name : `${name}:`,
 });
 
 /** Suggests the cluster objects that the file does not declare yet. */
-function foreign(
+function undeclared(
   section: Section,
   names: readonly string[],
   declared: readonly string[],
-): readonly Proposal[] {
+): readonly Suggestion[] {
   return names
     .filter((name) => !declared.includes(name))
     .map((name) => ({ ...asName(name), declares: { section, name } }));
@@ -131,7 +134,7 @@ export interface Insertion {
  * Returns the insertion that declares a cluster object as external. Returns `undefined` if it is already declared or
  * the section is written inline.
  */
-export function declaration(text: string, section: Section, name: string): Insertion | undefined {
+export function externalDeclaration(text: string, section: Section, name: string): Insertion | undefined {
   const keys = keysIn(text);
   const top = keys.find(({ path }) => path.length === 1 && path[0] === section);
   if (keys.some(({ path }) => isDeepEqual(path, [section, name]))) {

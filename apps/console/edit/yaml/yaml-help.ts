@@ -6,7 +6,7 @@ import { EditorView, hoverTooltip, type Command } from '@codemirror/view';
 import { helpOn, keyAt, suggestKeys, type KeyHelp } from '@skep/compose/keys';
 
 import type { LiveNames } from './live-names.ts';
-import { declaration, proposalsAt, type Proposal } from './yaml-completion.ts';
+import { externalDeclaration, suggestionsAt, type Suggestion } from './yaml-completion.ts';
 import { keySpotAt } from './yaml-spot.ts';
 
 const HELP: Readonly<Record<'en' | 'fr', () => Promise<{ readonly keyHelp: KeyHelp }>>> = {
@@ -36,7 +36,7 @@ export function yamlHelp({ locale, names }: YamlHelpOptions): Extension {
       override: [
         ({ state, pos, explicit }): CompletionResult | null => {
           const text = state.doc.toString();
-          const found = proposalsAt(text, pos, names());
+          const found = suggestionsAt(text, pos, names());
           if (found === undefined || (!explicit && found.from === pos)) {
             return null;
           }
@@ -46,29 +46,29 @@ export function yamlHelp({ locale, names }: YamlHelpOptions): Extension {
       ],
     }),
     hoverTooltip((view, pos) => {
-      const spot = keySpotAt(view.state.doc.toString(), pos);
-      const key = spot === undefined ? undefined : keyAt(spot.path);
-      const words = key === undefined ? undefined : helpOn(help, key.name);
-      if (spot === undefined || words === undefined) {
+      const range = keySpotAt(view.state.doc.toString(), pos);
+      const key = range === undefined ? undefined : keyAt(range.path);
+      const helpText = key === undefined ? undefined : helpOn(help, key.name);
+      if (range === undefined || helpText === undefined) {
         return null;
       }
       return {
-        pos: spot.from,
-        end: spot.to,
+        pos: range.from,
+        end: range.to,
         above: true,
         create: () => {
           const dom = document.createElement('div');
           dom.className = 'cm-key-help';
-          dom.append(...withCode(words));
+          dom.append(...withCode(helpText));
           return { dom };
         },
       };
     }),
-    look,
+    theme,
   ];
 }
 
-const look = EditorView.theme({
+const theme = EditorView.theme({
   '.cm-key-help': {
     padding: '6px 10px',
     maxWidth: '44ch',
@@ -85,8 +85,8 @@ const look = EditorView.theme({
 });
 
 /** Renders text between backticks as code. */
-function withCode(words: string): Node[] {
-  return words.split('`').map((part, index) => {
+function withCode(helpText: string): Node[] {
+  return helpText.split('`').map((part, index) => {
     if (index % 2 === 0) {
       return document.createTextNode(part);
     }
@@ -96,26 +96,27 @@ function withCode(words: string): Node[] {
   });
 }
 
-function toCompletion(item: Proposal, index: number, help: KeyHelp): Completion {
-  const words = item.name === undefined ? undefined : helpOn(help, item.name);
+function toCompletion(item: Suggestion, index: number, help: KeyHelp): Completion {
+  const helpText = item.name === undefined ? undefined : helpOn(help, item.name);
   return {
     label: item.label,
     type: item.kind === 'key' ? 'property' : 'constant',
     // Preserves the order of the list. Match quality still takes precedence.
     boost: Math.max(-99, 50 - index),
-    ...(words === undefined
+    ...(helpText === undefined
       ? {}
       : {
           info: () => {
             const dom = document.createElement('div');
-            dom.append(...withCode(words));
+            dom.append(...withCode(helpText));
             return dom;
           },
         }),
     apply: (view, _completion, from, to) => {
       const { declares } = item;
       const text = view.state.doc.toString();
-      const added = declares === undefined ? undefined : declaration(text, declares.section, declares.name);
+      const added =
+        declares === undefined ? undefined : externalDeclaration(text, declares.section, declares.name);
       view.dispatch({
         changes: [
           { from, to, insert: item.insert },
@@ -133,13 +134,16 @@ function toCompletion(item: Proposal, index: number, help: KeyHelp): Completion 
 
 /** Returns the quick fixes for a misspelled key at an offset. `name` returns the button label. */
 export function fixesAt(text: string, offset: number, name: (key: string) => string): readonly Action[] {
-  const spot = keySpotAt(text, offset);
-  return (spot === undefined ? [] : suggestKeys(spot.path)).map((key) => ({
+  const range = keySpotAt(text, offset);
+  return (range === undefined ? [] : suggestKeys(range.path)).map((key) => ({
     name: name(key),
     apply: (view, from) => {
-      const now = keySpotAt(view.state.doc.toString(), from);
-      if (now !== undefined) {
-        view.dispatch({ changes: { from: now.from, to: now.to, insert: key }, userEvent: 'input.fix' });
+      const current = keySpotAt(view.state.doc.toString(), from);
+      if (current !== undefined) {
+        view.dispatch({
+          changes: { from: current.from, to: current.to, insert: key },
+          userEvent: 'input.fix',
+        });
       }
     },
   }));

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { keySpotAt, outlineOf, spotAt } from './yaml-spot.ts';
 
 /** `|` marks the cursor. */
-function spotIn(marked: string): ReturnType<typeof spotAt> {
+function contextIn(marked: string): ReturnType<typeof spotAt> {
   const offset = marked.indexOf('|');
   return spotAt(marked.slice(0, offset) + marked.slice(offset + 1), offset);
 }
@@ -53,15 +53,15 @@ describe('cursor in a key', () => {
       [],
     ],
   ])('%s', (_name, marked, path, beside) => {
-    const spot = spotIn(marked);
-    expect(spot).toMatchObject({ kind: 'key', beside });
-    expect(spot?.path.join('.')).toBe(path);
+    const context = contextIn(marked);
+    expect(context).toMatchObject({ kind: 'key', beside });
+    expect(context?.path.join('.')).toBe(path);
   });
 
   test('covers the entire key and detects its colon', () => {
-    const spot = spotIn(`${WEB}    re|plica: 2\n`);
-    expect(spot).toMatchObject({ typed: 're', hasColon: true, isAlone: false });
-    expect((spot?.to ?? 0) - (spot?.from ?? 0)).toBe('replica'.length);
+    const context = contextIn(`${WEB}    re|plica: 2\n`);
+    expect(context).toMatchObject({ typed: 're', hasColon: true, isAlone: false });
+    expect((context?.to ?? 0) - (context?.from ?? 0)).toBe('replica'.length);
   });
 });
 
@@ -74,13 +74,13 @@ describe('cursor in a value', () => {
     ['in brackets', `${WEB}    networks: [front, ba|]\n`, 'services.web.networks.1'],
     ['in braces', `${WEB}    deploy: {mode: gl|}\n`, 'services.web.deploy.mode'],
   ])('%s', (_name, marked, path) => {
-    const spot = spotIn(marked);
-    expect(spot?.kind).toBe('value');
-    expect(spot?.path.join('.')).toBe(path);
+    const context = contextIn(marked);
+    expect(context?.kind).toBe('value');
+    expect(context?.path.join('.')).toBe(path);
   });
 
   test('a list item can become a mapping or stay a scalar', () => {
-    expect(spotIn(`${WEB}    networks:\n      - fr|\n`)).toMatchObject({
+    expect(contextIn(`${WEB}    networks:\n      - fr|\n`)).toMatchObject({
       kind: 'key',
       isAlone: true,
       path: ['services', 'web', 'networks', 0],
@@ -94,7 +94,7 @@ test.each([
   ['a block of text', 'configs:\n  page:\n    content: |-\n      im|\n'.replace('|-', '>-')],
   ['the middle of a sentence', `${WEB}    command: nginx -g da|\n`],
 ])('returns undefined in %s', (_name, marked) => {
-  expect(spotIn(marked)).toBeUndefined();
+  expect(contextIn(marked)).toBeUndefined();
 });
 
 test('finds the key at an offset, with its path', () => {

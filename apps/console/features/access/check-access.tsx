@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-call.ts';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Field, Select } from '../../ui/controls/field.tsx';
 import { Banner, Panel } from '../../ui/layout/panel.tsx';
@@ -29,7 +29,7 @@ interface UserSummary {
 function useUsers(): readonly UserSummary[] {
   const me = useMe();
   const canSee = useCan('user.read');
-  const query = useAsk(canSee ? 'people' : undefined, (signal) => call('listUsers', { signal }));
+  const query = useQuery(canSee ? 'people' : undefined, (signal) => call('listUsers', { signal }));
   const self = me === undefined ? [] : [{ id: me.userId ?? '', name: me.name, role: me.role }];
   return query.data?.items ?? self;
 }

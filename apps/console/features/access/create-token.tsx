@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
@@ -30,7 +30,7 @@ export function CreateToken({ onClose }: { readonly onClose: () => void }) {
   const [days, setDays] = useState(90);
   const [token, setToken] = useState<string>();
   const cluster = useRows('cluster')[0];
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const created = await call('createToken', { body: { name: name.trim(), role, days } });
     setToken(created.token);
   });

@@ -4,7 +4,7 @@ import { useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -29,7 +29,7 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
   const name = typedName.trim();
   // If only the link request failed, a retry must not create the user again.
   const createdName = useRef<string>(undefined);
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     if (createdName.current !== name) {
       const { password } = passwordSetup;
       await call('createUser', { body: { name, role, ...(password === undefined ? {} : { password }) } });

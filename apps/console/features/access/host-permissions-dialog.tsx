@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -20,7 +20,7 @@ export function HostPermissionsDialog({ rights, onClose }: HostPermissionsDialog
   const t = useTranslations('roles');
   const settled = useSettled();
   const [selected, setSelected] = useState(grantedHostPermissions(rights));
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const { rev } = await call('patchCluster', { body: { deployerPermissions: selected } });
     await settled(rev);
     onClose();

@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 import type { Permission } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
@@ -33,7 +33,7 @@ const HostPermissionsDialog = lazy(() =>
 export function RolesScreen() {
   const t = useTranslations('roles');
   const cluster = useRows('cluster')[0];
-  const query = useAsk('roles', (signal) => call('listRoles', { signal }));
+  const query = useQuery('roles', (signal) => call('listRoles', { signal }));
   if (query.data === undefined || cluster === undefined) {
     return (
       <SectionPage page="roles">

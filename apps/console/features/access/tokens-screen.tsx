@@ -7,7 +7,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-call.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
@@ -27,7 +27,7 @@ type Token = ResponseOf<'listTokens'>['items'][number];
 export function TokensScreen() {
   const t = useTranslations('tokens');
   const shell = useTranslations('shell');
-  const query = useAsk('tokens', (signal) => call('listTokens', { signal }));
+  const query = useQuery('tokens', (signal) => call('listTokens', { signal }));
   const blocked = useBlocked('token.own');
   const [isCreating, setCreating] = useState(false);
   const columns = useColumns();

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { LOGIN_TOKEN_PREFIX, UserView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction, useAsk } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
@@ -44,7 +44,7 @@ type Props = Omit<UserDialogProps, 'verb'>;
 function RoleDialog({ user, onClose }: Props) {
   const t = useTranslations('access');
   const [role, setRole] = useState(user.role);
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     await call('patchUser', { params: { user: user.id }, body: { role } });
     onClose();
   });
@@ -67,7 +67,7 @@ function PasswordDialog({ user, onClose }: Props) {
   const c = useTranslations('common');
   const [link, setLink] = useState<PasswordLink>();
   const passwordSetup = usePasswordSetup();
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const { password } = passwordSetup;
     if (password === undefined) {
       setLink(await createPasswordLink(user.name));
@@ -169,7 +169,7 @@ const LOGIN_PREFIX: typeof LOGIN_TOKEN_PREFIX = 'cli on ';
 function RemainingTokens({ user }: Pick<Props, 'user'>) {
   const t = useTranslations('access');
   const shell = useTranslations('shell');
-  const { data, error } = useAsk(user.id, async (signal) => {
+  const { data, error } = useQuery(user.id, async (signal) => {
     const { items } = await call('listTokens', { query: { limit: 10_000 }, signal });
     const nowMs = Date.now();
     return items.filter(

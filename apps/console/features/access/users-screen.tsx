@@ -7,7 +7,7 @@ import { useLocale, useTranslations } from 'use-intl';
 import type { UserView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction, useAsk } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-call.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
@@ -34,12 +34,12 @@ export function UsersScreen() {
   const t = useTranslations('access');
   const forbidden = useForbidden('user.read');
   const blocked = useBlocked('user.write');
-  const query = useAsk(forbidden === undefined ? 'users' : undefined, (signal) =>
+  const query = useQuery(forbidden === undefined ? 'users' : undefined, (signal) =>
     call('listUsers', { signal }),
   );
   const [isCreating, setCreating] = useState(false);
   const [dialog, setDialog] = useState<OpenDialog>();
-  const enableMutation = useAction(async (user: UserView) => {
+  const enableMutation = useMutation(async (user: UserView) => {
     await call('patchUser', { params: { user: user.id }, body: { disabled: false } });
     query.reload();
   });

@@ -8,7 +8,7 @@ import type { BackupScheduleView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useBackupJob, type BackupJob } from '../../api/use-backup-job.ts';
-import { usePolled } from '../../api/use-polled.ts';
+import { usePolling } from '../../api/use-polled.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
@@ -59,7 +59,7 @@ async function fetchBackups(signal: AbortSignal): Promise<Backups> {
 export function BackupsScreen() {
   const t = useTranslations('backups');
   const blocked = useBlocked('cluster.backup');
-  const { data, error, reload } = usePolled('backups', fetchBackups, pollIntervalOf);
+  const { data, error, reload } = usePolling('backups', fetchBackups, pollIntervalOf);
   const [isEditing, setEditing] = useState(false);
   const [deleted, setDeleted] = useState<string>();
   const job = useBackupJob(reload);

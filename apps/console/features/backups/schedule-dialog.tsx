@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { BackupScheduleView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Checkbox, Field, Select, TextArea, TextField } from '../../ui/controls/field.tsx';
@@ -43,7 +43,7 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
     setTouched(true);
     setForm((old) => ({ ...old, ...part }));
   };
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     await call('putBackupSchedule', { body: bodyOf(form) });
     onSaved();
   });

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { ClusterView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -27,7 +27,7 @@ export function ClusterDialog({ spec, onClose }: ClusterDialogProps) {
   const [form, setForm] = useState(base);
   const invalid = invalidFields(base, form);
   const patch = clusterPatch(base, form);
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const { rev } = await call('patchCluster', { body: patch ?? {} });
     await settled(rev);
     onClose();

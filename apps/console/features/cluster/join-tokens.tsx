@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction, useAsk } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
@@ -21,9 +21,9 @@ export function JoinTokens({ onClose }: { readonly onClose: () => void }) {
   const c = useTranslations('common');
   const n = useTranslations('nodes');
   const blocked = useBlocked('joinToken.rotate');
-  const query = useAsk('join-tokens', (signal) => call('getJoinTokens', { signal }));
+  const query = useQuery('join-tokens', (signal) => call('getJoinTokens', { signal }));
   const nodes = useRows('nodes');
-  const rotateMutation = useAction(async (role: (typeof ROLES)[number]) => {
+  const rotateMutation = useMutation(async (role: (typeof ROLES)[number]) => {
     await call('rotateJoinToken', { body: { role } });
     query.reload();
   });

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
@@ -60,7 +60,7 @@ function KeyDialog({
   const t = useTranslations('cluster');
   const [key, setKey] = useState<string>();
   const [proof, setProof] = useState('');
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     setKey(await fetchUnlockKey(mode));
   });
   if (key === undefined) {

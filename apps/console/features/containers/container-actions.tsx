@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { ContainerView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
-import { askDock } from '../../components/dock/dock-door.ts';
+import { useMutation } from '../../api/use-call.ts';
+import { sendDockRequest } from '../../components/dock/dock-door.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -38,7 +38,7 @@ export function ContainerActions({ onDone, children }: ContainerActionsProps) {
     readonly verb: ContainerAction;
     readonly container: ContainerView;
   }>();
-  const startMutation = useAction(async ({ id, nodeId }: ContainerView) => {
+  const startMutation = useMutation(async ({ id, nodeId }: ContainerView) => {
     await call('startContainer', { params: { container: id }, query: { node: nodeId } });
     onDone('start');
   });
@@ -96,7 +96,7 @@ export function useContainerShell(): {
     blockedOf: ({ state }) => (state === 'running' ? blocked : t('needsRunning')),
     open: (container) => {
       const { name, nodeId } = container;
-      askDock({ kind: 'shell', container: name, node: nodeId, name: shellNameOf(container) });
+      sendDockRequest({ kind: 'shell', container: name, node: nodeId, name: shellNameOf(container) });
     },
   };
 }

@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { ContainerView, MissingNode, ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import type { Asked } from '../../api/use-call.ts';
-import { usePolled } from '../../api/use-polled.ts';
+import type { QueryResult } from '../../api/use-call.ts';
+import { usePolling } from '../../api/use-polled.ts';
 import { RemovedBanner } from '../../components/cluster/absent.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
@@ -43,7 +43,7 @@ export function ContainerScreen() {
   const id = search.get('id') ?? '';
   const node = search.get('node') ?? '';
   const address = `${node}/${id}`;
-  const query = usePolled(
+  const query = usePolling(
     id === '' || node === '' ? undefined : address,
     (signal) => call('listContainers', { query: { node, id }, signal }),
     () => POLL_INTERVAL_MS,
@@ -80,7 +80,7 @@ export function ContainerScreen() {
 }
 
 interface ContainerFallbackProps {
-  readonly asked: Omit<Asked<ResponseOf<'listContainers'>>, 'isLoading'>;
+  readonly asked: Omit<QueryResult<ResponseOf<'listContainers'>>, 'isLoading'>;
   readonly isNamed: boolean;
 }
 

@@ -7,9 +7,9 @@ import { useTranslations } from 'use-intl';
 import type { ContainerView, ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { usePolled, type Polled } from '../../api/use-polled.ts';
+import { usePolling, type PollingResult } from '../../api/use-polled.ts';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
-import { stateFacts } from '../../components/cluster/state-facts.ts';
+import { stateFilterValues } from '../../components/cluster/state-facts.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Bytes, MutedTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
@@ -39,7 +39,7 @@ const hrefOf = ({ id, nodeId }: ContainerView) => routes.container({ id, node: n
 /** Page that lists the task, Compose and standalone containers of all nodes. */
 export function ContainersScreen() {
   const t = useTranslations('containers');
-  const query = usePolled(
+  const query = usePolling(
     'containers',
     (signal) => call('listContainers', { signal }),
     () => POLL_INTERVAL_MS,
@@ -53,7 +53,7 @@ export function ContainersScreen() {
   );
 }
 
-function Containers({ asked: query }: { readonly asked: Polled<ResponseOf<'listContainers'>> }) {
+function Containers({ asked: query }: { readonly asked: PollingResult<ResponseOf<'listContainers'>> }) {
   const t = useTranslations('containers');
   const label = useStateLabel();
   const router = useRouter();
@@ -69,7 +69,7 @@ function Containers({ asked: query }: { readonly asked: Polled<ResponseOf<'listC
         id: container.id,
         node: container.node,
         image: container.image,
-        state: [...stateFacts(state, label(state)), container.state],
+        state: [...stateFilterValues(state, label(state)), container.state],
         kind: kindOf(container),
         service: container.task?.serviceName ?? container.compose?.service,
         project: container.compose?.project,

@@ -4,10 +4,10 @@ import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
-import { useWritten } from '../../api/use-written.ts';
+import { useQuery } from '../../api/use-call.ts';
+import { useHistoryCaughtUp } from '../../api/use-written.ts';
 import type { Conflict } from '../../edit/changes/rebase.ts';
-import { shortChange } from '../../edit/changes/short-change.ts';
+import { formatShortChange } from '../../edit/changes/short-change.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { personName } from '../../live/person-name.ts';
@@ -43,7 +43,9 @@ export function ConcurrentChanges({ service, live, value, onChange }: Concurrent
   const changed = [...merged.taken, ...merged.conflicts.map(({ field }) => field)];
   const editors = useEditors(service, changed.length === 0 ? undefined : value.version);
   const fields = changed
-    .map((field) => `${t(`fields.${field}`)} ${shortChange(value.base[field], live[field]) ?? ''}`.trim())
+    .map((field) =>
+      `${t(`fields.${field}`)} ${formatShortChange(value.base[field], live[field]) ?? ''}`.trim(),
+    )
     .join(', ');
   return (
     <>
@@ -103,8 +105,8 @@ interface Editors {
  * Returns who changed the service after a version, or undefined if the history has no such revision or is unavailable.
  */
 function useEditors(service: ServiceRow, since: number | undefined): Editors | undefined {
-  const isWritten = useWritten(service.version);
-  const { data } = useAsk(
+  const isWritten = useHistoryCaughtUp(service.version);
+  const { data } = useQuery(
     since === undefined ? undefined : `${service.id} ${String(service.version)} ${String(isWritten)}`,
     (signal) =>
       call('listServiceRevisions', {

@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { FieldProblem, Plan } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { answerOf, useAction } from '../../api/use-call.ts';
-import { usePlanned } from '../../api/use-planned.ts';
+import { currentData, useMutation } from '../../api/use-call.ts';
+import { usePlanQuery } from '../../api/use-planned.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
@@ -98,12 +98,12 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
   const formRef = useRef<HTMLFormElement>(null);
   const [isSubmitted, setSubmitted] = useState(false);
   const { spec, errors } = useMemo(() => toSpec(form), [form]);
-  const planQuery = usePlanned<Plan>(
+  const planQuery = usePlanQuery<Plan>(
     errors.length > 0 ? undefined : JSON.stringify(spec),
     (signal) => call('createPlan', { body: { kind: 'service', spec }, signal }),
     PLAN_DEBOUNCE_MS,
   );
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const { rev } = await call('createService', { body: spec });
     await settled(rev);
     return true;
@@ -119,7 +119,7 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
 
   const submit = async () => {
     setSubmitted(true);
-    if (errors.length > 0 || (answerOf(planQuery)?.blockers.length ?? 0) > 0) {
+    if (errors.length > 0 || (currentData(planQuery)?.blockers.length ?? 0) > 0) {
       focusFirstError(formRef.current);
       return;
     }

@@ -8,14 +8,14 @@ import type { FieldProblem, Plan } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
-import { usePlanned } from '../../api/use-planned.ts';
+import { useMutation } from '../../api/use-call.ts';
+import { usePlanQuery } from '../../api/use-planned.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { PlanTime } from '../../components/changes/plan-time.tsx';
+import { PlanDuration } from '../../components/changes/plan-time.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { applyPatch, diffPatch, type Patch } from '../../edit/changes/patch.ts';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
-import { filledIn } from '../../edit/service/filled-in.ts';
+import { prefilledFields } from '../../edit/service/filled-in.ts';
 import { fromSpec } from '../../edit/service/form-from-spec.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import { toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
@@ -78,7 +78,7 @@ function ServiceEditor({ service }: { readonly service: ServiceRow }) {
   const cluster = useRows('cluster')[0];
   const live = useForm(service);
   const search = useSearchParams();
-  const [proposed] = useState(() => filledIn(search));
+  const [proposed] = useState(() => prefilledFields(search));
   const [initial] = useState<EditorState>(() => ({
     form: { ...live, ...proposed },
     base: live,
@@ -128,12 +128,12 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
   );
   const desired = useMemo(() => applyPatch(service.spec, patch) as ServiceSpec, [service.spec, patch]);
   const isChanged = Object.keys(patch).length > 0;
-  const planQuery = usePlanned<Plan>(
+  const planQuery = usePlanQuery<Plan>(
     errors.length > 0 || !isChanged ? undefined : JSON.stringify(desired),
     (signal) => call('createPlan', { body: { kind: 'service', service: service.id, spec: desired }, signal }),
     PLAN_DEBOUNCE_MS,
   );
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const { rev } = await call('patchService', {
       params: { service: service.id },
       query: { version: service.version },
@@ -192,7 +192,7 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
               {text === undefined && planQuery.data !== undefined ? (
                 <>
                   <PlanPanel plan={planQuery.data} />
-                  <PlanTime plan={planQuery.data} />
+                  <PlanDuration plan={planQuery.data} />
                 </>
               ) : null}
               {text === undefined ? <InlineProblem error={planQuery.error} /> : null}

@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { PortsCell } from '../../components/cluster/service-cells.tsx';
-import { useCause } from '../../components/cluster/why.tsx';
+import { useServiceHeadline } from '../../components/cluster/why.tsx';
 import { useRows, useSummary } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
@@ -16,7 +16,7 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 export function Rollout({ name, onAnother }: { readonly name: string; readonly onAnother: () => void }) {
   const t = useTranslations('deploy');
   const s = useTranslations('services');
-  const cause = useCause();
+  const cause = useServiceHeadline();
   const services = useRows('services');
   const service = services.find((each) => each.spec.name === name);
   const summary = useSummary(service);

@@ -5,11 +5,11 @@ import { ScrollText, SquareTerminal } from 'lucide-react';
 import { useEffect, useRef } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { tabBeside, type DockTabs } from '../../components/dock/dock-tabs.ts';
+import { adjacentTab, type DockState } from '../../components/dock/dock-tabs.ts';
 import { TextInput } from '../../ui/controls/field.tsx';
 
 interface DockTabListProps {
-  readonly dock: DockTabs;
+  readonly dock: DockState;
   readonly isRenaming: boolean;
   readonly onSelect: (key: number) => void;
   readonly onRename: (name: string) => void;
@@ -69,7 +69,7 @@ export function DockTabList({ dock, isRenaming, onSelect, onRename }: DockTabLis
       className="no-scrollbar flex min-w-0 flex-1 overflow-x-auto"
       onKeyDown={(event) => {
         if (event.key === 'ArrowLeft' || event.key === 'ArrowRight') {
-          const key = tabBeside(dock, event.key === 'ArrowRight' ? 1 : -1);
+          const key = adjacentTab(dock, event.key === 'ArrowRight' ? 1 : -1);
           onSelect(key);
           event.currentTarget.querySelector<HTMLElement>(`[data-tab="${String(key)}"]`)?.focus();
         }

@@ -8,14 +8,14 @@ import { useTranslations } from 'use-intl';
 import { DOCK_KEY, onDockRequest, takeDockRequests } from '../../components/dock/dock-door.ts';
 import {
   TABS_MAX,
-  answerRequest,
+  applyDockRequest,
   closeTab,
   isNew,
-  noteShell,
-  readDock,
+  recordShellState,
+  parseDockState,
   renameTab,
   type DockTab,
-  type DockTabs,
+  type DockState,
 } from '../../components/dock/dock-tabs.ts';
 import type { ShellState } from '../../terminal/exec-session.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
@@ -37,13 +37,13 @@ const PinnedLogs = lazy(() =>
 );
 
 /** Holds the dock state. It persists across reloads and applies queued open requests. */
-function useDock(): readonly [DockTabs, (change: (dock: DockTabs) => DockTabs) => void] {
-  const [dock, setDock] = useState(() => readDock(sessionStorage.getItem(DOCK_KEY)));
+function useDock(): readonly [DockState, (change: (dock: DockState) => DockState) => void] {
+  const [dock, setDock] = useState(() => parseDockState(sessionStorage.getItem(DOCK_KEY)));
   // A layout effect, because a key pressed before the first tab mounts would trigger a page shortcut.
   useLayoutEffect(() => {
     const applyRequests = () => {
       const requests = takeDockRequests();
-      setDock((previous) => requests.reduce(answerRequest, previous));
+      setDock((previous) => requests.reduce(applyDockRequest, previous));
     };
     applyRequests();
     return onDockRequest(applyRequests);
@@ -169,7 +169,7 @@ export function Dock() {
                   }
                 }}
                 onState={(state, session) => {
-                  change((previous) => noteShell(previous, tab.key, { state, session }));
+                  change((previous) => recordShellState(previous, tab.key, { state, session }));
                 }}
               />
             )}

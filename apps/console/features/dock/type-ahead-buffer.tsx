@@ -2,7 +2,7 @@
 
 import { useEffect } from 'react';
 
-import { keepForShell } from '../../components/dock/dock-door.ts';
+import { bufferTypeAhead } from '../../components/dock/dock-door.ts';
 import { isShortcut } from '../../ui/keyboard/keyboard.ts';
 
 /** Terminal input for non-printable keys. */
@@ -27,7 +27,7 @@ export function TypeAheadBuffer() {
       const text = event.key.length === 1 ? event.key : CONTROL_KEYS[event.key];
       if (text !== undefined) {
         event.preventDefault();
-        keepForShell(text);
+        bufferTypeAhead(text);
       }
     };
     const options = { capture: true, signal: controller.signal };

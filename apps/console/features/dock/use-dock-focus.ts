@@ -2,11 +2,11 @@
 
 import { useEffect, useLayoutEffect, useRef, type RefObject } from 'react';
 
-import type { DockTabs } from '../../components/dock/dock-tabs.ts';
+import type { DockState } from '../../components/dock/dock-tabs.ts';
 import { focusFirst, lastingPlace } from '../../ui/keyboard/return-focus.ts';
 
 /** Focuses the terminal when the dock opens, and returns the focus to the page when it closes. */
-export function useDockFocus(frame: RefObject<HTMLElement | null>, { isOpen, refused }: DockTabs): void {
+export function useDockFocus(frame: RefObject<HTMLElement | null>, { isOpen, refused }: DockState): void {
   const returnTarget = useRef<Element | null>(null);
   const wasOpen = useRef(false);
   // A layout effect, so that it runs before the terminals of a new dock take the focus.

@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { download } from '../../ui/browser/download.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Moment } from '../../ui/format/quantity.tsx';
@@ -28,7 +28,7 @@ export function AuditExport() {
   const t = useTranslations('history');
   const { facts } = useAuditFormatter();
   const [truncated, setTruncated] = useState<TruncatedFile>();
-  const action = useAction(async (previous: TruncatedFile | undefined) => {
+  const action = useMutation(async (previous: TruncatedFile | undefined) => {
     const filter = previous?.filter ?? new URLSearchParams(window.location.search).get('q') ?? '';
     const terms = parseFilter(filter);
     const { text, rest } = await buildAuditFile(

@@ -8,7 +8,7 @@ import type { ResponseOf } from '@skep/contract';
 import type { ViewState } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { useAction, useAsk } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-call.ts';
 import { useConnection } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -39,7 +39,7 @@ const OUTCOMES: Readonly<Record<AuditEntry['outcome'], ViewState>> = {
 export function AuditScreen() {
   const t = useTranslations('history');
   const { deps } = useConnection();
-  const first = useAsk(`audit ${deps.db}`, (signal) =>
+  const first = useQuery(`audit ${deps.db}`, (signal) =>
     call('listAudit', { query: { limit: PAGE_SIZE }, signal }),
   );
   const isDown =
@@ -129,7 +129,7 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
   const [reverted, setReverted] = useState<AuditEntry>();
   const [older, setOlder] = useState<readonly AuditEntry[]>([]);
   const [next, setNext] = useState(first.next);
-  const loadMore = useAction(async () => {
+  const loadMore = useMutation(async () => {
     const page = await call('listAudit', {
       query: { limit: PAGE_SIZE, ...(next === undefined ? {} : { cursor: next }) },
     });

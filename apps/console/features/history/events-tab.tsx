@@ -2,7 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import type { EventsWanted } from '../../api/use-event-rows.ts';
+import type { EventFilter } from '../../api/use-event-rows.ts';
 import { EventLines } from '../../components/events/event-line.tsx';
 import { useEventHistory } from '../../components/events/use-event-history.ts';
 import { Pending } from '../../ui/layout/states.tsx';
@@ -13,7 +13,7 @@ const PAGE_SIZE = 200;
 const REFRESH_MS = 5_000;
 
 interface EventsTabProps {
-  readonly of: Omit<EventsWanted, 'limit'>;
+  readonly of: Omit<EventFilter, 'limit'>;
   /** Message shown if there are no events. */
   readonly empty: string;
 }

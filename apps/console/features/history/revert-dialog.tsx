@@ -7,10 +7,10 @@ import type { Plan, ServiceRevisionView } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
 
 import { call } from '../../api/call.ts';
-import { useAction, useAsk } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-call.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { diffPatch } from '../../edit/changes/patch.ts';
-import { takeBack, type Change } from '../../edit/changes/take-back.ts';
+import { revertChange, type Change } from '../../edit/changes/take-back.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
 import { nodeName, type ServiceRow } from '../../live/rows.ts';
 import { Button } from '../../ui/controls/button.tsx';
@@ -76,7 +76,7 @@ async function findChange(
 function ServiceRevert({ id, logIndex, name, onClose }: PartProps<'service'>) {
   const t = useTranslations('history');
   const service = useRows('services').find((each) => each.id === id);
-  const changeQuery = useAsk(
+  const changeQuery = useQuery(
     service === undefined ? undefined : `${id} ${String(logIndex)}`,
     async (signal) => ({
       change: await findChange(id, logIndex, signal),
@@ -105,14 +105,14 @@ function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
   const p = useTranslations('plan');
   const settled = useSettled();
   const blocked = useBlocked('service.write');
-  const { value, kept } = takeBack(change, service.spec);
+  const { value, kept } = revertChange(change, service.spec);
   const spec = value as ServiceSpec;
   const patch = diffPatch(service.spec, spec);
   const isEmpty = Object.keys(patch).length === 0;
-  const plan = useAsk<Plan>(isEmpty ? undefined : `${service.id} ${String(service.version)}`, (signal) =>
+  const plan = useQuery<Plan>(isEmpty ? undefined : `${service.id} ${String(service.version)}`, (signal) =>
     call('createPlan', { body: { kind: 'service', service: service.id, spec }, signal }),
   );
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const { rev } = await call('patchService', {
       params: { service: service.id },
       query: { version: service.version },
@@ -159,7 +159,7 @@ function NodeRevert({ id, before, after, name, onClose }: PartProps<'node'>) {
   const nodes = useRows('nodes');
   const node = nodes.find((each) => each.id === id);
   const inverse = inverseOf({ kind: 'availability', id, before, after }, { services: [], nodes });
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const { rev } = await call('patchNode', {
       params: { node: id },
       query: node === undefined ? {} : { version: node.version },

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import type { MissingNode } from '@skep/contract';
 
-import type { Polled } from '../../api/use-polled.ts';
+import type { PollingResult } from '../../api/use-polled.ts';
 import { routes } from '../../navigation/routes.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
@@ -56,7 +56,10 @@ export function MissingNodes({ missing }: MissingProps) {
 }
 
 interface HostListProps extends Omit<ComponentProps<typeof ListScreen>, 'isLoaded' | 'note'> {
-  readonly asked: Polled<{ readonly missing: readonly MissingNode[]; readonly next?: string | undefined }>;
+  readonly asked: PollingResult<{
+    readonly missing: readonly MissingNode[];
+    readonly next?: string | undefined;
+  }>;
   /** Error title shown if the request fails. */
   readonly failed: string;
 }

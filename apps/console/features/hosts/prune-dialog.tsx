@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { PruneItem } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction, useAsk } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-call.ts';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
@@ -38,7 +38,7 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
   const [withNamed, setWithNamed] = useState(false);
   const [results, setResults] = useState<Results>();
   const isNamed = withNamed && kinds.includes('volume');
-  const plan = useAsk(kinds.length === 0 ? undefined : `${kinds.join()} ${String(isNamed)}`, (signal) =>
+  const plan = useQuery(kinds.length === 0 ? undefined : `${kinds.join()} ${String(isNamed)}`, (signal) =>
     call('planPrune', { query: { kind: [...kinds], ...(isNamed ? { named: true } : {}) }, signal }),
   );
   const items = plan.isLoading || kinds.length === 0 ? [] : (plan.data?.items ?? []);
@@ -52,7 +52,7 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
   const [typed, setTyped] = useState('');
   const namedCount = isNamed ? items.filter((item) => item.kind === 'volume').length : 0;
   const unconfirmed = namedCount > 0 && typed.trim() !== String(namedCount) ? t('proofFirst') : undefined;
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const names = new Map(items.map((item) => [`${item.nodeId} ${item.id}`, item.name]));
     const done: (Results[number] & { readonly id: string })[] = [];
     try {

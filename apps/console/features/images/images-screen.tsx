@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 import type { ImageView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { usePolled } from '../../api/use-polled.ts';
+import { usePolling } from '../../api/use-polled.ts';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { Bytes, MutedTime } from '../../ui/format/quantity.tsx';
@@ -56,7 +56,7 @@ function sourceOf({ tags, nodes, isInRegistry, ambiguousTags = [] }: ImageView):
 /** Page that lists images with the nodes that store them. */
 export function ImagesScreen() {
   const t = useTranslations('images');
-  const query = usePolled(
+  const query = usePolling(
     'images',
     (signal) => call('listImages', { signal }),
     () => POLL_INTERVAL_MS,

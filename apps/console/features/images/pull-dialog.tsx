@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
@@ -58,7 +58,7 @@ export function PullDialog({ image: initialImage, source, onClose, onDone }: Pul
       isClosed.current = true;
     };
   }, []);
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     setPulls([]);
     // Long polling: repeating the request follows the pull. It returns when a node finishes or after a timeout.
     for (let pending = [...selected]; pending.length > 0 && !isClosed.current;) {

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { ImageView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { NodeFailures } from '../hosts/node-results.tsx';
@@ -25,7 +25,7 @@ export function RemoveImage({ image, onClose, onDone }: RemoveImageProps) {
   const t = useTranslations('images');
   const c = useTranslations('common');
   const [results, setResults] = useState<Results>([]);
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     // Not forced, because a container may have started to use the image since the list was loaded.
     const { items } = await call('pruneHosts', {
       body: { items: image.nodes.map(({ nodeId }) => ({ kind: 'image' as const, nodeId, id: image.id })) },

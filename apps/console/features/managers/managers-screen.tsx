@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { RaftView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
-import { usePolled } from '../../api/use-polled.ts';
+import { useMutation } from '../../api/use-call.ts';
+import { usePolling } from '../../api/use-polled.ts';
 import { routes } from '../../navigation/routes.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
@@ -54,7 +54,7 @@ async function fetchRaftStatus(signal: AbortSignal): Promise<Managers> {
 /** Page that shows the leader, the members, the fault tolerance and the steps to recover from a lost quorum. */
 export function ManagersScreen() {
   const t = useTranslations('managers');
-  const { data: raft, error, reload } = usePolled('raft', fetchRaftStatus, () => POLL_INTERVAL_MS);
+  const { data: raft, error, reload } = usePolling('raft', fetchRaftStatus, () => POLL_INTERVAL_MS);
   if (raft === undefined) {
     return (
       <SectionPage page="managers">
@@ -119,7 +119,7 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
   const n = useTranslations('nodes');
   const transferBlocked = useBlocked('cluster.write');
   const removeBlocked = useBlocked('node.write');
-  const transferMutation = useAction(async (member: Member) => {
+  const transferMutation = useMutation(async (member: Member) => {
     await call('transferLeadership', { body: { node: member.nodeId } });
     onChanged();
   });

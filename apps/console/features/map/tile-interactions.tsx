@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 
 import { useTaskUsage } from '../../api/use-usage.ts';
 import { UsedCpus, UsedMemory } from '../../components/cluster/use-gauges.tsx';
-import { useWhy } from '../../components/cluster/why.tsx';
+import { useTaskHeadline } from '../../components/cluster/why.tsx';
 import { useLive, useRow } from '../../live/live.tsx';
 import { nodeName, taskName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
@@ -90,7 +90,7 @@ function HoveredTask({ id }: { readonly id: string | undefined }) {
   const t = useTranslations('map');
   const task = useRow('tasks', id);
   const node = useRow('nodes', task?.nodeId);
-  const why = useWhy();
+  const why = useTaskHeadline();
   const stateOf = useTaskState();
   if (task === undefined) {
     return <p className="truncate text-muted">{t('hint')}</p>;

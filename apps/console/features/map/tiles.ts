@@ -7,8 +7,8 @@ import {
   type ViewState,
 } from '@skep/reasons';
 
-import type { ContainerUse } from '../../api/use-usage.ts';
-import { taskFacts } from '../../components/tasks/task-facts.ts';
+import type { ContainerUsage } from '../../api/use-usage.ts';
+import { taskFilterFields } from '../../components/tasks/task-facts.ts';
 import { taskName, type NodeRow, type ServiceRow, type TaskRow } from '../../live/rows.ts';
 import { matchesFilter, type Counts, type Term } from '../../ui/lists/filter.ts';
 
@@ -68,7 +68,7 @@ export interface MapView {
   /** Set only in the version color mode. */
   readonly serviceOf: ReadonlyMap<string, ServiceRow> | undefined;
   /** Set only in the CPU and memory color modes. */
-  readonly useOf: ((taskId: string) => ContainerUse | undefined) | undefined;
+  readonly useOf: ((taskId: string) => ContainerUsage | undefined) | undefined;
 }
 
 /** View model of a task tile. It holds only primitives, for shallow comparison. */
@@ -133,7 +133,8 @@ export function matchesView(
   state: ViewState,
 ): boolean {
   return (
-    terms.length === 0 || matchesFilter(terms, taskFacts(task, node, { state, word: word(state) }), names)
+    terms.length === 0 ||
+    matchesFilter(terms, taskFilterFields(task, node, { state, word: word(state) }), names)
   );
 }
 

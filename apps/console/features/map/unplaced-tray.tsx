@@ -3,7 +3,7 @@
 import { useCallback, useRef, useSyncExternalStore } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { useWhy } from '../../components/cluster/why.tsx';
+import { useTaskHeadline } from '../../components/cluster/why.tsx';
 import { useLive } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
@@ -36,7 +36,7 @@ function useUnplaced(): readonly TaskRow[] {
 /** Shows the unscheduled tasks, grouped by reason. */
 export function UnplacedTray({ lens }: { readonly lens: MapView }) {
   const t = useTranslations('map');
-  const reasonOf = useWhy();
+  const reasonOf = useTaskHeadline();
   const groups = groupUnplaced(useUnplaced(), reasonOf);
   return groups.length === 0 ? null : (
     <section

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import {
   setPreferences,
   usePreferences,
@@ -110,7 +110,7 @@ function Password() {
   const [current, setCurrent] = useState('');
   const [newPassword, setNewPassword] = useState('');
   const [isDone, setDone] = useState(false);
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     setDone(false);
     await call('updateMe', { body: { password: { current, new: newPassword } } });
     setCurrent('');

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -18,7 +18,7 @@ export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
   const [subnet, setSubnet] = useState('');
   const [isAttachable, setAttachable] = useState(true);
   const [isInternal, setInternal] = useState(false);
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const { rev } = await call('createNetwork', {
       body: {
         name: name.trim(),

@@ -5,7 +5,7 @@ import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { usePolled } from '../../api/use-polled.ts';
+import { usePolling } from '../../api/use-polled.ts';
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { useIsLoaded, useNodeOf, useRows, useTasksBySecond } from '../../live/live.tsx';
 import { nodeName, taskName, type NetworkRow } from '../../live/rows.ts';
@@ -23,7 +23,7 @@ const POLL_INTERVAL_MS = 5_000;
 /** Panel that lists the standalone containers on a network. Hidden if there are none. */
 function NetworkContainers({ network }: { readonly network: NetworkRow }) {
   const t = useTranslations('networks');
-  const { data } = usePolled(
+  const { data } = usePolling(
     network.spec.attachable === true ? network.id : undefined,
     (signal) => call('listNetworkContainers', { params: { network: network.id }, signal }),
     () => POLL_INTERVAL_MS,

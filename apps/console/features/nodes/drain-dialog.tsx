@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { usePlacements } from '../../api/use-volumes.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
@@ -43,7 +43,7 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
       ({ state, users }) =>
         state === 'bound' && users.some(({ slot, serviceId }) => slot > 0 && serviceId !== undefined),
     ) === true;
-  const drainMutation = useAction(async () => {
+  const drainMutation = useMutation(async () => {
     const { rev } = await call('patchNode', {
       params,
       query: { version: node.version },
@@ -56,7 +56,7 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
       done: { kind: 'availability', id: node.id, before: node.spec.availability, after: 'drain' },
     });
   });
-  const moveMutation = useAction(async () => {
+  const moveMutation = useMutation(async () => {
     await call('moveNodeVolumes', { params, body: { drain: true, ...(to === '' ? {} : { to }) } });
     onClose();
     router.push(routes.volumes());

@@ -3,7 +3,7 @@
 import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { Action } from '../../api/use-call.ts';
+import type { Mutation } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -13,7 +13,7 @@ import { labelCommand, labelEffect, type AffectedService } from './label-effect.
 interface LabelDialogProps {
   readonly node: NodeRow;
   readonly change: LabelChange;
-  readonly action: Action<[LabelChange], true>;
+  readonly action: Mutation<[LabelChange], true>;
   readonly onClose: () => void;
 }
 

@@ -8,7 +8,7 @@ import { faultTolerance, faultToleranceWith, faultToleranceWithout, isEnded } fr
 import { isNodeLocal } from '@skep/model/volume-storage';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { usePlacements } from '../../api/use-volumes.ts';
 import { useRows, useSettled, useTasksOf } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
@@ -69,7 +69,7 @@ function SimpleDialog({ verb, node, onClose }: NodeDialogProps<SimpleAction>) {
   const tasks = useTasksOf('node', node.id).filter((task) => !isEnded(task));
   const [isForced, setForced] = useState(false);
   const name = nodeName(node);
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const { rev } = await apply(verb, node, isForced);
     await settled(rev);
     return true;

@@ -5,7 +5,7 @@ import { Suspense, lazy, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
@@ -29,7 +29,7 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
   const labels = Object.entries(node.spec.labels ?? {});
   const services = useRows('services');
   const [pendingChange, setPendingChange] = useState<LabelChange>();
-  const action = useAction(async (change: LabelChange): Promise<true> => {
+  const action = useMutation(async (change: LabelChange): Promise<true> => {
     const { rev } = await call('patchNode', { params: { node: node.id }, body: { labels: change } });
     await settled(rev);
     const before = Object.fromEntries(
@@ -42,7 +42,7 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
     return true;
   });
   /** Applies a change immediately, or opens a preview if it affects placement. */
-  const requestChange = useAction(async (input: LabelChange | string) => {
+  const requestChange = useMutation(async (input: LabelChange | string) => {
     // Loaded on demand, because only a label change needs the constraint parser.
     const { affectsPlacement, parseLabel } = await import('./label-effect.ts');
     const change = typeof input === 'string' ? parseLabel(input) : input;

@@ -7,7 +7,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import { conditionFindings, isEnded, nodeState } from '@skep/reasons';
 
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
-import { useSay } from '../../components/cluster/why.tsx';
+import { useExplainFinding } from '../../components/cluster/why.tsx';
 import { useNow } from '../../live/clock.ts';
 import { useIsLoaded, useRows, useTasksOf } from '../../live/live.tsx';
 import { findNode, nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
@@ -280,7 +280,7 @@ function CertificateExpiry({ certificate }: CertificateExpiryProps) {
 
 /** Shows one banner per node condition, with the remedy. */
 function NodeConditions({ node }: { readonly node: NodeRow }) {
-  const describe = useSay();
+  const describe = useExplainFinding();
   return conditionFindings(node)
     .map(describe)
     .map(({ code, headline, sinceMs, next, command }) => (

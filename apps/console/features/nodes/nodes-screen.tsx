@@ -9,9 +9,9 @@ import { compareSeverity, nodeProblem, nodeState, occupiesNode } from '@skep/rea
 
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage, type Usage } from '../../api/use-usage.ts';
-import { stateFacts } from '../../components/cluster/state-facts.ts';
+import { stateFilterValues } from '../../components/cluster/state-facts.ts';
 import { ShareCell } from '../../components/cluster/use-gauges.tsx';
-import { useSay } from '../../components/cluster/why.tsx';
+import { useExplainFinding } from '../../components/cluster/why.tsx';
 import { useIsLoaded, useRows, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
@@ -184,13 +184,13 @@ function Nodes() {
   const isLoaded = useIsLoaded();
   const nodes = useRows('nodes');
   const label = useStateLabel();
-  const describe = useSay();
+  const describe = useExplainFinding();
   const canJoin = useCan('joinToken.read');
   const columns = useColumns(useNodeUsage(), useTrends('nodes', useCan('cluster.read')));
   const factsOf = useCallback(
     (node: NodeRow): Facts => ({
       name: nodeName(node),
-      state: stateFacts(nodeState(node), label(nodeState(node))),
+      state: stateFilterValues(nodeState(node), label(nodeState(node))),
       role: node.spec.role,
       addr: node.status.addr,
       label: Object.entries(node.spec.labels ?? {}).map(([key, value]) => `${key}=${value}`),

@@ -6,7 +6,7 @@ import { useLocale, useTranslations } from 'use-intl';
 import type { NotificationChannelView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -36,7 +36,7 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
   const [form, setForm] = useState(() => formOf(channel, locale === 'fr' ? 'fr' : 'en'));
   const set = (change: Partial<ChannelForm>) => setForm((old) => ({ ...old, ...change }));
   const name = form.name.trim();
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     await call('putNotificationChannel', { params: { channel: name }, body: bodyOf(form, channel) });
     onSaved();
   });

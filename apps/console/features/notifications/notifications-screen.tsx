@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 import type { NotificationChannelView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction, useAsk } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-call.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
@@ -28,12 +28,12 @@ const FAILING = { family: 'bad', glyph: 'failed', label: 'outcome.failed' } as c
 /** Page that lists the notification channels with their delivery status. */
 export function NotificationsScreen() {
   const t = useTranslations('notifications');
-  const query = useAsk('channels', (signal) => call('listNotificationChannels', { signal }));
+  const query = useQuery('channels', (signal) => call('listNotificationChannels', { signal }));
   const blocked = useBlocked('cluster.write');
   const [isAdding, setAdding] = useState(false);
   const [editing, setEditing] = useState<NotificationChannelView>();
   const [tested, setTested] = useState<string>();
-  const test = useAction(async (channel: string) => {
+  const test = useMutation(async (channel: string) => {
     setTested(undefined);
     try {
       await call('testNotificationChannel', { params: { channel } });

@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import { nodeState, type Problem } from '@skep/reasons';
 
-import { useCause, useSay } from '../../components/cluster/why.tsx';
+import { useServiceHeadline, useExplainFinding } from '../../components/cluster/why.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
@@ -18,7 +18,7 @@ const SHOWN_MAX = 8;
 function NodeLine({ problem }: { readonly problem: Extract<Problem, { kind: 'manager' | 'node' }> }) {
   const t = useTranslations('overview');
   const label = useStateLabel();
-  const describe = useSay();
+  const describe = useExplainFinding();
   const { node, trouble } = problem;
   const href = routes.node({ name: nodeName(node), id: node.id });
   return (
@@ -46,8 +46,8 @@ function NodeLine({ problem }: { readonly problem: Extract<Problem, { kind: 'man
 function ProblemLine({ problem }: { readonly problem: Problem }) {
   const t = useTranslations('overview');
   const label = useStateLabel();
-  const cause = useCause();
-  const describe = useSay();
+  const cause = useServiceHeadline();
+  const describe = useExplainFinding();
   switch (problem.kind) {
     case 'quorum':
       return <p className="flex-1 font-medium">{describe(problem.trouble).headline}</p>;

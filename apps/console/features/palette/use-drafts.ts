@@ -2,7 +2,7 @@
 
 import { useEffect, useMemo, useState } from 'react';
 
-import { draftOwner, draftPlace } from '../../edit/drafts/draft-places.ts';
+import { draftKeyPrefix, parseDraftKey } from '../../edit/drafts/draft-places.ts';
 import { draftKeys } from '../../edit/drafts/draft-store.ts';
 import { useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
@@ -21,7 +21,7 @@ export function useDrafts(): readonly OpenDraft[] {
   const me = useMe()?.name ?? '';
   const cluster = useRows('cluster')[0]?.id;
   const services = useRows('services');
-  const owner = cluster === undefined ? undefined : draftOwner(cluster, me);
+  const owner = cluster === undefined ? undefined : draftKeyPrefix(cluster, me);
   const [keys, setKeys] = useState<readonly string[]>([]);
   useEffect(() => {
     let isCurrent = true;
@@ -39,7 +39,7 @@ export function useDrafts(): readonly OpenDraft[] {
   return useMemo(
     () =>
       keys.flatMap((key): OpenDraft[] => {
-        const target = owner === undefined ? undefined : draftPlace(owner, key);
+        const target = owner === undefined ? undefined : parseDraftKey(owner, key);
         switch (target?.kind) {
           case 'deploy':
             return [{ key, kind: 'service', name: undefined, href: routes.deploy() }];

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { answerOf, useAsk } from '../../api/use-call.ts';
+import { currentData, useQuery } from '../../api/use-call.ts';
 import { TextDiff } from '../../components/changes/text-diff.tsx';
 import { textOfBase64 } from '../../edit/files/base64.ts';
 import { Loading } from '../../ui/layout/states.tsx';
@@ -22,14 +22,14 @@ export function ConfigCompare({ line }: ConfigCompareProps) {
   const newest = line.payload.id;
   const [before, setBefore] = useState(line.former[0]?.payload.id ?? newest);
   const [after, setAfter] = useState(newest);
-  const query = useAsk(`${before} ${after}`, async (signal) => {
+  const query = useQuery(`${before} ${after}`, async (signal) => {
     const [one, other] = await Promise.all(
       [before, after].map((config) => call('getConfig', { params: { config }, signal })),
     );
     return { before: one?.data ?? '', after: other?.data ?? '', isMasked: one?.isMasked === true };
   });
   // Undefined while loading, so that the previous pair's diff is never shown.
-  const pair = answerOf(query);
+  const pair = currentData(query);
   return (
     <section aria-label={t('compare')} className="space-y-3">
       <div className="flex flex-wrap gap-3">

@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-call.ts';
 import { textOfBase64 } from '../../edit/files/base64.ts';
 import type { ConfigRow } from '../../live/rows.ts';
 import { CopyButton } from '../../ui/controls/copy.tsx';
@@ -21,7 +21,7 @@ export function ConfigDialog({
 }) {
   const t = useTranslations('payloads');
   const c = useTranslations('common');
-  const { data, error } = useAsk(config.id, (signal) =>
+  const { data, error } = useQuery(config.id, (signal) =>
     call('getConfig', { params: { config: config.id }, signal }),
   );
   const text = data === undefined ? undefined : textOfBase64(data.data);

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { toBase64 } from '../../edit/files/base64.ts';
 import { useSettled } from '../../live/live.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
@@ -24,7 +24,7 @@ export function CreatePayload({ kind, onClose }: CreatePayloadProps) {
   const [name, setName] = useState('');
   const value = usePayloadValue(kind);
   const { bytes, isFilled } = value;
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const body = { name: name.trim(), data: toBase64(bytes) };
     const { rev } =
       kind === 'secret' ? await call('createSecret', { body }) : await call('createConfig', { body });

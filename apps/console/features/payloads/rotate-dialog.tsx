@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction, useAsk } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-call.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { isSameData, textOfBase64, toBase64 } from '../../edit/files/base64.ts';
 import { useSettled, useSummaries } from '../../live/live.tsx';
@@ -28,7 +28,7 @@ interface RotateDialogProps {
 export function RotateDialog(props: RotateDialogProps) {
   const { kind, line, onClose } = props;
   const t = useTranslations('payloads');
-  const { data, error } = useAsk(kind === 'config' ? line.payload.id : undefined, (signal) =>
+  const { data, error } = useQuery(kind === 'config' ? line.payload.id : undefined, (signal) =>
     call('getConfig', { params: { config: line.payload.id }, signal }),
   );
   if (kind === 'config' && data === undefined && error === undefined) {
@@ -62,7 +62,7 @@ function RotateForm({ kind, line, onClose, present, error }: RotateFormProps) {
   const summaries = useSummaries();
   const selected = users.filter(({ id }) => !excluded.has(id));
   const stack = stackOf(labels);
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const body = { data: toBase64(value.bytes) };
     const { rev, item } =
       kind === 'secret'

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';
@@ -60,7 +60,7 @@ export function useRotation({ kind, newestId, services }: RotationOptions): Rota
       state: stepOf(kind, newestId, { service, wasGiven: updated.includes(key) }),
     };
   });
-  const { run, isBusy, error, clear } = useAction(async (service: string) => {
+  const { run, isBusy, error, clear } = useMutation(async (service: string) => {
     const body = { services: [service] };
     const { rev } =
       kind === 'secret'

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { toBase64 } from '../../edit/files/base64.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -29,7 +29,7 @@ export function SecretCompare({ line }: { readonly line: VersionedPayload }) {
   const value = usePayloadValue('secret');
   const { text, file, isTrimmed } = value;
   const inputs: Inputs = other === TYPED ? [secret, other, text, file, isTrimmed] : [secret, other];
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     setResult(undefined);
     const { isEqual } = await call('compareSecret', {
       params: { secret },

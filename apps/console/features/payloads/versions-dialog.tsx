@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
@@ -37,7 +37,7 @@ export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
   const [isComparing, setComparing] = useState(false);
   const rotation = useRotation({ kind, newestId: line.payload.id, services: moving ?? NONE });
   const outdated = [...new Set(line.former.flatMap(({ users }) => users.map(({ id }) => id)))];
-  const removal = useAction(async (id: string) => {
+  const removal = useMutation(async (id: string) => {
     const { rev } =
       kind === 'secret'
         ? await call('removeSecret', { params: { secret: id } })

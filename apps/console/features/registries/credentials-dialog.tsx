@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { Field, Select, TextField, TextInput } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { parseScope } from './registry-scope.ts';
@@ -37,7 +37,7 @@ export function CredentialsDialog({
   const [user, setUser] = useState(username);
   const [password, setPassword] = useState('');
   const [program, setProgram] = useState(helper);
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     await call('createRegistryLogin', {
       body: {
         ...parseScope(address),

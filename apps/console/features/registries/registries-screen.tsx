@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 import type { RegistryLoginView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -35,7 +35,7 @@ interface CredentialsItem {
 /** Page that lists the credentials for private registries. */
 export function RegistriesScreen() {
   const t = useTranslations('registries');
-  const query = useAsk('logins', (signal) => call('listRegistryLogins', { signal }));
+  const query = useQuery('logins', (signal) => call('listRegistryLogins', { signal }));
   const services = useRows('services');
   const blocked = useBlocked('cluster.write');
   // A task whose pull failed authentication links here with its registry.

@@ -8,7 +8,7 @@ import type { ServiceRow } from '../../live/rows.ts';
 import { MASK, Masked } from '../../ui/controls/masked.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
-import { EnvironmentFacts, MountFacts, Nothing } from '../../components/cluster/spec-facts.tsx';
+import { EnvironmentFacts, MountFacts, EmptyFact } from '../../components/cluster/spec-facts.tsx';
 
 /** Tab that shows a service's spec by section. */
 export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
@@ -37,11 +37,11 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
         <Fact name={t('stopGrace')}>{duration((container.stopGracePeriodNs ?? 10e9) / 1e6)}</Fact>
       </Section>
       <Section title={t('sections.environment')}>
-        {(container.env ?? []).length === 0 ? <Nothing /> : null}
+        {(container.env ?? []).length === 0 ? <EmptyFact /> : null}
         <EnvironmentFacts env={container.env} />
       </Section>
       <Section title={t('sections.ports')}>
-        {(spec.endpoint?.ports ?? []).length === 0 ? <Nothing /> : null}
+        {(spec.endpoint?.ports ?? []).length === 0 ? <EmptyFact /> : null}
         {(spec.endpoint?.ports ?? []).map((port) => (
           <Fact
             key={`${port.hostIp ?? ''} ${String(port.publishedPort)} ${String(port.targetPort)} ${port.protocol}`}
@@ -63,7 +63,7 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
       <HealthSection health={container.healthcheck} />
       <StorageSections container={container} />
       <Section title={t('sections.labels')}>
-        {Object.keys(spec.labels ?? {}).length === 0 ? <Nothing /> : null}
+        {Object.keys(spec.labels ?? {}).length === 0 ? <EmptyFact /> : null}
         {Object.entries(spec.labels ?? {}).map(([key, value]) => (
           <Fact key={key} name={<code className="break-all">{key}</code>}>
             <code className="break-all">{value}</code>
@@ -130,11 +130,11 @@ function StorageSections({ container }: { readonly container: Container }) {
   return (
     <>
       <Section title={t('sections.storage')}>
-        {(container.mounts ?? []).length === 0 ? <Nothing /> : null}
+        {(container.mounts ?? []).length === 0 ? <EmptyFact /> : null}
         <MountFacts mounts={container.mounts} />
       </Section>
       <Section title={t('sections.payloads')}>
-        {(container.secrets ?? []).length + (container.configs ?? []).length === 0 ? <Nothing /> : null}
+        {(container.secrets ?? []).length + (container.configs ?? []).length === 0 ? <EmptyFact /> : null}
         {(container.secrets ?? []).map((secret) => (
           <Fact key={secret.secretId} name={t('secret')}>
             <code>{secret.secretName}</code> → <code>{secret.file.name}</code>

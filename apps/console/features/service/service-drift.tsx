@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-call.ts';
 import { Changes } from '../../components/changes/plan-panel.tsx';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
@@ -25,7 +25,7 @@ export function ServiceDrift({ service, stack }: ServiceDriftProps) {
   const forbidden = useForbidden('stack.write');
   const revision = useRows('stacks').find(({ name }) => name === stack)?.revision;
   // Key on the spec only, because the rest of a service changes with every step of an update.
-  const { data: plan, error } = useAsk(
+  const { data: plan, error } = useQuery(
     revision === undefined || forbidden !== undefined
       ? undefined
       : `${stack} ${String(revision)} ${JSON.stringify(service.spec)}`,

@@ -9,8 +9,8 @@ import { taskState, type ServiceSummary, type Slot } from '@skep/reasons';
 import { useServiceUsage } from '../../api/use-usage.ts';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { ContainerGauges } from '../../components/cluster/use-gauges.tsx';
-import { useCauseWhy, useWhy } from '../../components/cluster/why.tsx';
-import { TaskVerbs } from '../../components/tasks/task-verbs.tsx';
+import { useServiceExplanation, useTaskHeadline } from '../../components/cluster/why.tsx';
+import { TaskActions } from '../../components/tasks/task-verbs.tsx';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName, taskName, type ServiceRow, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
@@ -44,7 +44,7 @@ interface ServiceOverviewProps {
 export function ServiceOverview({ service, summary }: ServiceOverviewProps) {
   const t = useTranslations('service');
   const s = useTranslations('services');
-  const why = useCauseWhy()(summary);
+  const why = useServiceExplanation()(summary);
   const { culprit } = summary;
   const usage = useServiceUsage(service.id);
   const measured = usage.of(service.id);
@@ -137,7 +137,7 @@ interface SlotLineProps {
 
 function SlotLine({ slot, nodeOf }: SlotLineProps) {
   const label = useStateLabel();
-  const why = useWhy();
+  const why = useTaskHeadline();
   const stateOf = useTaskState();
   const t = useTranslations('service');
   const task = slot.current ?? slot.history[0];
@@ -169,7 +169,7 @@ function SlotLine({ slot, nodeOf }: SlotLineProps) {
         <HistoryDots history={slot.history} />
         <RelTime atMs={task.status.atMs} />
         <span className="-my-1">
-          <TaskVerbs task={task} name={taskName(task, node)} />
+          <TaskActions task={task} name={taskName(task, node)} />
         </span>
       </span>
       {!isExplained ? null : (

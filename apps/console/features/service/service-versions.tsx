@@ -7,11 +7,11 @@ import { useTranslations } from 'use-intl';
 import type { Plan, ServiceRevisionView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { answerOf, useAction, useAsk } from '../../api/use-call.ts';
-import { useWritten } from '../../api/use-written.ts';
+import { currentData, useMutation, useQuery } from '../../api/use-call.ts';
+import { useHistoryCaughtUp } from '../../api/use-written.ts';
 import { ChangeLine } from '../../components/changes/change-line.tsx';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { PlanTime } from '../../components/changes/plan-time.tsx';
+import { PlanDuration } from '../../components/changes/plan-time.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { specChanges } from '../../edit/changes/patch.ts';
 import { useConnection, useSettled } from '../../live/live.tsx';
@@ -38,13 +38,15 @@ export function ServiceVersions({ service }: { readonly service: ServiceRow }) {
   const { deps } = useConnection();
   const [rollbackTarget, setRollbackTarget] = useState<ServiceRevisionView>();
   const [compared, setCompared] = useState<ServiceRevisionView>();
-  const isWritten = useWritten(service.version);
-  const query = useAsk(`${service.id} ${String(service.version)} ${deps.db} ${String(isWritten)}`, (signal) =>
-    call('listServiceRevisions', {
-      params: { service: service.id },
-      query: { limit: REVISIONS_MAX },
-      signal,
-    }),
+  const isWritten = useHistoryCaughtUp(service.version);
+  const query = useQuery(
+    `${service.id} ${String(service.version)} ${deps.db} ${String(isWritten)}`,
+    (signal) =>
+      call('listServiceRevisions', {
+        params: { service: service.id },
+        query: { limit: REVISIONS_MAX },
+        signal,
+      }),
   );
   if (query.data === undefined) {
     return toProblem(query.error).code === 'unavailable' ? (
@@ -197,13 +199,13 @@ function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
   const t = useTranslations('versions');
   const p = useTranslations('plan');
   const settled = useSettled();
-  const plan = useAsk<Plan>(`${String(revision.revision)} ${String(service.version)}`, (signal) =>
+  const plan = useQuery<Plan>(`${String(revision.revision)} ${String(service.version)}`, (signal) =>
     call('createPlan', {
       body: { kind: 'service', service: service.id, spec: revision.spec },
       signal,
     }),
   );
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const { rev } = await call('rollbackService', {
       params: { service: service.id },
       query: { version: service.version },
@@ -213,7 +215,7 @@ function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
     return true;
   });
   // The service can change while the dialog is open, which invalidates the plan.
-  const planned = answerOf(plan);
+  const planned = currentData(plan);
   const isBlocked = planned === undefined || planned.blockers.length > 0;
   return (
     <ConfirmDialog
@@ -236,7 +238,7 @@ function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
         {plan.data === undefined || plan.error !== undefined ? null : (
           <div aria-busy={plan.isLoading} className={plan.isLoading ? 'opacity-60' : ''}>
             <PlanPanel plan={plan.data} />
-            <PlanTime plan={plan.data} />
+            <PlanDuration plan={plan.data} />
           </div>
         )}
         <InlineProblem error={plan.error ?? action.error} />

@@ -5,7 +5,7 @@ import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-call.ts';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
@@ -29,7 +29,7 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
   const me = useMe();
   const cluster = useRows('cluster')[0];
   const { name } = service.spec;
-  const { data, error, reload } = useAsk(`${service.id} ${String(service.version)}`, (signal) =>
+  const { data, error, reload } = useQuery(`${service.id} ${String(service.version)}`, (signal) =>
     call('exportService', { params: { service: service.id }, signal }),
   );
   const live = data?.source;

@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
-import { usePlanned } from '../../api/use-planned.ts';
+import { useMutation } from '../../api/use-call.ts';
+import { usePlanQuery } from '../../api/use-planned.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { YamlEditor, type YamlEditorHandle } from '../../components/changes/yaml-editor.tsx';
 import { useSettled } from '../../live/live.tsx';
@@ -50,7 +50,7 @@ export function TextEditor(props: TextEditorProps) {
   const names = useLiveNames();
   const editor = useRef<YamlEditorHandle>(null);
   const { text, from } = value;
-  const planQuery = usePlanned<ResponseOf<'planService'>>(
+  const planQuery = usePlanQuery<ResponseOf<'planService'>>(
     isEdited ? JSON.stringify([service.id, service.version, text, from]) : undefined,
     (signal) =>
       call('planService', { params: { service: service.id }, body: { source: text, from }, signal }),
@@ -62,7 +62,7 @@ export function TextEditor(props: TextEditorProps) {
     [plan],
   );
   const goTo = (line: number, column: number) => editor.current?.goTo(line, column);
-  const action = useAction(async ({ version, spec }: ResponseOf<'planService'>) => {
+  const action = useMutation(async ({ version, spec }: ResponseOf<'planService'>) => {
     if (spec === undefined) {
       return false;
     }

@@ -6,8 +6,8 @@ import { useTranslations } from 'use-intl';
 import type { SummarisedService } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
-import { usePlanned } from '../../api/use-planned.ts';
+import { useMutation } from '../../api/use-call.ts';
+import { usePlanQuery } from '../../api/use-planned.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { useSettled } from '../../live/live.tsx';
 import { Field, Stepper } from '../../ui/controls/field.tsx';
@@ -65,7 +65,7 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
   const blocked = useBlocked(verb === 'remove' ? 'service.write' : 'service.operate');
   const forbidden = verb === 'scale' && !isScalable ? t('bulkScaleNot') : blocked;
   const names = remaining.map(({ service }) => service.spec.name);
-  const planQuery = usePlanned(
+  const planQuery = usePlanQuery(
     verb === 'scale' && isScalable ? `${String(replicas)} ${names.join(' ')}` : undefined,
     async (signal) => {
       const plans = [];
@@ -86,7 +86,7 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
           verb,
           remaining.map(({ service, summary }) => ({ name: service.spec.name, tasks: summary.desired })),
         );
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     let latest = 0;
     const failed = await runForEach(remaining, async (each) => {
       latest = Math.max(latest, (await applyTo(verb, each, replicas)).rev);

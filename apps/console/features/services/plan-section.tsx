@@ -5,17 +5,17 @@ import { useTranslations } from 'use-intl';
 import type { BodyOf, Plan } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import type { Asked } from '../../api/use-call.ts';
-import { usePlanned } from '../../api/use-planned.ts';
+import type { QueryResult } from '../../api/use-call.ts';
+import { usePlanQuery } from '../../api/use-planned.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { PlanTime } from '../../components/changes/plan-time.tsx';
+import { PlanDuration } from '../../components/changes/plan-time.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
 const PLAN_DEBOUNCE_MS = 250;
 
 export interface PlannedChange {
   /** Undefined while there is nothing to plan. */
-  readonly asked: Asked<Plan> | undefined;
+  readonly asked: QueryResult<Plan> | undefined;
   /** Reason to disable the submit button while the plan is missing or stale. */
   readonly waits: string | undefined;
 }
@@ -23,7 +23,7 @@ export interface PlannedChange {
 /** Fetches the plan of a change, debounced. */
 export function usePlan(request: BodyOf<'createPlan'> | undefined): PlannedChange {
   const t = useTranslations('plan');
-  const query = usePlanned<Plan>(
+  const query = usePlanQuery<Plan>(
     request === undefined ? undefined : JSON.stringify(request),
     async (signal) => {
       if (request === undefined) {
@@ -64,7 +64,7 @@ export function PlanSection({ planned: { asked: query }, isBack = false }: PlanS
       {query.data === undefined ? null : (
         <div className={query.isLoading ? 'opacity-60' : ''}>
           <PlanPanel plan={query.data} />
-          {isBack ? null : <PlanTime plan={query.data} />}
+          {isBack ? null : <PlanDuration plan={query.data} />}
         </div>
       )}
     </section>

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
@@ -25,7 +25,7 @@ export function PullDialog({ service, onClose }: PullDialogProps) {
   const settled = useSettled();
   const [current, setCurrent] = useState<string>();
   const { name, task } = service.spec;
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const { rev, isNewer, image } = await call('pullService', { params: { service: service.id } });
     await settled(rev);
     if (isNewer) {

@@ -5,7 +5,7 @@ import { useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { updateOrder } from '../../live/update-order.ts';
@@ -47,7 +47,7 @@ function ServiceActionDialog(props: ServiceActionDialogProps) {
   const { needs, act, onDone, onClose, ...dialog } = props;
   const settled = useSettled();
   const blocked = useBlocked(needs) ?? props.blocked;
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const { rev } = await act();
     await settled(rev);
     return true;

@@ -18,7 +18,7 @@ import { useTranslations } from 'use-intl';
 
 import type { SummarisedService } from '@skep/reasons';
 
-import { useCause } from '../../components/cluster/why.tsx';
+import { useServiceHeadline } from '../../components/cluster/why.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
@@ -153,7 +153,7 @@ export function StepsNote({ service }: { readonly service: ServiceRow }) {
 /** Card that replaces a service's row on a phone. */
 export const ServiceCard = memo(function ServiceCard({ row }: { readonly row: SummarisedService }) {
   const { service, summary } = row;
-  const cause = useCause();
+  const cause = useServiceHeadline();
   const hasNotice = useScaleNotices().has(service.id);
   return (
     <div className="flex items-start gap-2">

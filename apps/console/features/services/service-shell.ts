@@ -4,7 +4,7 @@ import { useCallback } from 'react';
 
 import type { ServiceSummary, Slot } from '@skep/reasons';
 
-import { askDock } from '../../components/dock/dock-door.ts';
+import { sendDockRequest } from '../../components/dock/dock-door.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { shellName } from '../../live/rows.ts';
 
@@ -20,7 +20,7 @@ export function useServiceShell(): (summary: ServiceSummary) => void {
     (summary) => {
       const task = runningTask(summary);
       if (task !== undefined) {
-        askDock({ kind: 'shell', taskId: task.id, name: shellName(task, nodeOf(task.nodeId ?? '')) });
+        sendDockRequest({ kind: 'shell', taskId: task.id, name: shellName(task, nodeOf(task.nodeId ?? '')) });
       }
     },
     [nodeOf],

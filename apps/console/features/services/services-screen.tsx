@@ -11,9 +11,9 @@ import { compareSeverity, type SummarisedService } from '@skep/reasons';
 import { useTrends } from '../../api/use-trends.ts';
 import { useServiceUsage, type Usage } from '../../api/use-usage.ts';
 import { ImageName, PortsCell } from '../../components/cluster/service-cells.tsx';
-import { stateFacts } from '../../components/cluster/state-facts.ts';
+import { stateFilterValues } from '../../components/cluster/state-facts.ts';
 import { UsedCpus, UsedMemory } from '../../components/cluster/use-gauges.tsx';
-import { useCause } from '../../components/cluster/why.tsx';
+import { useServiceHeadline } from '../../components/cluster/why.tsx';
 import { useIsLoaded, useSummaries } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
@@ -158,7 +158,7 @@ function useVisible(): Filtered<SummarisedService> {
       name: service.spec.name,
       image: service.spec.task.container.image,
       stack: summary.stack,
-      state: stateFacts(summary.state, label(summary.state)),
+      state: stateFilterValues(summary.state, label(summary.state)),
       label: Object.entries(service.spec.labels ?? {}).map(([key, value]) => `${key}=${value}`),
     }),
     [label],
@@ -180,7 +180,7 @@ function Services() {
   const t = useTranslations('services');
   const router = useRouter();
   const isLoaded = useIsLoaded();
-  const cause = useCause();
+  const cause = useServiceHeadline();
   const columns = useColumns(useServiceUsage(), useTrends('services', useCan('cluster.read')));
   const openDialog = useServiceDialog();
   const openShell = useServiceShell();

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -16,7 +16,7 @@ export function SignInForm({ name = '', onDone }: { readonly name?: string; read
   const { signedIn } = useSession();
   const [username, setUsername] = useState(name);
   const [password, setPassword] = useState('');
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     await call('signIn', { body: { username: username.trim(), password } });
     await signedIn();
     onDone?.();

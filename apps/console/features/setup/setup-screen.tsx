@@ -5,7 +5,7 @@ import { useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { routes } from '../../navigation/routes.ts';
 import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
@@ -55,7 +55,7 @@ function CreateAdministrator({ token }: { readonly token: string }) {
   const { bootstrap, signedIn } = useSession();
   const [username, setUsername] = useState('admin');
   const newPassword = useNewPassword();
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     await call('setUp', {
       body: {
         token,

@@ -5,7 +5,7 @@ import { useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { routes } from '../../navigation/routes.ts';
 import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { Button } from '../../ui/controls/button.tsx';
@@ -29,7 +29,7 @@ export function WelcomeScreen() {
   }, [t]);
   const token = fragment.get('token') ?? '';
   const name = fragment.get('name') ?? '';
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     await call('choosePassword', {
       body: {
         token,

@@ -4,7 +4,7 @@ import { usePathname, useRouter } from 'next/navigation';
 import { Suspense, lazy, useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { DOCK_KEY, askDock, onDockRequest } from '../../components/dock/dock-door.ts';
+import { DOCK_KEY, sendDockRequest, onDockRequest } from '../../components/dock/dock-door.ts';
 import { useConnection } from '../../live/live.tsx';
 import { PAGE_LIST } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -35,7 +35,7 @@ function LazyDock() {
     const onKey = (event: KeyboardEvent) => {
       if (event.ctrlKey && event.code === 'Backquote') {
         event.preventDefault();
-        askDock({ kind: 'toggle' });
+        sendDockRequest({ kind: 'toggle' });
       }
     };
     // Capture phase, so that the terminal does not receive the key.

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { Plan } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { answerOf, useAction, useAsk } from '../../api/use-call.ts';
+import { currentData, useMutation, useQuery } from '../../api/use-call.ts';
 import { PlanPanel, isDrifted } from '../../components/changes/plan-panel.tsx';
 import { useRows, useSettled } from '../../live/live.tsx';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
@@ -33,11 +33,11 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
   const [message, setMessage] = useState('');
   const isFromGit = useRows('stacks').find((stack) => stack.name === name)?.git !== undefined;
   const target = { revision, ...(isReset ? { reset: true } : {}) };
-  const plan = useAsk<Plan>(JSON.stringify([name, target, current]), (signal) =>
+  const plan = useQuery<Plan>(JSON.stringify([name, target, current]), (signal) =>
     call('planStack', { params: { stack: name }, body: target, signal }),
   );
-  const planned = answerOf(plan);
-  const action = useAction(async () => {
+  const planned = currentData(plan);
+  const action = useMutation(async () => {
     const { rev } = await call('deployStack', {
       params: { stack: name },
       body: {

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { StackSourceView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { answerOf, useAsk } from '../../api/use-call.ts';
+import { currentData, useQuery } from '../../api/use-call.ts';
 import { ChangeLine } from '../../components/changes/change-line.tsx';
 import { TextDiff } from '../../components/changes/text-diff.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
@@ -24,14 +24,14 @@ interface RevisionTextProps {
 export function RevisionText({ name, revision, current }: RevisionTextProps) {
   const t = useTranslations('revisions');
   const [view, setView] = useState<'changes' | 'text'>(revision === current ? 'text' : 'changes');
-  const query = useAsk(`${name} ${String(revision)} ${String(current)}`, (signal) =>
+  const query = useQuery(`${name} ${String(revision)} ${String(current)}`, (signal) =>
     Promise.all(
       [revision, current].map((each) =>
         call('getStackSource', { params: { stack: name }, query: { revision: each }, signal }),
       ),
     ),
   );
-  const [shown, running] = answerOf(query) ?? [];
+  const [shown, running] = currentData(query) ?? [];
   if (shown === undefined || running === undefined) {
     return query.error === undefined ? <Loading rows={3} /> : <InlineProblem error={query.error} />;
   }

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { Plan, PlanAction } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-call.ts';
 import { Changes } from '../../components/changes/plan-panel.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
@@ -30,7 +30,7 @@ export function StackDrift({ name, revision, state }: StackDriftProps) {
   const problemText = useProblemText();
   const blocked = useBlocked('stack.write');
   const [isOpen, setOpen] = useState(false);
-  const plan = useAsk<Plan>(`${name} ${String(revision)} ${state}`, (signal) =>
+  const plan = useQuery<Plan>(`${name} ${String(revision)} ${state}`, (signal) =>
     call('planStack', { params: { stack: name }, body: { revision, reset: true }, signal }),
   );
   const [blocker] = plan.data?.blockers ?? [];

@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { StackRevisionView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
-import { useWritten } from '../../api/use-written.ts';
+import { useQuery } from '../../api/use-call.ts';
+import { useHistoryCaughtUp } from '../../api/use-written.ts';
 import { useConnection } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';
@@ -39,8 +39,8 @@ export function StackRevisions({ name, current }: StackRevisionsProps) {
   const [limit, setLimit] = useState(PAGE_SIZE);
   const [rollbackTarget, setRollbackTarget] = useState<number>();
   const [opened, setOpened] = useQueryState('revision');
-  const isWritten = useWritten(current);
-  const query = useAsk(
+  const isWritten = useHistoryCaughtUp(current);
+  const query = useQuery(
     current === undefined ? undefined : [name, current, limit, deps.db, isWritten].join(' '),
     (signal) => call('listStackRevisions', { params: { stack: name }, query: { limit }, signal }),
   );

@@ -10,7 +10,7 @@ import type { SummarisedService } from '@skep/reasons';
 import { call } from '../../api/call.ts';
 import { AbsentPage } from '../../components/cluster/absent.tsx';
 import { ImageName, PortsCell, TasksCell } from '../../components/cluster/service-cells.tsx';
-import { useCause } from '../../components/cluster/why.tsx';
+import { useServiceHeadline } from '../../components/cluster/why.tsx';
 import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import { stackOf } from '../../live/rows.ts';
@@ -166,7 +166,7 @@ function Services({ line }: { readonly line: StackSummary }) {
 }
 
 function ServiceLine({ each, prefix }: { readonly each: SummarisedService; readonly prefix: string }) {
-  const cause = useCause();
+  const cause = useServiceHeadline();
   const { service, summary } = each;
   const { name } = service.spec;
   return (

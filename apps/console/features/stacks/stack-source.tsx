@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { SummarisedService } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-call.ts';
 import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { download } from '../../ui/browser/download.ts';
@@ -30,10 +30,10 @@ export function StackSource({ name, revision, services }: StackSourceProps) {
   const forbidden = useForbidden('stack.write');
   const state = services.map(({ service }) => `${service.id} ${String(service.version)}`).join();
   const key = `${name} ${String(revision)}`;
-  const deployed = useAsk(revision === undefined || forbidden !== undefined ? undefined : key, (signal) =>
+  const deployed = useQuery(revision === undefined || forbidden !== undefined ? undefined : key, (signal) =>
     call('getStackSource', { params: { stack: name }, signal }),
   );
-  const running = useAsk(forbidden === undefined ? `${key} ${state}` : undefined, (signal) =>
+  const running = useQuery(forbidden === undefined ? `${key} ${state}` : undefined, (signal) =>
     call('exportStack', { params: { stack: name }, signal }),
   );
   if (forbidden !== undefined) {

@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 
 import { stackState, type SummarisedService, type ViewState } from '@skep/reasons';
 
-import { stateFacts } from '../../components/cluster/state-facts.ts';
+import { stateFilterValues } from '../../components/cluster/state-facts.ts';
 import { useIsLoaded, useRows, useSummaries } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import type { StackRow } from '../../live/rows.ts';
@@ -86,7 +86,7 @@ export function StacksScreen() {
   const factsOf = useCallback(
     ({ name, state, services }: StackSummary): Facts => ({
       name,
-      state: stateFacts(state, label(state)),
+      state: stateFilterValues(state, label(state)),
       service: services.map(({ service }) => service.spec.name),
     }),
     [label],

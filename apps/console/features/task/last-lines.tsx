@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-call.ts';
 import { useRow } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 
@@ -48,7 +48,7 @@ export function LastLines({ task }: { readonly task: TaskRow }) {
 function ReadLines({ taskId }: { readonly taskId: string }) {
   const t = useTranslations('task');
   const exists = useRow('tasks', taskId) !== undefined;
-  const { data: tail, reload } = useAsk(taskId, (signal) =>
+  const { data: tail, reload } = useQuery(taskId, (signal) =>
     exists ? fetchLogTail(taskId, signal) : Promise.resolve(GONE),
   );
   const isPartial = tail?.problem !== undefined;

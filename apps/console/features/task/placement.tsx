@@ -5,7 +5,7 @@ import { useLocale } from 'use-intl';
 import { groupByLacks } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-call.ts';
 import { useReasonTexts } from '../../i18n/provider.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 import { CopyButton } from '../../ui/controls/copy.tsx';
@@ -35,7 +35,7 @@ export function Placement({ task, command }: PlacementProps) {
   const locale = useLocale();
   const key = task.status.state === 'pending' ? `${locale}/${task.id}/${String(task.version)}` : undefined;
   // Older managers cannot explain placement. Then only the headline is shown.
-  const { data } = useAsk(key, (signal) => call('explainTask', { params: { task: task.id }, signal }));
+  const { data } = useQuery(key, (signal) => call('explainTask', { params: { task: task.id }, signal }));
   const { nodes = [], change } = (key === undefined ? undefined : data?.placement) ?? {};
   const groups = groupByLacks(nodes.map(({ name, reasons }) => ({ name, lacks: reasons })));
   if (groups.length === 0) {

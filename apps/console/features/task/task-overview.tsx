@@ -8,7 +8,7 @@ import { isEnded, slotKeyOf, slotsOf, taskState, type Slot } from '@skep/reasons
 import { useTaskUsage } from '../../api/use-usage.ts';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { ContainerGauges } from '../../components/cluster/use-gauges.tsx';
-import { useWhy } from '../../components/cluster/why.tsx';
+import { useTaskHeadline } from '../../components/cluster/why.tsx';
 import { useNodeOf, useRow, useRows, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
@@ -144,7 +144,7 @@ interface AttemptsProps {
 /** Lists all tasks of the same slot. */
 function Attempts({ task, slot }: AttemptsProps) {
   const t = useTranslations('task');
-  const why = useWhy();
+  const why = useTaskHeadline();
   const stateOf = useTaskState();
   const nodeOf = useNodeOf();
   const attempts = [slot?.current, ...(slot?.history ?? [])].filter((each) => each !== undefined);

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import { isEnded } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { usePolled } from '../../api/use-polled.ts';
+import { usePolling } from '../../api/use-polled.ts';
 import type { TaskRow } from '../../live/rows.ts';
 import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
@@ -28,7 +28,7 @@ export function TaskProbes({ task }: { readonly task: TaskRow }) {
   const duration = useDuration();
   const text = useProblemText();
   const key = hasHealthCheck(task) ? task.id : undefined;
-  const { data, error } = usePolled(
+  const { data, error } = usePolling(
     key,
     (signal) => call('getTaskProbes', { params: { task: task.id }, signal }),
     () => (isEnded(task) ? ENDED_POLL_INTERVAL_MS : POLL_INTERVAL_MS),

@@ -8,7 +8,7 @@ import { useTranslations } from 'use-intl';
 import { isEnded } from '@skep/reasons';
 
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
-import { askDock } from '../../components/dock/dock-door.ts';
+import { sendDockRequest } from '../../components/dock/dock-door.ts';
 import { useIsLoaded, useRemovedRow, useRow, useTasksOf } from '../../live/live.tsx';
 import { shellName, taskName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
@@ -78,7 +78,7 @@ function TaskPage({ task, isGone, tab }: TaskPageProps) {
   useKeys({
     x: () => {
       if (task.status.state === 'running') {
-        askDock({ kind: 'shell', taskId: task.id, name: shellName(task, node) });
+        sendDockRequest({ kind: 'shell', taskId: task.id, name: shellName(task, node) });
       }
     },
   });

@@ -4,8 +4,8 @@ import { PanelBottom, Play, SquareX } from 'lucide-react';
 import { useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { DOCK_KEY, askDock, takeForShell } from '../../components/dock/dock-door.ts';
-import { isFull, readDock } from '../../components/dock/dock-tabs.ts';
+import { DOCK_KEY, sendDockRequest, takeTypeAhead } from '../../components/dock/dock-door.ts';
+import { isFull, parseDockState } from '../../components/dock/dock-tabs.ts';
 import type { ShellTarget } from '../../terminal/browser-socket.ts';
 import { isShellOver, type ShellState } from '../../terminal/exec-session.ts';
 import { TerminalView, type TerminalHandle } from '../../terminal/terminal-view.tsx';
@@ -76,8 +76,8 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
   );
   const moveToDock = () => {
     // A full dock rejects the request, so do not detach the session, or it would end.
-    const id = isFull(readDock(sessionStorage.getItem(DOCK_KEY))) ? undefined : leave();
-    askDock({ kind: 'shell', ...target, name, ...(id === undefined ? {} : { session: id }) });
+    const id = isFull(parseDockState(sessionStorage.getItem(DOCK_KEY))) ? undefined : leave();
+    sendDockRequest({ kind: 'shell', ...target, name, ...(id === undefined ? {} : { session: id }) });
   };
   return (
     <section aria-label={t('title', { name })} className="flex min-h-0 flex-1 flex-col">
@@ -154,7 +154,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
           }
           // Buffered keystrokes belong to the most recently opened shell, which is in front.
           const isNew = dock?.isFront === true && dock.session === undefined && dock.over === undefined;
-          const buffered = isNew ? takeForShell() : '';
+          const buffered = isNew ? takeTypeAhead() : '';
           if (buffered !== '') {
             type(buffered);
           }

@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-call.ts';
 import { EnvironmentFacts, MountFacts } from '../../components/cluster/spec-facts.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -15,7 +15,7 @@ export function TaskSpec({ task }: { readonly task: TaskRow }) {
   const t = useTranslations('task');
   const s = useTranslations('service.sections');
   // Fetched once, because a task's spec is immutable.
-  const { data } = useAsk(task.id, (signal) => call('getTask', { params: { task: task.id }, signal }));
+  const { data } = useQuery(task.id, (signal) => call('getTask', { params: { task: task.id }, signal }));
   // While loading, the query still holds the previously shown task.
   const { env = [], mounts = [] } = (data?.id === task.id ? data.spec.container : undefined) ?? {};
   const toConfig = (

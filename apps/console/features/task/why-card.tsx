@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import { crashLoopOf, isEnded, type Why } from '@skep/reasons';
 
-import { useLoopWhy, useTaskWhy } from '../../components/cluster/why.tsx';
+import { useCrashLoopExplanation, useTaskExplanation } from '../../components/cluster/why.tsx';
 import { useNow } from '../../live/clock.ts';
 import type { TaskRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -68,7 +68,7 @@ export function WhyDetails({ task, why }: { readonly task: TaskRow; readonly why
 /** Banner that explains a task's failure, with the engine's raw error in a disclosure. */
 export function WhyCard({ task, isBad }: { readonly task: TaskRow; readonly isBad: boolean }) {
   const t = useTranslations('task');
-  const why = useTaskWhy()(task);
+  const why = useTaskExplanation()(task);
   const { err, message } = task.status;
   const raw = [message, err].filter((text) => text !== undefined && text !== '').join('\n');
   return (
@@ -98,7 +98,7 @@ interface LoopCardProps {
 /** Banner for a running or pending task whose slot is in a crash loop. */
 export function LoopCard({ task, last }: LoopCardProps) {
   const t = useTranslations('task');
-  const loopWhy = useLoopWhy();
+  const loopWhy = useCrashLoopExplanation();
   const loop = crashLoopOf(task, useNow(5_000));
   if (loop === undefined) {
     return null;

@@ -5,7 +5,7 @@ import { useEffect, useState, useSyncExternalStore } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
@@ -62,7 +62,7 @@ function UndoToast({ offer }: { readonly offer: UndoOffer }) {
   const [isHeld, setHeld] = useState(false);
   const [outcome, setOutcome] = useState<'undone' | 'gone' | 'changed'>();
   const describe = useDescribeChange();
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const inverse = inverseOf(offer.done, { services, nodes });
     if (inverse.act === 'nothing') {
       setOutcome(inverse.because);

@@ -6,7 +6,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import type { UpgradePlanView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
 import { Checkbox, Field, Stepper, TextField } from '../../ui/controls/field.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -47,7 +47,7 @@ export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
     };
   }, []);
   const digests = uploads.flatMap((each) => (each.package === undefined ? [] : [each.package.digest]));
-  const uploadMutation = useAction(async (files: readonly File[]) => {
+  const uploadMutation = useMutation(async (files: readonly File[]) => {
     setPlan(undefined);
     setUploads(files.map((file) => ({ file, share: 0 })));
     const packages: UpgradePackage[] = [];
@@ -66,7 +66,7 @@ export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
     }
     setPlan(await call('planUpgrade', { body: { packages: packages.map(({ digest }) => digest) } }));
   });
-  const startMutation = useAction(async () => {
+  const startMutation = useMutation(async () => {
     await call('beginUpgrade', {
       body: {
         packages: digests,

@@ -7,7 +7,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import type { UpgradeView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { useUpgrade } from '../../api/use-upgrade.ts';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
@@ -38,7 +38,7 @@ export function UpgradeScreen() {
   const { data, error, reload } = useUpgrade();
   const upgrade = data?.upgrade;
   const [isStarting, setStarting] = useState(false);
-  const resumeMutation = useAction(async () => {
+  const resumeMutation = useMutation(async () => {
     await call('resumeUpgrade');
     reload();
   });

@@ -4,7 +4,7 @@ import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { usePolled } from '../../api/use-polled.ts';
+import { usePolling } from '../../api/use-polled.ts';
 import { routes } from '../../navigation/routes.ts';
 import { highestOf } from '../../ui/charts/chart-model.ts';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
@@ -18,7 +18,7 @@ const POLL_INTERVAL_MS = 60_000;
 /** Panel that compares the usage of a service's tasks, to show outliers. Hidden for a single task. */
 export function TaskTrends({ service }: { readonly service: string }) {
   const t = useTranslations('usage');
-  const { data } = usePolled(
+  const { data } = usePolling(
     `tasks ${service}`,
     (signal) => call('listUsageTrends', { query: { of: 'tasks', service }, signal }),
     () => POLL_INTERVAL_MS,

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { QueryOf, UsageHistoryFigure, UsageHistoryView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { usePolled } from '../../api/use-polled.ts';
+import { usePolling } from '../../api/use-polled.ts';
 import { useReader } from '../../components/cluster/why.tsx';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
@@ -47,7 +47,7 @@ export function UsageCharts({ of }: UsageChartsProps) {
   const [rangeParam, setRange] = useQueryState('range', '1h');
   const ranges = of.task === undefined ? RANGES : TASK_RANGES;
   const range = ranges.find((each) => each === rangeParam) ?? '1h';
-  const { data, error, reload } = usePolled(
+  const { data, error, reload } = usePolling(
     `${JSON.stringify(of)} ${range}`,
     (signal) => call('getUsageHistory', { query: { ...of, range, points: POINTS }, signal }),
     () => POLL_INTERVALS_MS[range],

@@ -7,7 +7,7 @@ import type { VolumePlacementView } from '@skep/contract';
 import { isNodeLocal } from '@skep/model/volume-storage';
 
 import { call } from '../../api/call.ts';
-import { useAction, useAsk } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
@@ -43,7 +43,7 @@ function CopyActionDialog(props: CopyActionDialogProps) {
   const { verb, copy, command, blocked, isDestructive = false, act, children, onClose, onDone } = props;
   const t = useTranslations('storage');
 
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     await act();
     onDone();
     onClose();
@@ -145,7 +145,7 @@ function RestoreDialog(props: CopyDialogProps) {
   const t = useTranslations('storage');
   const format = useFormatter();
   const { copy, others } = props;
-  const backups = useAsk('backups', (signal) => call('listBackups', { signal }));
+  const backups = useQuery('backups', (signal) => call('listBackups', { signal }));
   const points = restorePoints(copy, others, backups.data?.items ?? []);
   const [selected, setSelected] = useState('');
   const [to, setTo] = useState('');

@@ -7,7 +7,7 @@ import type { VolumeTransferView } from '@skep/contract';
 import type { ViewState } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { isActive, type Transfers } from '../../api/use-volumes.ts';
 import { routes } from '../../navigation/routes.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
@@ -76,7 +76,7 @@ function TransferLine({ transfer, onCancelled }: TransferLineProps) {
   const c = useTranslations('common');
   const blocked = useBlocked('volume.write');
   const { id, volumes, from, to, phase, services, error, isCancelRequested = false } = transfer;
-  const cancelMutation = useAction(async () => {
+  const cancelMutation = useMutation(async () => {
     await call('cancelVolumeTransfer', { params: { transfer: id } });
     onCancelled();
   });

@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-call.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Bytes, Moment, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
@@ -16,7 +16,7 @@ import { volumeBackup } from './volume-backup.ts';
 export function VolumeBackupFacts({ volume }: { readonly volume: Parameters<typeof volumeBackup>[0] }) {
   const t = useTranslations('volumes');
   const forbidden = useForbidden('cluster.read');
-  const query = useAsk(forbidden === undefined ? 'backups' : undefined, async (signal) => {
+  const query = useQuery(forbidden === undefined ? 'backups' : undefined, async (signal) => {
     const [{ schedule }, { items }] = await Promise.all([
       call('getBackupSchedule', { signal }),
       call('listBackups', { signal }),

@@ -5,7 +5,7 @@ import { useCallback, useMemo, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { usePolled } from '../../api/use-polled.ts';
+import { usePolling } from '../../api/use-polled.ts';
 import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
 import { RemovedBanner } from '../../components/cluster/absent.tsx';
 import { routes } from '../../navigation/routes.ts';
@@ -42,7 +42,7 @@ function useCopies(name: string, node: string) {
       .map(({ nodeId }) => nodeId),
     ...(node === '' || isRecorded ? [] : [node]),
   ];
-  const hosts = usePolled(
+  const hosts = usePolling(
     name === '' || (records === undefined && placements.error === undefined)
       ? undefined
       : `${nodes.join()}/${name}`,

@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
-import { usePolled } from '../../api/use-polled.ts';
+import { useMutation } from '../../api/use-call.ts';
+import { usePolling } from '../../api/use-polled.ts';
 import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
@@ -62,7 +62,7 @@ function useFactsOf(): (copy: VolumeCopy) => Facts {
 export function VolumesScreen() {
   const t = useTranslations('volumes');
   const s = useTranslations('storage');
-  const hosts = usePolled<ResponseOf<'listVolumes'>>(
+  const hosts = usePolling<ResponseOf<'listVolumes'>>(
     'volumes',
     (signal) => call('listVolumes', { signal }),
     () => POLL_INTERVAL_MS,
@@ -79,7 +79,7 @@ export function VolumesScreen() {
     reload();
     transfers.reload();
   });
-  const measureMutation = useAction(async () => {
+  const measureMutation = useMutation(async () => {
     await call('listVolumes', { query: { measure: true } });
     reloadHosts();
   });

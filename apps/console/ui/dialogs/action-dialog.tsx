@@ -3,7 +3,7 @@
 import { useId, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { Action } from '../../api/use-call.ts';
+import type { Mutation } from '../../api/use-call.ts';
 import { AsCommand } from '../controls/as-command.tsx';
 import { Button } from '../controls/button.tsx';
 import { TextField } from '../controls/field.tsx';
@@ -62,7 +62,7 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
 }
 
 interface ActionDialogProps extends SharedProps {
-  readonly action: Pick<Action<[], unknown>, 'run' | 'isBusy' | 'error'>;
+  readonly action: Pick<Mutation<[], unknown>, 'run' | 'isBusy' | 'error'>;
   /** Enter in a field confirms. */
   readonly isForm?: boolean;
   /** A name that the user must type first, for actions that lose data. */

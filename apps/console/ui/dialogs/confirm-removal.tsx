@@ -3,7 +3,7 @@
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { useAction } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-call.ts';
 import { ActionDialog } from './action-dialog.tsx';
 
 export interface ConfirmRemovalProps {
@@ -24,7 +24,7 @@ export interface ConfirmRemovalProps {
 /** Confirms a destructive action, runs it, and closes when it succeeds. */
 export function ConfirmRemoval({ text, confirm, act, ...dialog }: ConfirmRemovalProps) {
   const t = useTranslations('common');
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     await act();
     dialog.onClose();
   });

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import { faultTolerance, faultToleranceWith } from '@skep/reasons';
 
 import { call } from '../../../api/call.ts';
-import { useAsk } from '../../../api/use-call.ts';
+import { useQuery } from '../../../api/use-call.ts';
 import { useIsLoaded, useRows } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
 import { Page } from '../../../ui/layout/page.tsx';
@@ -20,7 +20,7 @@ export function AddNodeScreen() {
   const t = useTranslations('join');
   const n = useTranslations('nodes');
   const isLoaded = useIsLoaded();
-  const query = useAsk('join-tokens', (signal) => call('getJoinTokens', { signal }));
+  const query = useQuery('join-tokens', (signal) => call('getJoinTokens', { signal }));
   return (
     <Page title={t('title')} crumbs={[{ label: n('title'), href: routes.nodes() }]} width="reading">
       {query.data === undefined || !isLoaded ? (

@@ -4,7 +4,7 @@ import { useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../../api/call.ts';
-import { useAction } from '../../../api/use-call.ts';
+import { useMutation } from '../../../api/use-call.ts';
 import { useRows } from '../../../live/live.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
 import { CopyField } from '../../../ui/controls/copy.tsx';
@@ -117,7 +117,7 @@ function Install({ kind }: { readonly kind: InstallMethod }) {
 function Rotate({ role, onRotated }: Omit<JoinMethodsProps, 'token'>) {
   const t = useTranslations('join');
   const blocked = useBlocked('joinToken.rotate');
-  const rotate = useAction(async () => {
+  const rotate = useMutation(async () => {
     await call('rotateJoinToken', { body: { role } });
     onRotated();
   });

@@ -4,7 +4,7 @@ import { History, Pause, Play } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../../api/call.ts';
-import { useAction } from '../../../api/use-call.ts';
+import { useMutation } from '../../../api/use-call.ts';
 import { useSettled } from '../../../live/live.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { Button } from '../../../ui/controls/button.tsx';
@@ -28,7 +28,7 @@ export function RolloutControls({ service, isRunning }: RolloutControlsProps) {
   const state = service.updateStatus?.state ?? '';
   const verb = state.endsWith('paused') ? 'resume' : 'pause';
   const { name } = service.spec;
-  const action = useAction(async () => {
+  const action = useMutation(async () => {
     const { rev } = await call(verb === 'pause' ? 'pauseRollout' : 'resumeRollout', {
       params: { service: service.id },
     });

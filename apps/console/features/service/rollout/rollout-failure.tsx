@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
 
-import { useWhy } from '../../../components/cluster/why.tsx';
+import { useTaskHeadline } from '../../../components/cluster/why.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { LinkButton } from '../../../ui/controls/button.tsx';
@@ -22,7 +22,7 @@ interface FirstFailureProps {
 /** Shows the error and the last log lines of the first failed task. */
 function FirstFailure({ failure: { first }, culprit }: FirstFailureProps) {
   const t = useTranslations('service');
-  const reasonOf = useWhy();
+  const reasonOf = useTaskHeadline();
   return (
     <>
       <p className="break-words">{reasonOf(first)}</p>

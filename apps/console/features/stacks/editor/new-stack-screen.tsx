@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 import type { StackSourceView } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import { useAsk } from '../../../api/use-call.ts';
+import { useQuery } from '../../../api/use-call.ts';
 import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
 import { useDraft } from '../../../edit/drafts/use-draft.ts';
 import { useRows } from '../../../live/live.tsx';
@@ -94,7 +94,7 @@ function YamlStack({ from, isRunning }: YamlStackProps) {
   const [openedRevision, setOpenedRevision] = useState<number>();
   // A stack that was deployed object by object has no stored Compose file, so it is exported.
   const isExported = isRunning || current === undefined;
-  const query = useAsk<Partial<StackSourceView> & { readonly source: string }>(
+  const query = useQuery<Partial<StackSourceView> & { readonly source: string }>(
     from === '' || cluster === undefined ? undefined : `${from} ${String(isExported)}`,
     (signal) => {
       const options = { params: { stack: from }, signal };

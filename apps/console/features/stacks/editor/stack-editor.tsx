@@ -6,9 +6,9 @@ import { useEffect, useRef, useState, type DragEvent, type ReactNode } from 'rea
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../../api/call.ts';
-import { useAction } from '../../../api/use-call.ts';
-import { PlanPanel, Remarks, isDrifted } from '../../../components/changes/plan-panel.tsx';
-import { PlanTime } from '../../../components/changes/plan-time.tsx';
+import { useMutation } from '../../../api/use-call.ts';
+import { PlanPanel, Diagnostics, isDrifted } from '../../../components/changes/plan-panel.tsx';
+import { PlanDuration } from '../../../components/changes/plan-time.tsx';
 import { YamlEditor, type YamlEditorHandle } from '../../../components/changes/yaml-editor.tsx';
 import { useSettled } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
@@ -46,7 +46,7 @@ const NONE: readonly never[] = [];
 /** Returns the mutation that deploys the planned stack. It resolves to `true` once the change is in the live store. */
 function useDeploy(value: StackDraft, plan: StackPlan) {
   const settled = useSettled();
-  return useAction(async () => {
+  return useMutation(async () => {
     const message = value.message?.trim() ?? '';
     const { rev } = await call('deployStack', {
       params: { stack: value.name.trim() },
@@ -235,7 +235,7 @@ function PlanResult({ plan, hasName, waitsFor, onGo }: PlanResultProps) {
       {planned.data !== undefined && hasName && waitsFor === undefined && isClear ? (
         <div>
           <PlanPanel plan={planned.data} onGo={onGo} />
-          <PlanTime plan={planned.data} />
+          <PlanDuration plan={planned.data} />
         </div>
       ) : null}
       {isClear ? (
@@ -243,8 +243,8 @@ function PlanResult({ plan, hasName, waitsFor, onGo }: PlanResultProps) {
       ) : (
         <>
           <p className="font-semibold text-bad">{t('errors', { count: blockers.length })}</p>
-          <Remarks remarks={blockers} family="bad" onGo={onGo} />
-          <Remarks remarks={planned.data?.warnings ?? []} family="warn" onGo={onGo} />
+          <Diagnostics remarks={blockers} family="bad" onGo={onGo} />
+          <Diagnostics remarks={planned.data?.warnings ?? []} family="warn" onGo={onGo} />
         </>
       )}
     </div>

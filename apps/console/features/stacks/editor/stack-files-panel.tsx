@@ -3,7 +3,7 @@
 import { FileCheck, FileQuestionMark, X } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
-import { stillMissing } from '../../../edit/files/stack-files.ts';
+import { missingPaths } from '../../../edit/files/stack-files.ts';
 import { pickFiles } from '../../../ui/browser/pick-files.ts';
 import { Button, IconButton } from '../../../ui/controls/button.tsx';
 import { Bytes } from '../../../ui/format/quantity.tsx';
@@ -21,7 +21,7 @@ interface StackFilesPanelProps {
 export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
   const t = useTranslations('stackEditor');
   const { sent, refused, warnings } = files;
-  const unresolved = stillMissing(missing, Object.keys(sent));
+  const unresolved = missingPaths(missing, Object.keys(sent));
   if (Object.keys(sent).length + unresolved.length + refused.length + warnings.length === 0) {
     return null;
   }

@@ -5,14 +5,14 @@ import { useMemo, useState } from 'react';
 import { toBase64 } from '../../../edit/files/base64.ts';
 import {
   FILE_BYTES_MAX,
-  isSpokenOf,
+  isPathReferenced,
   joinLayers,
-  placeChosen,
-  placeFiles,
-  sortFiles,
+  assignPickedFiles,
+  matchFiles,
+  classifyFiles,
   suggestedName,
   textOf,
-  type GivenFile,
+  type LocalFile,
 } from '../../../edit/files/stack-files.ts';
 
 type Values = Readonly<Record<string, string>>;
@@ -27,7 +27,7 @@ export interface StackFiles {
   /** Values from the attached `.env` files. */
   readonly environment: Values;
   /** Referenced files, by their path in the Compose file. */
-  readonly sent: Readonly<Record<string, GivenFile>>;
+  readonly sent: Readonly<Record<string, LocalFile>>;
   /** Warnings about unset variables in the `.env` files. */
   readonly warnings: readonly string[];
   /** Files that were rejected, with the reasons. */
@@ -48,7 +48,7 @@ export interface RejectedFile {
   readonly why: 'tooLarge' | 'noText' | 'unreadable';
 }
 
-async function read(file: File): Promise<GivenFile | RejectedFile> {
+async function read(file: File): Promise<LocalFile | RejectedFile> {
   const { name } = file;
   if (file.size > FILE_BYTES_MAX) {
     return { name, why: 'tooLarge' };
@@ -61,10 +61,10 @@ async function read(file: File): Promise<GivenFile | RejectedFile> {
   }
 }
 
-const isRejected = (file: GivenFile | RejectedFile): file is RejectedFile => 'why' in file;
-const isFile = (file: GivenFile | RejectedFile): file is GivenFile => !isRejected(file);
+const isRejected = (file: LocalFile | RejectedFile): file is RejectedFile => 'why' in file;
+const isFile = (file: LocalFile | RejectedFile): file is LocalFile => !isRejected(file);
 
-async function readEnvFiles(files: readonly GivenFile[]): Promise<{ values: Values; warnings: string[] }> {
+async function readEnvFiles(files: readonly LocalFile[]): Promise<{ values: Values; warnings: string[] }> {
   if (files.length === 0) {
     return { values: {}, warnings: [] };
   }
@@ -87,20 +87,20 @@ async function readEnvFiles(files: readonly GivenFile[]): Promise<{ values: Valu
  */
 export function useStackFiles(text: string, requested: readonly string[]): StackFiles {
   const [environment, setEnvironment] = useState<Values>({});
-  const [given, setGiven] = useState<readonly GivenFile[]>([]);
-  const [chosen, setChosen] = useState<Readonly<Record<string, GivenFile>>>({});
+  const [given, setGiven] = useState<readonly LocalFile[]>([]);
+  const [chosen, setChosen] = useState<Readonly<Record<string, LocalFile>>>({});
   const [rejected, setRejected] = useState<readonly RejectedFile[]>([]);
   const [warnings, setWarnings] = useState<readonly string[]>([]);
   const [version, setVersion] = useState(0);
   const sent = useMemo(() => {
-    const all = Object.entries({ ...Object.fromEntries(placeFiles(requested, given)), ...chosen });
+    const all = Object.entries({ ...Object.fromEntries(matchFiles(requested, given)), ...chosen });
     const texts = [text, ...all.map(([path, file]) => (/\.ya?ml$/i.test(path) ? (textOf(file) ?? '') : ''))];
-    return Object.fromEntries(all.filter(([path]) => isSpokenOf(path, texts)));
+    return Object.fromEntries(all.filter(([path]) => isPathReferenced(path, texts)));
   }, [requested, given, chosen, text]);
 
   const open = async (files: readonly File[]) => {
     const results = await Promise.all(files.map(read));
-    const { layers, environments, others } = sortFiles(results.filter(isFile), text);
+    const { layers, environments, others } = classifyFiles(results.filter(isFile), text);
     const garbled = [...layers, ...environments].filter((file) => textOf(file) === undefined);
     setRejected([
       ...results.filter(isRejected),
@@ -119,7 +119,7 @@ export function useStackFiles(text: string, requested: readonly string[]): Stack
   const attach = async (path: string, files: readonly File[]) => {
     const results = await Promise.all(files.map(read));
     setRejected(results.filter(isRejected));
-    setChosen((old) => ({ ...old, ...Object.fromEntries(placeChosen(path, results.filter(isFile))) }));
+    setChosen((old) => ({ ...old, ...Object.fromEntries(assignPickedFiles(path, results.filter(isFile))) }));
     setVersion((old) => old + 1);
   };
   const remove = (path: string) => {

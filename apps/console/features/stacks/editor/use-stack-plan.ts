@@ -5,10 +5,10 @@ import { useCallback, useMemo, useState } from 'react';
 import type { BodyOf, FieldProblem, Plan } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import type { Asked } from '../../../api/use-call.ts';
-import { usePlanned } from '../../../api/use-planned.ts';
+import type { QueryResult } from '../../../api/use-call.ts';
+import { usePlanQuery } from '../../../api/use-planned.ts';
 import { SOURCE_BYTES_MAX, textOf, usedVariables } from '../../../edit/files/stack-files.ts';
-import type { Remark } from '../../../edit/yaml/code-mirror.ts';
+import type { EditorDiagnostic } from '../../../edit/yaml/code-mirror.ts';
 import { toProblem } from '../../../ui/status/problem.tsx';
 import { useStackFiles, type StackFiles } from './use-stack-files.ts';
 
@@ -24,12 +24,12 @@ export interface StackDraft {
 }
 
 export interface StackPlan {
-  readonly planned: Asked<Plan>;
+  readonly planned: QueryResult<Plan>;
   /** The plan of the current input. Undefined while it is loading. */
   readonly current: Plan | undefined;
   /** Errors from the plan or from a rejected deploy. */
   readonly blockers: readonly FieldProblem[];
-  readonly remarks: readonly Remark[];
+  readonly remarks: readonly EditorDiagnostic[];
   readonly isTooLarge: boolean;
   readonly files: StackFiles;
   /** Referenced paths that have no attached file. */
@@ -44,8 +44,8 @@ export interface StackPlan {
 
 export function remarksOf(
   problems: readonly FieldProblem[],
-  severity: Remark['severity'],
-): readonly Remark[] {
+  severity: EditorDiagnostic['severity'],
+): readonly EditorDiagnostic[] {
   return problems.flatMap((problem) =>
     problem.line === undefined
       ? []
@@ -89,7 +89,7 @@ export function useStackPlan(
   });
   const isTooLarge = useMemo(() => new TextEncoder().encode(source).length > SOURCE_BYTES_MAX, [source]);
   const isPlannable = source.trim() !== '' && !isTooLarge && name.trim() !== '' && !isWaiting;
-  const query = usePlanned<Plan>(
+  const query = usePlanQuery<Plan>(
     isPlannable ? JSON.stringify([name, source, values, isReset, files.key]) : undefined,
     (signal) => call('planStack', { params: { stack: name.trim() }, body: toBody(), signal }),
     PLAN_DEBOUNCE_MS,

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { Plan, StackGitView } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import { answerOf, useAction, useAsk } from '../../../api/use-call.ts';
+import { currentData, useMutation, useQuery } from '../../../api/use-call.ts';
 import { PlanPanel } from '../../../components/changes/plan-panel.tsx';
 import { useSettled } from '../../../live/live.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
@@ -44,11 +44,11 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
   const [requestedSource, setRequestedSource] = useState<string>();
   const source = JSON.stringify([name, sourceOf(form)]);
   const isSameSource = view !== undefined && source === JSON.stringify([name, sourceOf(gitFormOf(view))]);
-  const plan = useAsk<Plan>(requestedSource, (signal) =>
+  const plan = useQuery<Plan>(requestedSource, (signal) =>
     call('planStackGit', { params: { stack: name }, body: sourceOf(form), signal }),
   );
-  const planned = requestedSource === source ? answerOf(plan) : undefined;
-  const action = useAction(async () => {
+  const planned = requestedSource === source ? currentData(plan) : undefined;
+  const action = useMutation(async () => {
     const params = { stack: name };
     const { rev } =
       view === undefined

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import { useAction } from '../../../api/use-call.ts';
+import { useMutation } from '../../../api/use-call.ts';
 import { useSettled } from '../../../live/live.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
 import { CopyField } from '../../../ui/controls/copy.tsx';
@@ -27,7 +27,7 @@ export function GitWebhook({ name, path, onChanged }: GitWebhookProps) {
   const settled = useSettled();
   const blocked = useBlocked('stack.write');
   const [created, setCreated] = useState<ResponseOf<'updateStackGit'>['webhook']>();
-  const action = useAction(async (webhook: boolean) => {
+  const action = useMutation(async (webhook: boolean) => {
     const { rev, webhook: newWebhook } = await call('updateStackGit', {
       params: { stack: name },
       body: { webhook },

@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { StackGitView } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import { useAction } from '../../../api/use-call.ts';
-import { usePolled } from '../../../api/use-polled.ts';
+import { useMutation } from '../../../api/use-call.ts';
+import { usePolling } from '../../../api/use-polled.ts';
 import { useSettled } from '../../../live/live.tsx';
 import { personName } from '../../../live/person-name.ts';
 import type { StackRow } from '../../../live/rows.ts';
@@ -40,7 +40,7 @@ export function StackGit({ name, stack }: StackGitProps) {
   const blocked = useBlocked('stack.write');
   const [isChanging, setChanging] = useState(false);
   // Refetch when the stream reports a change. The stream does not carry the time of the last poll.
-  const query = usePolled(
+  const query = usePolling(
     stack === undefined ? undefined : `${name} ${JSON.stringify([stack.revision, stack.git])}`,
     (signal) => call('getStackGit', { params: { stack: name }, signal }),
     () => POLL_INTERVAL_MS,
@@ -94,12 +94,12 @@ function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps)
   const t = useTranslations('stackGit');
   const settled = useSettled();
   const blocked = useBlocked('stack.write');
-  const syncMutation = useAction(async () => {
+  const syncMutation = useMutation(async () => {
     const { rev } = await call('syncStackGit', { params: { stack: name } });
     await settled(rev);
     onReload();
   });
-  const trustMutation = useAction(async () => {
+  const trustMutation = useMutation(async () => {
     const { rev } = await call('updateStackGit', { params: { stack: name }, body: { forgetHostKey: true } });
     await settled(rev);
     onReload();

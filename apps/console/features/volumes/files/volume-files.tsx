@@ -6,8 +6,8 @@ import { useTranslations } from 'use-intl';
 
 import type { VolumeFileView, VolumeView } from '@skep/contract';
 
-import { call, linkTo } from '../../../api/call.ts';
-import { useAction, useAsk } from '../../../api/use-call.ts';
+import { call, operationUrl } from '../../../api/call.ts';
+import { useMutation, useQuery } from '../../../api/use-call.ts';
 import { pickFiles } from '../../../ui/browser/pick-files.ts';
 import { useQueryState } from '../../../ui/browser/query-state.ts';
 import { Button } from '../../../ui/controls/button.tsx';
@@ -42,14 +42,14 @@ function Files({ volume }: { readonly volume: VolumeView }) {
   const { name, nodeId } = volume;
   const [path, setPath] = useQueryState('path', '/');
   const blocked = useBlocked('volume.write');
-  const query = useAsk(`${nodeId}/${name}${path}`, (signal) =>
+  const query = useQuery(`${nodeId}/${name}${path}`, (signal) =>
     call('listVolumeFiles', { params: { volume: name }, query: { node: nodeId, path }, signal }),
   );
   // Keep the listing during a reload of the same directory, but not when the path changes.
   const folder = query.isLoading && query.data?.path !== path ? undefined : query.data;
   const [pendingFiles, setPendingFiles] = useState<readonly File[]>([]);
   const [uploadingName, setUploadingName] = useState<string>();
-  const upload = useAction(async (files: readonly File[]) => {
+  const upload = useMutation(async (files: readonly File[]) => {
     setPendingFiles([]);
     try {
       for (const file of files) {
@@ -112,7 +112,7 @@ function Files({ volume }: { readonly volume: VolumeView }) {
       actions={
         <>
           <DownloadLink
-            href={linkTo('downloadVolume', { params: { volume: name }, query: { node: nodeId, path } })}
+            href={operationUrl('downloadVolume', { params: { volume: name }, query: { node: nodeId, path } })}
             label={t('downloadAll')}
           />
           <Button
@@ -213,7 +213,7 @@ function FileName({ file, volume, path, onOpen }: DirectoryProps & { readonly fi
         <a
           download
           className={link}
-          href={linkTo('downloadVolumeFile', {
+          href={operationUrl('downloadVolumeFile', {
             params: { volume: volume.name },
             query: { node: volume.nodeId, path: filePath },
           })}

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf, VolumePlacementView } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import { answerOf, useAction, useAsk } from '../../../api/use-call.ts';
+import { currentData, useMutation, useQuery } from '../../../api/use-call.ts';
 import { useRows } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
 import { AsCommand } from '../../../ui/controls/as-command.tsx';
@@ -42,14 +42,14 @@ export function RecoveryPlan({ lost, node, onStarted }: RecoveryPlanProps) {
   const waiting = lost.filter(({ transferId }) => transferId === undefined);
   // The plan depends on the nodes that can take a volume.
   const nodes = useRows('nodes').map(({ status, spec }) => status.state + spec.availability);
-  const dryRun = useAsk(
+  const dryRun = useQuery(
     blocked === undefined && waiting.length > 0
       ? JSON.stringify([body, waiting.map(copyKey), nodes])
       : undefined,
     (signal) => call('recoverVolumes', { body: { ...body, dryRun: true }, signal }),
   );
-  const plan = answerOf(dryRun);
-  const startMutation = useAction(async () => {
+  const plan = currentData(dryRun);
+  const startMutation = useMutation(async () => {
     await call('recoverVolumes', { body: { ...body, ...(passphrase === '' ? {} : { passphrase }) } });
     onStarted();
   });

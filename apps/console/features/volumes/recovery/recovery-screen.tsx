@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../../api/call.ts';
 import { useBackupJob } from '../../../api/use-backup-job.ts';
-import { useAsk } from '../../../api/use-call.ts';
+import { useQuery } from '../../../api/use-call.ts';
 import { usePlacements, useTransfers } from '../../../api/use-volumes.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { Button, LinkButton } from '../../../ui/controls/button.tsx';
@@ -75,7 +75,7 @@ export function RecoveryScreen() {
 function RestoreImages() {
   const t = useTranslations('storage');
   const blocked = useBlocked('cluster.backup');
-  const backups = useAsk(useCan('cluster.read') ? 'backups' : undefined, (signal) =>
+  const backups = useQuery(useCan('cluster.read') ? 'backups' : undefined, (signal) =>
     call('listBackups', { signal }),
   );
   const job = useBackupJob(backups.reload);
