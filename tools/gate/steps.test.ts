@@ -99,7 +99,7 @@ describe('--changed', () => {
   });
 
   test('selects the browser tests, and no cluster test, for the console', () => {
-    expect(steps(affected('apps/console/components/cluster/why.tsx'))).toEqual([
+    expect(steps(affected('apps/console/components/cluster/use-explanations.ts'))).toEqual([
       'console',
       'e2e',
       'managers',

@@ -7,7 +7,7 @@ import type { ResponseOf } from '@skep/contract';
 import { useLive } from '../live/live.tsx';
 import type { EventRow } from '../live/rows.ts';
 import { call } from './call.ts';
-import { useQuery, type QueryResult } from './use-call.ts';
+import { useQuery, type QueryResult } from './use-request.ts';
 
 const REFRESH_MS = 2_000;
 

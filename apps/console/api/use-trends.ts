@@ -5,7 +5,7 @@ import { useMemo } from 'react';
 import type { QueryOf, UsageTrend } from '@skep/contract';
 
 import { call } from './call.ts';
-import { usePolling } from './use-polled.ts';
+import { usePolling } from './use-polling.ts';
 
 /** The trends gain one sample every three minutes. */
 const INTERVAL_MS = 180_000;

@@ -3,7 +3,7 @@
 import type { UpgradeView } from '@skep/contract';
 
 import { call } from './call.ts';
-import { usePolling, type PollingResult } from './use-polled.ts';
+import { usePolling, type PollingResult } from './use-polling.ts';
 
 const IDLE_INTERVAL_MS = 10_000;
 const RUNNING_INTERVAL_MS = 1_500;

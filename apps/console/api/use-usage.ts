@@ -5,7 +5,7 @@ import { useMemo } from 'react';
 import type { NodeUsage, ServiceUsage, TaskUsage } from '@skep/contract';
 
 import { call } from './call.ts';
-import { usePolling } from './use-polled.ts';
+import { usePolling } from './use-polling.ts';
 
 /** The shortest reporting interval of a node. */
 const INTERVAL_MIN_MS = 10_000;

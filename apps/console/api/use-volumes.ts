@@ -6,7 +6,7 @@ import type { ResponseOf, VolumeTransferView } from '@skep/contract';
 
 import { useRows } from '../live/live.tsx';
 import { call } from './call.ts';
-import { usePolling, type PollingResult } from './use-polled.ts';
+import { usePolling, type PollingResult } from './use-polling.ts';
 
 export type Placements = PollingResult<ResponseOf<'listVolumePlacements'>>;
 export type Transfers = PollingResult<ResponseOf<'listVolumeTransfers'>>;

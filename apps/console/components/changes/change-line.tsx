@@ -2,8 +2,8 @@
 
 import { useTranslations } from 'use-intl';
 
-import { fieldLabel } from '../../edit/changes/field-words.ts';
-import { diffSet } from '../../edit/changes/set-change.ts';
+import { fieldLabel } from '../../edit/changes/field-labels.ts';
+import { diffSet } from '../../edit/changes/set-diff.ts';
 import { valueText } from '../../edit/changes/value-text.ts';
 
 interface ChangeLineProps {

@@ -2,7 +2,7 @@ import type { LogsSelect } from '@skep/contract';
 
 import type { ShellTarget } from '../../terminal/browser-socket.ts';
 import { isShellOver, type ShellState } from '../../terminal/exec-session.ts';
-import type { DockRequest, PinnedView } from './dock-door.ts';
+import type { DockRequest, PinnedView } from './dock-requests.ts';
 
 export type DockTab = {
   readonly key: number;

@@ -10,7 +10,7 @@ import { foldEvents, type FoldedEvent } from '../../live/fold-events.ts';
 import type { EventRow } from '../../live/rows.ts';
 import { Clock } from '../../ui/format/quantity.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { useReader } from '../cluster/why.tsx';
+import { useReader } from '../cluster/use-explanations.ts';
 
 export const SEVERITY_FAMILY: Readonly<Record<EventRow['severity'], Family>> = {
   info: 'off',

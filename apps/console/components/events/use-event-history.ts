@@ -2,7 +2,7 @@
 
 import { useState } from 'react';
 
-import { useMutation, type Mutation, type QueryResult } from '../../api/use-call.ts';
+import { useMutation, type Mutation, type QueryResult } from '../../api/use-request.ts';
 import { fetchEvents, useEventRows, type EventPage, type EventQuery } from '../../api/use-event-rows.ts';
 import { NO_EVENTS, withNewest, withOlder, type EventList } from '../../live/event-list.ts';
 import type { EventRow } from '../../live/rows.ts';

@@ -4,12 +4,12 @@ import { useMemo } from 'react';
 
 import type { ResponseOf } from '@skep/contract';
 
-import type { QueryResult } from '../../api/use-call.ts';
+import type { QueryResult } from '../../api/use-request.ts';
 import { useEventRows, type EventQuery } from '../../api/use-event-rows.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName, type EventRow } from '../../live/rows.ts';
 import { tellOrSay } from '../../live/say-event.ts';
-import { useReader } from '../cluster/why.tsx';
+import { useReader } from '../cluster/use-explanations.ts';
 
 /** Queries the newest events and translates them. */
 export function useEvents(query: EventQuery): QueryResult<ResponseOf<'listEvents'>> {

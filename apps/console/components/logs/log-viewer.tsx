@@ -17,7 +17,7 @@ import { useIsPhone } from '../../ui/browser/media.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
 import { FilterBox } from '../../ui/lists/filter-box.tsx';
-import { sendDockRequest } from '../dock/dock-door.ts';
+import { sendDockRequest } from '../dock/dock-requests.ts';
 import { LogHistogram } from './log-histogram.tsx';
 import { LogLines } from './log-lines.tsx';
 import { LevelToggles, Notices, SocketState, TaskToggles, Toggle } from './log-toggles.tsx';

@@ -20,11 +20,11 @@ import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { ImageName } from '../cluster/service-cells.tsx';
-import { UsedCpus, UsedMemory } from '../cluster/use-gauges.tsx';
-import { useTaskHeadline } from '../cluster/why.tsx';
-import { sendDockRequest } from '../dock/dock-door.ts';
-import { taskFilterFields } from './task-facts.ts';
-import { TaskActions } from './task-verbs.tsx';
+import { UsedCpus, UsedMemory } from '../cluster/usage-gauges.tsx';
+import { useTaskHeadline } from '../cluster/use-explanations.ts';
+import { sendDockRequest } from '../dock/dock-requests.ts';
+import { taskFilterFields } from './task-filter.ts';
+import { TaskActions } from './task-actions.tsx';
 
 interface Row {
   readonly task: TaskRow;

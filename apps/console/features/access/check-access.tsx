@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Field, Select } from '../../ui/controls/field.tsx';
 import { Banner, Panel } from '../../ui/layout/panel.tsx';

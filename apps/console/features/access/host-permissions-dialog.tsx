@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { useSettled } from '../../live/live.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';

@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 import type { Permission } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';

@@ -7,7 +7,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { LOGIN_TOKEN_PREFIX, UserView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation, useQuery } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-request.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';

@@ -7,7 +7,7 @@ import { useLocale, useTranslations } from 'use-intl';
 import type { UserView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation, useQuery } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-request.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';

@@ -8,7 +8,7 @@ import type { BackupScheduleView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useBackupJob, type BackupJob } from '../../api/use-backup-job.ts';
-import { usePolling } from '../../api/use-polled.ts';
+import { usePolling } from '../../api/use-polling.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { BackupScheduleView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Checkbox, Field, Select, TextArea, TextField } from '../../ui/controls/field.tsx';

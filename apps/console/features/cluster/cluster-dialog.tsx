@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { ClusterView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { useSettled } from '../../live/live.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';

@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useMutation, useQuery } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';

@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { ContainerView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
-import { sendDockRequest } from '../../components/dock/dock-door.ts';
+import { useMutation } from '../../api/use-request.ts';
+import { sendDockRequest } from '../../components/dock/dock-requests.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';

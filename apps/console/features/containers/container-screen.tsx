@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { ContainerView, MissingNode, ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import type { QueryResult } from '../../api/use-call.ts';
-import { usePolling } from '../../api/use-polled.ts';
+import type { QueryResult } from '../../api/use-request.ts';
+import { usePolling } from '../../api/use-polling.ts';
 import { RemovedBanner } from '../../components/cluster/absent.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';

@@ -7,9 +7,9 @@ import { useTranslations } from 'use-intl';
 import type { ContainerView, ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { usePolling, type PollingResult } from '../../api/use-polled.ts';
+import { usePolling, type PollingResult } from '../../api/use-polling.ts';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
-import { stateFilterValues } from '../../components/cluster/state-facts.ts';
+import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Bytes, MutedTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';

@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { FieldProblem, Plan } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { currentData, useMutation } from '../../api/use-call.ts';
-import { usePlanQuery } from '../../api/use-planned.ts';
+import { currentData, useMutation } from '../../api/use-request.ts';
+import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { useDraft } from '../../edit/drafts/use-draft.ts';

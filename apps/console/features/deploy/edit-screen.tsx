@@ -8,14 +8,14 @@ import type { FieldProblem, Plan } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
-import { usePlanQuery } from '../../api/use-planned.ts';
+import { useMutation } from '../../api/use-request.ts';
+import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { PlanDuration } from '../../components/changes/plan-time.tsx';
+import { PlanDuration } from '../../components/changes/plan-duration.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { applyPatch, diffPatch, type Patch } from '../../edit/changes/patch.ts';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
-import { prefilledFields } from '../../edit/service/filled-in.ts';
+import { prefilledFields } from '../../edit/service/prefill.ts';
 import { fromSpec } from '../../edit/service/form-from-spec.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import { toSpec, type ServiceForm } from '../../edit/service/service-form.ts';

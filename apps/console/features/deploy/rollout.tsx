@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { PortsCell } from '../../components/cluster/service-cells.tsx';
-import { useServiceHeadline } from '../../components/cluster/why.tsx';
+import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
 import { useRows, useSummary } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';

@@ -5,7 +5,7 @@ import { ChevronDown, Pencil, X } from 'lucide-react';
 import { Suspense, lazy, useLayoutEffect, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { DOCK_KEY, onDockRequest, takeDockRequests } from '../../components/dock/dock-door.ts';
+import { DOCK_KEY, onDockRequest, takeDockRequests } from '../../components/dock/dock-requests.ts';
 import {
   TABS_MAX,
   applyDockRequest,

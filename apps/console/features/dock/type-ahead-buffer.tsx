@@ -2,7 +2,7 @@
 
 import { useEffect } from 'react';
 
-import { bufferTypeAhead } from '../../components/dock/dock-door.ts';
+import { bufferTypeAhead } from '../../components/dock/dock-requests.ts';
 import { isShortcut } from '../../ui/keyboard/keyboard.ts';
 
 /** Terminal input for non-printable keys. */

@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { download } from '../../ui/browser/download.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Moment } from '../../ui/format/quantity.tsx';

@@ -8,7 +8,7 @@ import type { ResponseOf } from '@skep/contract';
 import type { ViewState } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { useMutation, useQuery } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-request.ts';
 import { useConnection } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import { routes } from '../../navigation/routes.ts';

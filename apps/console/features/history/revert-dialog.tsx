@@ -7,10 +7,10 @@ import type { Plan, ServiceRevisionView } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
 
 import { call } from '../../api/call.ts';
-import { useMutation, useQuery } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { diffPatch } from '../../edit/changes/patch.ts';
-import { revertChange, type Change } from '../../edit/changes/take-back.ts';
+import { revertChange, type Change } from '../../edit/changes/revert.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
 import { nodeName, type ServiceRow } from '../../live/rows.ts';
 import { Button } from '../../ui/controls/button.tsx';

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import type { MissingNode } from '@skep/contract';
 
-import type { PollingResult } from '../../api/use-polled.ts';
+import type { PollingResult } from '../../api/use-polling.ts';
 import { routes } from '../../navigation/routes.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';

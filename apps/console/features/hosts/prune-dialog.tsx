@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { PruneItem } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation, useQuery } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-request.ts';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';

@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 import type { ImageView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { usePolling } from '../../api/use-polled.ts';
+import { usePolling } from '../../api/use-polling.ts';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { Bytes, MutedTime } from '../../ui/format/quantity.tsx';

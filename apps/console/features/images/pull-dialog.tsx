@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { ImageView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { NodeFailures } from '../hosts/node-results.tsx';

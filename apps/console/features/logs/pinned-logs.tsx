@@ -2,7 +2,7 @@
 
 import type { LogsSelect } from '@skep/contract';
 
-import type { PinnedView } from '../../components/dock/dock-door.ts';
+import type { PinnedView } from '../../components/dock/dock-requests.ts';
 import { LogViewer } from '../../components/logs/log-viewer.tsx';
 import { parseQuery } from './sources.ts';
 import { useAvailableSources, useSelection } from './use-selection.ts';

@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { RaftView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
-import { usePolling } from '../../api/use-polled.ts';
+import { useMutation } from '../../api/use-request.ts';
+import { usePolling } from '../../api/use-polling.ts';
 import { routes } from '../../navigation/routes.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';

@@ -6,8 +6,8 @@ import { useEffect, useState, type MouseEvent, type ReactNode, type SyntheticEve
 import { useTranslations } from 'use-intl';
 
 import { useTaskUsage } from '../../api/use-usage.ts';
-import { UsedCpus, UsedMemory } from '../../components/cluster/use-gauges.tsx';
-import { useTaskHeadline } from '../../components/cluster/why.tsx';
+import { UsedCpus, UsedMemory } from '../../components/cluster/usage-gauges.tsx';
+import { useTaskHeadline } from '../../components/cluster/use-explanations.ts';
 import { useLive, useRow } from '../../live/live.tsx';
 import { nodeName, taskName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';

@@ -8,7 +8,7 @@ import {
 } from '@skep/reasons';
 
 import type { ContainerUsage } from '../../api/use-usage.ts';
-import { taskFilterFields } from '../../components/tasks/task-facts.ts';
+import { taskFilterFields } from '../../components/tasks/task-filter.ts';
 import { taskName, type NodeRow, type ServiceRow, type TaskRow } from '../../live/rows.ts';
 import { matchesFilter, type Counts, type Term } from '../../ui/lists/filter.ts';
 

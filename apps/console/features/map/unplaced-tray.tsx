@@ -3,7 +3,7 @@
 import { useCallback, useRef, useSyncExternalStore } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { useTaskHeadline } from '../../components/cluster/why.tsx';
+import { useTaskHeadline } from '../../components/cluster/use-explanations.ts';
 import { useLive } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';

@@ -5,7 +5,7 @@ import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { usePolling } from '../../api/use-polled.ts';
+import { usePolling } from '../../api/use-polling.ts';
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { useIsLoaded, useNodeOf, useRows, useTasksBySecond } from '../../live/live.tsx';
 import { nodeName, taskName, type NetworkRow } from '../../live/rows.ts';

@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { usePlacements } from '../../api/use-volumes.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';

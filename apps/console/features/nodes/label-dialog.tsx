@@ -3,7 +3,7 @@
 import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { Mutation } from '../../api/use-call.ts';
+import type { Mutation } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';

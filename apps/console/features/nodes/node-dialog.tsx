@@ -8,7 +8,7 @@ import { faultTolerance, faultToleranceWith, faultToleranceWithout, isEnded } fr
 import { isNodeLocal } from '@skep/model/volume-storage';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { usePlacements } from '../../api/use-volumes.ts';
 import { useRows, useSettled, useTasksOf } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';

@@ -7,7 +7,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import { conditionFindings, isEnded, nodeState } from '@skep/reasons';
 
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
-import { useExplainFinding } from '../../components/cluster/why.tsx';
+import { useExplainFinding } from '../../components/cluster/use-explanations.ts';
 import { useNow } from '../../live/clock.ts';
 import { useIsLoaded, useRows, useTasksOf } from '../../live/live.tsx';
 import { findNode, nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';

@@ -3,7 +3,7 @@
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { useNodeUsage } from '../../api/use-usage.ts';
-import { CapacityGauge } from '../../components/cluster/use-gauges.tsx';
+import { CapacityGauge } from '../../components/cluster/usage-gauges.tsx';
 import { clusterFill } from '../../live/fill.ts';
 import { useLive, useTasksOf } from '../../live/live.tsx';
 import type { NodeRow, ServiceRow } from '../../live/rows.ts';

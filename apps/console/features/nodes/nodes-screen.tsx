@@ -9,9 +9,9 @@ import { compareSeverity, nodeProblem, nodeState, occupiesNode } from '@skep/rea
 
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage, type Usage } from '../../api/use-usage.ts';
-import { stateFilterValues } from '../../components/cluster/state-facts.ts';
-import { ShareCell } from '../../components/cluster/use-gauges.tsx';
-import { useExplainFinding } from '../../components/cluster/why.tsx';
+import { stateFilterValues } from '../../components/cluster/state-filter.ts';
+import { ShareCell } from '../../components/cluster/usage-gauges.tsx';
+import { useExplainFinding } from '../../components/cluster/use-explanations.ts';
 import { useIsLoaded, useRows, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';

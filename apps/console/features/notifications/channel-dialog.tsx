@@ -6,7 +6,7 @@ import { useLocale, useTranslations } from 'use-intl';
 import type { NotificationChannelView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';

@@ -7,7 +7,7 @@ import type { Cluster } from '@skep/reasons';
 
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage } from '../../api/use-usage.ts';
-import { CapacityGauge } from '../../components/cluster/use-gauges.tsx';
+import { CapacityGauge } from '../../components/cluster/usage-gauges.tsx';
 import { clusterFill } from '../../live/fill.ts';
 import { useRows } from '../../live/live.tsx';
 import { usedOfAll } from '../../live/use.ts';

@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import { nodeState, type Problem } from '@skep/reasons';
 
-import { useServiceHeadline, useExplainFinding } from '../../components/cluster/why.tsx';
+import { useServiceHeadline, useExplainFinding } from '../../components/cluster/use-explanations.ts';
 import { nodeName } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';

@@ -2,7 +2,7 @@
 
 import { useEffect, useMemo, useState } from 'react';
 
-import { draftKeyPrefix, parseDraftKey } from '../../edit/drafts/draft-places.ts';
+import { draftKeyPrefix, parseDraftKey } from '../../edit/drafts/draft-keys.ts';
 import { draftKeys } from '../../edit/drafts/draft-store.ts';
 import { useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { currentData, useQuery } from '../../api/use-call.ts';
+import { currentData, useQuery } from '../../api/use-request.ts';
 import { TextDiff } from '../../components/changes/text-diff.tsx';
 import { textOfBase64 } from '../../edit/files/base64.ts';
 import { Loading } from '../../ui/layout/states.tsx';

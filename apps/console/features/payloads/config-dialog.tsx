@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { textOfBase64 } from '../../edit/files/base64.ts';
 import type { ConfigRow } from '../../live/rows.ts';
 import { CopyButton } from '../../ui/controls/copy.tsx';

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useMutation, useQuery } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { isSameData, textOfBase64, toBase64 } from '../../edit/files/base64.ts';
 import { useSettled, useSummaries } from '../../live/live.tsx';

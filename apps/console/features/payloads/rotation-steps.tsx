@@ -4,7 +4,7 @@ import { useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';

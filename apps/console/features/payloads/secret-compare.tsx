@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { toBase64 } from '../../edit/files/base64.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';

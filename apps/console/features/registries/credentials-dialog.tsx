@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { Field, Select, TextField, TextInput } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { parseScope } from './registry-scope.ts';

@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 import type { RegistryLoginView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';

@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { Changes } from '../../components/changes/plan-panel.tsx';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';

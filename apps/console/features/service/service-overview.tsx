@@ -8,9 +8,9 @@ import { taskState, type ServiceSummary, type Slot } from '@skep/reasons';
 
 import { useServiceUsage } from '../../api/use-usage.ts';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
-import { ContainerGauges } from '../../components/cluster/use-gauges.tsx';
-import { useServiceExplanation, useTaskHeadline } from '../../components/cluster/why.tsx';
-import { TaskActions } from '../../components/tasks/task-verbs.tsx';
+import { ContainerGauges } from '../../components/cluster/usage-gauges.tsx';
+import { useServiceExplanation, useTaskHeadline } from '../../components/cluster/use-explanations.ts';
+import { TaskActions } from '../../components/tasks/task-actions.tsx';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName, taskName, type ServiceRow, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';

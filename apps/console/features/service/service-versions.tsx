@@ -7,11 +7,11 @@ import { useTranslations } from 'use-intl';
 import type { Plan, ServiceRevisionView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { currentData, useMutation, useQuery } from '../../api/use-call.ts';
-import { useHistoryCaughtUp } from '../../api/use-written.ts';
+import { currentData, useMutation, useQuery } from '../../api/use-request.ts';
+import { useHistoryCaughtUp } from '../../api/use-history-caught-up.ts';
 import { ChangeLine } from '../../components/changes/change-line.tsx';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { PlanDuration } from '../../components/changes/plan-time.tsx';
+import { PlanDuration } from '../../components/changes/plan-duration.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { specChanges } from '../../edit/changes/patch.ts';
 import { useConnection, useSettled } from '../../live/live.tsx';

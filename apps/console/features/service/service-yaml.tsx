@@ -5,7 +5,7 @@ import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
 import { useDraft } from '../../edit/drafts/use-draft.ts';

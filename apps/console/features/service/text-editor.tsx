@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
-import { usePlanQuery } from '../../api/use-planned.ts';
+import { useMutation } from '../../api/use-request.ts';
+import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { YamlEditor, type YamlEditorHandle } from '../../components/changes/yaml-editor.tsx';
 import { useSettled } from '../../live/live.tsx';

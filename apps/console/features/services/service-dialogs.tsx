@@ -5,7 +5,7 @@ import { useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { useSettled } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { updateOrder } from '../../live/update-order.ts';

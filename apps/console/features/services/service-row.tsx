@@ -18,7 +18,7 @@ import { useTranslations } from 'use-intl';
 
 import type { SummarisedService } from '@skep/reasons';
 
-import { useServiceHeadline } from '../../components/cluster/why.tsx';
+import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { IconButton } from '../../ui/controls/button.tsx';

@@ -4,7 +4,7 @@ import { useCallback } from 'react';
 
 import type { ServiceSummary, Slot } from '@skep/reasons';
 
-import { sendDockRequest } from '../../components/dock/dock-door.ts';
+import { sendDockRequest } from '../../components/dock/dock-requests.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { shellName } from '../../live/rows.ts';
 

@@ -5,7 +5,7 @@ import { useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { routes } from '../../navigation/routes.ts';
 import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';

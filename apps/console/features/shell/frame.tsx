@@ -4,7 +4,7 @@ import { usePathname, useRouter } from 'next/navigation';
 import { Suspense, lazy, useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { DOCK_KEY, sendDockRequest, onDockRequest } from '../../components/dock/dock-door.ts';
+import { DOCK_KEY, sendDockRequest, onDockRequest } from '../../components/dock/dock-requests.ts';
 import { useConnection } from '../../live/live.tsx';
 import { PAGE_LIST } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';

@@ -6,7 +6,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import type { Reader } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { HISTORY_LAG_MS } from '../../api/use-written.ts';
+import { HISTORY_LAG_MS } from '../../api/use-history-caught-up.ts';
 import { useReasonTexts } from '../../i18n/provider.tsx';
 import { endedRollouts, endingOf, rolloutsOf, type EndedRollout } from '../../live/activity.ts';
 import { useRows } from '../../live/live.tsx';

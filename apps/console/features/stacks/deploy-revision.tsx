@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { Plan } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { currentData, useMutation, useQuery } from '../../api/use-call.ts';
+import { currentData, useMutation, useQuery } from '../../api/use-request.ts';
 import { PlanPanel, isDrifted } from '../../components/changes/plan-panel.tsx';
 import { useRows, useSettled } from '../../live/live.tsx';
 import { AsCommand } from '../../ui/controls/as-command.tsx';

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { StackSourceView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { currentData, useQuery } from '../../api/use-call.ts';
+import { currentData, useQuery } from '../../api/use-request.ts';
 import { ChangeLine } from '../../components/changes/change-line.tsx';
 import { TextDiff } from '../../components/changes/text-diff.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';

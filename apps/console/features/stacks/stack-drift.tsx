@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { Plan, PlanAction } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { Changes } from '../../components/changes/plan-panel.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';

@@ -10,7 +10,7 @@ import type { SummarisedService } from '@skep/reasons';
 import { call } from '../../api/call.ts';
 import { AbsentPage } from '../../components/cluster/absent.tsx';
 import { ImageName, PortsCell, TasksCell } from '../../components/cluster/service-cells.tsx';
-import { useServiceHeadline } from '../../components/cluster/why.tsx';
+import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
 import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import { stackOf } from '../../live/rows.ts';

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { SummarisedService } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { download } from '../../ui/browser/download.ts';

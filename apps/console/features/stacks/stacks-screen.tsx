@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 
 import { stackState, type SummarisedService, type ViewState } from '@skep/reasons';
 
-import { stateFilterValues } from '../../components/cluster/state-facts.ts';
+import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { useIsLoaded, useRows, useSummaries } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import type { StackRow } from '../../live/rows.ts';

@@ -2,7 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { useExitMeaning } from '../../components/cluster/why.tsx';
+import { useExitMeaning } from '../../components/cluster/use-explanations.ts';
 import type { TaskRow } from '../../live/rows.ts';
 
 /** Returns a function that explains a task's exit code, and reports an OOM kill if the reason does not. */

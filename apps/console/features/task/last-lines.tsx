@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { useRow } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 

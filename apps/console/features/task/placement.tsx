@@ -5,7 +5,7 @@ import { useLocale } from 'use-intl';
 import { groupByLacks } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { useReasonTexts } from '../../i18n/provider.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 import { CopyButton } from '../../ui/controls/copy.tsx';

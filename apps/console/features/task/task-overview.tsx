@@ -7,8 +7,8 @@ import { isEnded, slotKeyOf, slotsOf, taskState, type Slot } from '@skep/reasons
 
 import { useTaskUsage } from '../../api/use-usage.ts';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
-import { ContainerGauges } from '../../components/cluster/use-gauges.tsx';
-import { useTaskHeadline } from '../../components/cluster/why.tsx';
+import { ContainerGauges } from '../../components/cluster/usage-gauges.tsx';
+import { useTaskHeadline } from '../../components/cluster/use-explanations.ts';
 import { useNodeOf, useRow, useRows, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import { isEnded } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { usePolling } from '../../api/use-polled.ts';
+import { usePolling } from '../../api/use-polling.ts';
 import type { TaskRow } from '../../live/rows.ts';
 import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';

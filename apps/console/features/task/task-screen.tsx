@@ -8,7 +8,7 @@ import { useTranslations } from 'use-intl';
 import { isEnded } from '@skep/reasons';
 
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
-import { sendDockRequest } from '../../components/dock/dock-door.ts';
+import { sendDockRequest } from '../../components/dock/dock-requests.ts';
 import { useIsLoaded, useRemovedRow, useRow, useTasksOf } from '../../live/live.tsx';
 import { shellName, taskName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';

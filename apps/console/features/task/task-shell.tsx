@@ -4,7 +4,7 @@ import { PanelBottom, Play, SquareX } from 'lucide-react';
 import { useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { DOCK_KEY, sendDockRequest, takeTypeAhead } from '../../components/dock/dock-door.ts';
+import { DOCK_KEY, sendDockRequest, takeTypeAhead } from '../../components/dock/dock-requests.ts';
 import { isFull, parseDockState } from '../../components/dock/dock-tabs.ts';
 import type { ShellTarget } from '../../terminal/browser-socket.ts';
 import { isShellOver, type ShellState } from '../../terminal/exec-session.ts';

@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { EnvironmentFacts, MountFacts } from '../../components/cluster/spec-facts.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';

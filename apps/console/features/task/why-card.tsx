@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import { crashLoopOf, isEnded, type Why } from '@skep/reasons';
 
-import { useCrashLoopExplanation, useTaskExplanation } from '../../components/cluster/why.tsx';
+import { useCrashLoopExplanation, useTaskExplanation } from '../../components/cluster/use-explanations.ts';
 import { useNow } from '../../live/clock.ts';
 import type { TaskRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';

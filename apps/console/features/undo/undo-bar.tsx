@@ -5,7 +5,7 @@ import { useEffect, useState, useSyncExternalStore } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Kbd } from '../../ui/keyboard/kbd.tsx';

@@ -6,7 +6,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import type { UpgradePlanView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
 import { Checkbox, Field, Stepper, TextField } from '../../ui/controls/field.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';

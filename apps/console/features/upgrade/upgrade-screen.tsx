@@ -7,7 +7,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import type { UpgradeView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { useUpgrade } from '../../api/use-upgrade.ts';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';

@@ -4,7 +4,7 @@ import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { usePolling } from '../../api/use-polled.ts';
+import { usePolling } from '../../api/use-polling.ts';
 import { routes } from '../../navigation/routes.ts';
 import { highestOf } from '../../ui/charts/chart-model.ts';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';

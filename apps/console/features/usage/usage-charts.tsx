@@ -6,8 +6,8 @@ import { useTranslations } from 'use-intl';
 import type { QueryOf, UsageHistoryFigure, UsageHistoryView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { usePolling } from '../../api/use-polled.ts';
-import { useReader } from '../../components/cluster/why.tsx';
+import { usePolling } from '../../api/use-polling.ts';
+import { useReader } from '../../components/cluster/use-explanations.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { tellOrSay } from '../../live/say-event.ts';

@@ -7,7 +7,7 @@ import type { VolumePlacementView } from '@skep/contract';
 import { isNodeLocal } from '@skep/model/volume-storage';
 
 import { call } from '../../api/call.ts';
-import { useMutation, useQuery } from '../../api/use-call.ts';
+import { useMutation, useQuery } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';

@@ -7,7 +7,7 @@ import type { VolumeTransferView } from '@skep/contract';
 import type { ViewState } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-call.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { isActive, type Transfers } from '../../api/use-volumes.ts';
 import { routes } from '../../navigation/routes.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';

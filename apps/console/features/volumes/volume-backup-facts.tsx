@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-call.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Bytes, Moment, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';

@@ -5,7 +5,7 @@ import { useCallback, useMemo, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { usePolling } from '../../api/use-polled.ts';
+import { usePolling } from '../../api/use-polling.ts';
 import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
 import { RemovedBanner } from '../../components/cluster/absent.tsx';
 import { routes } from '../../navigation/routes.ts';

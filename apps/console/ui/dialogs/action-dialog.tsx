@@ -3,7 +3,7 @@
 import { useId, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { Mutation } from '../../api/use-call.ts';
+import type { Mutation } from '../../api/use-request.ts';
 import { AsCommand } from '../controls/as-command.tsx';
 import { Button } from '../controls/button.tsx';
 import { TextField } from '../controls/field.tsx';

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import { faultTolerance, faultToleranceWith } from '@skep/reasons';
 
 import { call } from '../../../api/call.ts';
-import { useQuery } from '../../../api/use-call.ts';
+import { useQuery } from '../../../api/use-request.ts';
 import { useIsLoaded, useRows } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
 import { Page } from '../../../ui/layout/page.tsx';

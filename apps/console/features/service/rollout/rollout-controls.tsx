@@ -4,7 +4,7 @@ import { History, Pause, Play } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../../api/call.ts';
-import { useMutation } from '../../../api/use-call.ts';
+import { useMutation } from '../../../api/use-request.ts';
 import { useSettled } from '../../../live/live.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { Button } from '../../../ui/controls/button.tsx';

@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
 
-import { useTaskHeadline } from '../../../components/cluster/why.tsx';
+import { useTaskHeadline } from '../../../components/cluster/use-explanations.ts';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { LinkButton } from '../../../ui/controls/button.tsx';

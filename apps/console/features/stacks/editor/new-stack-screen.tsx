@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 import type { StackSourceView } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import { useQuery } from '../../../api/use-call.ts';
+import { useQuery } from '../../../api/use-request.ts';
 import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
 import { useDraft } from '../../../edit/drafts/use-draft.ts';
 import { useRows } from '../../../live/live.tsx';

@@ -6,9 +6,9 @@ import { useEffect, useRef, useState, type DragEvent, type ReactNode } from 'rea
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../../api/call.ts';
-import { useMutation } from '../../../api/use-call.ts';
+import { useMutation } from '../../../api/use-request.ts';
 import { PlanPanel, Diagnostics, isDrifted } from '../../../components/changes/plan-panel.tsx';
-import { PlanDuration } from '../../../components/changes/plan-time.tsx';
+import { PlanDuration } from '../../../components/changes/plan-duration.tsx';
 import { YamlEditor, type YamlEditorHandle } from '../../../components/changes/yaml-editor.tsx';
 import { useSettled } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';

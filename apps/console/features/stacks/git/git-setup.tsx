@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { Plan, StackGitView } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import { currentData, useMutation, useQuery } from '../../../api/use-call.ts';
+import { currentData, useMutation, useQuery } from '../../../api/use-request.ts';
 import { PlanPanel } from '../../../components/changes/plan-panel.tsx';
 import { useSettled } from '../../../live/live.tsx';
 import { Button } from '../../../ui/controls/button.tsx';

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import { useMutation } from '../../../api/use-call.ts';
+import { useMutation } from '../../../api/use-request.ts';
 import { useSettled } from '../../../live/live.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
 import { CopyField } from '../../../ui/controls/copy.tsx';

@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { StackGitView } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import { useMutation } from '../../../api/use-call.ts';
-import { usePolling } from '../../../api/use-polled.ts';
+import { useMutation } from '../../../api/use-request.ts';
+import { usePolling } from '../../../api/use-polling.ts';
 import { useSettled } from '../../../live/live.tsx';
 import { personName } from '../../../live/person-name.ts';
 import type { StackRow } from '../../../live/rows.ts';

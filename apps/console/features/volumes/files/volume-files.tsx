@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 import type { VolumeFileView, VolumeView } from '@skep/contract';
 
 import { call, operationUrl } from '../../../api/call.ts';
-import { useMutation, useQuery } from '../../../api/use-call.ts';
+import { useMutation, useQuery } from '../../../api/use-request.ts';
 import { pickFiles } from '../../../ui/browser/pick-files.ts';
 import { useQueryState } from '../../../ui/browser/query-state.ts';
 import { Button } from '../../../ui/controls/button.tsx';

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf, VolumePlacementView } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import { currentData, useMutation, useQuery } from '../../../api/use-call.ts';
+import { currentData, useMutation, useQuery } from '../../../api/use-request.ts';
 import { useRows } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
 import { AsCommand } from '../../../ui/controls/as-command.tsx';

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../../api/call.ts';
 import { useBackupJob } from '../../../api/use-backup-job.ts';
-import { useQuery } from '../../../api/use-call.ts';
+import { useQuery } from '../../../api/use-request.ts';
 import { usePlacements, useTransfers } from '../../../api/use-volumes.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { Button, LinkButton } from '../../../ui/controls/button.tsx';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
-import { revertChange } from './take-back.ts';
+import { revertChange } from './revert.ts';
 
 const spec = (image: string, more: object = {}): object => ({ name: 'web', task: { image, ...more } });
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { ServiceSpec } from '@skep/model';
 
-import { FIELD_LABELS, fieldLabel } from './field-words.ts';
+import { FIELD_LABELS, fieldLabel } from './field-labels.ts';
 import { isRecord } from './patch.ts';
 
 test.each([

@@ -8,7 +8,7 @@ import { useRow } from '../../live/live.tsx';
 import { shellName, type TaskRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
-import { sendDockRequest } from '../dock/dock-door.ts';
+import { sendDockRequest } from '../dock/dock-requests.ts';
 
 /** Shows the logs and shell buttons of a task row. */
 export function TaskActions({ task, name }: { readonly task: TaskRow; readonly name: string }) {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { draftKeyPrefix, parseDraftKey } from './draft-places.ts';
+import { draftKeyPrefix, parseDraftKey } from './draft-keys.ts';
 
 test.each([
   ['c1/ann/deploy', { kind: 'deploy' }],

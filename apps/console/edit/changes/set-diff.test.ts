@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { diffSet } from './set-change.ts';
+import { diffSet } from './set-diff.ts';
 
 test('reports only the differing entries of an unordered list', () => {
   const before = ['TZ=UTC', 'LEVEL=info', 'OLD=1'];

@@ -1,6 +1,6 @@
 'use client';
 
-import { useQuery, type QueryResult } from './use-call.ts';
+import { useQuery, type QueryResult } from './use-request.ts';
 
 /**
  * Debounced query for the plan of a change. The previous plan stays visible while loading. It is cleared after an error

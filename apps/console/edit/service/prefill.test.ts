@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { routes } from '../../navigation/routes.ts';
-import { prefilledFields } from './filled-in.ts';
+import { prefilledFields } from './prefill.ts';
 
 test('reads only non-empty resource fields from the URL', () => {
   const url = routes.deploy({

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { currentData } from './use-call.ts';
+import { currentData } from './use-request.ts';
 
 test.each([
   ['an answer', { data: 'plan', error: undefined, isLoading: false }, 'plan'],

@@ -2,7 +2,7 @@ import type { ViewState } from '@skep/reasons';
 
 import { nodeName, stackOf, taskName, type NodeRow, type TaskRow } from '../../live/rows.ts';
 import type { Facts } from '../../ui/lists/filter.ts';
-import { stateFilterValues } from '../cluster/state-facts.ts';
+import { stateFilterValues } from '../cluster/state-filter.ts';
 
 /** Returns the filterable fields of a task, for lists and the map. `word` is the translated state. */
 export function taskFilterFields(
