@@ -43,8 +43,8 @@ export function noEffect(path: DocumentPath, message: string): Finding {
 }
 
 /** Turns `a: message` and `b: message` into `a, b: message`. */
-export function mergeServices(messages: readonly string[]): string[] {
-  const serviceOf = (message: string): string => /^[\w.-]+(?=: )/.exec(message)?.[0] ?? '';
-  const groups = Map.groupBy(new Set(messages), (message) => message.slice(serviceOf(message).length));
+export function mergeServices(lines: readonly string[]): string[] {
+  const serviceOf = (line: string): string => /^[\w.-]+(?=: )/.exec(line)?.[0] ?? '';
+  const groups = Map.groupBy(new Set(lines), (line) => line.slice(serviceOf(line).length));
   return [...groups].map(([text, all]) => all.map(serviceOf).join(', ') + text);
 }

@@ -52,7 +52,7 @@ import {
   type Shape,
 } from './shapes.ts';
 
-const condition = withSynonyms(oneOf('none', 'on-failure', 'any'), {
+const conditionValue = withSynonyms(oneOf('none', 'on-failure', 'any'), {
   always: 'any',
   'unless-stopped': 'any',
   no: 'none',
@@ -62,13 +62,13 @@ const condition = withSynonyms(oneOf('none', 'on-failure', 'any'), {
 /** Reads `restart_policy.condition`. Compose also accepts the values of `restart` there. */
 const restartCondition: Shape<'none' | 'on-failure' | 'any'> = withStructure((cursor, report) => {
   const { tree, path } = cursor;
-  const value = condition(cursor, report);
+  const value = conditionValue(cursor, report);
   if (value === 'any' && tree.kind === 'scalar' && tree.text.toLowerCase() !== 'any') {
     const message = 'always and unless-stopped are treated as any; write condition: any';
     report({ severity: 'warning', path, message });
   }
   return value;
-}, condition.inside);
+}, conditionValue.inside);
 
 /**
  * The Compose specification (compose-spec.io), plus the legacy forms of `deploy` that `docker stack deploy` accepts.
