@@ -18,10 +18,7 @@ const WEB = 'services:\n  web:\n    image: nginx\n';
 
 /** Inputs that grow with `count`, up to the limits of a stack. */
 const TEXTS: Readonly<Record<string, readonly [count: number, text: (count: number) => string]>> = {
-  'keys that nobody knows': [
-    2000,
-    (count) => `${WEB}${lines(count, (index) => `    key${String(index)}: 1`)}`,
-  ],
+  'unknown keys': [2000, (count) => `${WEB}${lines(count, (index) => `    key${String(index)}: 1`)}`],
   variables: [
     1500,
     (count) =>

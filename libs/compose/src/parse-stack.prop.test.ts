@@ -129,12 +129,12 @@ const utf16 = (text: string, isLittle: boolean): Uint8Array => {
 const ENCODINGS: Readonly<Record<string, (text: string) => Uint8Array>> = {
   'with a byte-order mark': (text) => utf8(`\uFEFF${text}`),
   'in UTF-16': (text) => utf16(text, true),
-  'in UTF-16 of the other order': (text) => utf16(text, false),
-  'in UTF-16 with a mark': (text) => utf16(`\uFEFF${text}`, true),
-  'in UTF-16 of the other order with a mark': (text) => utf16(`\uFEFF${text}`, false),
+  'in big-endian UTF-16': (text) => utf16(text, false),
+  'in UTF-16 with a byte-order mark': (text) => utf16(`\uFEFF${text}`, true),
+  'in big-endian UTF-16 with a byte-order mark': (text) => utf16(`\uFEFF${text}`, false),
   'with CRLF': (text) => utf8(text.replaceAll('\n', '\r\n')),
   'with CR': (text) => utf8(text.replaceAll('\n', '\r')),
-  'with the blanks of web pages': (text) =>
+  'with no-break spaces': (text) =>
     utf8(text.replace(/^[ -]+|(?<=^ *[\w-]+:) /gm, (blanks) => blanks.replaceAll(' ', '\u00A0'))),
 };
 

@@ -35,7 +35,7 @@ describe('settings that behave differently in a cluster are reported at their li
     ['container_name', 'container_name: my-web', []],
     ['replicas with global', 'deploy: {mode: global, replicas: 2}', ['4:28 replicas has no effect']],
     ['an unknown volume option', 'volumes: [/a:/b:fast]', ['4:15 unknown option "fast"']],
-    ['build beside image', 'build: .', ['4:5 build: managers do not build images']],
+    ['build with image', 'build: .', ['4:5 build: managers do not build images']],
     [
       'tmpfs options',
       'tmpfs: ["/a:ro,exec,bind,dev"]',
@@ -50,15 +50,15 @@ describe('settings that behave differently in a cluster are reported at their li
       ['4:13 the port is not published on ::1, because tasks have no IPv6'],
     ],
     ['privileged', 'privileged: true', []],
-    ['a namespace of the node', 'pid: host', []],
+    ['a host namespace', 'pid: host', []],
     ['a namespace of another service', 'pid: "service:db"', ['4:10 pid: service:db has no effect']],
-    ['weights of single disks', 'blkio_config: {weight_device: []}', ['4:20 weight_device: has no effect']],
-    ['every address', 'ports: ["0.0.0.0:5432:5432"]', []],
+    ['per-device weights', 'blkio_config: {weight_device: []}', ['4:20 weight_device: has no effect']],
+    ['the wildcard address', 'ports: ["0.0.0.0:5432:5432"]', []],
     ['a log driver that no node has', 'logging: {driver: gelf}', ['4:23 log driver "gelf" is not supported']],
-    ['a line that sets nothing', 'environment:\n  - DB_HOST:db', ['5:9 this entry is ignored']],
+    ['an invalid environment entry', 'environment:\n  - DB_HOST:db', ['5:9 this entry is ignored']],
     ['an unset variable', 'environment: [TOKEN]', ['4:19 variable TOKEN is not set']],
     ['keys left empty', 'ports:\nvolumes:\nenvironment:\ndeploy:', []],
-    ['own keys', 'x-mine: {a: 1}\ndeploy: {x-mine: 1, update_config: {x-mine: 1}}', []],
+    ['extension keys', 'x-mine: {a: 1}\ndeploy: {x-mine: 1, update_config: {x-mine: 1}}', []],
   ])('%s', (_name, lines, warnings) => {
     const { said: messages, stack } = read(`${web(lines)}  db: {image: postgres}\n`);
     expect(stack?.services).toHaveLength(2);
@@ -83,7 +83,7 @@ describe('settings that behave differently in a cluster are reported at their li
       '6:19 .*host_binding_ipv4=127.0.0.1 is not supported on an overlay network',
     ],
     [
-      'a network of another kind',
+      'an unsupported network driver',
       'networks:\n  a: {driver: macvlan}\n',
       '5:15 network driver macvlan is not supported',
     ],
@@ -94,7 +94,7 @@ describe('settings that behave differently in a cluster are reported at their li
   });
 
   test.each<[string, string, string, string[]]>([
-    ['is taken', '10.20.0.5', '', []],
+    ['is accepted', '10.20.0.5', '', []],
     [
       'outside the subnet',
       '10.21.0.5',
@@ -104,7 +104,7 @@ describe('settings that behave differently in a cluster are reported at their li
     ['the gateway', '10.20.0.1', '', ["error 6:28 10.20.0.1 is the network's gateway"]],
     ['reserved', '10.20.0.9', '', ['error 6:28 10.20.0.9 is reserved for nas']],
     ['the last one', '10.20.0.255', '', ['error 6:28 10.20.0.255 is the network or broadcast address']],
-    ['no address', 'ten', '', ['error 6:28 ten is not a valid IPv4 address']],
+    ['an invalid address', 'ten', '', ['error 6:28 ten is not a valid IPv4 address']],
     [
       'dnsrr',
       '10.20.0.5',
@@ -315,8 +315,8 @@ describe('multiple files', () => {
 
   test.each([
     ['itself', 'services: {a: {extends: a}}', /extends itself/],
-    ['in a ring', 'services: {a: {extends: b}, b: {extends: a}}', /extends itself/],
-    ['what is not there', 'services: {a: {extends: b}}', /cannot extend service "b"/],
+    ['another in a cycle', 'services: {a: {extends: b}, b: {extends: a}}', /extends itself/],
+    ['an undefined service', 'services: {a: {extends: b}}', /cannot extend service "b"/],
   ])('rejects a service that extends %s', (_name, text, message) => {
     expect(read(text).said[0]).toMatch(message);
   });
@@ -355,11 +355,15 @@ describe('multiple files', () => {
 describe('editor and copy-paste artifacts', () => {
   test.each<[string, string, RegExp]>([
     ['an empty file', '', /at least one service/],
-    ['a fence of Markdown', '```yaml\nservices: {}\n```\n', /^error 1:1 this line is a Markdown code fence/],
-    ['a tab', 'services:\n\tweb:\n\t\timage: a\n', /^error 2:1 this line starts with a tab/],
-    ['a blank without width', 'services:\n  web:\u200B\n    image: a\n', /Unicode space.*retype it/],
     [
-      'one before a key',
+      'a Markdown code fence',
+      '```yaml\nservices: {}\n```\n',
+      /^error 1:1 this line is a Markdown code fence/,
+    ],
+    ['a tab', 'services:\n\tweb:\n\t\timage: a\n', /^error 2:1 this line starts with a tab/],
+    ['a zero-width space', 'services:\n  web:\u200B\n    image: a\n', /Unicode space.*retype it/],
+    [
+      'a zero-width space before a key',
       'services:\n  web:\n    \u200Bimage: a\n',
       /^error 3:5 .*invisible character.*retype it/,
     ],

@@ -37,9 +37,9 @@ const describeRequirements = (spec: ServiceSpec): string[] =>
 
 describe('a host permission is required for', () => {
   const rows: readonly (readonly [string, Partial<ContainerSpec>, readonly string[]])[] = [
-    ['a folder', { mounts: [bind('/srv')] }, ['host.paths: mounts host path /srv']],
+    ['a bind mount', { mounts: [bind('/srv')] }, ['host.paths: mounts host path /srv']],
     [
-      'a volume that is a folder',
+      'a volume that binds a directory',
       { mounts: [volume({ type: 'none', device: '/srv', o: 'bind' })] },
       ['host.paths: mounts host path /srv'],
     ],
@@ -54,17 +54,17 @@ describe('a host permission is required for', () => {
       ['host.paths: mounts host path /etc'],
     ],
     [
-      'a volume that lies over folders',
+      'an overlay volume',
       { mounts: [volume({ type: 'overlay', device: 'overlay', o: 'lowerdir=/etc:/srv' })] },
       ['host.paths: mounts a volume of type overlay, which can expose host files'],
     ],
     [
-      'capabilities that not every container has',
+      'non-default capabilities',
       { capabilityAdd: ['CAP_CHOWN', 'net_admin', 'ALL'] },
       ['host.privileges: has the capability NET_ADMIN', 'host.privileges: has all capabilities'],
     ],
     [
-      'less protection',
+      'disabled security profiles',
       {
         privileges: {
           seccomp: { mode: 'unconfined' },
@@ -79,7 +79,7 @@ describe('a host permission is required for', () => {
       ],
     ],
     [
-      'another protection',
+      'custom security profiles',
       { privileges: { seccomp: { mode: 'custom', profile: 'e30=' }, seLinux: { type: 'spc_t' } } },
       ['host.privileges: uses a custom seccomp profile', 'host.privileges: sets a custom SELinux context'],
     ],
@@ -150,21 +150,31 @@ test('no permission is required for settings that keep the container isolated', 
 
 describe('an update requires permissions only for the access that it adds', () => {
   const rows: readonly (readonly [string, Partial<ContainerSpec>, Partial<ContainerSpec>, number])[] = [
-    ['the same', { mounts: [bind('/srv')] }, { mounts: [bind('/srv')], image: 'other' }, 0],
-    ['another place inside', { mounts: [bind('/srv')] }, { mounts: [bind('/srv', { target: '/x' })] }, 0],
-    ['less', { mounts: [bind('/srv')] }, { mounts: [bind('/srv', { readOnly: true })] }, 0],
-    ['nothing any more', { mounts: [bind('/srv')] }, {}, 0],
-    ['another folder', { mounts: [bind('/srv')] }, { mounts: [bind('/etc')] }, 1],
-    ['a folder below, which may be a link', { mounts: [bind('/srv')] }, { mounts: [bind('/srv/a')] }, 1],
-    ['writing', { mounts: [bind('/srv', { readOnly: true })] }, { mounts: [bind('/srv')] }, 1],
+    ['the same mount', { mounts: [bind('/srv')] }, { mounts: [bind('/srv')], image: 'other' }, 0],
+    ['another target', { mounts: [bind('/srv')] }, { mounts: [bind('/srv', { target: '/x' })] }, 0],
     [
-      'writing to what is mounted below',
+      'read-only instead of writable',
+      { mounts: [bind('/srv')] },
+      { mounts: [bind('/srv', { readOnly: true })] },
+      0,
+    ],
+    ['a removed mount', { mounts: [bind('/srv')] }, {}, 0],
+    ['another source', { mounts: [bind('/srv')] }, { mounts: [bind('/etc')] }, 1],
+    ['a subdirectory, which may be a symlink', { mounts: [bind('/srv')] }, { mounts: [bind('/srv/a')] }, 1],
+    [
+      'writable instead of read-only',
+      { mounts: [bind('/srv', { readOnly: true })] },
+      { mounts: [bind('/srv')] },
+      1,
+    ],
+    [
+      'writable submounts',
       { mounts: [bind('/srv', { readOnly: true })] },
       { mounts: [bind('/srv', { readOnly: true, bind: { submounts: 'writable' } })] },
       1,
     ],
     [
-      'mounts that the host sees',
+      'shared propagation',
       { mounts: [bind('/srv')] },
       { mounts: [bind('/srv', { bind: { propagation: 'rshared' } })] },
       1,

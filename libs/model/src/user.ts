@@ -67,7 +67,7 @@ export type Session = z.infer<typeof Session>;
 /** Every version of `swarm login` starts the name of its token with this prefix. */
 export const LOGIN_TOKEN_PREFIX = 'cli on ';
 
-/** Reports whether a token stands for a CLI session, which ends together with the browser sessions of its owner. */
+/** Reports whether a token represents a CLI session, which ends together with the browser sessions of its owner. */
 export function isLoginToken({ name }: Pick<ApiToken, 'name'>): boolean {
   return name.startsWith(LOGIN_TOKEN_PREFIX);
 }

@@ -19,9 +19,9 @@ test('a reader with fewer or more metric names decodes the common ones', () => {
 });
 
 test.each([
-  ['no bytes at all', new Uint8Array()],
-  ['a number cut off', new Uint8Array(11)],
-  ['numbers that nothing can measure', packMetrics(NAMES, [{ first: -1, second: Number.POSITIVE_INFINITY }])],
+  ['an empty buffer', new Uint8Array()],
+  ['a truncated number', new Uint8Array(11)],
+  ['negative or infinite numbers', packMetrics(NAMES, [{ first: -1, second: Number.POSITIVE_INFINITY }])],
 ])('decodes no value from %s', (_, bytes) => {
   expect(unpackMetrics(NAMES, bytes).second).toBeUndefined();
 });

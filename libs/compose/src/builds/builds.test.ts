@@ -36,10 +36,10 @@ const PLAIN = {
 
 describe('build options', () => {
   test.each<[string, string, object]>([
-    ['a folder', './web', { context: './web' }],
+    ['a directory', './web', { context: './web' }],
     ['a repository', 'https://host/a.git#main:web', { context: 'https://host/a.git#main:web' }],
     ['a Dockerfile of another name', '{dockerfile: Prod}', { dockerfile: 'Prod' }],
-    ['a Dockerfile in the text', '{dockerfile_inline: "FROM a"}', { dockerfileText: 'FROM a' }],
+    ['an inline Dockerfile', '{dockerfile_inline: "FROM a"}', { dockerfileText: 'FROM a' }],
     ['arguments as a mapping', '{args: {A: 1, B: yes, C: , D: }}', { args: { A: '1', B: 'yes', C: 'see' } }],
     ['arguments as a list', '{args: [A=1=2, C, D]}', { args: { A: '1=2', C: 'see' } }],
     ['a variable', '{args: {A: "${C}"}}', { args: { A: 'see' } }],
@@ -48,9 +48,9 @@ describe('build options', () => {
     ['a network', '{network: host}', { network: 'host' }],
     ['hosts as a list', '{extra_hosts: ["a=1.2.3.4", "b:::1"]}', { extraHosts: ['a:1.2.3.4', 'b:::1'] }],
     ['hosts as a mapping', '{extra_hosts: {a: 1.2.3.4}}', { extraHosts: ['a:1.2.3.4'] }],
-    ['nothing from the cache', '{no_cache: true, pull: yes}', { noCache: true, pull: true }],
+    ['no_cache and pull', '{no_cache: true, pull: yes}', { noCache: true, pull: true }],
     ['a platform', '{platforms: [linux/arm64]}', { platform: 'linux/arm64' }],
-    ['memory to share', '{shm_size: 64m}', { shmBytes: 64 * 1024 ** 2 }],
+    ['shm_size', '{shm_size: 64m}', { shmBytes: 64 * 1024 ** 2 }],
     [
       'limits',
       '{ulimits: {nofile: {soft: 1, hard: 2}, nproc: 3}}',

@@ -42,7 +42,7 @@ export function noEffect(path: DocumentPath, message: string): Finding {
   };
 }
 
-/** Turns `a: message` and `b: message` into `a, b: message`. */
+/** Turns `a: text` and `b: text` into `a, b: text`. */
 export function mergeServices(lines: readonly string[]): string[] {
   const serviceOf = (line: string): string => /^[\w.-]+(?=: )/.exec(line)?.[0] ?? '';
   const groups = Map.groupBy(new Set(lines), (line) => line.slice(serviceOf(line).length));

@@ -16,19 +16,16 @@ const parse = (
 
 describe('the stored Compose file', () => {
   test.each<[string, string]>([
-    ['a plain text', 'secrets:\n  pw:\n    content: PLANTED # why\n'],
-    ['a quoted text', 'secrets: {pw: {content: "PLANTED \\"x\\""}}\n'],
-    [
-      'a text of many lines',
-      'secrets:\n  pw:\n    content: |\n      one\n      PLANTED\n    labels: {a: b}\n',
-    ],
+    ['a plain scalar', 'secrets:\n  pw:\n    content: PLANTED # why\n'],
+    ['a quoted scalar', 'secrets: {pw: {content: "PLANTED \\"x\\""}}\n'],
+    ['a block scalar', 'secrets:\n  pw:\n    content: |\n      one\n      PLANTED\n    labels: {a: b}\n'],
     ['an anchor elsewhere', 'x-pw: &pw PLANTED\nsecrets: {pw: {content: *pw}}\n'],
     ['a merged mapping', 'x-base: &base {content: PLANTED}\nsecrets:\n  pw:\n    <<: *base\n'],
     ['a merge key with its tag', 'x-b: &b {content: PLANTED}\nsecrets:\n  pw:\n    !!merge <<: *b\n'],
     ['a list of merged mappings', 'x-b: &b {content: PLANTED}\nsecrets:\n  pw:\n    <<: [*b]\n'],
     ['a default of a variable', 'secrets:\n  pw: {content: "${PW:-PLANTED}"}\n'],
     ['a key in quotes', '"secrets":\n  "pw": {"content": "PLANTED"}\n'],
-    ['a comment that has it too', '# PLANTED is new\nsecrets:\n  pw: {content: PLANTED}\n'],
+    ['a copy in a comment', '# PLANTED is new\nsecrets:\n  pw: {content: PLANTED}\n'],
     ['a secret commented out', 'secrets:\n  pw:\n    # content: PLANTED\n    content: other\n'],
   ])('contains no secret: %s', (_name, secrets) => {
     const result = parse(WEB + secrets, { variables: { TAG: '1' } });

@@ -52,24 +52,6 @@ import {
   type Shape,
 } from './shapes.ts';
 
-const conditionValue = withSynonyms(oneOf('none', 'on-failure', 'any'), {
-  always: 'any',
-  'unless-stopped': 'any',
-  no: 'none',
-  on_failure: 'on-failure',
-});
-
-/** Reads `restart_policy.condition`. Compose also accepts the values of `restart` there. */
-const restartCondition: Shape<'none' | 'on-failure' | 'any'> = withStructure((cursor, report) => {
-  const { tree, path } = cursor;
-  const value = conditionValue(cursor, report);
-  if (value === 'any' && tree.kind === 'scalar' && tree.text.toLowerCase() !== 'any') {
-    const message = 'always and unless-stopped are treated as any; write condition: any';
-    report({ severity: 'warning', path, message });
-  }
-  return value;
-}, conditionValue.inside);
-
 /**
  * The Compose specification (compose-spec.io), plus the legacy forms of `deploy` that `docker stack deploy` accepts.
  */
@@ -125,6 +107,24 @@ const updateConfig = settings({
   max_failure_ratio: fraction,
   order: oneOf('stop-first', 'start-first'),
 });
+
+const conditionValue = withSynonyms(oneOf('none', 'on-failure', 'any'), {
+  always: 'any',
+  'unless-stopped': 'any',
+  no: 'none',
+  on_failure: 'on-failure',
+});
+
+/** Reads `restart_policy.condition`. Compose also accepts the values of `restart` there. */
+const restartCondition: Shape<'none' | 'on-failure' | 'any'> = withStructure((cursor, report) => {
+  const { tree, path } = cursor;
+  const value = conditionValue(cursor, report);
+  if (value === 'any' && tree.kind === 'scalar' && tree.text.toLowerCase() !== 'any') {
+    const message = 'always and unless-stopped are treated as any; write condition: any';
+    report({ severity: 'warning', path, message });
+  }
+  return value;
+}, conditionValue.inside);
 
 const deploy = settings({
   mode: unlessEmpty(oneOf('replicated', 'global', 'replicated-job', 'global-job')),
