@@ -1,6 +1,6 @@
 import type { EventRow, ServiceRow } from './rows.ts';
 
-/** What the activity is made of: rollouts, failures, hosts that come and go, and what was sent to whom. */
+/** The action prefixes of the activity feed: rollouts, failures, node changes and notifications. */
 export const ACTIVITY = [
   'rollout.',
   'stack.',
@@ -17,7 +17,7 @@ export const ACTIVITY = [
   'notification.',
 ] as const;
 
-/** How many happenings are newer than the last one that was looked at. Before the first look nothing is new. */
+/** Counts the events after the last seen index. Returns 0 before the feed was first opened. */
 export function unseenCount(events: readonly EventRow[], seenIndex: number): number {
   return seenIndex === 0 ? 0 : events.filter(({ logIndex }) => logIndex > seenIndex).length;
 }
@@ -25,12 +25,12 @@ export function unseenCount(events: readonly EventRow[], seenIndex: number): num
 type Rollout = NonNullable<ServiceRow['updateStatus']>;
 type Rollouts = ReadonlyMap<string, Rollout | undefined>;
 
-/** Where the rollouts stand, by the id of the service. */
+/** Returns the rollout status of each service by ID. */
 export function rolloutsOf(services: readonly ServiceRow[]): Rollouts {
   return new Map(services.map(({ id, updateStatus }) => [id, updateStatus]));
 }
 
-/** What the history calls it when a rollout comes to such a state. */
+/** The event action that is recorded when a rollout reaches each state. */
 const ENDINGS: Readonly<Partial<Record<Rollout['state'], string>>> = {
   completed: 'rollout.completed',
   paused: 'rollout.paused',
@@ -39,14 +39,14 @@ const ENDINGS: Readonly<Partial<Record<Rollout['state'], string>>> = {
   rollback_completed: 'rollout.completed',
 };
 
-/** The rollout of a service that has ended, or stopped. */
+/** A rollout that has completed, paused or started to roll back. */
 export interface EndedRollout {
   readonly service: string;
   readonly action: string;
   readonly startedAtMs: number;
 }
 
-/** Rollouts that have ended, or stopped, since `before`. Of a service that was not known then there is no news. */
+/** Returns the rollouts that ended or paused since `before`. Ignores services that are not in `before`. */
 export function endedRollouts(before: Rollouts, now: Rollouts): readonly EndedRollout[] {
   return [...now].flatMap(([service, rollout]) => {
     const action = rollout === undefined ? undefined : ENDINGS[rollout.state];
@@ -56,7 +56,7 @@ export function endedRollouts(before: Rollouts, now: Rollouts): readonly EndedRo
     const { state, startedAtMs } = rollout;
     const former = before.get(service);
     const isSame = former?.startedAtMs === startedAtMs;
-    // A way back that is resumed has begun long ago.
+    // A resumed rollback is not a new rollback.
     return isSame && (former.state === state || state === 'rollback_started')
       ? []
       : [{ service, action, startedAtMs }];
@@ -64,8 +64,8 @@ export function endedRollouts(before: Rollouts, now: Rollouts): readonly EndedRo
 }
 
 /**
- * What the history says of the end of a rollout. Undefined while it has nothing about this one: what it has may be of
- * the one before. `events`: the newest first.
+ * Finds the event for the end of a rollout in `events` (newest first). Returns `undefined` until it is recorded, and
+ * ignores earlier rollouts.
  */
 export function endingOf(
   { service, action, startedAtMs }: EndedRollout,

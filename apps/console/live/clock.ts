@@ -1,6 +1,6 @@
 import { useSyncExternalStore } from 'react';
 
-/** One timer for the whole page: everything that says "2 min ago" wakes together, once a second. */
+/** One timer serves the page, so that all relative times update together, once a second. */
 const listeners = new Set<() => void>();
 let timer: ReturnType<typeof setInterval> | undefined;
 let nowMs = Date.now();
@@ -23,13 +23,13 @@ function subscribe(listener: () => void): () => void {
   };
 }
 
-/** Ages are counted on the managers' clock, so that a browser with a wrong clock does not show tasks of the future. */
+/** Sets the offset to the managers' clock, so that a wrong browser clock does not show times in the future. */
 export function setClockSkew(milliseconds: number): void {
   skewMs = milliseconds;
   nowMs = Date.now() + skewMs;
 }
 
-/** The managers' time in milliseconds, rounded down to `everyMs`; renders again only when that changes. */
+/** Returns the managers' time in milliseconds, rounded down to `everyMs`. Rerenders only when that value changes. */
 export function useNow(everyMs: number): number {
   return useSyncExternalStore(
     subscribe,

@@ -3,13 +3,13 @@ import { isEnded } from '@skep/reasons';
 
 import type { NodeRow, ServiceRow, TaskRow } from './rows.ts';
 
-/** What draining a node means for one service that has tasks there. */
+/** The impact of a drain on one service with tasks on the node. */
 export interface DrainedService {
   readonly name: string;
   readonly tasks: number;
-  /** One task per node: they stop here and start nowhere else. */
+  /** The tasks of a global service stop and are not rescheduled. */
   readonly isGlobal: boolean;
-  /** Every wanted replica is on this node: it is down until one runs elsewhere. */
+  /** All desired replicas are on this node, so the service is down until one runs elsewhere. */
   readonly isDown: boolean;
   readonly constraints: readonly string[];
   /** The volumes and data directories on this node that the service is bound to. */
@@ -20,17 +20,17 @@ export interface DrainedService {
 
 export interface DrainImpact {
   readonly services: readonly DrainedService[];
-  /** Tasks that must find another node. */
+  /** Tasks that must be rescheduled. */
   readonly moving: number;
   /** Tasks of global services, which stop. */
   readonly stopping: number;
   /** Tasks that wait for this node, because their data is on it. */
   readonly waiting: number;
-  /** Nodes that may take new tasks. */
+  /** Nodes that can accept new tasks. */
   readonly targets: number;
 }
 
-/** What would happen if `node` were drained now. */
+/** Predicts the impact of draining `node`. */
 export function drainImpact(
   node: NodeRow,
   cluster: {

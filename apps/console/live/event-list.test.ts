@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { EVENTS_MAX, NO_EVENTS, withNewest, withOlder, type EventList } from './event-list.ts';
 import type { EventRow } from './rows.ts';
 
-/** Events from one place in the history down to another, as `next` when there are older ones. */
+/** Builds a page of events with descending log indexes. It has `next` if older events exist. */
 function page(from: number, to: number) {
   const items = Array.from({ length: from - to + 1 }, (_, at): EventRow => ({
     id: `${String(from - at)}.0`,

@@ -1,9 +1,9 @@
 import type { EventRow } from './rows.ts';
 
-/** Events without a gap, newest first. */
+/** A contiguous run of events, newest first. */
 export interface EventList {
   readonly items: readonly EventRow[];
-  /** Whether older ones can be asked for. */
+  /** Whether older events exist. */
   readonly hasMore: boolean;
 }
 
@@ -12,15 +12,12 @@ interface EventPage {
   readonly next?: string | undefined;
 }
 
-/** What a page of the console holds in memory without trouble. */
+/** The maximum number of events that a page keeps in memory. */
 export const EVENTS_MAX = 5_000;
 
 export const NO_EVENTS: EventList = { items: [], hasMore: false };
 
-/**
- * The list with the newest page of the history put before it. Where so much has happened since that the two do not meet,
- * the list begins anew with the page.
- */
+/** Prepends the newest page. If the page does not overlap the list, it replaces the list, so that there are no gaps. */
 export function withNewest(list: EventList, { items, next }: EventPage): EventList {
   const newest = list.items[0];
   const fresh = newest === undefined ? items : items.filter((event) => isAfter(event, newest));
@@ -29,7 +26,7 @@ export function withNewest(list: EventList, { items, next }: EventPage): EventLi
     : cut({ items: [...fresh, ...list.items], hasMore: list.hasMore });
 }
 
-/** The list with a page of older events put behind it. */
+/** Appends a page of older events. */
 export function withOlder(list: EventList, { items, next }: EventPage): EventList {
   const oldest = list.items.at(-1);
   const rest = oldest === undefined ? items : items.filter((event) => isAfter(oldest, event));

@@ -7,7 +7,7 @@ export interface Fill {
   readonly reserved: number;
 }
 
-/** Reserved and total CPU (billionths) and memory (bytes) of the ready nodes, from specs of the tasks on them. */
+/** Returns the capacity and reservations of the ready nodes, in nano-CPUs and bytes. */
 export function clusterFill(
   nodes: readonly NodeRow[],
   tasks: readonly TaskRow[],

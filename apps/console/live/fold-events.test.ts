@@ -6,7 +6,7 @@ import type { EventRow } from './rows.ts';
 const MINUTE_MS = 60_000;
 let seq = 0;
 
-/** What was said when, in minutes. */
+/** Builds an event at a time in minutes. */
 function event(minute: number, message: string, more: Partial<EventRow> = {}): EventRow {
   seq += 1;
   return {

@@ -1,20 +1,20 @@
 import type { EventRow } from './rows.ts';
 
 export interface FoldedEvent {
-  /** Stays as it is while the same thing goes on happening. */
+  /** Stable while more events join the group. */
   readonly key: string;
-  /** The newest of them. */
+  /** The newest event. */
   readonly event: EventRow;
-  /** What all of them say: without the number of the slot where there are several. */
+  /** The common message. It omits the slot number if the group spans several slots. */
   readonly message: string;
   /** Newest first, at least one. */
   readonly events: readonly EventRow[];
 }
 
-/** What did not happen for longer, and then again, is told again. */
+/** After a longer gap, a repeated event starts a new group. */
 const PAUSE_MAX_MS = 15 * 60_000;
 
-/** Ids, digests, dates, times and durations: they differ each time that the same thing happens. */
+/** Matches IDs, digests, dates, times and durations, which differ between repeats of an event. */
 const VARYING =
   /\b(?:[0-9a-z]{25}|[0-9a-f]{12,64}|\d{4}-\d\d-\d\d(?:T[\d:.]+Z?)?|\d{1,2}:\d\d(?::\d\d)?(?:\.\d+)?|(?:\d+(?:\.\d+)?\s?(?:ms|s|min|m|h|d)\s?)+)\b/g;
 
@@ -26,15 +26,15 @@ interface Fold {
 }
 
 /**
- * What happens again and again becomes one line, at the place of its last time, so that it does not hide everything
- * else. Tasks of one service that fail in the same way are the same thing, until somebody changes the service: whether
- * they still fail after that is what people look for.
+ * Groups repeated events at the position of the latest one, so that they do not crowd out other events. Identical
+ * failures of a service's tasks form one group. A service update starts a new group, so that users can see whether the
+ * failure persists.
  *
- * @param events newest first, as are the lines.
+ * @param events Newest first. The result has the same order.
  */
 export function foldEvents(events: readonly EventRow[]): FoldedEvent[] {
   const folds: Fold[] = [];
-  /** By what it is about, and then by what happened. */
+  /** Open groups by subject, then by event signature. */
   const open = new Map<string, Map<string, Fold>>();
   const begun = new Map<string, number>();
   for (const event of events) {
@@ -65,12 +65,12 @@ export function foldEvents(events: readonly EventRow[]): FoldedEvent[] {
   }));
 }
 
-/** Events of tasks have the name of their service. */
+/** A task event's target has the name of the service. */
 function taskOf(service: string): string {
   return `task ${service}`;
 }
 
-/** `.3` of `web.3: …`. */
+/** Returns `.3` for `web.3: …`. */
 function slotOf({ target: { kind, name = '' }, message }: EventRow): string {
   const isNamed = kind === 'task' && name !== '' && message.startsWith(name);
   return isNamed ? (/^\.\d+/.exec(message.slice(name.length))?.[0] ?? '') : '';

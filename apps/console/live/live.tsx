@@ -50,7 +50,7 @@ function useKey<T>(key: string, read: (store: LiveStore) => T): T {
   );
 }
 
-/** Whether the first whole snapshot is here. */
+/** Returns whether the first complete snapshot has arrived. */
 export function useIsLoaded(): boolean {
   return useKey('rev', (store) => store.isLoaded);
 }
@@ -71,21 +71,23 @@ export function useRows<T extends Topic>(topic: T): readonly RowTypes[T][] {
   return useKey(topic, (store) => store.list(topic)) as readonly unknown[] as readonly RowTypes[T][];
 }
 
-/** All tasks as they are once a second: for what would cost more to draw at each of a thousand changes than it tells. */
+/**
+ * Returns all tasks, throttled to one render per second, for views that are too expensive to render on every change.
+ */
 export function useTasksBySecond(): readonly TaskRow[] {
   const { store } = useLive();
   useNow(1_000);
   return store.list('tasks') as readonly unknown[] as readonly TaskRow[];
 }
 
-/** More tasks than this are drawn only where the page is scrolled to. */
+/** With more tasks than this, pages render only what is near the viewport. */
 const CROWD = 2_000;
 
 export function useIsCrowded(): boolean {
   return useKey('tasks', (store) => store.list('tasks').length > CROWD);
 }
 
-/** Names of the indexes the console's store keeps. */
+/** The secondary indexes of the store. */
 export const INDEXES = [
   { name: 'tasksByService', topic: 'tasks', column: 'serviceId' },
   { name: 'tasksByNode', topic: 'tasks', column: 'nodeId' },
@@ -112,7 +114,7 @@ export function useSummary(service: RowTypes['services'] | undefined): ServiceSu
   );
 }
 
-/** All services with what can be said of them, as it is now and at least every 5 s. */
+/** Returns all services with their summaries, updated on every change and at least every 5 s. */
 export function useSummaries(): readonly SummarisedService[] {
   const { store } = useLive();
   const services = useRows('services');
@@ -135,7 +137,10 @@ export function useCluster(): Cluster {
 
 const SETTLE_MAX_MS = 3_000;
 
-/** Resolves when this tab shows the state at `rev`, so that a person sees their own change before the form goes. */
+/**
+ * Returns a function that waits until the store has reached `rev` (read-your-writes), so that users see their change
+ * before the form closes.
+ */
 export function useSettled(): (rev: number) => Promise<void> {
   const { store } = useLive();
   return useCallback(

@@ -1,4 +1,4 @@
-/** What people call whoever made a change: users by their names alone, tokens and hosts with what they are. */
+/** Formats a principal for display. Users appear by name, while tokens and nodes keep their prefix. */
 export function personName(principal: string): string {
   return principal.replace(/^user:/, '');
 }

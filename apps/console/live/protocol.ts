@@ -1,8 +1,8 @@
 import type { Permission, StreamClientFrame, StreamOp, StreamServerFrame, StreamTopic } from '@skep/contract';
 
 /**
- * Frames of the state socket, as the contract has them. Values are repeated here because the contract's module brings
- * its schemas along; `protocol.test.ts` holds the two together.
+ * The constants of the state stream are copied from the contract, because importing them would bundle its schemas.
+ * `protocol.test.ts` checks that they match.
  */
 export const STREAM_SUBPROTOCOL = 'console.v1';
 
@@ -20,7 +20,7 @@ export const TOPIC_PERMISSIONS: Readonly<Record<StreamTopic, Permission>> = {
 export type Topic = StreamTopic;
 export const TOPICS = Object.keys(TOPIC_PERMISSIONS) as readonly Topic[];
 
-/** One object of a topic. Columns are whatever the manager sends: nothing here depends on their set. */
+/** One object of a topic. The store accepts any set of columns. */
 export type Row = Readonly<Record<string, unknown>>;
 export type Op = StreamOp;
 export type ServerFrame = StreamServerFrame;
@@ -47,7 +47,7 @@ const KINDS: ReadonlySet<string> = new Set<ServerFrame['t']>([
   'error',
 ]);
 
-/** Reads one frame. Kinds this build does not know are `undefined`, so that newer managers may speak. */
+/** Parses a frame. Returns `undefined` for an unknown type, for compatibility with newer managers. */
 export function parseServerFrame(text: string): ServerFrame | undefined {
   const value: unknown = JSON.parse(text);
   if (typeof value !== 'object' || value === null || !('t' in value)) {
@@ -56,7 +56,7 @@ export function parseServerFrame(text: string): ServerFrame | undefined {
   return typeof value.t === 'string' && KINDS.has(value.t) ? (value as ServerFrame) : undefined;
 }
 
-/** Topics a person with these permissions is sent. */
+/** Returns the topics that a user with these permissions receives. */
 export function topicsFor(permissions: readonly Permission[]): readonly Topic[] {
   return TOPICS.filter((topic) => permissions.includes(TOPIC_PERMISSIONS[topic]));
 }

@@ -5,15 +5,15 @@ import type { ServiceRow } from './rows.ts';
 
 export type RolloutPolicy = ReturnType<typeof effectiveUpdateConfig>;
 
-/** From one batch to the next at the least, when new tasks start at once. */
+/** Returns the minimum time between two batches, assuming that new tasks start immediately. */
 export function paceMs({ delayNs, monitorNs, order }: RolloutPolicy): number {
-  // Start-first, the old task of a place stays until the new one has been watched.
+  // With start-first, a slot's old task stays until the new task's monitor period ends.
   return Math.max(delayNs, order === 'start-first' ? monitorNs : 0) / 1e6;
 }
 
 /**
- * How long it takes to replace so many tasks at the least: what the policy makes it wait. Pulls and starts come on top,
- * and nobody knows them beforehand.
+ * Returns the minimum time to replace this many tasks under a policy. It excludes pull and start times, which are
+ * unknown.
  */
 export function leastRolloutMs(tasks: number, policy: RolloutPolicy): number {
   const batches = policy.parallelism === 0 ? 1 : Math.ceil(tasks / policy.parallelism);
@@ -21,8 +21,8 @@ export function leastRolloutMs(tasks: number, policy: RolloutPolicy): number {
 }
 
 /**
- * How long the updates of a plan take at the least. They run side by side, so it is the longest of those that are known:
- * a policy that changes with the plan is not among them.
+ * Returns the minimum duration of a plan. Services update in parallel, so this is the longest rollout. Services whose
+ * update policy the plan changes are ignored.
  */
 export function leastPlanMs(
   actions: readonly Pick<PlanAction, 'kind' | 'id' | 'changes' | 'tasksRestarted'>[],

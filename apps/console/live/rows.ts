@@ -1,7 +1,7 @@
 import type { EventView, StreamRows } from '@skep/contract';
 import { nodeName, stackOf } from '@skep/reasons';
 
-/** Rows of the stream, by the names the console uses. */
+/** The row type of each stream topic. */
 export type RowTypes = StreamRows;
 export type ServiceRow = StreamRows['services'];
 export type NodeRow = StreamRows['nodes'];
@@ -14,7 +14,7 @@ export type EventRow = EventView;
 
 export { nodeName, stackOf };
 
-/** The node with the id; where it is gone or not given, the one of that name, rather one that lives. */
+/** Finds a node by ID, or else by name, preferring a ready node. */
 export function findNode(nodes: readonly NodeRow[], name: string, id: string): NodeRow | undefined {
   const named = nodes.filter((node) => nodeName(node) === name);
   return (
@@ -25,7 +25,7 @@ export function findNode(nodes: readonly NodeRow[], name: string, id: string): N
   );
 }
 
-/** What tells a node in a command: its name, or its id where another one has that name too. */
+/** Returns the reference to a node for CLI commands: its name, or its ID if the name is ambiguous. */
 export function nodeRef(node: NodeRow, nodes: readonly NodeRow[]): string {
   const name = nodeName(node);
   return nodes.some((other) => other.id !== node.id && nodeName(other) === name) ? node.id : name;
@@ -33,7 +33,7 @@ export function nodeRef(node: NodeRow, nodes: readonly NodeRow[]): string {
 
 type NamedTask = Pick<TaskRow, 'id' | 'serviceName' | 'slot' | 'nodeId'>;
 
-/** `web.3`; a task of a global service is named after its node. */
+/** Returns a name such as `web.3`. A task of a global service is named after its node. */
 export function taskName(task: NamedTask, node: NodeRow | undefined): string {
   if (task.slot > 0) {
     return `${task.serviceName}.${String(task.slot)}`;
@@ -41,12 +41,12 @@ export function taskName(task: NamedTask, node: NodeRow | undefined): string {
   return `${task.serviceName}.${node === undefined ? (task.nodeId ?? task.id).slice(0, 8) : nodeName(node)}`;
 }
 
-/** Name of a terminal in a task: `web.3@worker-2`. */
+/** Returns the title of a task's terminal, such as `web.3@worker-2`. */
 export function shellName(task: NamedTask, node: NodeRow | undefined): string {
   return node === undefined ? taskName(task, node) : `${taskName(task, node)}@${nodeName(node)}`;
 }
 
-/** Splits `registry/app:tag@sha256:abc` into what people read and the short digest. */
+/** Splits `registry/app:tag@sha256:abc` into the name and a short digest. */
 export function splitImage(image: string): { readonly name: string; readonly digest: string | undefined } {
   const at = image.indexOf('@');
   const name = at < 0 ? image : image.slice(0, at);

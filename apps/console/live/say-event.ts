@@ -3,10 +3,10 @@ import { describeEvent, type Reader } from '@skep/reasons';
 import { personName } from './person-name.ts';
 import type { EventRow } from './rows.ts';
 
-/** What can be told: an event, or a mark above a chart. */
+/** The fields that an event and a chart annotation share. */
 type Told = Pick<EventRow, 'action' | 'severity' | 'message' | 'target' | 'attributes'>;
 
-/** The event in the reader's language, as far as the record tells enough; else its own text, made to stand alone. */
+/** Translates an event into the user's language. Without enough attributes, it falls back to the normalized message. */
 export function tellOrSay<E extends Told>(
   written: E,
   nameOfNode: (id: string) => string | undefined,
@@ -22,8 +22,8 @@ export function tellOrSay<E extends Told>(
 }
 
 /**
- * An event whose message stands alone. Managers write of a node by its id, and of a rollout without its service: those
- * are in the event's target. People are called by their names, as everywhere in the console.
+ * Makes an event's message self-contained. Managers refer to nodes by ID and omit the service from rollout messages, so
+ * this inserts the target's name. It also shortens user principals.
  */
 export function sayEvent<E extends Told>(written: E, nameOfNode: (id: string) => string | undefined): E {
   const event = { ...written, message: written.message.replace(/(?<= by )\S+$/, personName) };

@@ -205,7 +205,7 @@ test('a mark moves the resume point', () => {
   expect(store.mark(3)).toBe('resync');
 });
 
-/** The manager as the property sees it: rows, and the log of its changes. */
+/** A change in the model of the manager that the property test uses. */
 type Change = {
   readonly kind: '+' | '~' | '-';
   readonly id: number;

@@ -9,7 +9,9 @@ import {
   type WelcomeFrame,
 } from './protocol.ts';
 
-/** What `ingest` found. `resync`: the frame does not follow from what is here; ask for a resume. */
+/**
+ * The result of `ingest`. `resync` means that the frame does not follow the current state, and the client must resume.
+ */
 export type Ingest = 'applied' | 'resync';
 
 export interface Resume {
@@ -17,7 +19,7 @@ export interface Resume {
   readonly rev: number;
 }
 
-/** One secondary index: rows of `topic` grouped by the text in `column`. */
+/** A secondary index that groups the rows of `topic` by the string in `column`. */
 export interface IndexDefinition {
   readonly name: string;
   readonly topic: Topic;
@@ -26,7 +28,7 @@ export interface IndexDefinition {
 
 export interface StoreOptions {
   readonly indexes: readonly IndexDefinition[];
-  /** Calls back once at the next moment to paint; the store commits then. */
+  /** Schedules a commit for the next animation frame. */
   readonly schedule: (commit: () => void) => void;
 }
 
@@ -37,7 +39,7 @@ export const REMOVED_ROWS_MAX = 1_000;
 /** Rows with the same value in an indexed column. */
 interface Group {
   readonly ids: Set<string>;
-  /** Made when somebody asks, and again after a change. */
+  /** Computed lazily, and invalidated on change. */
   rows: readonly Row[] | undefined;
 }
 
@@ -56,12 +58,12 @@ function sameRow(a: Row, b: Row): boolean {
   return Object.keys(a).length === keys.length && keys.every((key) => sameValue(a[key], b[key]));
 }
 
-/** A column that is null is one the object does not have. */
+/** A null column represents an absent field. */
 function isThere(value: unknown): boolean {
   return value !== null && value !== undefined;
 }
 
-/** Thousands come at once: what has no nulls is not copied. */
+/** Avoids copying rows without nulls, because thousands can arrive at once. */
 function withoutNulls(columns: Row): Row {
   return Object.values(columns).every(isThere)
     ? columns
@@ -79,10 +81,10 @@ function rowOf(columns: readonly string[], values: readonly unknown[]): Row {
 }
 
 /**
- * The cluster as this tab knows it: a map of rows per topic, kept in step with one manager's applied state.
+ * The client-side replica of the cluster state: one map of rows per topic, in sync with one manager's applied state.
  *
- * Frames change a staging copy at once and become visible together at the next commit, so that a component never
- * sees half a log entry and renders at most once per frame. Keys for `subscribe` are `topic`, `topic/id`,
+ * Frames are staged and become visible atomically at the next commit. A component therefore never sees a partial log
+ * entry, and renders at most once per animation frame. The keys for `subscribe` are `topic`, `topic/id`,
  * `index:name/value` and `rev`.
  */
 export class LiveStore {
@@ -110,24 +112,24 @@ export class LiveStore {
     }
   }
 
-  /** Revision up to which frames were received; the point to resume from. */
+  /** The last received revision, from which the stream can resume. */
   get resume(): Resume | undefined {
     return this.#rev >= 0 && this.#awaited.size === 0 ? { epoch: this.#epoch, rev: this.#rev } : undefined;
   }
 
-  /** Revision that readers see. */
+  /** The committed revision, which readers see. */
   get rev(): number {
     return this.#committedRev;
   }
 
-  /** Whether a whole snapshot was ever committed. */
+  /** Whether a complete snapshot has been committed. */
   get isLoaded(): boolean {
     return this.#isLoaded;
   }
 
   /**
-   * Begins a session. Without resumption a whole snapshot follows: what was received before is committed first,
-   * because the snapshot is compared with the committed rows, and the rest of a broken-off snapshot is dropped.
+   * Starts a session. Unless it resumes, a full snapshot follows. Staged changes are committed first, because the
+   * snapshot is diffed against the committed rows. An interrupted snapshot is discarded.
    */
   welcome(frame: WelcomeFrame): void {
     if (this.#awaited.size > 0) {
@@ -149,7 +151,7 @@ export class LiveStore {
     return frame.t === 'snap' ? this.#ingestSnapshot(frame) : this.#ingestDelta(frame);
   }
 
-  /** A mark moves the resume point; it never skips over a change, because deltas come first. */
+  /** Advances the resume point. A mark never skips a change, because deltas are sent before it. */
   mark(rev: number): Ingest {
     if (this.#awaited.size > 0 || rev < this.#rev) {
       return 'resync';
@@ -181,7 +183,10 @@ export class LiveStore {
     return 'applied';
   }
 
-  /** The ops that turn what is here into `wanted`: equal rows keep their identity, so nothing flashes or scrolls. */
+  /**
+   * Returns the ops that turn the committed rows into `desired`. Equal rows keep their identity, which avoids
+   * rerenders.
+   */
   #difference(topic: Topic, wanted: ReadonlyMap<string, Row>): Op[] {
     const ops: Op[] = [];
     const found = this.#table(topic);
@@ -218,7 +223,7 @@ export class LiveStore {
     }
   }
 
-  /** Makes everything received visible and wakes those it concerns. A half-received snapshot waits. */
+  /** Applies the staged changes and notifies their subscribers. Does nothing while a snapshot is incomplete. */
   commit(): void {
     this.#isScheduled = false;
     if (this.#awaited.size > 0 || this.#rev < 0) {
@@ -321,7 +326,7 @@ export class LiveStore {
     return this.#removed.get(`${topic}/${id}`);
   }
 
-  /** All rows of a topic; the same array until one of them changes. */
+  /** Returns all rows of a topic. The array is stable until a row changes. */
   list(topic: Topic): readonly Row[] {
     let list = this.#lists.get(topic);
     if (list === undefined) {
@@ -331,7 +336,7 @@ export class LiveStore {
     return list;
   }
 
-  /** Rows of one index entry; the same array until one of them changes. */
+  /** Returns the rows of one index entry. The array is stable until a row changes. */
   indexed(name: string, value: string): readonly Row[] {
     const group = this.#indexes.get(name)?.get(value);
     if (group === undefined) {

@@ -10,7 +10,7 @@ import {
   type SocketHandlers,
 } from './stream-client.ts';
 
-/** Time, timers and sockets by hand. */
+/** Test harness with a fake clock and fake sockets. */
 class Bench {
   nowMs = 1_000_000;
   timers: { readonly id: number; readonly atMs: number; readonly run: () => void }[] = [];

@@ -12,14 +12,14 @@ import {
 } from './protocol.ts';
 import type { LiveStore } from './store.ts';
 
-/** How far what is on screen may be trusted. */
+/** How current the displayed state is. */
 export type Freshness = 'connecting' | 'live' | 'catching-up' | 'reconnecting' | 'offline';
 
 export interface Connection {
   readonly freshness: Freshness;
-  /** When the last frame arrived, in milliseconds of this browser's clock; 0 before the first. */
+  /** When the last frame arrived, on the browser's clock. 0 before the first frame. */
   readonly asOfMs: number;
-  /** Manager's clock minus this browser's, in milliseconds. */
+  /** The manager's clock minus the browser's clock. */
   readonly skewMs: number;
   readonly lagMs: number;
   readonly quorum: boolean;
@@ -30,9 +30,9 @@ export interface Connection {
   readonly welcome: WelcomeFrame | undefined;
 }
 
-/** One connection. After `close` none of its handlers is called any more. */
+/** One connection. No handler is called after `close`. */
 export interface Socket {
-  /** Sends when the connection is open, and does nothing otherwise. */
+  /** Does nothing unless the connection is open. */
   readonly send: (text: string) => void;
   readonly close: () => void;
 }
@@ -80,8 +80,8 @@ const FIRST: Connection = {
 };
 
 /**
- * Keeps one state socket open and feeds the store. It never guesses: a frame that does not follow makes it say
- * hello again with the last good revision, and a silent socket is given up after `SILENCE_MS`.
+ * Maintains the state WebSocket and feeds the store. After a revision gap it sends hello again with the last good
+ * revision. It reconnects after `SILENCE_MS` without a frame.
  */
 export class StreamClient {
   readonly #options: StreamClientOptions;
@@ -135,7 +135,7 @@ export class StreamClient {
     this.#drop();
   }
 
-  /** Tries at once instead of waiting for the backoff: the network came back, or the tab is seen again. */
+  /** Reconnects immediately, skipping the backoff. Called when the network returns or the tab becomes visible. */
   wake(): void {
     if (!this.#isStopped && this.#socket === undefined) {
       this.#attempts = 0;
@@ -143,7 +143,7 @@ export class StreamClient {
     }
   }
 
-  /** A tab hidden for long asks for marks only; when it is seen again it resumes. */
+  /** An idle client, such as a long-hidden tab, receives only marks. It resumes when it becomes active. */
   setIdle(isIdle: boolean): void {
     if (isIdle) {
       this.#send({ t: 'idle' });
@@ -275,7 +275,7 @@ export class StreamClient {
     socket?.close();
   }
 
-  /** Full jitter: any moment up to a ceiling that doubles with each failure. */
+  /** Schedules a reconnect with exponential backoff and full jitter. */
   #retry(delayMs?: number): void {
     const { environment } = this.#options;
     const ceiling = backoffMs(this.#attempts, { baseMs: BACKOFF_FIRST_MS, maxMs: BACKOFF_MAX_MS });

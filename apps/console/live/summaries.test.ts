@@ -57,7 +57,7 @@ test('time changes what is said of services that are not well, and of no others'
   const own = { a: [task('a', 'starting')], b: [task('b', 'running')] };
   const before = summariesOf(factsOf(own), 100_000);
   const later = summariesOf(factsOf(own), 105_000);
-  // Grace and crash loops end by the clock alone.
+  // Grace periods and crash loops expire without a state change.
   expect(later[0]).not.toBe(before[0]);
   expect(later[1]).toBe(before[1]);
 });

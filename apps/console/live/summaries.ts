@@ -4,29 +4,31 @@ import type { NodeRow, ServiceRow, TaskRow } from './rows.ts';
 
 interface Facts {
   readonly services: readonly ServiceRow[];
-  /** All of them; another array when one has changed. */
+  /** All tasks. The array's identity changes when any task does. */
   readonly tasks: readonly TaskRow[];
-  /** Those of a service; the same array until one of them changes. */
+  /** Returns a service's tasks. The array is stable until one of them changes. */
   readonly tasksOf: (serviceId: string) => readonly TaskRow[];
   readonly nodes: readonly NodeRow[];
 }
 
 interface Said {
   readonly tasks: readonly TaskRow[];
-  /** Those the tasks are on. */
+  /** The node of each task. */
   readonly on: readonly (NodeRow | undefined)[];
-  /** Until when it holds; undefined when only a change can make it untrue. */
+  /** The time for which the entry is valid. Undefined if only a state change can invalidate it. */
   readonly atMs: number | undefined;
   readonly summary: SummarisedService;
 }
 
-/** What was last said of a service, for as long as its row is what it is. */
+/** The last summary of each service row. */
 const known = new WeakMap<ServiceRow, Said>();
 
 type NodeLookup = (id: string) => NodeRow | undefined;
 const lookups = new WeakMap<readonly NodeRow[], NodeLookup>();
 
-/** Nodes by id. The same function as long as no node changes, and another one then: what was drawn by it is outdated. */
+/**
+ * Returns a lookup of nodes by ID. Its identity changes only when a node does, so it can serve as a hook dependency.
+ */
 export function nodeLookup(nodes: readonly NodeRow[]): NodeLookup {
   const made = lookups.get(nodes);
   if (made !== undefined) {
@@ -38,7 +40,10 @@ export function nodeLookup(nodes: readonly NodeRow[]): NodeLookup {
   return lookup;
 }
 
-/** Grace and crash loops end by the clock alone. What is well has neither. */
+/**
+ * Returns whether the summary is independent of time. Grace periods and crash loops expire, and a healthy service has
+ * neither.
+ */
 function isSettled({ summary: { state, loop } }: SummarisedService): boolean {
   return (state.family === 'ok' || state.family === 'off') && loop === undefined;
 }
@@ -72,13 +77,12 @@ interface All {
   readonly summaries: readonly SummarisedService[];
 }
 
-/** What was last said of all: several parts of a page ask for the same. */
+/** The last result, shared by all components of a page. */
 let latest: All | undefined;
 
 /**
- * Services with what can be said of them. One of which nothing has changed is the same object as before: a change of one
- * task costs the summary of one service, and one row of a list is drawn again. So is the whole list, as long as nothing in
- * it has changed.
+ * Returns the services with their summaries, memoized. An unchanged summary keeps its identity, so a task change
+ * recomputes one service and rerenders one row. The list also keeps its identity while no summary changes.
  */
 export function summariesOf(
   { services, tasks, tasksOf, nodes }: Facts,

@@ -1,12 +1,15 @@
 import type { NodeUsage } from '@skep/contract';
 
-/** What nodes use together. */
+/** The total usage of several nodes. */
 interface Used {
   readonly nanoCpus: number | undefined;
   readonly memoryBytes: number | undefined;
 }
 
-/** Undefined while a node that runs has yet to tell: half a sum would look like a cluster at rest. */
+/**
+ * Sums the usage of the ready nodes. A value is undefined until all have reported, because a partial sum would be
+ * misleading.
+ */
 export function usedOfAll(nodes: readonly NodeUsage[]): Used {
   const running = nodes.filter(({ state }) => state === 'ready');
   const sum = (valueOf: (use: NodeUsage['usage']) => number | undefined): number | undefined => {
@@ -29,8 +32,8 @@ interface Amounts {
 }
 
 /**
- * How long the bar of a container is, and where its reservation ends. Without a limit the bar goes a little beyond the larger
- * of the two; without either there is nothing to measure by.
+ * Returns the fill of a container's usage bar and the position of its reservation. The scale is the limit, or else 1.4
+ * times the larger of usage and reservation. Without a limit or a reservation there is no scale.
  */
 export function barOf({ used, reserved, limit }: Amounts): {
   readonly share: number | undefined;

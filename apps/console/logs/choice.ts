@@ -3,7 +3,7 @@ import type { LogsTask } from '@skep/contract';
 import { LEVELS, type Cut } from './histogram.ts';
 import type { LogFilter } from './matcher.ts';
 
-/** How somebody reads logs, in terms that outlive the connection: tasks by name, times as times. */
+/** The log viewer's filter settings. They refer to tasks by name, so that they outlive a connection. */
 export interface LogChoice {
   readonly pattern: string;
   readonly isRegex: boolean;
@@ -27,8 +27,8 @@ function baseOf(service: string): string {
 }
 
 /**
- * `web.3`, or the node's name for a task of a global service. The stack is said where two services would have one name.
- * Attempts of one place share its name.
+ * Returns each task's label: `web.3`, or `web@node` for a global service. The stack prefix appears only where needed to
+ * disambiguate. Tasks of one slot share a label.
  */
 export function namesOf(tasks: readonly LogsTask[]): readonly string[] {
   const owners = Map.groupBy(new Set(tasks.map(([, , service]) => service)), baseOf);
@@ -42,7 +42,10 @@ export function namesOf(tasks: readonly LogsTask[]): readonly string[] {
 const ROOM_MIN = 13;
 const ROOM_MAX = 32;
 
-/** Letters that the column of names has room for: what tells `proxy@manager-1` from `proxy@manager-2` comes last. */
+/**
+ * Returns the width of the name column in characters. It fits the longest name, because names such as `proxy@manager-1`
+ * differ at the end.
+ */
 export function roomOf(names: readonly string[]): number {
   return Math.min(
     ROOM_MAX,
@@ -50,7 +53,7 @@ export function roomOf(names: readonly string[]): number {
   );
 }
 
-/** The filter of the lines that are here, whose tasks are numbers. */
+/** Converts settings to a filter, which refers to tasks by index. */
 export function filterOf(
   { hiddenNames, ...choice }: LogChoice,
   names: readonly string[],
@@ -60,7 +63,7 @@ export function filterOf(
   return { ...choice, hiddenTasks };
 }
 
-/** The part of an address that tells a choice; what is as at the beginning is left out. */
+/** The settings as URL parameters. Default values are empty. */
 export type LogQuery = Readonly<Record<'q' | 'plain' | 'case' | 'hide' | 'mute' | 'from' | 'to', string>>;
 
 export function queryOf(choice: LogChoice): LogQuery {
@@ -80,7 +83,7 @@ export function listOf(text: string | null): readonly string[] {
   return (text ?? '').split(',').filter((each) => each !== '');
 }
 
-/** Reads it back. An address is typed by people too: what makes no sense is as if it were not there. */
+/** Parses settings from URL parameters, ignoring invalid values. */
 export function choiceOf(query: URLSearchParams): LogChoice {
   const fromMs = Date.parse(query.get('from') ?? '');
   const toMs = Date.parse(query.get('to') ?? '');

@@ -1,36 +1,36 @@
 import type { ShownLine } from './ring.ts';
 import { millisecondsOf } from './time.ts';
 
-/** The levels in the order of their counts, the gravest first. */
+/** The log levels, most severe first. Counts use the same order. */
 export const LEVELS = ['E', 'W', 'I', 'D'] as const;
 export type Level = (typeof LEVELS)[number];
 
-/** Lines per level in steps of equal length, from `fromMs` on. */
+/** Line counts per level in equal buckets that start at `fromMs`. */
 export interface Histogram {
   readonly fromMs: number;
   readonly stepMs: number;
-  /** One entry for each step, with a count for each of `LEVELS`. */
+  /** One entry per bucket, with a count for each of `LEVELS`. */
   readonly bars: readonly (readonly number[])[];
 }
 
-/** Part of the time, from `fromMs` up to `toMs`, exclusive. */
+/** A time range. `toMs` is exclusive. */
 export interface Cut {
   readonly fromMs: number;
   readonly toMs: number;
 }
 
 const SECOND_MS = 1_000;
-/** Lengths that people count in, in seconds: up to a minute, an hour, a day. */
+/** Round bucket sizes in seconds, up to one day. */
 const STEPS_S = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 21_600, 43_200, 86_400];
 const BARS_MAX = 60;
 
-/** Counts lines by second as they come, so that a histogram of 200,000 of them needs none of them. */
+/** Counts lines per second on arrival, so that building the histogram does not scan the buffer. */
 export class LevelCounts {
   readonly #seconds = new Map<number, number[]>();
 
   add({ tsNs, level }: Pick<ShownLine, 'tsNs' | 'level'>): void {
     const second = Math.floor(millisecondsOf(tsNs) / SECOND_MS);
-    // A line whose time is not known.
+    // The line has no valid timestamp.
     if (!(second > 0)) {
       return;
     }
@@ -40,7 +40,7 @@ export class LevelCounts {
     this.#seconds.set(second, counts);
   }
 
-  /** Drops what lies before a time: lines that are no longer kept. */
+  /** Drops the counts before a time, after the ring buffer has evicted those lines. */
   forgetBefore(ms: number): void {
     for (const second of this.#seconds.keys()) {
       if (second < Math.floor(ms / SECOND_MS)) {
@@ -53,7 +53,7 @@ export class LevelCounts {
     this.#seconds.clear();
   }
 
-  /** At most 60 steps over all that was counted; undefined when nothing was. */
+  /** Returns a histogram with at most 60 buckets, or `undefined` if nothing was counted. */
   toHistogram(): Histogram | undefined {
     let first = Number.POSITIVE_INFINITY;
     let last = Number.NEGATIVE_INFINITY;
@@ -80,7 +80,7 @@ export class LevelCounts {
   }
 }
 
-/** A part of the histogram by the edges between its bars: from the first, up to the second. */
+/** A range of bars, given by the indexes of its edges. */
 export type Edges = readonly [from: number, to: number];
 
 export function edgesOf({ fromMs, stepMs, bars }: Histogram, cut: Cut | undefined): Edges {
@@ -94,7 +94,7 @@ export function edgesOf({ fromMs, stepMs, bars }: Histogram, cut: Cut | undefine
   ];
 }
 
-/** The time between two edges in either order; undefined for all of it. */
+/** Returns the time range between two edges in either order, or `undefined` if it covers all bars. */
 export function cutOf({ fromMs, stepMs, bars }: Histogram, [a, b]: Edges): Cut | undefined {
   const from = Math.min(a, b);
   const to = Math.max(a, b);
@@ -114,7 +114,7 @@ const MOVES: Readonly<Record<string, number>> = {
   End: Number.POSITIVE_INFINITY,
 };
 
-/** Moves one edge by a key, never up to the other; undefined for keys that move nothing. */
+/** Moves one edge for a key press, keeping at least one bar selected. Returns `undefined` for other keys. */
 export function moveEdge([from, to]: Edges, which: 0 | 1, key: string, count: number): Edges | undefined {
   const by = MOVES[key];
   if (by === undefined) {

@@ -11,16 +11,16 @@ import { LogView } from './view.ts';
 type Start = Extract<LogsClientFrame, { t: 'start' }>;
 
 /**
- * Owns the log socket and the lines, so that a flood never touches the page: the page gets counters and the rows in
- * view, at most 30 times a second.
+ * This worker owns the log socket and the buffer, so that a flood of lines never blocks the page. The page receives
+ * counters and the visible rows at most 30 times a second.
  */
 const REPORT_MS = 33;
 const ACK_BYTES = 64 * 1024;
 const RETRY_MS = 1_000;
 const RETRY_MAX_MS = 8_000;
-/** A connection that was not refused by then works, though its programs may be silent. */
+/** A connection without an error after this time counts as healthy, even if no lines arrive. */
 const SERVED_MS = 5_000;
-/** The histogram moves by whole seconds at most. */
+/** The histogram's smallest bucket is one second. */
 const HISTOGRAM_MS = 1_000;
 const FLAG_LATE = 1;
 
@@ -34,10 +34,10 @@ let window = { from: 0, to: 60 };
 let isDirty = false;
 let timer: ReturnType<typeof setTimeout> | undefined;
 let histogramTimer: ReturnType<typeof setTimeout> | undefined;
-/** Whether nothing more can come: all that was asked for is here, or the manager would refuse it again. */
+/** No more lines can arrive: the range is complete, or the error is permanent. */
 let isWhole = false;
 let unacked = 0;
-/** Connections in a row that brought nothing. */
+/** Consecutive failed connections. */
 let failures = 0;
 let servedTimer: ReturnType<typeof setTimeout> | undefined;
 let retryTimer: ReturnType<typeof setTimeout> | undefined;
@@ -150,12 +150,15 @@ function receive(frame: LogsServerFrame, bytes: number): void {
   }
 }
 
-/** Services and nodes may have new tasks later, so that they are asked again; the past and single tasks bring nothing new. */
+/**
+ * Returns whether the stream can be complete. A closed range or a fixed set of tasks can, but services, stacks and
+ * nodes can gain tasks.
+ */
 function canEnd({ select, range }: Extract<ToWorker, { t: 'open' }>): boolean {
   return range.untilMs !== undefined || (select.services ?? select.stacks ?? select.nodes) === undefined;
 }
 
-/** Where to begin: after the last line that is here, or where the reader wants. */
+/** Returns the start position: after the last received line, or else the start of the requested range. */
 function startOf({ tail, lastMs, sinceMs, untilMs }: LogRange): Omit<Start, 't' | 'select' | 'follow'> {
   const since =
     lastNs === undefined
@@ -168,14 +171,17 @@ function startOf({ tail, lastMs, sinceMs, untilMs }: LogRange): Omit<Start, 't' 
   };
 }
 
-/** Lines that are here stay. What has gone is left out of the next connection: a manager would refuse all for it. */
+/**
+ * Changes the selection and keeps the buffer. The next connection omits removed objects, because one missing object
+ * fails the entire request.
+ */
 function reselect(select: LogsSelect): void {
   if (open === undefined) {
     return;
   }
   const isMore = open.range.untilMs === undefined && hasMore(select, open.select);
   open = { ...open, select };
-  // One that is on its way asks for what is wanted when it is there.
+  // A socket that is still connecting sends the current selection when it opens.
   if ((isMore || troubles.isLasting) && socket?.readyState !== WebSocket.CONNECTING) {
     socket?.close();
     connect();

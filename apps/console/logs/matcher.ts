@@ -2,16 +2,16 @@ import type { Cut } from './histogram.ts';
 import type { ShownLine } from './ring.ts';
 import { millisecondsOf } from './time.ts';
 
-/** What the reader wants to see of the lines. */
+/** Selects the lines to show. */
 export interface LogFilter {
   readonly pattern: string;
   readonly isRegex: boolean;
   readonly isCaseSensitive: boolean;
-  /** Levels that are hidden; lines without a level count as `I`. */
+  /** Lines without a level count as `I`. */
   readonly hiddenLevels: readonly string[];
-  /** Indexes of tasks that are hidden. */
+  /** Task indexes. */
   readonly hiddenTasks: readonly number[];
-  /** Part of the time; without it, all. */
+  /** The selected time range, if any. */
   readonly cut: Cut | undefined;
 }
 
@@ -25,15 +25,15 @@ export const NO_FILTER: LogFilter = {
 };
 
 export interface Matcher {
-  /** Whether the filter lets a line through, whenever it was written. */
+  /** Returns whether a line passes the filter, ignoring the time range. */
   readonly matches: (line: ShownLine) => boolean;
-  /** Whether it lies in the part of the time that is looked at. */
+  /** Returns whether a line is in the selected time range. */
   readonly isInCut: (line: ShownLine) => boolean;
-  /** Where the pattern is in the text without its escapes: beginning and end of each place, one after the other. */
+  /** Returns the start and end offsets of each match as a flat list, in the text without escape sequences. */
   readonly marksIn: (text: string) => readonly number[];
 }
 
-/** More marks on one line help nobody. */
+/** The maximum number of highlighted matches per line. */
 const MARKS_MAX = 50;
 
 const ESCAPE = String.fromCharCode(27);
@@ -56,7 +56,7 @@ function marksOf(every: RegExp, text: string): readonly number[] {
   return marks;
 }
 
-/** Makes the test of a filter. A pattern that is no regular expression is the error, in the engine's words. */
+/** Compiles a filter. For an invalid regular expression, returns the engine's error message. */
 export function createMatcher(filter: LogFilter): Matcher | { readonly error: string } {
   const hiddenLevels = new Set(filter.hiddenLevels);
   const hiddenTasks = new Set(filter.hiddenTasks);

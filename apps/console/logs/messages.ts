@@ -5,28 +5,28 @@ import type { LogFilter } from './matcher.ts';
 import type { ShownLine } from './ring.ts';
 import type { Counts } from './view.ts';
 
-/** What to read of each task: its last lines and what follows, or all between two times. */
+/** The lines to read from each task: a tail followed by new lines, or a time range. */
 export interface LogRange {
-  /** At most so many lines of each. */
+  /** The maximum number of lines per task. */
   readonly tail: number;
-  /** From so long ago on. */
+  /** Starts this long before the current time. */
   readonly lastMs?: number;
   readonly sinceMs?: number;
-  /** Nothing later: then nothing is followed. */
+  /** The end of the range. If set, the stream does not follow. */
   readonly untilMs?: number;
 }
 
-/** What the page asks of the worker that owns the lines. */
+/** Messages from the page to the log worker. */
 export type ToWorker =
   | { readonly t: 'open'; readonly url: string; readonly select: LogsSelect; readonly range: LogRange }
-  /** The same question, whose names have come or gone since. */
+  /** Updates the selection of the open stream. */
   | { readonly t: 'select'; readonly select: LogsSelect }
   | { readonly t: 'filter'; readonly id: number; readonly filter: LogFilter }
   | { readonly t: 'window'; readonly from: number; readonly to: number }
   | { readonly t: 'export'; readonly names: readonly string[] }
   | { readonly t: 'close' };
 
-/** Why a manager gives no lines, in its words. */
+/** An error from the manager. */
 export interface Refusal {
   readonly code: string;
   readonly message: string;
@@ -39,7 +39,7 @@ export interface SourceNote {
   readonly message: string | undefined;
 }
 
-/** What the worker tells the page: counters, the lines in view, and what became of the sources. */
+/** Messages from the log worker to the page. */
 export type FromWorker =
   | {
       readonly t: 'view';

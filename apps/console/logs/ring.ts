@@ -1,4 +1,4 @@
-/** One line as kept: nanoseconds as text, because they exceed what a number holds exactly. */
+/** A buffered log line. The timestamp is a string, because nanoseconds exceed the safe integer range. */
 export interface ShownLine {
   readonly seq: number;
   readonly tsNs: string;
@@ -7,13 +7,13 @@ export interface ShownLine {
   readonly level: 'E' | 'W' | 'I' | 'D' | null;
   readonly text: string;
   readonly isLate: boolean;
-  /** Where the filter's pattern is in the text: see `Matcher.marksIn`. Only of lines on their way to the page. */
+  /** Match offsets from `Matcher.marksIn`. Set only on lines sent to the page. */
   readonly marks?: readonly number[];
 }
 
 export const LINES_MAX = 200_000;
 export const BYTES_MAX = 64 * 1024 * 1024;
-/** What a line costs besides its text, roughly. */
+/** The approximate memory per line, excluding its text. */
 const LINE_OVERHEAD_BYTES = 96;
 
 export interface RingLimits {
@@ -22,8 +22,7 @@ export interface RingLimits {
 }
 
 /**
- * The newest lines, bounded by number and by size: the oldest leave first. Lines are numbered from 0 in order of
- * arrival, and a number never means another line.
+ * Ring buffer of log lines, bounded by count and by size. Lines get sequence numbers from 0, which are never reused.
  */
 export class LogRing {
   readonly #limits: RingLimits;
@@ -36,12 +35,12 @@ export class LogRing {
     this.#limits = limits;
   }
 
-  /** Number of the oldest line that is kept. */
+  /** The sequence number of the oldest buffered line. */
   get first(): number {
     return this.#first;
   }
 
-  /** One past the newest. */
+  /** The sequence number of the next line. */
   get end(): number {
     return this.#first + this.size;
   }
@@ -70,7 +69,7 @@ export class LogRing {
     this.#bytes -= (oldest?.text.length ?? 0) * 2 + LINE_OVERHEAD_BYTES;
     this.#start += 1;
     this.#first += 1;
-    // Moving the array at each line would cost its length; moving it when half is waste costs nothing on average.
+    // Compact only when half of the array is unused, for amortized constant time.
     if (this.#start > 4_096 && this.#start * 2 > this.#lines.length) {
       this.#lines = this.#lines.slice(this.#start);
       this.#start = 0;

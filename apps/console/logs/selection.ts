@@ -2,7 +2,7 @@ import type { LogsSelect } from '@skep/contract';
 
 const NAMED = ['services', 'stacks', 'tasks', 'nodes'] as const;
 
-/** Whether one selection names something that another does not. */
+/** Returns whether `select` has a name that `previous` lacks. */
 export function hasMore(select: LogsSelect, than: LogsSelect): boolean {
   return NAMED.some((kind) => {
     const known = new Set(than[kind]);

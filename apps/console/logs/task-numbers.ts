@@ -1,19 +1,19 @@
 import type { LogsTask } from '@skep/contract';
 
 /**
- * Numbers of tasks that outlive a connection. Each connection numbers them anew, in the order in which they speak: lines
- * from before would get the name of another task.
+ * Assigns task indexes that are stable across connections. Each connection numbers tasks in its own order, which would
+ * mislabel buffered lines.
  */
 export class TaskNumbers {
   readonly #own = new Map<string, number>();
   #told = new Map<number, number>();
 
-  /** A new connection: what it calls 0 is not yet known. */
+  /** Resets the mapping for a new connection. */
   connected(): void {
     this.#told = new Map();
   }
 
-  /** Takes the connection's numbers in and answers with our own. */
+  /** Registers the connection's tasks and returns them with stable indexes. */
   add(tasks: readonly LogsTask[]): readonly LogsTask[] {
     return tasks.map(([told, id, service, slot, node, version]) => {
       const own = this.#own.get(id) ?? this.#own.size;

@@ -1,4 +1,4 @@
-/** Milliseconds of a time in nanoseconds. */
+/** Converts a timestamp from nanoseconds to milliseconds. */
 export function millisecondsOf(tsNs: string): number {
   return Number(tsNs.slice(0, -6));
 }

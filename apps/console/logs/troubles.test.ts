@@ -50,7 +50,7 @@ test('a warning stays while the next connection is tried, and goes when it works
   troubles.note(lost(2), 0);
   expect([troubles.serve(), troubles.serve()]).toEqual([true, false]);
   expect(troubles.refused).toBeUndefined();
-  // Lines that were left out are still not here.
+  // The dropped lines are still missing.
   expect(troubles.notes).toEqual([skipped, lost(2)]);
 });
 

@@ -1,6 +1,6 @@
 import type { Refusal, SourceNote } from './messages.ts';
 
-/** Refusals that the same question gets however often it is asked. */
+/** Error codes that a retry cannot fix. */
 const LASTING: ReadonlySet<string> = new Set([
   'invalid_argument',
   'not_found',
@@ -8,7 +8,7 @@ const LASTING: ReadonlySet<string> = new Set([
   'unimplemented',
 ]);
 
-/** Managers hold lines back to put them in order: the last ones of a task come after the news that it is lost. */
+/** Managers buffer lines to order them, so a task's last lines can arrive after its unreachable status. */
 const LATE_MS = 1_000;
 
 interface Noted {
@@ -17,11 +17,11 @@ interface Noted {
   readonly connection: number;
 }
 
-/** What keeps lines from coming, for as long as it does. */
+/** Tracks the active errors of a log stream and of its sources. */
 export class Troubles {
   readonly #notes = new Map<number, Noted>();
   #refusal: Refusal | undefined;
-  /** The connection that was refused. */
+  /** The number of the connection that received the error. */
   #refusedAt = 0;
   #connection = 0;
   #isServed = false;
@@ -34,7 +34,7 @@ export class Troubles {
     return [...this.#notes.values()].map(({ note }) => note);
   }
 
-  /** Whether this connection brought nothing but a refusal, and the next would too. */
+  /** Whether this connection delivered only an error that a retry would repeat. */
   get isLasting(): boolean {
     return !this.#isServed && this.#refusedAt === this.#connection && LASTING.has(this.#refusal?.code ?? '');
   }
@@ -54,8 +54,8 @@ export class Troubles {
   }
 
   /**
-   * The connection works: what only earlier ones met is over. Lines that were left out then stay so. Answers whether that
-   * is news.
+   * Marks the connection as healthy and clears the errors of earlier connections, except for dropped lines. Returns
+   * false if it was already marked.
    */
   serve(): boolean {
     if (this.#isServed) {
@@ -73,7 +73,7 @@ export class Troubles {
     return true;
   }
 
-  /** A task has written: it can be read again. Answers whether that is news. */
+  /** Records a line from a task. Returns true if this clears the task's unreachable state. */
   hear(task: number, atMs: number): boolean {
     const noted = this.#notes.get(task);
     return noted?.note.state === 'unreachable' && atMs - noted.atMs > LATE_MS && this.#notes.delete(task);

@@ -10,7 +10,7 @@ import type { FromWorker, LogRange, Refusal, SourceNote, ToWorker } from './mess
 import type { ShownLine } from './ring.ts';
 import type { Counts } from './view.ts';
 
-/** A pattern that takes longer than this on one pass is given up and searched literally. */
+/** If one filter pass takes longer, the worker restarts and matches the pattern literally. */
 const SLOW_PATTERN_MS = 1_500;
 
 export interface LogsState {
@@ -85,8 +85,8 @@ function socketUrl(path: string): string {
 }
 
 /**
- * The logs of what `select` names, live. The lines stay in a worker; this has counters and the rows in view. Names may
- * come and go. A viewer of something else is another component: give it a key.
+ * Streams the logs of `select`. A web worker holds the lines, and this hook returns counters and the visible rows. The
+ * selection may change over time. To show unrelated logs, remount the component with a new key.
  */
 export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/stream'): LogsHandle {
   const [state, setState] = useState(FIRST);
@@ -96,11 +96,11 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
   const filter = useRef(NO_FILTER);
   const turn = useRef(0);
   const restart = useRef<() => void>(() => undefined);
-  /** Whether the worker has said anything: its way here says nothing of a pattern. */
+  /** Whether the worker has sent a message. Its start-up time must not count against the pattern. */
   const isUp = useRef(false);
   const key = JSON.stringify(range);
   const names = JSON.stringify(select);
-  /** What is asked for by now: a worker may be made anew at any time. */
+  /** The current selection, for a worker restart. */
   const asked = useRef(names);
   const watch = useCallback(() => {
     clearTimeout(watchdog.current);
@@ -136,7 +136,7 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
         if (message.t === 'filtered' && message.id === turn.current) {
           clearTimeout(watchdog.current);
         }
-        // Urgent updates would interrupt a navigation again and again, and a slow device could not leave the page.
+        // Urgent updates would keep interrupting a navigation, and a slow device could never leave the page.
         startTransition(() => {
           setState((old) => next(old, message));
         });

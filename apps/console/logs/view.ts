@@ -12,7 +12,7 @@ export interface Counts {
   readonly D: number;
 }
 
-/** The ring and the numbers of the lines that pass the filter, kept in step as lines come and go. */
+/** A filtered view of the ring buffer, updated incrementally as lines are added and evicted. */
 export class LogView {
   readonly #ring: LogRing;
   #matcher = ALL;
@@ -33,12 +33,12 @@ export class LogView {
     return this.#shown.length - this.#start;
   }
 
-  /** Lines per level since the beginning; lines without a level count as `I`. */
+  /** Total lines per level, including evicted lines. Lines without a level count as `I`. */
   get counts(): Counts {
     return { ...this.#counts };
   }
 
-  /** Changes the filter; a bad pattern changes nothing and is returned in words. */
+  /** Sets the filter. For an invalid pattern, keeps the old filter and returns the error message. */
   setFilter(filter: LogFilter): string | undefined {
     const made = createMatcher(filter);
     if ('error' in made) {
@@ -79,7 +79,7 @@ export class LogView {
     }
   }
 
-  /** Lines `from` (0-based, of those shown) up to `to`, exclusive, with the places that the pattern found. */
+  /** Returns the filtered lines from index `from` to `to` (exclusive), with their match offsets. */
   slice(from: number, to: number): readonly ShownLine[] {
     return this.#linesOf(from, to).map((line) => {
       const marks = this.#matcher.marksIn(line.text);
@@ -98,7 +98,7 @@ export class LogView {
     return lines;
   }
 
-  /** What the filter lets through over all the time that is kept, whatever part of it is looked at. */
+  /** Returns the histogram of all buffered lines that match, ignoring the time range. */
   histogram(): Histogram | undefined {
     const oldest = this.#ring.first > 0 ? this.#ring.at(this.#ring.first) : undefined;
     if (oldest !== undefined) {
@@ -107,7 +107,7 @@ export class LogView {
     return this.#levels.toHistogram();
   }
 
-  /** Everything shown as text, one line each. */
+  /** Returns the filtered lines as text. */
   toText(nameOf: (task: number) => string): string {
     return this.#linesOf(0, this.shownCount)
       .map((line) => `${isoTime(line.tsNs)} ${nameOf(line.task)} ${line.text}`)

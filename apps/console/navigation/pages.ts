@@ -74,10 +74,10 @@ interface PageDefinition {
   readonly isPublic?: true;
 }
 
-/** Folded parts of the form of a service. */
+/** The collapsible sections of the service form. */
 export type FormPart = 'resources' | 'storage' | 'placement' | 'health' | 'command';
 
-/** With `service`, the form edits that service. `part` opens a part of it, and the other values are filled in. */
+/** With `service`, the form edits that service. `part` expands a section, and the other values prefill fields. */
 interface DeployQuery {
   readonly service?: string;
   readonly part?: FormPart;

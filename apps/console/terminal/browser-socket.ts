@@ -1,9 +1,9 @@
 import type { ExecSocket, ExecSocketHandlers } from './exec-session.ts';
 
-/** Where a shell runs: in a task, wherever that is, or in any container of a node. */
+/** Where a shell runs: in a task, or in any container of a node. */
 export type ShellTarget = { readonly taskId: string } | { readonly container: string; readonly node: string };
 
-/** The exec socket of a task or container at the manager that served this page. */
+/** Opens the exec WebSocket of a task or container on the manager that served this page. */
 export function connectExec(target: ShellTarget, handlers: ExecSocketHandlers): ExecSocket {
   const place =
     'taskId' in target

@@ -26,7 +26,7 @@ function open(command: readonly string[] = [], resume?: string) {
   if (handlers === undefined) {
     throw new Error('it did not connect');
   }
-  /** The time has come to try again: answers the server's end of the new connection. */
+  /** Fires the retry timer and returns the server side of the new connection. */
   const retry = () => {
     retries.shift()?.();
     return handlers as ExecSocketHandlers;

@@ -2,16 +2,16 @@ import type { ExecClientFrame, ExecServerFrame } from '@skep/contract';
 
 import { TypedInput } from './typed-input.ts';
 
-/** What a person is told of a shell. One that has ended, was refused, broken off or lost stays so; start another. */
+/** The state of a shell. `ended`, `refused`, `stopped` and `lost` are final. */
 export type ShellState =
   | { readonly phase: 'connecting' }
-  /** `isBack`: the connection was lost, and nothing with it. */
+  /** `isBack` is true if the session was resumed without data loss. */
   | { readonly phase: 'open'; readonly node: string; readonly isBack: boolean }
-  /** The connection is lost; the shell waits on its node, and what is typed waits here. */
+  /** Reconnecting. The session stays alive on its node, and input is buffered. */
   | { readonly phase: 'waiting' }
   | { readonly phase: 'ended'; readonly code: number }
   | { readonly phase: 'refused'; readonly code: string; readonly message: string }
-  /** It ran, and was ended by another hand: the node went away, the person's rights did, or another window has it. */
+  /** Terminated externally: the node went down, the user lost permission, or another window took over. */
   | { readonly phase: 'stopped'; readonly code: string; readonly message: string }
   | { readonly phase: 'lost' };
 
@@ -19,7 +19,7 @@ export function isShellOver({ phase }: ShellState): boolean {
   return phase !== 'connecting' && phase !== 'open' && phase !== 'waiting';
 }
 
-/** One WebSocket, as far as a shell needs it. */
+/** The subset of a WebSocket that a session uses. */
 export interface ExecSocket {
   readonly send: (data: string | Uint8Array<ArrayBuffer>) => void;
   readonly close: () => void;
@@ -34,34 +34,34 @@ export interface ExecSocketHandlers {
 
 export interface ExecSessionOptions {
   readonly connect: (handlers: ExecSocketHandlers) => ExecSocket;
-  /** Empty: the first shell that the container has. */
+  /** If empty, the first shell found in the container runs. */
   readonly command: readonly string[];
   readonly size: { readonly cols: number; readonly rows: number };
-  /** Shows bytes and calls back when they are on the screen, so that a flood waits for the browser. */
+  /** Renders output and calls `done` afterwards, which provides backpressure. */
   readonly show: (bytes: Uint8Array, done: () => void) => void;
   readonly onState: (state: ShellState) => void;
-  /** Goes on with this session, in a window that shows nothing of it yet. */
+  /** The ID of a session to resume in a new, empty terminal. */
   readonly resume?: string | undefined;
-  /** Calls back after a time; answers how to prevent it. */
+  /** Sets a timer and returns a function that cancels it. */
   readonly after: (delayMs: number, run: () => void) => () => void;
 }
 
-/** Bytes on the screen before they are acknowledged; output stops at 256 KiB. */
+/** Rendered bytes per acknowledgement. The server pauses at 256 KiB of unacknowledged output. */
 const ACK_BYTES = 64 * 1024;
 const RETRY_MS = [200, 500, 1_000, 2_000];
 const LATER_RETRY_MS = 4_000;
-/** A node keeps a shell for two minutes. */
+/** A node keeps a detached session for two minutes. */
 const RETRIES_MAX = 33;
 
-/** Refusals that pass by themselves: a manager or node is away. */
+/** Transient errors: a manager or node is unreachable. */
 const PASSING: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'deadline_exceeded']);
 
-/** How long to wait before the next try to come back to a shell; undefined when it is gone by now. */
+/** Returns the delay before the next reconnect, or `undefined` once the session has expired. */
 export function retryDelayMs(tries: number): number | undefined {
   return tries >= RETRIES_MAX ? undefined : (RETRY_MS[tries] ?? LATER_RETRY_MS);
 }
 
-/** One command in a task, over the exec socket of the contract. It comes back by itself when the connection is lost. */
+/** Client of a resumable exec session. It reconnects automatically after a lost connection. */
 export class ExecSession {
   readonly #options: ExecSessionOptions;
   readonly #encoder = new TextEncoder();
@@ -71,13 +71,13 @@ export class ExecSession {
   #size: { readonly cols: number; readonly rows: number };
   #shownBytes = 0;
   #isOpen = false;
-  /** Set once the node keeps it. */
+  /** Set once the node has made the session resumable. */
   #id: string | undefined;
-  /** Place in the output up to which it is in this window. */
+  /** The output offset received so far. */
   #seen = 0;
-  /** This window shows nothing yet of a shell that ran before. */
+  /** The session is being resumed in an empty terminal. */
   #isNewWindow: boolean;
-  /** Bytes of old output that are yet to be drawn. */
+  /** Bytes of replayed output that are not rendered yet. */
   #replayBytes = 0;
   #tries = 0;
   #cancelRetry: () => void = () => undefined;
@@ -90,14 +90,14 @@ export class ExecSession {
     this.#socket = this.#connect();
   }
 
-  /** Names it to another window, after a reload for one. */
+  /** The ID for resuming the session elsewhere, such as after a reload. */
   get id(): string | undefined {
     return this.#id;
   }
 
-  /** Sends what a person typed or pasted, and what the terminal answers to programs that ask it. */
+  /** Sends user input and the terminal's responses to queries. */
   type(text: string): void {
-    // Programs that asked in old output have had their answer.
+    // Terminal queries in replayed output already had a response.
     if (this.#replayBytes > 0 && text.startsWith('\u001b')) {
       return;
     }
@@ -118,7 +118,7 @@ export class ExecSession {
     }
   }
 
-  /** Ends the command; its exit code is told as after any other end. */
+  /** Terminates the command. Its exit code is reported as usual. */
   end(): void {
     if (this.#id !== undefined && this.#state.phase === 'open') {
       this.#tell({ t: 'close' });
@@ -127,7 +127,7 @@ export class ExecSession {
     }
   }
 
-  /** Goes away from it. A kept one waits for somebody who names its id. */
+  /** Detaches. A resumable session stays alive on its node. */
   leave(): void {
     this.#cancelRetry();
     if (!isShellOver(this.#state)) {
@@ -138,7 +138,7 @@ export class ExecSession {
   }
 
   #connect(): ExecSocket {
-    // It may call back before it is there.
+    // The handlers can run before `connect` returns.
     const made: { socket?: ExecSocket } = {};
     const isCurrent = (): boolean => made.socket === undefined || this.#socket === made.socket;
     made.socket = this.#options.connect({
@@ -182,7 +182,7 @@ export class ExecSession {
         ? { env: ['TERM=xterm-256color'], ...(command.length === 0 ? {} : { cmd: [...command] }) }
         : { resume: { session: this.#id, seen: this.#seen } }),
     });
-    // The terminal had the focus before the socket was open. A shell that is gone on with says first what it has.
+    // Send input typed before the socket opened. A resumed session first reports how much input it has received.
     if (this.#id === undefined) {
       this.#sendTypedAfter(0);
     }
@@ -219,7 +219,7 @@ export class ExecSession {
         this.#become({ phase: 'ended', code: frame.code });
         break;
       case 'err':
-        // The manager closes the socket then, and the shell is looked for again.
+        // After a transient error, the manager closes the socket and the session reconnects.
         if (this.#id === undefined || !PASSING.has(frame.code)) {
           const { code, message } = frame;
           const hasRun = this.#state.phase !== 'connecting' || this.#id !== undefined;
@@ -242,7 +242,7 @@ export class ExecSession {
       this.#seen = session.from;
     }
     this.#become({ phase: 'open', node, isBack });
-    // The window may have changed while the command was being started.
+    // The terminal may have been resized while the command was starting.
     this.#tell({ t: 'resize', ...this.#size });
     if (session !== undefined && isBack) {
       this.#sendTypedAfter(session.typed);
@@ -262,7 +262,7 @@ export class ExecSession {
     }
   }
 
-  /** Only what came by the present connection is acknowledged there. */
+  /** Only output from the current connection is acknowledged. */
   #shown(bytes: number, isCurrent: boolean): void {
     this.#replayBytes = Math.max(0, this.#replayBytes - bytes);
     this.#shownBytes += isCurrent ? bytes : 0;

@@ -27,7 +27,7 @@ const TOKENS = {
   black: '--muted',
 } as const satisfies Partial<Record<keyof ITheme, string>>;
 
-/** The colours of the page as they are now, for the terminal. */
+/** Builds the terminal theme from the page's current colours. */
 function terminalTheme(): ITheme {
   const style = getComputedStyle(document.documentElement);
   return Object.fromEntries(
@@ -42,7 +42,7 @@ export interface TerminalHandle {
   readonly size: () => { readonly cols: number; readonly rows: number };
   readonly clear: () => void;
   readonly focus: () => void;
-  /** Types a text, as from the keyboard. */
+  /** Inserts text as if pasted. */
   readonly paste: (text: string) => void;
 }
 
@@ -51,14 +51,14 @@ interface TerminalViewProps {
   readonly ref: Ref<TerminalHandle>;
   readonly onData: (text: string) => void;
   readonly onResize: (cols: number, rows: number) => void;
-  /** The person wants the focus out of the terminal (Ctrl Shift Escape). */
+  /** Called on Ctrl+Shift+Escape, to move the focus out of the terminal. */
   readonly onLeave: () => void;
-  /** Several lines were pasted into a program that would run each at once. */
+  /** Called for a multi-line paste without bracketed paste mode, where each line would run immediately. */
   readonly onPasteLines: (text: string) => void;
   readonly onReady: () => void;
 }
 
-/** A terminal in the console's colours. It knows nothing of what runs in it. */
+/** Shows an xterm.js terminal in the console's theme. It is independent of the exec session. */
 export function TerminalView({ label, ref, ...handlers }: TerminalViewProps) {
   const host = useRef<HTMLDivElement>(null);
   const terminal = useRef<Terminal>(undefined);
@@ -125,7 +125,7 @@ export function TerminalView({ label, ref, ...handlers }: TerminalViewProps) {
       view.dispose();
     };
   }, []);
-  // Apart from the above: a terminal that gets another name goes on.
+  // A separate effect, so that renaming does not recreate the terminal.
   useEffect(() => {
     terminal.current?.textarea?.setAttribute('aria-label', label);
   }, [label]);
@@ -134,7 +134,7 @@ export function TerminalView({ label, ref, ...handlers }: TerminalViewProps) {
       ref={host}
       data-terminal=""
       className="min-h-0 flex-1 overflow-hidden bg-bg px-4 py-2 sm:px-6 [&_.xterm]:h-full"
-      // What is typed here belongs to the program, not to the console's single keys.
+      // Keys typed in the terminal must not trigger the console's shortcuts.
       onKeyDown={(event) => {
         event.stopPropagation();
       }}

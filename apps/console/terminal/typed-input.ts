@@ -1,7 +1,7 @@
-/** What can be on its way to a program without having arrived; earlier input has long been taken. */
+/** An upper bound for input in flight. Older input has been delivered. */
 const KEPT_BYTES = 256 * 1024;
 
-/** The last input of a shell, by its place in all of it, so that what was lost on the way can be sent again. */
+/** Buffers a session's recent input by offset, so that it can be resent after a reconnect. */
 export class TypedInput {
   #parts: Uint8Array<ArrayBuffer>[] = [];
   #start = 0;
@@ -15,12 +15,12 @@ export class TypedInput {
     }
   }
 
-  /** What was typed so far follows this place: somebody else typed the rest. */
+  /** Sets the offset of the buffered input. Earlier input came from another window. */
   beginAt(place: number): void {
     this.#start = place;
   }
 
-  /** What the program has not got when so many bytes have arrived. */
+  /** Returns the input after `offset`, and discards the input before it. */
   after(arrived: number): readonly Uint8Array<ArrayBuffer>[] {
     this.#drop(Math.min(Math.max(0, arrived - this.#start), this.#bytes));
     return this.#parts;

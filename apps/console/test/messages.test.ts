@@ -41,7 +41,7 @@ function filesUnder(folder: string): string[] {
   });
 }
 
-/** Names of the arguments and tags of a message, whatever their formatting. */
+/** Returns the names of a message's arguments and tags, ignoring their formats. */
 function holesOf(text: string): string[] {
   const names = new Set<string>();
   let depth = 0;
@@ -61,7 +61,7 @@ function holesOf(text: string): string[] {
   return [...names].sort();
 }
 
-/** A brace after `one`, `other`, `=0` or a select key opens a text, not an argument. */
+/** A brace after `one`, `other`, `=0` or a select key opens a branch, not an argument. */
 function isArgument(text: string, at: number): boolean {
   return !/(?:=\d+|zero|one|two|few|many|other|startfirst|forced|rollback|continue)\s*$/.test(
     text.slice(0, at),
@@ -109,7 +109,7 @@ test('nothing in French is left in English', () => {
   expect(same).toEqual([]);
 });
 
-/** Keys that are put together at run time, by what they begin with. */
+/** Prefixes of keys that are built at run time. */
 const COMPUTED = [
   'containers.ask.',
   'containers.explain.',

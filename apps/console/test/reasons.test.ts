@@ -6,7 +6,7 @@ import { en } from '@skep/reasons/en';
 
 import { World } from './fake-manager/world.ts';
 
-/** What is said of a task that fits on no node, from what the managers' scheduler writes. */
+/** Runs the real scheduler and returns the explanation of an unschedulable task. */
 function refusalOf(task: Partial<ServiceSpec['task']>, more: Partial<ServiceSpec> = {}): string | undefined {
   const world = new World({ managers: 1, workers: 1, nowMs: 0 });
   world.createService({

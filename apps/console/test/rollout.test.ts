@@ -10,7 +10,7 @@ import { World } from './fake-manager/world.ts';
 
 const SECOND_NS = 1e9;
 
-/** Six tasks that run, and an update to another image that has just begun. */
+/** Starts six tasks, then begins an update to another image. */
 function rollOut(image: string, update: UpdateConfig = {}): World {
   const world = new World({ managers: 1, workers: 2, nowMs: 1_000_000 });
   const spec = {
@@ -26,7 +26,7 @@ function rollOut(image: string, update: UpdateConfig = {}): World {
   return world;
 }
 
-/** What the console would say now, from what the managers have written. */
+/** Returns the console's rollout report for the current cluster state. */
 function look(world: World): RolloutReport {
   const service = world.service('web');
   const report =
@@ -52,7 +52,7 @@ function leftMs({ wait }: RolloutReport): number {
   return wait.leftMs;
 }
 
-/** Lets time pass until something is so; half a minute is more than any of it takes. */
+/** Advances time until the condition holds, for at most 30 seconds. */
 function passUntil(world: World, isSo: () => boolean): void {
   for (let steps = 0; !isSo(); steps += 1) {
     if (steps > 600) {
@@ -130,7 +130,7 @@ describe('a rollout', () => {
   test('that the managers take back says so, with the task that made them do it', () => {
     const world = rollOut('crash/web:2', { failureAction: 'rollback' });
     passUntil(world, () => stateOf(world) !== 'updating');
-    // What failed is not told as back on the version before.
+    // The failed task does not count as rolled back.
     expect(look(world)).toMatchObject({ isAutomatic: true, isOver: false, done: 5 });
     world.pass(60_000);
     const report = look(world);

@@ -72,7 +72,7 @@ function luminance([red, green, blue]: Rgb): number {
   return 0.2126 * red + 0.7152 * green + 0.0722 * blue;
 }
 
-/** What a browser paints for `share` of a colour over another: it mixes the encoded values. */
+/** Alpha-blends one colour over another in gamma-encoded space, as browsers do. */
 function over([r, g, b]: Rgb, share: number, [r2, g2, b2]: Rgb): Rgb {
   const encode = (value: number) => (value <= 0.0031308 ? 12.92 * value : 1.055 * value ** (1 / 2.4) - 0.055);
   const decode = (value: number) => (value <= 0.04045 ? value / 12.92 : ((value + 0.055) / 1.055) ** 2.4);

@@ -2,25 +2,25 @@ import { isAlias, isMap, isNode, isScalar, isSeq, parseAllDocuments, type Node, 
 
 type YamlPath = readonly (string | number)[];
 
-/** Where in a document someone is typing. */
+/** The syntactic context of the cursor in a YAML document. */
 export interface Spot {
-  /** To the mapping of the key that is typed, or to the value. */
+  /** The path of the value, or of the mapping that contains the key. */
   readonly path: YamlPath;
   readonly kind: 'key' | 'value';
-  /** The keys that stand beside it already. */
+  /** The other keys of the mapping. */
   readonly beside: readonly string[];
-  /** A key with nothing beside it may become a single value as well. */
+  /** A key without siblings can also become a scalar. */
   readonly isAlone: boolean;
-  /** What a chosen text replaces. */
+  /** The range that a completion replaces. */
   readonly from: number;
   readonly to: number;
   readonly typed: string;
-  /** The colon after the key is there. */
+  /** A colon already follows the key. */
   readonly hasColon: boolean;
   readonly isFlow: boolean;
 }
 
-/** Stands for what is typed while the text around it is read; no text of people has it. */
+/** A private-use character that replaces the word at the cursor during parsing. */
 const MARK = '\uE000';
 
 function documentsOf(text: string): readonly Node[] {
@@ -30,7 +30,7 @@ function documentsOf(text: string): readonly Node[] {
 
 const textOf = (node: unknown): string | undefined => (isScalar(node) ? (node.source ?? '') : undefined);
 
-/** A node on the way to a place, and the steps to it. */
+/** A node and its path. */
 interface Visit {
   readonly node: Node;
   readonly path: YamlPath;
@@ -41,7 +41,7 @@ interface Found {
   readonly kind: Spot['kind'];
   readonly beside: readonly string[];
   readonly isFlow: boolean;
-  /** From the document down. */
+  /** The nodes from the document root down to the cursor. */
   readonly way: readonly Visit[];
 }
 
@@ -78,7 +78,7 @@ function firstOf<T, R>(items: readonly T[], find: (item: T, index: number) => R 
   return undefined;
 }
 
-/** Where the text with this anchor is used: `<<: *name` means the mapping that it stands in. */
+/** Returns the path where an anchor is used. For `<<: *name`, this is the enclosing mapping. */
 function placeOf(node: unknown, anchor: string, path: YamlPath): YamlPath | undefined {
   if (isAlias(node)) {
     return node.source === anchor ? path : undefined;
@@ -96,7 +96,7 @@ function placeOf(node: unknown, anchor: string, path: YamlPath): YamlPath | unde
     : undefined;
 }
 
-/** Below `x-...` a text means what it means where its anchor is used. */
+/** Resolves a path in an `x-` extension field to the path where its anchor is used. */
 function meaningOf({ path, way }: Found, root: Node): YamlPath {
   if (typeof path[0] !== 'string' || !path[0].startsWith('x-')) {
     return path;
@@ -110,8 +110,8 @@ function meaningOf({ path, way }: Found, root: Node): YamlPath {
 }
 
 /**
- * Where `offset` is in a text that is being typed, and so is hardly ever whole: what stands there is taken for a moment
- * as a key or value, and found again in what the parser makes of that. Undefined in comments and within longer texts.
+ * Returns the context at `offset`. Text being typed is rarely valid, so this replaces the current word with a marker
+ * and finds the marker in the parsed document. Returns `undefined` in comments and inside longer scalars.
  */
 export function spotAt(text: string, offset: number): Spot | undefined {
   const line = text.slice(text.lastIndexOf('\n', offset - 1) + 1, offset);
@@ -134,7 +134,7 @@ export function spotAt(text: string, offset: number): Spot | undefined {
   });
 }
 
-/** A key of the text, with the way to it. */
+/** A key's path and its range in the text. */
 export interface KeySpot {
   readonly path: YamlPath;
   readonly from: number;
@@ -158,12 +158,12 @@ function keysOfPair({ key, value }: Pair, path: YamlPath): readonly KeySpot[] {
   return [{ path: here, from: range[0], to: range[1] }, ...keysUnder(value, here)];
 }
 
-/** All keys of a text, in its order. */
+/** Returns all keys in document order. */
 export function keysIn(text: string): readonly KeySpot[] {
   return documentsOf(text).flatMap((root) => keysUnder(root, []));
 }
 
-/** The key that `offset` is on. */
+/** Returns the key at `offset`. */
 export function keySpotAt(text: string, offset: number): KeySpot | undefined {
   return keysIn(text).find(({ from, to }) => from <= offset && offset <= to);
 }
@@ -183,7 +183,7 @@ export interface OutlineItem {
   readonly from: number;
 }
 
-/** What a compose file declares, in its order. */
+/** Returns the objects that a compose file declares, in document order. */
 export function outlineOf(text: string): readonly OutlineItem[] {
   return keysIn(text).flatMap(({ path: [section, name], path, from }) =>
     path.length === 2 && SECTIONS.has(section)

@@ -11,7 +11,7 @@ import { SCREENS } from './screens.ts';
 
 test.use({ scenario: 'trouble', hasPast: true });
 
-/** What only this manager shows: troubles, and pages that are not there. */
+/** Screens of failing services and missing pages. */
 const TROUBLES = ['/service?name=shop_search', '/service?name=nowhere', '/nothing-here'];
 
 const WIDTHS = [1440, 390];
@@ -24,12 +24,12 @@ async function setTheme(page: Page, theme: Theme): Promise<void> {
   await expect(page.locator('html')).toHaveAttribute('data-theme', theme);
 }
 
-/** The application as Next shows it to tests. */
+/** The Next.js router, as exposed on `window`. */
 interface Application {
   readonly next: { readonly router: { readonly push: (path: string) => void } };
 }
 
-/** Goes on to a screen as links do: to load everything anew takes as long as to look at it. */
+/** Navigates on the client, because a full page load takes as long as the scan. */
 async function goOn(page: Page, path: string): Promise<void> {
   await Promise.all([
     page.waitForURL(({ pathname, search }) => `${pathname}${search}` === path, { timeout: 20_000 }),
@@ -45,7 +45,7 @@ async function closeDialog(page: Page): Promise<void> {
   await expect(page.getByRole('dialog')).toHaveCount(0);
 }
 
-/** Waits until the page has what it asked for. Where nobody answers, that it waits is what there is to see. */
+/** Waits for the skeletons to disappear. If a request never completes, the loading state is scanned instead. */
 async function filled(page: Page): Promise<void> {
   const awaited = page.locator('main .skeleton').first();
   await awaited.waitFor({ state: 'detached', timeout: 5_000 }).catch(() => undefined);
@@ -69,7 +69,7 @@ test('every page of the console is among the screens', () => {
     .filter((name) => name.endsWith('.html') && !/(^|\/)_?(404|not-found)\.html$/.test(name))
     .map((name) => `/${name.replace(/(^index)?\.html$/, '')}`);
   const seen = new Set(SCREENS.map((screen) => screen.replace(/\?.*/, '')));
-  // Who is not signed in sees these three; the last test below has them.
+  // The last test covers these three public pages.
   expect(built.filter((path) => !seen.has(path)).sort()).toEqual(['/login', '/setup', '/welcome']);
 });
 
@@ -173,7 +173,7 @@ test('axe finds nothing in the open dialogs, menus and entry pages', async ({
   await openLive(page, '/service?name=shop_web');
   await page.getByRole('button', { name: 'Scale', exact: true }).click();
   await page.getByRole('button', { name: 'Increase replicas' }).click();
-  // The plan comes after a quarter of a second: just when axe would begin.
+  // The plan arrives after 250 ms, which would race with the scan.
   await page
     .getByRole('dialog')
     .getByText(/tasks? starts?/)
