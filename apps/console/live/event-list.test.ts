@@ -22,7 +22,7 @@ function places({ items, hasMore }: EventList): readonly unknown[] {
   return [...items.map(({ logIndex }) => logIndex), hasMore];
 }
 
-test('new events come before those that are known, and older ones behind them', () => {
+test('prepends new events and appends older ones', () => {
   const first = withNewest(NO_EVENTS, page(9, 7));
   expect(places(first)).toEqual([9, 8, 7, true]);
   const whole = withOlder(first, page(6, 1));
@@ -32,20 +32,20 @@ test('new events come before those that are known, and older ones behind them', 
   expect(places(withOlder(first, page(7, 6)))).toEqual([9, 8, 7, 6, true]);
 });
 
-test('one entry of the log may have several', () => {
+test('orders several events of one log entry', () => {
   const [event] = page(9, 9).items;
   const second = { ...event!, id: '9.1', seq: 1 };
   const list = withNewest({ items: [event!], hasMore: false }, { items: [second, event!] });
   expect(list.items.map(({ id }) => id)).toEqual(['9.1', '9.0']);
 });
 
-test('where a page does not meet the list, the list begins anew: it has no gaps', () => {
+test('resets the list if a new page does not overlap it', () => {
   const list = withNewest(NO_EVENTS, page(9, 1));
   expect(places(withNewest(list, page(20, 18)))).toEqual([20, 19, 18, true]);
   expect(places(withNewest(list, { items: [] }))).toEqual([false]);
 });
 
-test('a list that is full lets its oldest go, and can ask for them again', () => {
+test('evicts the oldest events from a full list and reports that more exist', () => {
   const full = withNewest(NO_EVENTS, page(EVENTS_MAX, 1));
   const later = withNewest(full, page(EVENTS_MAX + 2, EVENTS_MAX));
   expect([later.items.length, later.items.at(-1)?.logIndex, later.hasMore]).toEqual([EVENTS_MAX, 3, true]);

@@ -32,7 +32,7 @@ function told(events: readonly EventRow[]): string[] {
   return foldEvents(events).map((fold) => `${fold.message} ×${String(fold.events.length)}`);
 }
 
-test('what fails in turns takes one line each, and leaves the rest to be seen', () => {
+test('groups interleaved repeats into one line each', () => {
   const loop = (minute: number) => [
     event(minute, 'web.1: exit code 1'),
     event(minute, 'api.1: no such image'),
@@ -44,7 +44,7 @@ test('what fails in turns takes one line each, and leaves the rest to be seen', 
   expect([web?.event, web?.events.at(-1)?.atMs]).toEqual([all[0], 6 * MINUTE_MS]);
 });
 
-test('another exit, another action and another node are other things', () => {
+test('separates events by exit code, action and node', () => {
   expect(
     told([
       event(3, 'web.1: exit code 1'),
@@ -62,12 +62,12 @@ test.each([
   ['times', 'silent since 21:45:03', 'silent since 21:44'],
   ['dates', 'ends 2026-12-21T21:45:03.123Z', 'ends 2026-12-20T01:02:03Z'],
   ['durations', 'no answer within 2m3s', 'no answer within 900 ms'],
-])('%s make no difference', (_, newer, older) => {
+])('ignores differences in %s', (_, newer, older) => {
   const of = { target: { kind: 'task', name: 'web' } };
   expect(told([event(2, newer, of), event(1, older, of)])).toEqual([`${newer} ×2`]);
 });
 
-test('failures before and after a change of the service are two stories', () => {
+test('separates failures before and after a service update', () => {
   const failed = (minute: number) => event(minute, 'web.1: exit code 1');
   const changed = (minute: number) => event(minute, 'ann changed web', service('web'));
   expect(told([failed(5), failed(4), changed(3), failed(2), changed(1), failed(0)])).toEqual([
@@ -79,18 +79,18 @@ test('failures before and after a change of the service are two stories', () => 
   expect(told([failed(5), event(4, 'ann changed api', service('api')), failed(3)])).toHaveLength(2);
 });
 
-test('what comes back after a long pause is told again, under a key of its own', () => {
+test('starts a new group with a new key after a long gap', () => {
   const folds = foldEvents([event(60, 'web.1: no'), event(50, 'web.1: no'), event(10, 'web.1: no')]);
   expect(folds.map(({ events }) => events.length)).toEqual([2, 1]);
   expect(new Set(folds.map(({ key }) => key)).size).toBe(2);
 });
 
-test('the key of a line stays while the thing goes on', () => {
+test("keeps a group's key when more events join it", () => {
   const before = [event(2, 'web.1: no'), event(1, 'web.2: no')];
   const keys = [before, [event(3, 'web.3: no'), ...before]].map((events) => foldEvents(events)[0]?.key);
   expect(keys[0]).toBe(keys[1]);
 });
 
-test('nothing becomes nothing', () => {
+test('returns no groups for no events', () => {
   expect(foldEvents([])).toEqual([]);
 });

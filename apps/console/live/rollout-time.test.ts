@@ -17,7 +17,7 @@ test.each([
   expect(leastRolloutMs(tasks, effectiveUpdateConfig(policy))).toBe(leastMs);
 });
 
-test('the services of a plan are updated side by side, and policies that change are left out', () => {
+test('takes the longest rollout of a plan, and ignores services whose update policy changes', () => {
   const service = (id: string, parallelism: number) => ({
     id,
     spec: {

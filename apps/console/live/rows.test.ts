@@ -11,7 +11,7 @@ const node = (id: string, state: NodeRow['status']['state'], name = 'h1'): NodeR
   status: { state, addr: '' },
 });
 
-test('of two nodes of one name each is found by its id, and the living one by the name', () => {
+test('finds nodes with the same name by ID, and prefers the ready one by name', () => {
   const nodes = [node('old', 'down'), node('new', 'ready'), node('else', 'ready', 'h2')];
   expect(findNode(nodes, 'h1', 'old')?.id).toBe('old');
   expect(findNode(nodes, 'h1', 'new')?.id).toBe('new');

@@ -18,7 +18,7 @@ const event = (target: EventRow['target'], message: string): EventRow => ({
 });
 const say = (said: EventRow) => sayEvent(said, (id) => (id === 'n5' ? 'worker-5' : undefined));
 
-test('a lost node is called by its name', () => {
+test("replaces a node ID with the node's name", () => {
   expect(say(event({ kind: 'node', id: 'n5' }, 'Node n5 is down: heartbeat failure'))).toMatchObject({
     message: 'Node worker-5 is down: heartbeat failure',
     target: { name: 'worker-5' },
@@ -27,7 +27,7 @@ test('a lost node is called by its name', () => {
   expect(say(gone)).toEqual(gone);
 });
 
-test('a rollout names its service, so that those of two services are two lines', () => {
+test('prefixes a rollout event with its service, so that services are not grouped together', () => {
   const said = ['web', 'api'].map((name) =>
     say(event({ kind: 'service', id: `${name}-id`, name }, 'update completed')),
   );
@@ -37,19 +37,19 @@ test('a rollout names its service, so that those of two services are two lines',
   ]);
 });
 
-test('what names its target already stays as it is', () => {
+test('leaves a message that already names its target unchanged', () => {
   const said = event({ kind: 'task', id: 't1', name: 'web' }, 'web.1: task: non-zero exit (1)');
   expect(say(said)).toEqual(said);
 });
 
-test('people are called by their names', () => {
+test('removes the user: prefix from principals', () => {
   const written = event({ kind: 'service', id: 's1', name: 'web' }, 'service web was created by user:ann');
   expect(say(written).message).toBe('service web was created by ann');
   const other = event({ kind: 'service', id: 's1', name: 'web' }, 'service web was removed by token:ci');
   expect(say(other).message).toBe('service web was removed by token:ci');
 });
 
-test('an event is told in the language of the reader, and an old one as it was written', () => {
+test('translates an event, and falls back to the message if it has no attributes', () => {
   const reader = { texts: fr, time: String };
   const written = event({ kind: 'service', id: 's1', name: 'web' }, 'service web was updated by user:ann');
   const old = { ...written, action: 'service.updated' };

@@ -75,7 +75,7 @@ function loaded(rows: Partial<Record<Topic, readonly Row[]>> = {}) {
 }
 
 describe('snapshot', () => {
-  test('is seen only when every topic is whole', () => {
+  test('becomes visible only when all topics are complete', () => {
     const { store, flush } = newStore();
     store.welcome(welcome(5));
     store.ingest(snap('nodes', 5, [{ id: 'a' }]));
@@ -90,7 +90,7 @@ describe('snapshot', () => {
     expect(store.resume).toEqual({ epoch: 'e', rev: 5 });
   });
 
-  test('awaits only the topics the person may see', () => {
+  test('waits only for the topics that the user may read', () => {
     const { store, flush } = newStore();
     store.welcome(welcome(5, false, ['node.read']));
     store.ingest(snap('nodes', 5, [{ id: 'a' }]));
@@ -99,7 +99,7 @@ describe('snapshot', () => {
     expect(topicsFor(['node.read'])).toEqual(['nodes']);
   });
 
-  test('comes in parts', () => {
+  test('can arrive in several parts', () => {
     const { store, flush } = loaded();
     store.welcome(welcome(11));
     store.ingest(snap('tasks', 11, [{ id: 'a' }], false));
@@ -123,7 +123,7 @@ describe('snapshot', () => {
     expect(store.rev).toBe(20);
   });
 
-  test('removes what is no longer there, even when it arrived in a delta not yet seen', () => {
+  test('removes absent rows, including rows from an uncommitted delta', () => {
     const { store, flush } = loaded();
     store.ingest(delta(10, 11, [['nodes', '+', 'x', { id: 'x' }]]));
     store.welcome(welcome(12));
@@ -134,7 +134,7 @@ describe('snapshot', () => {
     expect(store.list('nodes')).toEqual([]);
   });
 
-  test('that broke off leaves nothing behind', () => {
+  test('is discarded if interrupted', () => {
     const { store, flush } = loaded({ nodes: [{ id: 'a' }] });
     store.welcome(welcome(12));
     store.ingest(snap('nodes', 12, [{ id: 'b' }]));
@@ -148,14 +148,14 @@ describe('snapshot', () => {
 });
 
 describe('delta', () => {
-  test('is refused when it does not follow', () => {
+  test('triggers a resync after a revision gap', () => {
     const { store } = loaded();
     expect(store.ingest(delta(11, 12, []))).toBe('resync');
     expect(store.ingest(delta(10, 12, []))).toBe('applied');
     expect(store.resume?.rev).toBe(12);
   });
 
-  test('becomes visible whole and at once', () => {
+  test('becomes visible atomically', () => {
     const { store, flush } = loaded();
     store.ingest(
       delta(10, 11, [
@@ -169,7 +169,7 @@ describe('delta', () => {
     expect(store.indexed('byService', 's')).toHaveLength(1);
   });
 
-  test('replaces only the columns it names, and null removes one', () => {
+  test('updates only the listed columns, and null removes a column', () => {
     const { store, flush } = loaded({ nodes: [{ id: 'a', name: 'one', manager: { leader: true } }] });
     store.ingest(delta(10, 11, [['nodes', '~', 'a', { manager: null }]]));
     flush();
@@ -185,7 +185,7 @@ describe('delta', () => {
     expect(store.indexed('byService', 'b')).toHaveLength(1);
   });
 
-  test('wakes the keys it touches and no others', () => {
+  test('notifies only the subscribers of changed keys', () => {
     const { store, flush } = loaded({ nodes: [{ id: 'a' }, { id: 'b' }] });
     const woken: string[] = [];
     for (const key of ['nodes', 'nodes/a', 'nodes/b', 'services', 'rev']) {
@@ -197,7 +197,7 @@ describe('delta', () => {
   });
 });
 
-test('a mark moves the resume point', () => {
+test('a mark advances the resume point', () => {
   const { store } = loaded();
   expect(store.mark(15)).toBe('applied');
   expect(store.resume?.rev).toBe(15);
@@ -213,7 +213,7 @@ type Change = {
   readonly service: number;
 };
 
-test('whatever is lost, cut off or resumed, the client ends where the manager is', () => {
+test("converges on the manager's state after any loss, interruption or resume", () => {
   const change = fc.record({
     kind: fc.constantFrom<Change['kind']>('+', '~', '-'),
     id: fc.nat(5),

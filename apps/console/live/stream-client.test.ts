@@ -108,7 +108,7 @@ beforeEach(() => {
 });
 
 describe('the first connection', () => {
-  test('says hello without a resume point, and is live when the snapshot is whole', () => {
+  test('sends hello without a resume point, and is live after the complete snapshot', () => {
     bench.client.start();
     expect(bench.client.connection.freshness).toBe('connecting');
     bench.welcome(7);
@@ -126,7 +126,7 @@ describe('when the manager dies', () => {
     bench.socket.handlers.onClose();
   });
 
-  test('nothing is said for three seconds, then reconnecting, then offline', () => {
+  test('stays live for three seconds, then reports reconnecting, then offline', () => {
     expect(bench.client.connection.freshness).toBe('live');
     bench.pass(RECONNECTING_AFTER_MS);
     expect(bench.client.connection.freshness).toBe('reconnecting');
@@ -134,7 +134,7 @@ describe('when the manager dies', () => {
     expect(bench.client.connection.freshness).toBe('offline');
   });
 
-  test('it resumes from the last revision, on whichever manager answers', () => {
+  test('resumes from the last revision', () => {
     bench.pass(300);
     expect(bench.sockets).toHaveLength(2);
     bench.welcome(9, true);
@@ -142,7 +142,7 @@ describe('when the manager dies', () => {
     expect(bench.client.connection.freshness).toBe('live');
   });
 
-  test('waits twice as long after each failure, up to eight seconds', () => {
+  test('retries with exponential backoff up to eight seconds', () => {
     const gaps: number[] = [];
     let before = bench.nowMs;
     for (let attempt = 0; attempt < 8; attempt += 1) {
@@ -157,13 +157,13 @@ describe('when the manager dies', () => {
     expect(gaps).toEqual([250, 500, 1_000, 2_000, 4_000, 8_000, 8_000, 8_000]);
   });
 
-  test('tries at once when the network or the reader comes back', () => {
+  test('reconnects immediately on wake', () => {
     bench.client.wake();
     expect(bench.sockets).toHaveLength(2);
   });
 });
 
-test('a socket that falls silent is given up', () => {
+test('closes a silent socket and reconnects', () => {
   bench.client.start();
   bench.welcome(7);
   bench.pass(SILENCE_MS + 2_000);
@@ -171,7 +171,7 @@ test('a socket that falls silent is given up', () => {
   expect(bench.sockets.length).toBeGreaterThan(1);
 });
 
-test('a delta that does not follow makes it ask again on the same socket', () => {
+test('resyncs on the same socket after a revision gap', () => {
   bench.client.start();
   bench.welcome(7);
   bench.receive({ t: 'delta', prev: 8, rev: 9, ts: 0, ops: [] });
@@ -181,7 +181,7 @@ test('a delta that does not follow makes it ask again on the same socket', () =>
   expect(bench.store.resume?.rev).toBe(7);
 });
 
-test('lost quorum is remembered from when it was lost', () => {
+test('keeps the time at which quorum was first lost', () => {
   bench.client.start();
   bench.welcome(7);
   const health = { t: 'health', quorum: false, leader: null, lagMs: 0, deps: { db: 'ok' }, managers: [] };
@@ -194,7 +194,7 @@ test('lost quorum is remembered from when it was lost', () => {
   expect(bench.client.connection.quorumLostAtMs).toBeUndefined();
 });
 
-test('a manager that says goodbye names the others and when to come back', () => {
+test('takes the manager list and the retry delay from a bye frame', () => {
   bench.client.start();
   bench.welcome(7);
   const other = { id: 'm2', name: 'm2', url: 'https://m2:8377', reachable: true, leader: true };
@@ -206,7 +206,7 @@ test('a manager that says goodbye names the others and when to come back', () =>
   expect(bench.sockets).toHaveLength(2);
 });
 
-test('stopping ends everything', () => {
+test('stop closes the socket and clears all timers', () => {
   bench.client.start();
   bench.welcome(7);
   bench.client.stop();

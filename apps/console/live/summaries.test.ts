@@ -38,7 +38,7 @@ const factsOf = (own: Own, nodes: readonly NodeRow[] = []) => ({
   nodes,
 });
 
-test('what is said of a service stays the same object until something of it changes', () => {
+test("keeps a summary's identity until its service changes", () => {
   const own = { a: [task('a', 'running')], b: [task('b', 'running')] };
   const before = summariesOf(factsOf(own), 100_000);
   expect(before.map(({ summary }) => summary.healthy)).toEqual([1, 1]);
@@ -53,7 +53,7 @@ test('what is said of a service stays the same object until something of it chan
   expect(without[1]?.summary.healthy).toBe(0);
 });
 
-test('time changes what is said of services that are not well, and of no others', () => {
+test('recomputes only unhealthy services as time passes', () => {
   const own = { a: [task('a', 'starting')], b: [task('b', 'running')] };
   const before = summariesOf(factsOf(own), 100_000);
   const later = summariesOf(factsOf(own), 105_000);
@@ -62,7 +62,7 @@ test('time changes what is said of services that are not well, and of no others'
   expect(later[1]).toBe(before[1]);
 });
 
-test('a node changes what is said of the services that have tasks on it', () => {
+test('recomputes the services that have tasks on a changed node', () => {
   const node = (id: string, state = 'ready') => ({ id, status: { state } }) as unknown as NodeRow;
   const own = {
     a: [{ ...task('a', 'running'), nodeId: 'n1' }],
@@ -77,14 +77,14 @@ test('a node changes what is said of the services that have tasks on it', () => 
   expect(last[1]).toBe(after[1]);
 });
 
-test('the list is the same one while nothing in it changes', () => {
+test("keeps the list's identity while no summary changes", () => {
   const own = { a: [task('a', 'running')], b: [task('b', 'running')] };
   const before = summariesOf(factsOf(own), 100_000);
   expect(summariesOf(factsOf(own), 105_000)).toBe(before);
   expect(summariesOf(factsOf({ ...own, a: [task('a', 'running')] }), 105_000)).not.toBe(before);
 });
 
-test('nodes are looked up by the same function until one of them changes', () => {
+test("keeps the lookup function's identity until a node changes", () => {
   const nodes = [{ id: 'n' } as unknown as NodeRow];
   expect(nodeLookup(nodes)).toBe(nodeLookup(nodes));
   expect(nodeLookup([...nodes])).not.toBe(nodeLookup(nodes));

@@ -15,7 +15,7 @@ const node = (part: Partial<NodeUsage>): NodeUsage => ({
 });
 const usage = { atMs: 1, intervalMs: 10_000, cpusUsed: 1.5, memoryUsedBytes: 100 };
 
-test('the cluster uses what its nodes use, unless one that runs has not told', () => {
+test('sums node usage, unless a ready node has not reported', () => {
   expect(usedOfAll([node({ usage }), node({ usage }), node({ state: 'down' })])).toEqual({
     nanoCpus: 3e9,
     memoryBytes: 200,
@@ -24,7 +24,7 @@ test('the cluster uses what its nodes use, unless one that runs has not told', (
   expect(usedOfAll([])).toEqual({ nanoCpus: undefined, memoryBytes: undefined });
 });
 
-test('a bar is as long as the limit; without one it has room for use and reservation', () => {
+test('scales a bar to the limit, or else to fit usage and reservation', () => {
   expect(barOf({ used: 50, reserved: 25, limit: 100 })).toEqual({ share: 0.5, mark: 0.25 });
   expect(barOf({ used: undefined, reserved: undefined, limit: 100 })).toEqual({
     share: undefined,

@@ -14,7 +14,7 @@ const task = (index: number, service: string, slot: number, node = 'worker-1'): 
   1,
 ];
 
-test('tasks are told by the shortest name that tells them apart', () => {
+test('labels tasks with the shortest unambiguous name', () => {
   expect(
     namesOf([
       task(0, 'shop_web', 1),
@@ -25,20 +25,20 @@ test('tasks are told by the shortest name that tells them apart', () => {
   ).toEqual(['shop_web.1', 'blog_web.1', 'api.2', 'proxy@worker-1']);
 });
 
-test('names have the room that the longest needs, within bounds', () => {
+test('sizes the name column to the longest name, within bounds', () => {
   expect(roomOf([])).toBe(13);
   expect(roomOf(['web.1', 'proxy@manager-1'])).toBe(15);
   expect(roomOf(['web.1', `proxy@${'n'.repeat(63)}`])).toBe(32);
 });
 
-test('a hidden name hides all attempts of its place, and ended ones go by themselves', () => {
+test('hides all tasks of a hidden slot, and ended tasks', () => {
   const names = ['web.1', 'web.2', 'web.1'];
   const choice = { ...FIRST_CHOICE, hiddenNames: ['web.1', 'gone.4'] };
   expect(filterOf(choice, names).hiddenTasks).toEqual([0, 2]);
   expect(filterOf(FIRST_CHOICE, names, new Set([1])).hiddenTasks).toEqual([1]);
 });
 
-test('the address tells the whole view, and gives it back', () => {
+test('round-trips the settings through the URL', () => {
   const choices = fc.record({
     pattern: fc.string(),
     isRegex: fc.boolean(),
@@ -60,7 +60,7 @@ test('the address tells the whole view, and gives it back', () => {
   expect(Object.values(queryOf(FIRST_CHOICE)).join('')).toBe('');
 });
 
-test('what makes no sense in an address is as if it were not there', () => {
+test('ignores invalid URL parameters', () => {
   expect(choiceOf(new URLSearchParams('hide=X,,E&from=yesterday&to=2026-01-01'))).toEqual({
     ...FIRST_CHOICE,
     hiddenLevels: ['E'],

@@ -5,7 +5,7 @@ import { LevelCounts, cutOf, edgesOf, moveEdge, type Histogram } from './histogr
 
 const at = (ms: number) => `${String(ms)}000000`;
 
-test('lines are counted by level; those without one count as information', () => {
+test('counts lines by level, and lines without a level as info', () => {
   const counts = new LevelCounts();
   counts.add({ tsNs: at(10_100), level: 'E' });
   counts.add({ tsNs: at(10_900), level: null });
@@ -24,7 +24,7 @@ test('lines are counted by level; those without one count as information', () =>
   expect(counts.toHistogram()).toBeUndefined();
 });
 
-test('however long the time, there are at most 60 bars, and no line is lost', () => {
+test('counts every line in at most 60 bars for any time span', () => {
   fc.assert(
     fc.property(
       fc.array(fc.integer({ min: 1, max: 400 * 86_400 }), { minLength: 1, maxLength: 200 }),
@@ -48,7 +48,7 @@ const TEN: Histogram = {
   bars: Array.from({ length: 10 }, () => [0, 0, 1, 0]),
 };
 
-test('a part of the time is told by edges, and back', () => {
+test('converts between a time range and bar edges', () => {
   expect(edgesOf(TEN, undefined)).toEqual([0, 10]);
   expect(cutOf(TEN, [0, 10])).toBeUndefined();
   expect(cutOf(TEN, [5, 2])).toEqual({ fromMs: 62_000, toMs: 65_000 });
@@ -64,6 +64,6 @@ test.each([
   [[2, 5], 1, 'PageDown', [2, 3]],
   [[2, 5], 1, 'ArrowUp', [2, 6]],
   [[2, 5], 1, 'a', undefined],
-] as const)('of %j, edge %i moves by %s to %j', (edges, which, key, wanted) => {
+] as const)('in %j, moves edge %i on %s to %j', (edges, which, key, wanted) => {
   expect(moveEdge(edges, which, key, 10)).toEqual(wanted);
 });

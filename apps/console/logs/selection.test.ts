@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { hasMore } from './selection.ts';
 
-test('only what was not named before is more', () => {
+test('detects only added names', () => {
   const before = { services: ['a', 'b'], nodes: ['n'] };
   expect(hasMore(before, before)).toBe(false);
   expect(hasMore({ services: ['b'] }, before)).toBe(false);

@@ -6,7 +6,7 @@ import { TaskNumbers } from './task-numbers.ts';
 
 const task = (index: number, id: string): LogsTask => [index, id, 'web', 1, 'worker-1', 1];
 
-test('a task keeps its number when the next connection calls it otherwise', () => {
+test("keeps a task's index when the next connection numbers it differently", () => {
   const numbers = new TaskNumbers();
   expect(numbers.add([task(0, 'a'), task(1, 'b')])).toEqual([task(0, 'a'), task(1, 'b')]);
   numbers.connected();

@@ -23,14 +23,14 @@ test.each([
   ['invalid_argument', true],
   ['unavailable', false],
   ['resource_exhausted', false],
-])('a refusal as %s lasts: %s', (code, isLasting) => {
+])('the error %s is permanent: %s', (code, isLasting) => {
   const troubles = connected();
   expect(troubles.isLasting).toBe(false);
   troubles.refuse({ code, message: 'no' });
   expect(troubles.isLasting).toBe(isLasting);
 });
 
-test('one source that is refused beside others that are read is no reason to stop', () => {
+test('an error for one source is not permanent while others deliver lines', () => {
   const troubles = connected();
   troubles.refuse({ code: 'not_found', message: 'no service b' });
   troubles.serve();
@@ -40,7 +40,7 @@ test('one source that is refused beside others that are read is no reason to sto
   expect(troubles.isLasting).toBe(false);
 });
 
-test('a warning stays while the next connection is tried, and goes when it works', () => {
+test('keeps a warning during a reconnect, and clears it when the connection is healthy', () => {
   const troubles = connected();
   troubles.refuse({ code: 'unavailable', message: 'no leader' });
   troubles.note(lost(1), 0);
@@ -54,7 +54,7 @@ test('a warning stays while the next connection is tried, and goes when it works
   expect(troubles.notes).toEqual([skipped, lost(2)]);
 });
 
-test('a task that writes again can be read again; its last lines may come after it was lost', () => {
+test('clears the unreachable state on a new line, but not on a late one', () => {
   const troubles = connected();
   troubles.note(lost(1), 10_000);
   expect(troubles.hear(1, 10_250)).toBe(false);

@@ -29,7 +29,7 @@ describe('ring', () => {
     );
   });
 
-  test('is bounded by size too, but always keeps one line', () => {
+  test('is also bounded by size, but always keeps one line', () => {
     const ring = new LogRing({ lines: 1_000, bytes: 1_000 });
     for (let index = 0; index < 50; index += 1) {
       ring.push(line('x'.repeat(100)));
@@ -39,7 +39,7 @@ describe('ring', () => {
     expect(ring.size).toBe(1);
   });
 
-  test('forgets its beginning without losing its place over many turns', () => {
+  test('keeps sequence numbers correct across compactions', () => {
     const ring = new LogRing({ lines: 10, bytes: 1_000_000 });
     for (let index = 0; index < 20_000; index += 1) {
       ring.push(line(String(index)));
@@ -70,13 +70,13 @@ describe('matcher', () => {
     expect(matches({ hiddenTasks: [2] }, line('x', { task: 2 }))).toBe(false);
   });
 
-  test('tells what is wrong with a pattern', () => {
+  test('reports an invalid pattern', () => {
     expect(matches({ pattern: '(', isRegex: true }, line('x'))).toMatch(/unterminated/i);
   });
 });
 
 describe('view', () => {
-  test('shows what the filter lets through, before and after it is set', () => {
+  test('filters lines added before and after the filter is set', () => {
     fc.assert(
       fc.property(fc.array(fc.constantFrom('a', 'b', 'ab'), { maxLength: 60 }), fc.nat(60), (texts, at) => {
         const view = new LogView({ lines: 20, bytes: 1_000_000 });
@@ -94,7 +94,7 @@ describe('view', () => {
     );
   });
 
-  test('a bad pattern changes nothing', () => {
+  test('keeps the filter after an invalid pattern', () => {
     const view = new LogView();
     view.push(line('a'));
     expect(view.setFilter({ ...NO_FILTER, pattern: '(', isRegex: true })).toBeTypeOf('string');
@@ -109,7 +109,7 @@ describe('view', () => {
   });
 });
 
-describe('what the pattern finds', () => {
+describe('match highlighting', () => {
   const view = new LogView();
   view.push(line('\u001b[31mrefused\u001b[0m and Refused again'));
   const marks = (filter: Partial<typeof NO_FILTER>) => {
@@ -117,7 +117,7 @@ describe('what the pattern finds', () => {
     return view.slice(0, 1)[0]?.marks;
   };
 
-  test('is marked in the text as it is read, without its escapes', () => {
+  test('uses offsets in the text without escape sequences', () => {
     expect(marks({ pattern: 'refused' })).toEqual([0, 7, 12, 19]);
     expect(marks({ pattern: 'refused', isCaseSensitive: true })).toEqual([0, 7]);
     expect(marks({ pattern: 'x*', isRegex: true })).toBeUndefined();
@@ -125,7 +125,7 @@ describe('what the pattern finds', () => {
   });
 });
 
-test('a part of the time hides the lines outside it, and leaves the histogram whole', () => {
+test('a time range filters the lines but not the histogram', () => {
   const view = new LogView();
   for (let second = 0; second < 10; second += 1) {
     view.push(line(`line ${String(second)}`, { tsNs: `${String(1_000 * (100 + second))}000000` }));
@@ -137,7 +137,7 @@ test('a part of the time hides the lines outside it, and leaves the histogram wh
   expect(view.histogram()?.bars).toHaveLength(11);
 });
 
-test('the histogram forgets what the ring has dropped', () => {
+test('the histogram drops evicted lines', () => {
   const view = new LogView({ lines: 3, bytes: 1_000_000 });
   for (let second = 0; second < 10; second += 1) {
     view.push(line('x', { tsNs: `${String(1_000 * (100 + second))}000000` }));
@@ -146,7 +146,7 @@ test('the histogram forgets what the ring has dropped', () => {
   expect(view.histogram()?.bars).toHaveLength(3);
 });
 
-test('times in nanoseconds keep their milliseconds', () => {
+test('converts nanosecond timestamps to milliseconds', () => {
   expect(millisecondsOf('1700000000123456789')).toBe(1_700_000_000_123);
   expect(isoTime('1700000000123456789')).toBe('2023-11-14T22:13:20.123Z');
   expect(isoTime('')).toBe('');

@@ -40,8 +40,8 @@ const started = (place: { from: number; to: number; typed: number }) =>
 const text = (sent: readonly (string | Uint8Array)[]) =>
   sent.filter((each) => typeof each === 'string').map((each) => JSON.parse(each) as Record<string, unknown>);
 
-describe('a shell over the exec socket', () => {
-  test('starts the first shell of the container unless a command is named', () => {
+describe('ExecSession', () => {
+  test("starts the container's default shell unless a command is given", () => {
     const shell = open();
     shell.server.onOpen();
     expect(text(shell.sent)).toEqual([
@@ -52,7 +52,7 @@ describe('a shell over the exec socket', () => {
     expect(text(named.sent)[0]).toMatchObject({ t: 'start', cmd: ['top', '-b'] });
   });
 
-  test('what is typed goes as bytes; what came before the socket was open follows the start, once', () => {
+  test('sends input as bytes, and sends early input once after the start frame', () => {
     const { session, sent, server } = open();
     session.type('ear');
     session.type('ly');
@@ -65,7 +65,7 @@ describe('a shell over the exec socket', () => {
     expect(sent.filter((each) => typeof each !== 'string')).toEqual(typed);
   });
 
-  test('a refusal before it runs and an end by the manager afterwards are told apart', () => {
+  test('distinguishes an error before the start from an error afterwards', () => {
     const refusal = '{"t":"err","code":"unauthenticated","message":"the session has ended"}';
     const refused = open();
     refused.server.onOpen();
@@ -79,7 +79,7 @@ describe('a shell over the exec socket', () => {
     expect(stopped.states.at(-1)).toMatchObject({ phase: 'stopped', code: 'unauthenticated' });
   });
 
-  test('a window that changed while the command started is told afterwards', () => {
+  test('sends a resize that happened during the start', () => {
     const { session, sent, states, server } = open();
     server.onOpen();
     session.resize(120, 40);
@@ -93,7 +93,7 @@ describe('a shell over the exec socket', () => {
     expect(states).toEqual([{ phase: 'open', node: 'worker-1', isBack: false }]);
   });
 
-  test('output is acknowledged when it is on the screen, not when it arrives', () => {
+  test('acknowledges output after it is rendered, not on arrival', () => {
     const { sent, pending, server } = open();
     server.onOpen();
     server.onBytes(new Uint8Array(40_000));
@@ -105,7 +105,7 @@ describe('a shell over the exec socket', () => {
     expect(text(sent).slice(1)).toEqual([{ t: 'ack', bytes: 80_000 }]);
   });
 
-  test('the end is told once: an exit is not followed by a loss, a refusal keeps its reason', () => {
+  test('keeps the first final state when the socket closes afterwards', () => {
     const ended = open();
     ended.server.onOpen();
     ended.server.onText('{"t":"started","taskId":"t1","node":"worker-1"}');
@@ -124,7 +124,7 @@ describe('a shell over the exec socket', () => {
     expect(lost.states).toEqual([{ phase: 'lost' }]);
   });
 
-  test('comes back after a loss: nothing printed is missed, nothing typed is lost or sent twice', () => {
+  test('resumes after a lost connection without losing output or duplicating input', () => {
     const { session, sent, states, server, retry } = open();
     server.onOpen();
     server.onText(started({ from: 0, to: 0, typed: 0 }));
@@ -151,7 +151,7 @@ describe('a shell over the exec socket', () => {
     expect(states.at(-1)).toEqual({ phase: 'open', node: 'worker-1', isBack: true });
   });
 
-  test('a manager that is away is asked again; a shell that has ended is not', () => {
+  test('retries while the manager is unavailable, but not after the shell has ended', () => {
     const { states, server, retry } = open();
     server.onOpen();
     server.onText(started({ from: 0, to: 0, typed: 0 }));
@@ -165,7 +165,7 @@ describe('a shell over the exec socket', () => {
     expect(states.at(-1)).toMatchObject({ phase: 'stopped', code: 'not_found' });
   });
 
-  test('after two minutes it is lost', () => {
+  test('gives up after two minutes of retries', () => {
     let passedMs = 0;
     let tries = 0;
     for (let next = retryDelayMs(0); next !== undefined; next = retryDelayMs(tries)) {
@@ -176,7 +176,7 @@ describe('a shell over the exec socket', () => {
     expect(passedMs).toBeLessThan(125_000);
   });
 
-  test('a new window draws the old output, and does not answer again what programs asked in it', () => {
+  test('replays output in a new window without responding to old terminal queries', () => {
     const { session, sent, pending, server } = open([], 's1');
     server.onOpen();
     expect(text(sent)[0]).toMatchObject({ resume: { session: 's1', seen: 0 } });
@@ -191,7 +191,7 @@ describe('a shell over the exec socket', () => {
     expect(sent.some((each) => typeof each !== 'string')).toBe(true);
   });
 
-  test('the end of a kept shell is asked for, and its code awaited', () => {
+  test('requests the end of a resumable session and waits for the exit code', () => {
     const { session, sent, states, server } = open();
     server.onOpen();
     server.onText(started({ from: 0, to: 0, typed: 0 }));

@@ -5,7 +5,7 @@ import { TypedInput } from './typed-input.ts';
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (parts: readonly Uint8Array[]) => parts.map((part) => new TextDecoder().decode(part)).join('');
 
-test('only what has not arrived is sent again', () => {
+test('resends only the input after the received offset', () => {
   const typed = new TypedInput();
   typed.add(bytes('abc'));
   typed.add(bytes('def'));
@@ -15,7 +15,7 @@ test('only what has not arrived is sent again', () => {
   expect(text(typed.after(7))).toBe('');
 });
 
-test('a new window goes on where another has stopped typing', () => {
+test('continues at the offset of a previous window', () => {
   const typed = new TypedInput();
   typed.add(bytes('x'));
   typed.beginAt(100);

@@ -40,7 +40,7 @@ async function ask(client: Client) {
   return { ...answers, spec };
 }
 
-test('the history in memory answers as the one in PostgreSQL', { timeout: 120_000 }, async () => {
+test('the in-memory history returns the same responses as PostgreSQL', { timeout: 120_000 }, async () => {
   const scenario = SCENARIOS['trouble']!;
   const world = new World({ ...scenario, nowMs: Date.now() - scenario.ageMs });
   const manager = world.cluster.first;

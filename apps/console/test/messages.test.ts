@@ -85,7 +85,7 @@ test('each message has the same arguments in both languages', () => {
   expect(unequal.map(([key]) => key)).toEqual([]);
 });
 
-test('apostrophes are typographic: straight ones quote in ICU messages', () => {
+test('uses typographic apostrophes, because straight ones are ICU escapes', () => {
   const straight = [...english, ...french].filter(([, text]) => text.includes("'")).map(([key]) => key);
   expect(straight).toEqual([]);
 });
@@ -95,14 +95,14 @@ test('French punctuation is preceded by a narrow no-break space', () => {
   expect(loose).toEqual([]);
 });
 
-test('no French word that "administrateur" would shorten stands before a role', () => {
+test('no French word that elides before a vowel precedes a role name', () => {
   const stiff = [...french]
     .filter(([, text]) => /(?<!\p{L})(?:[dl]e|la|que) \{role\}/u.test(text))
     .map(([key]) => key);
   expect(stiff).toEqual([]);
 });
 
-test('nothing in French is left in English', () => {
+test('no French message is untranslated', () => {
   const same = [...english].filter(
     ([key, text]) => french.get(key) === text && /\b(the|and|of|is|to)\b/.test(text),
   );
@@ -185,7 +185,7 @@ test('every message is used', () => {
   expect(unused).toEqual([]);
 });
 
-test('no text stands in the sources: all of it is in the messages', () => {
+test('the sources contain no hard-coded text', () => {
   const loud: string[] = [];
   for (const path of FOLDERS.flatMap((folder) => filesUnder(join(ROOT, folder)))) {
     if (!path.endsWith('.tsx') || path.includes('.test.')) {
@@ -202,7 +202,7 @@ test('no text stands in the sources: all of it is in the messages', () => {
   expect(loud).toEqual([]);
 });
 
-test('a value in an empty field is said to be an example', () => {
+test('no placeholder is a string literal', () => {
   const literal = sources.flatMap((source) => source.match(/placeholder(?:=\{?|: )["'`][^"'`]*/g) ?? []);
   expect(literal).toEqual([]);
 });

@@ -58,6 +58,6 @@ test.each<[string, string | undefined, string]>([
     ),
     'Port 80 is already used by web.',
   ],
-])('a task that fits nowhere for its %s has a sentence', (_name, said, sentence) => {
+])('explains a task that is unschedulable because of its %s', (_name, said, sentence) => {
   expect(said).toBe(sentence);
 });

@@ -65,7 +65,7 @@ function passUntil(world: World, isSo: () => boolean): void {
 const stateOf = (world: World) => world.service('web')?.updateStatus?.state;
 
 describe('a rollout', () => {
-  test('begins with the first batch on its way, and nothing done', () => {
+  test('starts with the first batch in progress and no task done', () => {
     const world = rollOut('web:2', { parallelism: 2 });
     passUntil(world, () => look(world).fresh.length > 0);
     const report = look(world);
@@ -81,7 +81,7 @@ describe('a rollout', () => {
       'watching',
       { parallelism: 2, order: 'start-first', delayNs: SECOND_NS, monitorNs: 10 * SECOND_NS },
     ],
-  ])('that waits for %s goes on when it is said to', (_what, kind, policy) => {
+  ])('that waits for %s continues at the reported time', (_what, kind, policy) => {
     const world = rollOut('web:2', policy);
     world.pass(4_000);
     const before = look(world);
@@ -93,7 +93,7 @@ describe('a rollout', () => {
     expect(look(world).batch).toEqual({ at: 2, of: 3 });
   });
 
-  test('ends when the last tasks have been watched for as long as is said, and no sooner than was said', () => {
+  test('completes after the reported monitor period, and not before the estimated minimum', () => {
     const world = rollOut('web:2', { parallelism: 3, delayNs: 6 * SECOND_NS, monitorNs: 8 * SECOND_NS });
     world.pass(4_000);
     const leastEndMs = world.nowMs + (look(world).leastLeftMs ?? 0);
@@ -109,7 +109,7 @@ describe('a rollout', () => {
     expect(look(world).wait).toBeUndefined();
   });
 
-  test('says by whom it was paused', () => {
+  test('reports who paused it', () => {
     const world = rollOut('web:2');
     world.changeInBatches((tx) => {
       pauseRollout(tx, { service: 'web', by: 'user:ada' });
@@ -117,7 +117,7 @@ describe('a rollout', () => {
     expect(look(world).wait).toEqual({ kind: 'paused', by: 'ada' });
   });
 
-  test('that fails says where first, and how many may', () => {
+  test('that fails reports the first failure and the number of tolerated failures', () => {
     const world = rollOut('crash/web:2', { maxFailurePerMille: 200 });
     world.pass(60_000);
     expect(stateOf(world)).toBe('paused');
@@ -127,7 +127,7 @@ describe('a rollout', () => {
     expect(report.cause).toBeUndefined();
   });
 
-  test('that the managers take back says so, with the task that made them do it', () => {
+  test('that rolls back automatically reports the task that caused it', () => {
     const world = rollOut('crash/web:2', { failureAction: 'rollback' });
     passUntil(world, () => stateOf(world) !== 'updating');
     // The failed task does not count as rolled back.
@@ -154,7 +154,7 @@ test('a rollout names the dependency that it waits for', () => {
   expect(report).toMatchObject({ wait: { kind: 'blocked', service: 'db' }, leastLeftMs: undefined });
 });
 
-test('a one-shot task that exits with 0 is no failure of its rollout', () => {
+test('a one-shot task that exits with 0 does not fail its rollout', () => {
   const world = rollOut('web:2');
   const web = world.service('web')!;
   const service = {

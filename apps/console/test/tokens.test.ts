@@ -18,7 +18,7 @@ const sources = ['app', 'features', 'components', 'navigation', 'ui', 'edit', 't
   .flatMap((folder) => filesUnder(join(ROOT, folder)))
   .filter((path) => /\.(tsx?|css)$/.test(path) && !path.endsWith('tokens.css') && !path.includes('.test.'));
 
-test('colours are named only in tokens.css', () => {
+test('colour literals appear only in tokens.css', () => {
   const named = sources.flatMap((path) =>
     [
       ...readFileSync(path, 'utf8').matchAll(/#[0-9a-f]{3,8}\b(?=['";\s)])|\b(?:rgb|hsl|oklch)a?\((?!var)/gi),
@@ -27,7 +27,7 @@ test('colours are named only in tokens.css', () => {
   expect(named.filter((each) => !each.includes('oklch('))).toEqual([]);
 });
 
-test('zod never enters the bundle: the contract and the model give types only', () => {
+test('zod stays out of the bundle: only types are imported from the contract and the model', () => {
   const loud = [
     'app',
     'features',
@@ -112,7 +112,7 @@ describe.each([...themes()])('theme %s', (_name, tokens) => {
       }
     },
   );
-  test('lines of logs are legible, errors on their red ground too', () => {
+  test('log lines are legible, including on the error background', () => {
     const ground = luminance(over(colour('bad'), 0.1, colour('bg')));
     for (const token of ['text', 'muted', 'bad', ...HUES.map((hue) => `series ${String(hue)}`)]) {
       expect(contrast(of(token), ground), `${token} on an error`).toBeGreaterThanOrEqual(4.5);

@@ -64,7 +64,7 @@ async function overflows(page: Page, current: number): Promise<string[]> {
   return found;
 }
 
-test('every page of the console is among the screens', () => {
+test('the screen list covers every built page', () => {
   const built = readdirSync(OUT, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.html') && !/(^|\/)_?(404|not-found)\.html$/.test(name))
     .map((name) => `/${name.replace(/(^index)?\.html$/, '')}`);
@@ -96,7 +96,7 @@ for (const { theme, locale, width, group, screens } of CASES) {
   test.describe(() => {
     test.use({ locale });
 
-    test(`axe finds nothing: ${locale}, ${String(width)} px, ${theme}, group ${String(group + 1)}`, async ({
+    test(`axe reports no violations: ${locale}, ${String(width)} px, ${theme}, group ${String(group + 1)}`, async ({
       context,
       page,
       manager,
@@ -139,7 +139,7 @@ for (const { theme, locale, width, group, screens } of CASES) {
   });
 }
 
-test('axe finds nothing in the open dialogs, menus and entry pages', async ({
+test('axe reports no violations in dialogs, menus and public pages', async ({
   context,
   page,
   manager,
