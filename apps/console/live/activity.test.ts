@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { endedRollouts, endingOf, rolloutsOf, unseenCount } from './activity.ts';
+import { endedRollouts, findEndEvent, rolloutsOf, unseenCount } from './activity.ts';
 import type { EventRow, ServiceRow } from './rows.ts';
 
 const events = [9, 7, 7, 3].map((logIndex) => ({ logIndex }) as EventRow);
@@ -57,9 +57,9 @@ test('does not match the event of an earlier rollout or of another service', () 
     ({ action, atMs, target: { kind: 'service', id } }) as EventRow;
   const ended = { service: 'web', action: 'rollout.completed', startedAtMs: 50 };
   const older = [event('api', 'rollout.completed', 60), event('web', 'rollout.completed', 40)];
-  expect(endingOf(ended, older)).toBeUndefined();
+  expect(findEndEvent(ended, older)).toBeUndefined();
   const resumed = event('web', 'rollout.resumed', 55);
-  expect(endingOf(ended, [resumed, ...older])).toBeUndefined();
+  expect(findEndEvent(ended, [resumed, ...older])).toBeUndefined();
   const matching = event('web', 'rollout.completed', 70);
-  expect(endingOf(ended, [matching, resumed, ...older])).toBe(matching);
+  expect(findEndEvent(ended, [matching, resumed, ...older])).toBe(matching);
 });

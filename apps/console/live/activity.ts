@@ -1,7 +1,7 @@
 import type { EventRow, ServiceRow } from './rows.ts';
 
 /** The action prefixes of the activity feed: rollouts, failures, node changes and notifications. */
-export const ACTIVITY = [
+export const ACTIVITY_ACTIONS = [
   'rollout.',
   'stack.',
   'node.ready',
@@ -31,7 +31,7 @@ export function rolloutsOf(services: readonly ServiceRow[]): Rollouts {
 }
 
 /** The event action that is recorded when a rollout reaches each state. */
-const ENDINGS: Readonly<Partial<Record<Rollout['state'], string>>> = {
+const END_ACTIONS: Readonly<Partial<Record<Rollout['state'], string>>> = {
   completed: 'rollout.completed',
   paused: 'rollout.paused',
   rollback_started: 'rollout.rolled-back',
@@ -49,15 +49,15 @@ export interface EndedRollout {
 /** Returns the rollouts that ended or paused since `before`. Ignores services that are not in `before`. */
 export function endedRollouts(before: Rollouts, now: Rollouts): readonly EndedRollout[] {
   return [...now].flatMap(([service, rollout]) => {
-    const action = rollout === undefined ? undefined : ENDINGS[rollout.state];
+    const action = rollout === undefined ? undefined : END_ACTIONS[rollout.state];
     if (rollout === undefined || action === undefined || !before.has(service)) {
       return [];
     }
     const { state, startedAtMs } = rollout;
-    const former = before.get(service);
-    const isSame = former?.startedAtMs === startedAtMs;
+    const previous = before.get(service);
+    const isSame = previous?.startedAtMs === startedAtMs;
     // A resumed rollback is not a new rollback.
-    return isSame && (former.state === state || state === 'rollback_started')
+    return isSame && (previous.state === state || state === 'rollback_started')
       ? []
       : [{ service, action, startedAtMs }];
   });
@@ -67,7 +67,7 @@ export function endedRollouts(before: Rollouts, now: Rollouts): readonly EndedRo
  * Finds the event for the end of a rollout in `events` (newest first). Returns `undefined` until it is recorded, and
  * ignores earlier rollouts.
  */
-export function endingOf(
+export function findEndEvent(
   { service, action, startedAtMs }: EndedRollout,
   events: readonly EventRow[],
 ): EventRow | undefined {

@@ -41,14 +41,14 @@ export function drainImpact(
     readonly isFailoverEnabled: boolean;
   },
 ): DrainImpact {
-  const here = cluster.tasks.filter(
+  const nodeTasks = cluster.tasks.filter(
     (task) => task.nodeId === node.id && !isEnded(task) && task.desiredState !== 'shutdown',
   );
-  const counts = Map.groupBy(here, (task) => task.serviceId);
+  const counts = Map.groupBy(nodeTasks, (task) => task.serviceId);
   const copies = cluster.placements.filter(({ nodeId }) => nodeId === node.id);
   const services = cluster.services.flatMap((service): DrainedService[] => {
     const tasks = counts.get(service.id);
-    return tasks === undefined ? [] : [drained(service, tasks, copies)];
+    return tasks === undefined ? [] : [serviceImpact(service, tasks, copies)];
   });
   const stopping = services.reduce((sum, each) => sum + (each.isGlobal ? each.tasks : 0), 0);
   const waiting = cluster.isFailoverEnabled ? 0 : services.reduce((sum, each) => sum + each.bound, 0);
@@ -68,7 +68,7 @@ export function drainImpact(
   };
 }
 
-function drained(
+function serviceImpact(
   service: ServiceRow,
   tasks: readonly TaskRow[],
   copies: readonly VolumePlacementView[],

@@ -18,18 +18,18 @@ function page(from: number, to: number) {
   return { items, ...(to > 1 ? { next: `${String(to)}.0` } : {}) };
 }
 
-function places({ items, hasMore }: EventList): readonly unknown[] {
+function indexes({ items, hasMore }: EventList): readonly unknown[] {
   return [...items.map(({ logIndex }) => logIndex), hasMore];
 }
 
 test('prepends new events and appends older ones', () => {
   const first = withNewest(NO_EVENTS, page(9, 7));
-  expect(places(first)).toEqual([9, 8, 7, true]);
-  const whole = withOlder(first, page(6, 1));
-  expect(places(whole)).toEqual([9, 8, 7, 6, 5, 4, 3, 2, 1, false]);
-  expect(places(withNewest(whole, page(11, 9)))).toEqual([11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1, false]);
-  expect(places(withNewest(whole, page(9, 7)))).toEqual(places(whole));
-  expect(places(withOlder(first, page(7, 6)))).toEqual([9, 8, 7, 6, true]);
+  expect(indexes(first)).toEqual([9, 8, 7, true]);
+  const complete = withOlder(first, page(6, 1));
+  expect(indexes(complete)).toEqual([9, 8, 7, 6, 5, 4, 3, 2, 1, false]);
+  expect(indexes(withNewest(complete, page(11, 9)))).toEqual([11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1, false]);
+  expect(indexes(withNewest(complete, page(9, 7)))).toEqual(indexes(complete));
+  expect(indexes(withOlder(first, page(7, 6)))).toEqual([9, 8, 7, 6, true]);
 });
 
 test('orders several events of one log entry', () => {
@@ -41,8 +41,8 @@ test('orders several events of one log entry', () => {
 
 test('resets the list if a new page does not overlap it', () => {
   const list = withNewest(NO_EVENTS, page(9, 1));
-  expect(places(withNewest(list, page(20, 18)))).toEqual([20, 19, 18, true]);
-  expect(places(withNewest(list, { items: [] }))).toEqual([false]);
+  expect(indexes(withNewest(list, page(20, 18)))).toEqual([20, 19, 18, true]);
+  expect(indexes(withNewest(list, { items: [] }))).toEqual([false]);
 });
 
 test('evicts the oldest events from a full list and reports that more exist', () => {

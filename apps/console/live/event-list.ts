@@ -23,17 +23,17 @@ export function withNewest(list: EventList, { items, next }: EventPage): EventLi
   const fresh = newest === undefined ? items : items.filter((event) => isAfter(event, newest));
   return fresh.length === items.length
     ? { items, hasMore: next !== undefined }
-    : cut({ items: [...fresh, ...list.items], hasMore: list.hasMore });
+    : truncate({ items: [...fresh, ...list.items], hasMore: list.hasMore });
 }
 
 /** Appends a page of older events. */
 export function withOlder(list: EventList, { items, next }: EventPage): EventList {
   const oldest = list.items.at(-1);
   const rest = oldest === undefined ? items : items.filter((event) => isAfter(oldest, event));
-  return cut({ items: [...list.items, ...rest], hasMore: next !== undefined });
+  return truncate({ items: [...list.items, ...rest], hasMore: next !== undefined });
 }
 
-function cut({ items, hasMore }: EventList): EventList {
+function truncate({ items, hasMore }: EventList): EventList {
   return items.length <= EVENTS_MAX
     ? { items, hasMore }
     : { items: items.slice(0, EVENTS_MAX), hasMore: true };

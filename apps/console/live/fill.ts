@@ -2,17 +2,17 @@ import { isEnded } from '@skep/reasons';
 
 import type { NodeRow, ServiceRow, TaskRow } from './rows.ts';
 
-export interface Fill {
+export interface Allocation {
   readonly capacity: number;
   readonly reserved: number;
 }
 
 /** Returns the capacity and reservations of the ready nodes, in nano-CPUs and bytes. */
-export function clusterFill(
+export function clusterAllocation(
   nodes: readonly NodeRow[],
   tasks: readonly TaskRow[],
   specOf: (task: TaskRow) => ServiceRow['spec']['task'] | undefined,
-): { readonly cpu: Fill; readonly memory: Fill } {
+): { readonly cpu: Allocation; readonly memory: Allocation } {
   const ready = new Set(nodes.filter((node) => node.status.state === 'ready').map((node) => node.id));
   let cpuCapacity = 0;
   let memoryCapacity = 0;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { foldEvents } from './fold-events.ts';
+import { groupEvents } from './fold-events.ts';
 import type { EventRow } from './rows.ts';
 
 const MINUTE_MS = 60_000;
@@ -28,8 +28,8 @@ const service = (name: string) => ({
 });
 const node = (id: string) => ({ action: 'node.down', target: { kind: 'node', id, name: id } });
 
-function told(events: readonly EventRow[]): string[] {
-  return foldEvents(events).map((fold) => `${fold.message} ×${String(fold.events.length)}`);
+function summarize(events: readonly EventRow[]): string[] {
+  return groupEvents(events).map((group) => `${group.message} ×${String(group.events.length)}`);
 }
 
 test('groups interleaved repeats into one line each', () => {
@@ -39,14 +39,14 @@ test('groups interleaved repeats into one line each', () => {
     event(minute, 'web.2: exit code 1'),
   ];
   const all = [...loop(9), ...loop(8), event(7, 'h1 is down', node('h1')), ...loop(6)];
-  expect(told(all)).toEqual(['web: exit code 1 ×6', 'api.1: no such image ×3', 'h1 is down ×1']);
-  const [web] = foldEvents(all);
+  expect(summarize(all)).toEqual(['web: exit code 1 ×6', 'api.1: no such image ×3', 'h1 is down ×1']);
+  const [web] = groupEvents(all);
   expect([web?.event, web?.events.at(-1)?.atMs]).toEqual([all[0], 6 * MINUTE_MS]);
 });
 
 test('separates events by exit code, action and node', () => {
   expect(
-    told([
+    summarize([
       event(3, 'web.1: exit code 1'),
       event(3, 'web.1: exit code 137'),
       event(3, 'web.1: exit code 1', { action: 'task.rejected' }),
@@ -64,33 +64,33 @@ test.each([
   ['durations', 'no answer within 2m3s', 'no answer within 900 ms'],
 ])('ignores differences in %s', (_, newer, older) => {
   const of = { target: { kind: 'task', name: 'web' } };
-  expect(told([event(2, newer, of), event(1, older, of)])).toEqual([`${newer} ×2`]);
+  expect(summarize([event(2, newer, of), event(1, older, of)])).toEqual([`${newer} ×2`]);
 });
 
 test('separates failures before and after a service update', () => {
   const failed = (minute: number) => event(minute, 'web.1: exit code 1');
   const changed = (minute: number) => event(minute, 'ann changed web', service('web'));
-  expect(told([failed(5), failed(4), changed(3), failed(2), changed(1), failed(0)])).toEqual([
+  expect(summarize([failed(5), failed(4), changed(3), failed(2), changed(1), failed(0)])).toEqual([
     'web.1: exit code 1 ×2',
     'ann changed web ×2',
     'web.1: exit code 1 ×1',
     'web.1: exit code 1 ×1',
   ]);
-  expect(told([failed(5), event(4, 'ann changed api', service('api')), failed(3)])).toHaveLength(2);
+  expect(summarize([failed(5), event(4, 'ann changed api', service('api')), failed(3)])).toHaveLength(2);
 });
 
 test('starts a new group with a new key after a long gap', () => {
-  const folds = foldEvents([event(60, 'web.1: no'), event(50, 'web.1: no'), event(10, 'web.1: no')]);
-  expect(folds.map(({ events }) => events.length)).toEqual([2, 1]);
-  expect(new Set(folds.map(({ key }) => key)).size).toBe(2);
+  const groups = groupEvents([event(60, 'web.1: no'), event(50, 'web.1: no'), event(10, 'web.1: no')]);
+  expect(groups.map(({ events }) => events.length)).toEqual([2, 1]);
+  expect(new Set(groups.map(({ key }) => key)).size).toBe(2);
 });
 
 test("keeps a group's key when more events join it", () => {
   const before = [event(2, 'web.1: no'), event(1, 'web.2: no')];
-  const keys = [before, [event(3, 'web.3: no'), ...before]].map((events) => foldEvents(events)[0]?.key);
+  const keys = [before, [event(3, 'web.3: no'), ...before]].map((events) => groupEvents(events)[0]?.key);
   expect(keys[0]).toBe(keys[1]);
 });
 
 test('returns no groups for no events', () => {
-  expect(foldEvents([])).toEqual([]);
+  expect(groupEvents([])).toEqual([]);
 });

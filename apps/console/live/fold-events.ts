@@ -1,6 +1,6 @@
 import type { EventRow } from './rows.ts';
 
-export interface FoldedEvent {
+export interface EventGroup {
   /** Stable while more events join the group. */
   readonly key: string;
   /** The newest event. */
@@ -12,13 +12,13 @@ export interface FoldedEvent {
 }
 
 /** After a longer gap, a repeated event starts a new group. */
-const PAUSE_MAX_MS = 15 * 60_000;
+const GAP_MAX_MS = 15 * 60_000;
 
 /** Matches IDs, digests, dates, times and durations, which differ between repeats of an event. */
 const VARYING =
   /\b(?:[0-9a-z]{25}|[0-9a-f]{12,64}|\d{4}-\d\d-\d\d(?:T[\d:.]+Z?)?|\d{1,2}:\d\d(?::\d\d)?(?:\.\d+)?|(?:\d+(?:\.\d+)?\s?(?:ms|s|min|m|h|d)\s?)+)\b/g;
 
-interface Fold {
+interface OpenGroup {
   readonly key: string;
   readonly event: EventRow;
   readonly events: EventRow[];
@@ -32,32 +32,37 @@ interface Fold {
  *
  * @param events Newest first. The result has the same order.
  */
-export function foldEvents(events: readonly EventRow[]): FoldedEvent[] {
-  const folds: Fold[] = [];
+export function groupEvents(events: readonly EventRow[]): EventGroup[] {
+  const groups: OpenGroup[] = [];
   /** Open groups by subject, then by event signature. */
-  const open = new Map<string, Map<string, Fold>>();
-  const begun = new Map<string, number>();
+  const open = new Map<string, Map<string, OpenGroup>>();
+  const groupCounts = new Map<string, number>();
   for (const event of events) {
     const { kind, id, name = '' } = event.target;
     if (kind === 'service') {
-      open.delete(taskOf(name));
+      open.delete(taskSubject(name));
     }
-    const subject = kind === 'task' ? taskOf(name) : `${kind} ${id ?? name}`;
-    const happening = `${event.action} ${withoutSlot(event).replace(VARYING, '…')}`;
-    const fold = open.get(subject)?.get(happening);
-    if (fold !== undefined && (fold.events.at(-1)?.atMs ?? 0) - event.atMs <= PAUSE_MAX_MS) {
-      fold.events.push(event);
-      fold.slots.add(slotOf(event));
+    const subject = kind === 'task' ? taskSubject(name) : `${kind} ${id ?? name}`;
+    const signature = `${event.action} ${withoutSlot(event).replace(VARYING, '…')}`;
+    const group = open.get(subject)?.get(signature);
+    if (group !== undefined && (group.events.at(-1)?.atMs ?? 0) - event.atMs <= GAP_MAX_MS) {
+      group.events.push(event);
+      group.slots.add(slotOf(event));
       continue;
     }
-    const thing = `${subject} ${happening}`;
-    const nth = begun.get(thing) ?? 0;
-    begun.set(thing, nth + 1);
-    const next = { key: `${thing} ${String(nth)}`, event, events: [event], slots: new Set([slotOf(event)]) };
-    folds.push(next);
-    open.set(subject, (open.get(subject) ?? new Map<string, Fold>()).set(happening, next));
+    const identity = `${subject} ${signature}`;
+    const nth = groupCounts.get(identity) ?? 0;
+    groupCounts.set(identity, nth + 1);
+    const next = {
+      key: `${identity} ${String(nth)}`,
+      event,
+      events: [event],
+      slots: new Set([slotOf(event)]),
+    };
+    groups.push(next);
+    open.set(subject, (open.get(subject) ?? new Map<string, OpenGroup>()).set(signature, next));
   }
-  return folds.map(({ key, event, events: all, slots }) => ({
+  return groups.map(({ key, event, events: all, slots }) => ({
     key,
     event,
     message: slots.size > 1 ? withoutSlot(event) : event.message,
@@ -66,7 +71,7 @@ export function foldEvents(events: readonly EventRow[]): FoldedEvent[] {
 }
 
 /** A task event's target has the name of the service. */
-function taskOf(service: string): string {
+function taskSubject(service: string): string {
   return `task ${service}`;
 }
 

@@ -40,7 +40,7 @@ export function useConnection(): Connection {
   );
 }
 
-function useKey<T>(key: string, read: (store: LiveStore) => T): T {
+function useStoreSelector<T>(key: string, read: (store: LiveStore) => T): T {
   const { store } = useLive();
   const subscribe = useCallback((listener: () => void) => store.subscribe(key, listener), [store, key]);
   return useSyncExternalStore(
@@ -52,39 +52,43 @@ function useKey<T>(key: string, read: (store: LiveStore) => T): T {
 
 /** Returns whether the first complete snapshot has arrived. */
 export function useIsLoaded(): boolean {
-  return useKey('rev', (store) => store.isLoaded);
+  return useStoreSelector('rev', (store) => store.isLoaded);
 }
 
 export function useRow<T extends Topic>(topic: T, id: string | undefined): RowTypes[T] | undefined {
   const key = id === undefined ? 'none' : `${topic}/${id}`;
-  return useKey(key, (store) => (id === undefined ? undefined : store.get(topic, id))) as
+  return useStoreSelector(key, (store) => (id === undefined ? undefined : store.get(topic, id))) as
     | RowTypes[T]
     | undefined;
 }
 
 /** Returns the last state of a row that was removed recently. */
 export function useRemovedRow<T extends Topic>(topic: T, id: string): RowTypes[T] | undefined {
-  return useKey(`${topic}/${id}`, (store) => store.getRemoved(topic, id)) as RowTypes[T] | undefined;
+  return useStoreSelector(`${topic}/${id}`, (store) => store.getRemoved(topic, id)) as
+    | RowTypes[T]
+    | undefined;
 }
 
 export function useRows<T extends Topic>(topic: T): readonly RowTypes[T][] {
-  return useKey(topic, (store) => store.list(topic)) as readonly unknown[] as readonly RowTypes[T][];
+  return useStoreSelector(topic, (store) =>
+    store.list(topic),
+  ) as readonly unknown[] as readonly RowTypes[T][];
 }
 
 /**
  * Returns all tasks, throttled to one render per second, for views that are too expensive to render on every change.
  */
-export function useTasksBySecond(): readonly TaskRow[] {
+export function useThrottledTasks(): readonly TaskRow[] {
   const { store } = useLive();
   useNow(1_000);
   return store.list('tasks') as readonly unknown[] as readonly TaskRow[];
 }
 
 /** With more tasks than this, pages render only what is near the viewport. */
-const CROWD = 2_000;
+const LARGE_CLUSTER_TASKS = 2_000;
 
-export function useIsCrowded(): boolean {
-  return useKey('tasks', (store) => store.list('tasks').length > CROWD);
+export function useIsLargeCluster(): boolean {
+  return useStoreSelector('tasks', (store) => store.list('tasks').length > LARGE_CLUSTER_TASKS);
 }
 
 /** The secondary indexes of the store. */
@@ -95,7 +99,7 @@ export const INDEXES = [
 
 export function useTasksOf(by: 'service' | 'node', id: string | undefined): readonly TaskRow[] {
   const name = by === 'service' ? 'tasksByService' : 'tasksByNode';
-  return useKey(`index:${name}/${id ?? ''}`, (store) =>
+  return useStoreSelector(`index:${name}/${id ?? ''}`, (store) =>
     store.indexed(name, id ?? ''),
   ) as readonly unknown[] as readonly TaskRow[];
 }
@@ -135,13 +139,13 @@ export function useCluster(): Cluster {
   return useMemo(() => ({ nodes, services, quorum }), [nodes, services, quorum]);
 }
 
-const SETTLE_MAX_MS = 3_000;
+const REVISION_TIMEOUT_MS = 3_000;
 
 /**
  * Returns a function that waits until the store has reached `rev` (read-your-writes), so that users see their change
  * before the form closes.
  */
-export function useSettled(): (rev: number) => Promise<void> {
+export function useWaitForRevision(): (rev: number) => Promise<void> {
   const { store } = useLive();
   return useCallback(
     (rev: number) =>
@@ -155,7 +159,7 @@ export function useSettled(): (rev: number) => Promise<void> {
           unsubscribe();
           resolve();
         };
-        const timer = setTimeout(finish, SETTLE_MAX_MS);
+        const timer = setTimeout(finish, REVISION_TIMEOUT_MS);
         const unsubscribe = store.subscribe('rev', () => {
           if (store.rev >= rev) {
             finish();

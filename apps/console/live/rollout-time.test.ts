@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { effectiveUpdateConfig } from '@skep/model/defaults';
 
-import { leastPlanMs, leastRolloutMs } from './rollout-time.ts';
+import { minPlanMs, minRolloutMs } from './rollout-time.ts';
 
 const SECOND_NS = 1e9;
 
@@ -13,8 +13,8 @@ test.each([
   ['all at once', 6, { parallelism: 0, delayNs: 10 * SECOND_NS }, 5_000],
   ['start-first each batch is watched', 4, { parallelism: 2, order: 'start-first' }, 10_000],
   ['nothing to replace', 0, {}, 0],
-] as const)('%s', (_name, tasks, policy, leastMs) => {
-  expect(leastRolloutMs(tasks, effectiveUpdateConfig(policy))).toBe(leastMs);
+] as const)('%s', (_name, tasks, policy, minMs) => {
+  expect(minRolloutMs(tasks, effectiveUpdateConfig(policy))).toBe(minMs);
 });
 
 test('takes the longest rollout of a plan, and ignores services whose update policy changes', () => {
@@ -36,6 +36,6 @@ test('takes the longest rollout of a plan, and ignores services whose update pol
   const services = [service('fast', 3), service('slow', 2), service('unknown', 1)];
   const image = 'task.container.image';
   const actions = [action('fast', image), action('slow', image), action('unknown', 'update.delayNs')];
-  expect(leastPlanMs(actions, services)).toBe(25_000);
-  expect(leastPlanMs([action('gone', image)], services)).toBe(0);
+  expect(minPlanMs(actions, services)).toBe(25_000);
+  expect(minPlanMs([action('gone', image)], services)).toBe(0);
 });

@@ -1,21 +1,21 @@
 import { describeEvent, type Reader } from '@skep/reasons';
 
-import { personName } from './person-name.ts';
+import { principalName } from './person-name.ts';
 import type { EventRow } from './rows.ts';
 
 /** The fields that an event and a chart annotation share. */
-type Told = Pick<EventRow, 'action' | 'severity' | 'message' | 'target' | 'attributes'>;
+type EventLike = Pick<EventRow, 'action' | 'severity' | 'message' | 'target' | 'attributes'>;
 
 /** Translates an event into the user's language. Without enough attributes, it falls back to the normalized message. */
-export function tellOrSay<E extends Told>(
-  written: E,
+export function translateEvent<E extends EventLike>(
+  stored: E,
   nameOfNode: (id: string) => string | undefined,
   reader: Reader,
 ): E {
-  const event = sayEvent(written, nameOfNode);
-  const node = written.attributes?.['node'];
+  const event = normalizeEvent(stored, nameOfNode);
+  const node = stored.attributes?.['node'];
   const attributes = {
-    ...written.attributes,
+    ...stored.attributes,
     ...(node === undefined ? {} : { node: nameOfNode(node) ?? node }),
   };
   return { ...event, message: describeEvent({ ...event, attributes }, reader) ?? event.message };
@@ -25,8 +25,11 @@ export function tellOrSay<E extends Told>(
  * Makes an event's message self-contained. Managers refer to nodes by ID and omit the service from rollout messages, so
  * this inserts the target's name. It also shortens user principals.
  */
-export function sayEvent<E extends Told>(written: E, nameOfNode: (id: string) => string | undefined): E {
-  const event = { ...written, message: written.message.replace(/(?<= by )\S+$/, personName) };
+export function normalizeEvent<E extends EventLike>(
+  stored: E,
+  nameOfNode: (id: string) => string | undefined,
+): E {
+  const event = { ...stored, message: stored.message.replace(/(?<= by )\S+$/, principalName) };
   const { kind, id = '' } = event.target;
   const name = event.target.name ?? (kind === 'node' ? nameOfNode(id) : undefined);
   if (name === undefined) {

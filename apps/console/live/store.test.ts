@@ -65,13 +65,13 @@ function newStore() {
 }
 
 function loaded(rows: Partial<Record<Topic, readonly Row[]>> = {}) {
-  const made = newStore();
-  made.store.welcome(welcome(10));
+  const fixture = newStore();
+  fixture.store.welcome(welcome(10));
   for (const topic of TOPICS) {
-    made.store.ingest(snap(topic, 10, rows[topic] ?? []));
+    fixture.store.ingest(snap(topic, 10, rows[topic] ?? []));
   }
-  made.flush();
-  return made;
+  fixture.flush();
+  return fixture;
 }
 
 describe('snapshot', () => {
@@ -187,13 +187,13 @@ describe('delta', () => {
 
   test('notifies only the subscribers of changed keys', () => {
     const { store, flush } = loaded({ nodes: [{ id: 'a' }, { id: 'b' }] });
-    const woken: string[] = [];
+    const notified: string[] = [];
     for (const key of ['nodes', 'nodes/a', 'nodes/b', 'services', 'rev']) {
-      store.subscribe(key, () => woken.push(key));
+      store.subscribe(key, () => notified.push(key));
     }
     store.ingest(delta(10, 11, [['nodes', '~', 'a', { x: 1 }]]));
     flush();
-    expect(woken.sort()).toEqual(['nodes', 'nodes/a', 'rev']);
+    expect(notified.sort()).toEqual(['nodes', 'nodes/a', 'rev']);
   });
 });
 
@@ -293,7 +293,7 @@ test("converges on the manager's state after any loss, interruption or resume", 
       store.commit();
       expect(new Map(store.list('tasks').map((row) => [row['id'], row]))).toEqual(rows);
       for (const service of ['s0', 's1', 's2']) {
-        const wanted = [...rows.values()]
+        const expected = [...rows.values()]
           .filter((row) => row['serviceId'] === service)
           .map((row) => row['id']);
         expect(
@@ -301,7 +301,7 @@ test("converges on the manager's state after any loss, interruption or resume", 
             .indexed('byService', service)
             .map((row) => row['id'])
             .sort(),
-        ).toEqual(wanted.sort());
+        ).toEqual(expected.sort());
       }
       expect(store.rev).toBe(rev);
     }),

@@ -12,7 +12,7 @@ import {
 /**
  * The result of `ingest`. `resync` means that the frame does not follow the current state, and the client must resume.
  */
-export type Ingest = 'applied' | 'resync';
+export type IngestResult = 'applied' | 'resync';
 
 export interface Resume {
   readonly epoch: string;
@@ -59,21 +59,21 @@ function sameRow(a: Row, b: Row): boolean {
 }
 
 /** A null column represents an absent field. */
-function isThere(value: unknown): boolean {
+function isPresent(value: unknown): boolean {
   return value !== null && value !== undefined;
 }
 
 /** Avoids copying rows without nulls, because thousands can arrive at once. */
 function withoutNulls(columns: Row): Row {
-  return Object.values(columns).every(isThere)
+  return Object.values(columns).every(isPresent)
     ? columns
-    : Object.fromEntries(Object.entries(columns).filter(([, value]) => isThere(value)));
+    : Object.fromEntries(Object.entries(columns).filter(([, value]) => isPresent(value)));
 }
 
 function rowOf(columns: readonly string[], values: readonly unknown[]): Row {
   const row: Record<string, unknown> = {};
   columns.forEach((column, at) => {
-    if (isThere(values[at])) {
+    if (isPresent(values[at])) {
       row[column] = values[at];
     }
   });
@@ -98,7 +98,7 @@ export class LiveStore {
   readonly #dirty = new Set<string>();
   #queue: Op[] = [];
   #snapshot = new Map<Topic, Map<string, Row>>();
-  #awaited = new Set<Topic>();
+  #pendingTopics = new Set<Topic>();
   #epoch = '';
   #rev = -1;
   #committedRev = -1;
@@ -114,7 +114,9 @@ export class LiveStore {
 
   /** The last received revision, from which the stream can resume. */
   get resume(): Resume | undefined {
-    return this.#rev >= 0 && this.#awaited.size === 0 ? { epoch: this.#epoch, rev: this.#rev } : undefined;
+    return this.#rev >= 0 && this.#pendingTopics.size === 0
+      ? { epoch: this.#epoch, rev: this.#rev }
+      : undefined;
   }
 
   /** The committed revision, which readers see. */
@@ -132,28 +134,28 @@ export class LiveStore {
    * snapshot is diffed against the committed rows. An interrupted snapshot is discarded.
    */
   welcome(frame: WelcomeFrame): void {
-    if (this.#awaited.size > 0) {
+    if (this.#pendingTopics.size > 0) {
       this.#queue = [];
       this.#rev = -1;
     } else if (!frame.resumed) {
       this.commit();
     }
     this.#snapshot = new Map();
-    this.#awaited = new Set(frame.resumed ? [] : topicsFor(frame.perms));
+    this.#pendingTopics = new Set(frame.resumed ? [] : topicsFor(frame.perms));
     this.#epoch = frame.epoch;
-    if (!frame.resumed && this.#awaited.size === 0) {
+    if (!frame.resumed && this.#pendingTopics.size === 0) {
       this.#rev = frame.rev;
       this.#requestCommit();
     }
   }
 
-  ingest(frame: SnapFrame | DeltaFrame): Ingest {
+  ingest(frame: SnapFrame | DeltaFrame): IngestResult {
     return frame.t === 'snap' ? this.#ingestSnapshot(frame) : this.#ingestDelta(frame);
   }
 
   /** Advances the resume point. A mark never skips a change, because deltas are sent before it. */
-  mark(rev: number): Ingest {
-    if (this.#awaited.size > 0 || rev < this.#rev) {
+  mark(rev: number): IngestResult {
+    if (this.#pendingTopics.size > 0 || rev < this.#rev) {
       return 'resync';
     }
     this.#rev = rev;
@@ -161,8 +163,8 @@ export class LiveStore {
     return 'applied';
   }
 
-  #ingestSnapshot(frame: SnapFrame): Ingest {
-    if (!this.#awaited.has(frame.topic)) {
+  #ingestSnapshot(frame: SnapFrame): IngestResult {
+    if (!this.#pendingTopics.has(frame.topic)) {
       return 'resync';
     }
     const rows = this.#snapshot.get(frame.topic) ?? new Map<string, Row>();
@@ -172,12 +174,12 @@ export class LiveStore {
       rows.set(String(row['id']), row);
     }
     if (frame.last) {
-      this.#awaited.delete(frame.topic);
-      this.#queue = this.#queue.concat(this.#difference(frame.topic, rows));
+      this.#pendingTopics.delete(frame.topic);
+      this.#queue = this.#queue.concat(this.#diff(frame.topic, rows));
       this.#snapshot.delete(frame.topic);
     }
     this.#rev = frame.rev;
-    if (this.#awaited.size === 0) {
+    if (this.#pendingTopics.size === 0) {
       this.#requestCommit();
     }
     return 'applied';
@@ -187,25 +189,25 @@ export class LiveStore {
    * Returns the ops that turn the committed rows into `desired`. Equal rows keep their identity, which avoids
    * rerenders.
    */
-  #difference(topic: Topic, wanted: ReadonlyMap<string, Row>): Op[] {
+  #diff(topic: Topic, desired: ReadonlyMap<string, Row>): Op[] {
     const ops: Op[] = [];
-    const found = this.#table(topic);
-    for (const [id, row] of wanted) {
-      const old = found.get(id);
+    const existing = this.#table(topic);
+    for (const [id, row] of desired) {
+      const old = existing.get(id);
       if (old === undefined || !sameRow(old, row)) {
         ops.push([topic, '+', id, row]);
       }
     }
-    for (const id of found.keys()) {
-      if (!wanted.has(id)) {
+    for (const id of existing.keys()) {
+      if (!desired.has(id)) {
         ops.push([topic, '-', id]);
       }
     }
     return ops;
   }
 
-  #ingestDelta(frame: DeltaFrame): Ingest {
-    if (this.#awaited.size > 0 || frame.prev !== this.#rev) {
+  #ingestDelta(frame: DeltaFrame): IngestResult {
+    if (this.#pendingTopics.size > 0 || frame.prev !== this.#rev) {
       return 'resync';
     }
     this.#queue.push(...frame.ops);
@@ -226,7 +228,7 @@ export class LiveStore {
   /** Applies the staged changes and notifies their subscribers. Does nothing while a snapshot is incomplete. */
   commit(): void {
     this.#isScheduled = false;
-    if (this.#awaited.size > 0 || this.#rev < 0) {
+    if (this.#pendingTopics.size > 0 || this.#rev < 0) {
       return;
     }
     const ops = this.#queue;
@@ -241,14 +243,14 @@ export class LiveStore {
     }
     const keys = [...this.#dirty];
     this.#dirty.clear();
-    const awake = new Set<() => void>();
+    const toNotify = new Set<() => void>();
     for (const key of keys) {
       this.#lists.delete(key as Topic);
       for (const listener of this.#listeners.get(key) ?? []) {
-        awake.add(listener);
+        toNotify.add(listener);
       }
     }
-    for (const listener of awake) {
+    for (const listener of toNotify) {
       listener();
     }
   }

@@ -11,7 +11,7 @@ import {
 } from './stream-client.ts';
 
 /** Test harness with a fake clock and fake sockets. */
-class Bench {
+class Harness {
   nowMs = 1_000_000;
   timers: { readonly id: number; readonly atMs: number; readonly run: () => void }[] = [];
   sockets: {
@@ -102,114 +102,114 @@ class Bench {
   }
 }
 
-let bench: Bench;
+let harness: Harness;
 beforeEach(() => {
-  bench = new Bench();
+  harness = new Harness();
 });
 
 describe('the first connection', () => {
   test('sends hello without a resume point, and is live after the complete snapshot', () => {
-    bench.client.start();
-    expect(bench.client.connection.freshness).toBe('connecting');
-    bench.welcome(7);
-    expect(bench.socket.sent[0]).toMatchObject({ t: 'hello', v: 1, topics: [...TOPICS] });
-    expect(bench.socket.sent[0]).not.toHaveProperty('resume');
-    expect(bench.client.connection).toMatchObject({ freshness: 'live', skewMs: 500, quorum: true });
+    harness.client.start();
+    expect(harness.client.connection.freshness).toBe('connecting');
+    harness.welcome(7);
+    expect(harness.socket.sent[0]).toMatchObject({ t: 'hello', v: 1, topics: [...TOPICS] });
+    expect(harness.socket.sent[0]).not.toHaveProperty('resume');
+    expect(harness.client.connection).toMatchObject({ freshness: 'live', skewMs: 500, quorum: true });
   });
 });
 
 describe('when the manager dies', () => {
   beforeEach(() => {
-    bench.client.start();
-    bench.welcome(7);
-    bench.receive({ t: 'mark', rev: 9, ts: 0 });
-    bench.socket.handlers.onClose();
+    harness.client.start();
+    harness.welcome(7);
+    harness.receive({ t: 'mark', rev: 9, ts: 0 });
+    harness.socket.handlers.onClose();
   });
 
   test('stays live for three seconds, then reports reconnecting, then offline', () => {
-    expect(bench.client.connection.freshness).toBe('live');
-    bench.pass(RECONNECTING_AFTER_MS);
-    expect(bench.client.connection.freshness).toBe('reconnecting');
-    bench.pass(OFFLINE_AFTER_MS);
-    expect(bench.client.connection.freshness).toBe('offline');
+    expect(harness.client.connection.freshness).toBe('live');
+    harness.pass(RECONNECTING_AFTER_MS);
+    expect(harness.client.connection.freshness).toBe('reconnecting');
+    harness.pass(OFFLINE_AFTER_MS);
+    expect(harness.client.connection.freshness).toBe('offline');
   });
 
   test('resumes from the last revision', () => {
-    bench.pass(300);
-    expect(bench.sockets).toHaveLength(2);
-    bench.welcome(9, true);
-    expect(bench.socket.sent[0]).toMatchObject({ resume: { epoch: 'e', rev: 9 } });
-    expect(bench.client.connection.freshness).toBe('live');
+    harness.pass(300);
+    expect(harness.sockets).toHaveLength(2);
+    harness.welcome(9, true);
+    expect(harness.socket.sent[0]).toMatchObject({ resume: { epoch: 'e', rev: 9 } });
+    expect(harness.client.connection.freshness).toBe('live');
   });
 
   test('retries with exponential backoff up to eight seconds', () => {
     const gaps: number[] = [];
-    let before = bench.nowMs;
+    let before = harness.nowMs;
     for (let attempt = 0; attempt < 8; attempt += 1) {
-      const count = bench.sockets.length;
-      while (bench.sockets.length === count) {
-        bench.pass(50);
+      const count = harness.sockets.length;
+      while (harness.sockets.length === count) {
+        harness.pass(50);
       }
-      gaps.push(bench.nowMs - before);
-      before = bench.nowMs;
-      bench.socket.handlers.onClose();
+      gaps.push(harness.nowMs - before);
+      before = harness.nowMs;
+      harness.socket.handlers.onClose();
     }
     expect(gaps).toEqual([250, 500, 1_000, 2_000, 4_000, 8_000, 8_000, 8_000]);
   });
 
   test('reconnects immediately on wake', () => {
-    bench.client.wake();
-    expect(bench.sockets).toHaveLength(2);
+    harness.client.wake();
+    expect(harness.sockets).toHaveLength(2);
   });
 });
 
 test('closes a silent socket and reconnects', () => {
-  bench.client.start();
-  bench.welcome(7);
-  bench.pass(SILENCE_MS + 2_000);
-  expect(bench.sockets[0]?.isClosed).toBe(true);
-  expect(bench.sockets.length).toBeGreaterThan(1);
+  harness.client.start();
+  harness.welcome(7);
+  harness.pass(SILENCE_MS + 2_000);
+  expect(harness.sockets[0]?.isClosed).toBe(true);
+  expect(harness.sockets.length).toBeGreaterThan(1);
 });
 
 test('resyncs on the same socket after a revision gap', () => {
-  bench.client.start();
-  bench.welcome(7);
-  bench.receive({ t: 'delta', prev: 8, rev: 9, ts: 0, ops: [] });
-  expect(bench.sockets).toHaveLength(1);
-  expect(bench.socket.sent.at(-1)).toMatchObject({ t: 'hello', resume: { epoch: 'e', rev: 7 } });
-  bench.receive({ t: 'delta', prev: 7, rev: 8, ts: 0, ops: [] });
-  expect(bench.store.resume?.rev).toBe(7);
+  harness.client.start();
+  harness.welcome(7);
+  harness.receive({ t: 'delta', prev: 8, rev: 9, ts: 0, ops: [] });
+  expect(harness.sockets).toHaveLength(1);
+  expect(harness.socket.sent.at(-1)).toMatchObject({ t: 'hello', resume: { epoch: 'e', rev: 7 } });
+  harness.receive({ t: 'delta', prev: 7, rev: 8, ts: 0, ops: [] });
+  expect(harness.store.resume?.rev).toBe(7);
 });
 
 test('keeps the time at which quorum was first lost', () => {
-  bench.client.start();
-  bench.welcome(7);
+  harness.client.start();
+  harness.welcome(7);
   const health = { t: 'health', quorum: false, leader: null, lagMs: 0, deps: { db: 'ok' }, managers: [] };
-  bench.receive(health);
-  const since = bench.client.connection.quorumLostAtMs;
-  bench.pass(2_000);
-  bench.receive(health);
-  expect(bench.client.connection).toMatchObject({ quorum: false, quorumLostAtMs: since });
-  bench.receive({ ...health, quorum: true });
-  expect(bench.client.connection.quorumLostAtMs).toBeUndefined();
+  harness.receive(health);
+  const since = harness.client.connection.quorumLostAtMs;
+  harness.pass(2_000);
+  harness.receive(health);
+  expect(harness.client.connection).toMatchObject({ quorum: false, quorumLostAtMs: since });
+  harness.receive({ ...health, quorum: true });
+  expect(harness.client.connection.quorumLostAtMs).toBeUndefined();
 });
 
 test('takes the manager list and the retry delay from a bye frame', () => {
-  bench.client.start();
-  bench.welcome(7);
+  harness.client.start();
+  harness.welcome(7);
   const other = { id: 'm2', name: 'm2', url: 'https://m2:8377', reachable: true, leader: true };
-  bench.receive({ t: 'bye', code: 'shutdown', retryMs: 1_500, tryManagers: [other] });
-  expect(bench.client.connection.managers).toEqual([other]);
-  bench.pass(1_400);
-  expect(bench.sockets).toHaveLength(1);
-  bench.pass(200);
-  expect(bench.sockets).toHaveLength(2);
+  harness.receive({ t: 'bye', code: 'shutdown', retryMs: 1_500, tryManagers: [other] });
+  expect(harness.client.connection.managers).toEqual([other]);
+  harness.pass(1_400);
+  expect(harness.sockets).toHaveLength(1);
+  harness.pass(200);
+  expect(harness.sockets).toHaveLength(2);
 });
 
 test('stop closes the socket and clears all timers', () => {
-  bench.client.start();
-  bench.welcome(7);
-  bench.client.stop();
-  expect(bench.timers).toHaveLength(0);
-  expect(bench.sockets[0]?.isClosed).toBe(true);
+  harness.client.start();
+  harness.welcome(7);
+  harness.client.stop();
+  expect(harness.timers).toHaveLength(0);
+  expect(harness.sockets[0]?.isClosed).toBe(true);
 });

@@ -62,11 +62,11 @@ export const SILENCE_MS = 12_000;
 export const RECONNECTING_AFTER_MS = 3_000;
 export const OFFLINE_AFTER_MS = 30_000;
 export const LAGGING_MS = 500;
-const BACKOFF_FIRST_MS = 250;
+const BACKOFF_BASE_MS = 250;
 const BACKOFF_MAX_MS = 8_000;
 const TICK_MS = 1_000;
 
-const FIRST: Connection = {
+const INITIAL_CONNECTION: Connection = {
   freshness: 'connecting',
   asOfMs: 0,
   skewMs: 0,
@@ -86,7 +86,7 @@ const FIRST: Connection = {
 export class StreamClient {
   readonly #options: StreamClientOptions;
   readonly #listeners = new Set<() => void>();
-  #connection: Connection = FIRST;
+  #connection: Connection = INITIAL_CONNECTION;
   #socket: Socket | undefined;
   #attempts = 0;
   #lostAtMs: number | undefined;
@@ -162,18 +162,18 @@ export class StreamClient {
     this.#silentSinceMs = this.#options.environment.now();
     this.#socket = this.#options.environment.connect(STREAM_SUBPROTOCOL, {
       onOpen: () => {
-        this.#hello();
+        this.#sendHello();
       },
       onText: (text) => {
         this.#receive(text);
       },
       onClose: () => {
-        this.#closed();
+        this.#onClose();
       },
     });
   }
 
-  #hello(): void {
+  #sendHello(): void {
     const { store, build, locale } = this.#options;
     const resume = store.resume;
     this.#isWelcomed = false;
@@ -205,17 +205,17 @@ export class StreamClient {
     const { store } = this.#options;
     switch (frame.t) {
       case 'welcome':
-        this.#welcomed(frame, now);
+        this.#onWelcome(frame, now);
         break;
       case 'snap':
       case 'delta':
         if (this.#isWelcomed && store.ingest(frame) === 'resync') {
-          this.#hello();
+          this.#sendHello();
         }
         break;
       case 'mark':
         if (this.#isWelcomed && store.mark(frame.rev) === 'resync') {
-          this.#hello();
+          this.#sendHello();
         }
         break;
       case 'health':
@@ -238,10 +238,10 @@ export class StreamClient {
       case 'error':
         break;
     }
-    this.#judge(now);
+    this.#updateFreshness(now);
   }
 
-  #welcomed(frame: WelcomeFrame, now: number): void {
+  #onWelcome(frame: WelcomeFrame, now: number): void {
     this.#isWelcomed = true;
     this.#attempts = 0;
     this.#lostAtMs = undefined;
@@ -262,7 +262,7 @@ export class StreamClient {
     return { quorum, quorumLostAtMs: quorum ? undefined : since };
   }
 
-  #closed(): void {
+  #onClose(): void {
     this.#socket = undefined;
     this.#lostAtMs ??= this.#silentSinceMs;
     this.#retry();
@@ -278,7 +278,7 @@ export class StreamClient {
   /** Schedules a reconnect with exponential backoff and full jitter. */
   #retry(delayMs?: number): void {
     const { environment } = this.#options;
-    const ceiling = backoffMs(this.#attempts, { baseMs: BACKOFF_FIRST_MS, maxMs: BACKOFF_MAX_MS });
+    const ceiling = backoffMs(this.#attempts, { baseMs: BACKOFF_BASE_MS, maxMs: BACKOFF_MAX_MS });
     this.#attempts += 1;
     if (this.#retryTimer === undefined && !this.#isStopped) {
       this.#retryTimer = environment.setTimer(
@@ -298,13 +298,13 @@ export class StreamClient {
       this.#drop();
       this.#retry();
     }
-    this.#judge(now);
+    this.#updateFreshness(now);
     this.#tickTimer = environment.setTimer(() => {
       this.#tick();
     }, TICK_MS);
   }
 
-  #judge(now: number): void {
+  #updateFreshness(now: number): void {
     const asOfMs = this.#isWelcomed ? this.#silentSinceMs : this.#connection.asOfMs;
     this.#set({ freshness: this.#freshness(now), asOfMs });
   }

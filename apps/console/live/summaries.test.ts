@@ -26,37 +26,37 @@ function task(serviceId: string, state: string): TaskRow {
   } as unknown as TaskRow;
 }
 
-interface Own {
+interface TasksByService {
   readonly a: readonly TaskRow[];
   readonly b: readonly TaskRow[];
 }
 
-const factsOf = (own: Own, nodes: readonly NodeRow[] = []) => ({
+const inputsOf = (tasks: TasksByService, nodes: readonly NodeRow[] = []) => ({
   services,
-  tasks: [...own.a, ...own.b],
-  tasksOf: (id: string) => (id === 'a' ? own.a : own.b),
+  tasks: [...tasks.a, ...tasks.b],
+  tasksOf: (id: string) => (id === 'a' ? tasks.a : tasks.b),
   nodes,
 });
 
 test("keeps a summary's identity until its service changes", () => {
-  const own = { a: [task('a', 'running')], b: [task('b', 'running')] };
-  const before = summariesOf(factsOf(own), 100_000);
+  const tasks = { a: [task('a', 'running')], b: [task('b', 'running')] };
+  const before = summariesOf(inputsOf(tasks), 100_000);
   expect(before.map(({ summary }) => summary.healthy)).toEqual([1, 1]);
 
-  const changed = { ...own, a: [task('a', 'starting')] };
-  const after = summariesOf(factsOf(changed), 100_000);
+  const changed = { ...tasks, a: [task('a', 'starting')] };
+  const after = summariesOf(inputsOf(changed), 100_000);
   expect(after[0]?.summary.healthy).toBe(0);
   expect(after[1]).toBe(before[1]);
 
-  const without = summariesOf(factsOf({ ...changed, b: [] }), 100_000);
+  const without = summariesOf(inputsOf({ ...changed, b: [] }), 100_000);
   expect(without[0]).toBe(after[0]);
   expect(without[1]?.summary.healthy).toBe(0);
 });
 
 test('recomputes only unhealthy services as time passes', () => {
-  const own = { a: [task('a', 'starting')], b: [task('b', 'running')] };
-  const before = summariesOf(factsOf(own), 100_000);
-  const later = summariesOf(factsOf(own), 105_000);
+  const tasks = { a: [task('a', 'starting')], b: [task('b', 'running')] };
+  const before = summariesOf(inputsOf(tasks), 100_000);
+  const later = summariesOf(inputsOf(tasks), 105_000);
   // Grace periods and crash loops expire without a state change.
   expect(later[0]).not.toBe(before[0]);
   expect(later[1]).toBe(before[1]);
@@ -64,24 +64,24 @@ test('recomputes only unhealthy services as time passes', () => {
 
 test('recomputes the services that have tasks on a changed node', () => {
   const node = (id: string, state = 'ready') => ({ id, status: { state } }) as unknown as NodeRow;
-  const own = {
+  const tasks = {
     a: [{ ...task('a', 'running'), nodeId: 'n1' }],
     b: [{ ...task('b', 'running'), nodeId: 'n2' }],
   };
-  const before = summariesOf(factsOf(own, [node('n1'), node('n2')]), 100_000);
-  const still = node('n2');
-  const after = summariesOf(factsOf(own, [node('n1', 'down'), still]), 100_000);
+  const before = summariesOf(inputsOf(tasks, [node('n1'), node('n2')]), 100_000);
+  const unchanged = node('n2');
+  const after = summariesOf(inputsOf(tasks, [node('n1', 'down'), unchanged]), 100_000);
   expect(before[0]?.summary.healthy).toBe(1);
   expect(after[0]?.summary.healthy).toBe(0);
-  const last = summariesOf(factsOf(own, [node('n1', 'down'), still]), 100_000);
+  const last = summariesOf(inputsOf(tasks, [node('n1', 'down'), unchanged]), 100_000);
   expect(last[1]).toBe(after[1]);
 });
 
 test("keeps the list's identity while no summary changes", () => {
-  const own = { a: [task('a', 'running')], b: [task('b', 'running')] };
-  const before = summariesOf(factsOf(own), 100_000);
-  expect(summariesOf(factsOf(own), 105_000)).toBe(before);
-  expect(summariesOf(factsOf({ ...own, a: [task('a', 'running')] }), 105_000)).not.toBe(before);
+  const tasks = { a: [task('a', 'running')], b: [task('b', 'running')] };
+  const before = summariesOf(inputsOf(tasks), 100_000);
+  expect(summariesOf(inputsOf(tasks), 105_000)).toBe(before);
+  expect(summariesOf(inputsOf({ ...tasks, a: [task('a', 'running')] }), 105_000)).not.toBe(before);
 });
 
 test("keeps the lookup function's identity until a node changes", () => {

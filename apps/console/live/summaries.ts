@@ -2,7 +2,7 @@ import { summarise, type SummarisedService } from '@skep/reasons';
 
 import type { NodeRow, ServiceRow, TaskRow } from './rows.ts';
 
-interface Facts {
+interface SummaryInputs {
   readonly services: readonly ServiceRow[];
   /** All tasks. The array's identity changes when any task does. */
   readonly tasks: readonly TaskRow[];
@@ -11,7 +11,7 @@ interface Facts {
   readonly nodes: readonly NodeRow[];
 }
 
-interface Said {
+interface CacheEntry {
   readonly tasks: readonly TaskRow[];
   /** The node of each task. */
   readonly on: readonly (NodeRow | undefined)[];
@@ -21,7 +21,7 @@ interface Said {
 }
 
 /** The last summary of each service row. */
-const known = new WeakMap<ServiceRow, Said>();
+const cache = new WeakMap<ServiceRow, CacheEntry>();
 
 type NodeLookup = (id: string) => NodeRow | undefined;
 const lookups = new WeakMap<readonly NodeRow[], NodeLookup>();
@@ -30,9 +30,9 @@ const lookups = new WeakMap<readonly NodeRow[], NodeLookup>();
  * Returns a lookup of nodes by ID. Its identity changes only when a node does, so it can serve as a hook dependency.
  */
 export function nodeLookup(nodes: readonly NodeRow[]): NodeLookup {
-  const made = lookups.get(nodes);
-  if (made !== undefined) {
-    return made;
+  const cached = lookups.get(nodes);
+  if (cached !== undefined) {
+    return cached;
   }
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const lookup: NodeLookup = (id) => byId.get(id);
@@ -53,7 +53,7 @@ function summaryOf(
   tasks: readonly TaskRow[],
   { nodeOf, nowMs }: { readonly nodeOf: NodeLookup; readonly nowMs: number },
 ): SummarisedService {
-  const last = known.get(service);
+  const last = cache.get(service);
   const nodeOfTask = ({ nodeId }: TaskRow) => (nodeId === undefined ? undefined : nodeOf(nodeId));
   if (
     last?.tasks === tasks &&
@@ -63,7 +63,7 @@ function summaryOf(
     return last.summary;
   }
   const summary = { service, summary: summarise(service, tasks, nodeOf, nowMs) };
-  known.set(service, {
+  cache.set(service, {
     tasks,
     on: tasks.map(nodeOfTask),
     atMs: isSettled(summary) ? undefined : nowMs,
@@ -72,30 +72,30 @@ function summaryOf(
   return summary;
 }
 
-interface All {
+interface ListCache {
   readonly of: readonly unknown[];
   readonly summaries: readonly SummarisedService[];
 }
 
 /** The last result, shared by all components of a page. */
-let latest: All | undefined;
+let latest: ListCache | undefined;
 
 /**
  * Returns the services with their summaries, memoized. An unchanged summary keeps its identity, so a task change
  * recomputes one service and rerenders one row. The list also keeps its identity while no summary changes.
  */
 export function summariesOf(
-  { services, tasks, tasksOf, nodes }: Facts,
+  { services, tasks, tasksOf, nodes }: SummaryInputs,
   nowMs: number,
 ): readonly SummarisedService[] {
   const of = [services, tasks, nodes, nowMs];
-  if (latest !== undefined && latest.of.every((fact, at) => fact === of[at])) {
+  if (latest !== undefined && latest.of.every((input, at) => input === of[at])) {
     return latest.summaries;
   }
   const nodeOf = nodeLookup(nodes);
   const before = latest?.summaries ?? [];
-  const now = services.map((service) => summaryOf(service, tasksOf(service.id), { nodeOf, nowMs }));
-  const isSame = now.length === before.length && now.every((summary, at) => summary === before[at]);
-  latest = { of, summaries: isSame ? before : now };
+  const current = services.map((service) => summaryOf(service, tasksOf(service.id), { nodeOf, nowMs }));
+  const isSame = current.length === before.length && current.every((summary, at) => summary === before[at]);
+  latest = { of, summaries: isSame ? before : current };
   return latest.summaries;
 }

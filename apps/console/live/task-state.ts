@@ -6,14 +6,14 @@ import { useNow } from './clock.ts';
 import type { NodeRow, TaskRow } from './rows.ts';
 
 /** Crash loops expire with time. The interval is long because each tick rerenders all tasks on the page. */
-const LOOPS_MS = 15_000;
+const CRASH_LOOP_INTERVAL_MS = 15_000;
 
-export function useLoopsNow(): number {
-  return useNow(LOOPS_MS);
+export function useCrashLoopClock(): number {
+  return useNow(CRASH_LOOP_INTERVAL_MS);
 }
 
 /** Returns a function that computes a task's display state. */
 export function useTaskState(): (task: TaskRow, node: NodeRow | undefined) => ViewState {
-  const nowMs = useLoopsNow();
+  const nowMs = useCrashLoopClock();
   return useCallback((task, node) => taskStateAt(task, node, nowMs), [nowMs]);
 }

@@ -1,7 +1,7 @@
 import type { NodeUsage } from '@skep/contract';
 
 /** The total usage of several nodes. */
-interface Used {
+interface TotalUsage {
   readonly nanoCpus: number | undefined;
   readonly memoryBytes: number | undefined;
 }
@@ -10,18 +10,18 @@ interface Used {
  * Sums the usage of the ready nodes. A value is undefined until all have reported, because a partial sum would be
  * misleading.
  */
-export function usedOfAll(nodes: readonly NodeUsage[]): Used {
+export function totalUsage(nodes: readonly NodeUsage[]): TotalUsage {
   const running = nodes.filter(({ state }) => state === 'ready');
-  const sum = (valueOf: (use: NodeUsage['usage']) => number | undefined): number | undefined => {
+  const sum = (valueOf: (usage: NodeUsage['usage']) => number | undefined): number | undefined => {
     const values = running.map(({ usage }) => valueOf(usage)).filter((value) => value !== undefined);
     return values.length === 0 || values.length < running.length
       ? undefined
       : values.reduce((total, value) => total + value, 0);
   };
-  const cpus = sum((use) => use?.cpusUsed);
+  const cpus = sum((usage) => usage?.cpusUsed);
   return {
     nanoCpus: cpus === undefined ? undefined : cpus * 1e9,
-    memoryBytes: sum((use) => use?.memoryUsedBytes),
+    memoryBytes: sum((usage) => usage?.memoryUsedBytes),
   };
 }
 
@@ -35,16 +35,16 @@ interface Amounts {
  * Returns the fill of a container's usage bar and the position of its reservation. The scale is the limit, or else 1.4
  * times the larger of usage and reservation. Without a limit or a reservation there is no scale.
  */
-export function barOf({ used, reserved, limit }: Amounts): {
+export function usageBar({ used, reserved, limit }: Amounts): {
   readonly share: number | undefined;
   readonly mark: number | undefined;
 } {
-  const whole = limit ?? (reserved === undefined ? undefined : Math.max(reserved, used ?? 0) * 1.4);
-  if (whole === undefined || whole === 0) {
+  const scale = limit ?? (reserved === undefined ? undefined : Math.max(reserved, used ?? 0) * 1.4);
+  if (scale === undefined || scale === 0) {
     return { share: undefined, mark: undefined };
   }
   return {
-    share: used === undefined ? undefined : used / whole,
-    mark: reserved === undefined ? undefined : reserved / whole,
+    share: used === undefined ? undefined : used / scale,
+    mark: reserved === undefined ? undefined : reserved / scale,
   };
 }

@@ -3,7 +3,14 @@ import { expect, test } from 'vitest';
 
 import type { LogsTask } from '@skep/contract';
 
-import { FIRST_CHOICE, choiceOf, filterOf, namesOf, queryOf, roomOf } from './choice.ts';
+import {
+  DEFAULT_LOG_SETTINGS,
+  parseLogSettings,
+  toLogFilter,
+  taskLabels,
+  toLogQuery,
+  nameColumnWidth,
+} from './choice.ts';
 
 const task = (index: number, service: string, slot: number, node = 'worker-1'): LogsTask => [
   index,
@@ -16,7 +23,7 @@ const task = (index: number, service: string, slot: number, node = 'worker-1'): 
 
 test('labels tasks with the shortest unambiguous name', () => {
   expect(
-    namesOf([
+    taskLabels([
       task(0, 'shop_web', 1),
       task(1, 'blog_web', 1),
       task(2, 'shop_api', 2),
@@ -26,20 +33,20 @@ test('labels tasks with the shortest unambiguous name', () => {
 });
 
 test('sizes the name column to the longest name, within bounds', () => {
-  expect(roomOf([])).toBe(13);
-  expect(roomOf(['web.1', 'proxy@manager-1'])).toBe(15);
-  expect(roomOf(['web.1', `proxy@${'n'.repeat(63)}`])).toBe(32);
+  expect(nameColumnWidth([])).toBe(13);
+  expect(nameColumnWidth(['web.1', 'proxy@manager-1'])).toBe(15);
+  expect(nameColumnWidth(['web.1', `proxy@${'n'.repeat(63)}`])).toBe(32);
 });
 
 test('hides all tasks of a hidden slot, and ended tasks', () => {
   const names = ['web.1', 'web.2', 'web.1'];
-  const choice = { ...FIRST_CHOICE, hiddenNames: ['web.1', 'gone.4'] };
-  expect(filterOf(choice, names).hiddenTasks).toEqual([0, 2]);
-  expect(filterOf(FIRST_CHOICE, names, new Set([1])).hiddenTasks).toEqual([1]);
+  const settings = { ...DEFAULT_LOG_SETTINGS, hiddenNames: ['web.1', 'gone.4'] };
+  expect(toLogFilter(settings, names).hiddenTasks).toEqual([0, 2]);
+  expect(toLogFilter(DEFAULT_LOG_SETTINGS, names, new Set([1])).hiddenTasks).toEqual([1]);
 });
 
 test('round-trips the settings through the URL', () => {
-  const choices = fc.record({
+  const arbitrarySettings = fc.record({
     pattern: fc.string(),
     isRegex: fc.boolean(),
     isCaseSensitive: fc.boolean(),
@@ -53,16 +60,18 @@ test('round-trips the settings through the URL', () => {
     ),
   });
   fc.assert(
-    fc.property(choices, (choice) => {
-      expect(choiceOf(new URLSearchParams(new URLSearchParams(queryOf(choice)).toString()))).toEqual(choice);
+    fc.property(arbitrarySettings, (settings) => {
+      expect(
+        parseLogSettings(new URLSearchParams(new URLSearchParams(toLogQuery(settings)).toString())),
+      ).toEqual(settings);
     }),
   );
-  expect(Object.values(queryOf(FIRST_CHOICE)).join('')).toBe('');
+  expect(Object.values(toLogQuery(DEFAULT_LOG_SETTINGS)).join('')).toBe('');
 });
 
 test('ignores invalid URL parameters', () => {
-  expect(choiceOf(new URLSearchParams('hide=X,,E&from=yesterday&to=2026-01-01'))).toEqual({
-    ...FIRST_CHOICE,
+  expect(parseLogSettings(new URLSearchParams('hide=X,,E&from=yesterday&to=2026-01-01'))).toEqual({
+    ...DEFAULT_LOG_SETTINGS,
     hiddenLevels: ['E'],
   });
 });

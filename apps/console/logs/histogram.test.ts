@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
-import { LevelCounts, cutOf, edgesOf, moveEdge, type Histogram } from './histogram.ts';
+import { LevelCounts, timeRangeOf, edgesOf, moveEdge, type Histogram } from './histogram.ts';
 
 const at = (ms: number) => `${String(ms)}000000`;
 
@@ -50,8 +50,8 @@ const TEN: Histogram = {
 
 test('converts between a time range and bar edges', () => {
   expect(edgesOf(TEN, undefined)).toEqual([0, 10]);
-  expect(cutOf(TEN, [0, 10])).toBeUndefined();
-  expect(cutOf(TEN, [5, 2])).toEqual({ fromMs: 62_000, toMs: 65_000 });
+  expect(timeRangeOf(TEN, [0, 10])).toBeUndefined();
+  expect(timeRangeOf(TEN, [5, 2])).toEqual({ fromMs: 62_000, toMs: 65_000 });
   expect(edgesOf(TEN, { fromMs: 62_000, toMs: 65_000 })).toEqual([2, 5]);
   expect(edgesOf(TEN, { fromMs: 1, toMs: 90_000 })).toEqual([0, 10]);
 });
@@ -64,6 +64,6 @@ test.each([
   [[2, 5], 1, 'PageDown', [2, 3]],
   [[2, 5], 1, 'ArrowUp', [2, 6]],
   [[2, 5], 1, 'a', undefined],
-] as const)('in %j, moves edge %i on %s to %j', (edges, which, key, wanted) => {
-  expect(moveEdge(edges, which, key, 10)).toEqual(wanted);
+] as const)('in %j, moves edge %i on %s to %j', (edges, side, key, expected) => {
+  expect(moveEdge(edges, side, key, 10)).toEqual(expected);
 });

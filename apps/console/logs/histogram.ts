@@ -1,4 +1,4 @@
-import type { ShownLine } from './ring.ts';
+import type { LogLine } from './ring.ts';
 import { millisecondsOf } from './time.ts';
 
 /** The log levels, most severe first. Counts use the same order. */
@@ -14,7 +14,7 @@ export interface Histogram {
 }
 
 /** A time range. `toMs` is exclusive. */
-export interface Cut {
+export interface TimeRange {
   readonly fromMs: number;
   readonly toMs: number;
 }
@@ -28,7 +28,7 @@ const BARS_MAX = 60;
 export class LevelCounts {
   readonly #seconds = new Map<number, number[]>();
 
-  add({ tsNs, level }: Pick<ShownLine, 'tsNs' | 'level'>): void {
+  add({ tsNs, level }: Pick<LogLine, 'tsNs' | 'level'>): void {
     const second = Math.floor(millisecondsOf(tsNs) / SECOND_MS);
     // The line has no valid timestamp.
     if (!(second > 0)) {
@@ -83,19 +83,19 @@ export class LevelCounts {
 /** A range of bars, given by the indexes of its edges. */
 export type Edges = readonly [from: number, to: number];
 
-export function edgesOf({ fromMs, stepMs, bars }: Histogram, cut: Cut | undefined): Edges {
-  if (cut === undefined) {
+export function edgesOf({ fromMs, stepMs, bars }: Histogram, range: TimeRange | undefined): Edges {
+  if (range === undefined) {
     return [0, bars.length];
   }
-  const within = (at: number): number => Math.max(0, Math.min(bars.length, at));
+  const clamp = (at: number): number => Math.max(0, Math.min(bars.length, at));
   return [
-    within(Math.floor((cut.fromMs - fromMs) / stepMs)),
-    within(Math.ceil((cut.toMs - fromMs) / stepMs)),
+    clamp(Math.floor((range.fromMs - fromMs) / stepMs)),
+    clamp(Math.ceil((range.toMs - fromMs) / stepMs)),
   ];
 }
 
 /** Returns the time range between two edges in either order, or `undefined` if it covers all bars. */
-export function cutOf({ fromMs, stepMs, bars }: Histogram, [a, b]: Edges): Cut | undefined {
+export function timeRangeOf({ fromMs, stepMs, bars }: Histogram, [a, b]: Edges): TimeRange | undefined {
   const from = Math.min(a, b);
   const to = Math.max(a, b);
   return from <= 0 && to >= bars.length
@@ -115,12 +115,12 @@ const MOVES: Readonly<Record<string, number>> = {
 };
 
 /** Moves one edge for a key press, keeping at least one bar selected. Returns `undefined` for other keys. */
-export function moveEdge([from, to]: Edges, which: 0 | 1, key: string, count: number): Edges | undefined {
+export function moveEdge([from, to]: Edges, side: 0 | 1, key: string, count: number): Edges | undefined {
   const by = MOVES[key];
   if (by === undefined) {
     return undefined;
   }
-  return which === 0
+  return side === 0
     ? [Math.max(0, Math.min(to - 1, from + by)), to]
     : [from, Math.min(count, Math.max(from + 1, to + by))];
 }

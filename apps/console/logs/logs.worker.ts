@@ -2,10 +2,10 @@ import type { LogsClientFrame, LogsSelect, LogsServerFrame } from '@skep/contrac
 import { backoffMs } from '@skep/kernel/backoff';
 
 import type { FromWorker, LogRange, ToWorker } from './messages.ts';
-import { hasMore } from './selection.ts';
-import { TaskNumbers } from './task-numbers.ts';
+import { hasAddedSources } from './selection.ts';
+import { TaskIndexes } from './task-numbers.ts';
 import { millisecondsOf } from './time.ts';
-import { Troubles } from './troubles.ts';
+import { StreamErrors } from './troubles.ts';
 import { LogView } from './view.ts';
 
 type Start = Extract<LogsClientFrame, { t: 'start' }>;
@@ -19,14 +19,14 @@ const ACK_BYTES = 64 * 1024;
 const RETRY_MS = 1_000;
 const RETRY_MAX_MS = 8_000;
 /** A connection without an error after this time counts as healthy, even if no lines arrive. */
-const SERVED_MS = 5_000;
+const HEALTHY_AFTER_MS = 5_000;
 /** The histogram's smallest bucket is one second. */
 const HISTOGRAM_MS = 1_000;
 const FLAG_LATE = 1;
 
 const view = new LogView();
-const numbers = new TaskNumbers();
-const troubles = new Troubles();
+const taskIndexes = new TaskIndexes();
+const errors = new StreamErrors();
 let open: Extract<ToWorker, { t: 'open' }> | undefined;
 let socket: WebSocket | undefined;
 let lastNs: string | undefined;
@@ -35,21 +35,21 @@ let isDirty = false;
 let timer: ReturnType<typeof setTimeout> | undefined;
 let histogramTimer: ReturnType<typeof setTimeout> | undefined;
 /** No more lines can arrive: the range is complete, or the error is permanent. */
-let isWhole = false;
+let isComplete = false;
 let unacked = 0;
 /** Consecutive failed connections. */
 let failures = 0;
-let servedTimer: ReturnType<typeof setTimeout> | undefined;
+let healthyTimer: ReturnType<typeof setTimeout> | undefined;
 let retryTimer: ReturnType<typeof setTimeout> | undefined;
 
-function tell(message: FromWorker): void {
+function post(message: FromWorker): void {
   postMessage(message);
 }
 
 function report(): void {
   timer = undefined;
   isDirty = false;
-  tell({
+  post({
     t: 'view',
     total: view.total,
     shown: view.shownCount,
@@ -61,10 +61,10 @@ function report(): void {
 
 function reportHistogram(): void {
   histogramTimer = undefined;
-  tell({ t: 'histogram', histogram: view.histogram() });
+  post({ t: 'histogram', histogram: view.histogram() });
 }
 
-function changed(): void {
+function scheduleReport(): void {
   isDirty = true;
   timer ??= setTimeout(report, REPORT_MS);
   histogramTimer ??= setTimeout(reportHistogram, HISTOGRAM_MS);
@@ -84,26 +84,26 @@ function acknowledge(bytes: number): void {
   }
 }
 
-function tellTroubles(): void {
-  tell({ t: 'troubles', refused: troubles.refused, notes: troubles.notes });
+function reportErrors(): void {
+  post({ t: 'troubles', refused: errors.refused, notes: errors.notes });
 }
 
-function serve(): void {
-  if (troubles.serve()) {
+function markHealthy(): void {
+  if (errors.serve()) {
     failures = 0;
-    tellTroubles();
+    reportErrors();
   }
 }
 
 function receive(frame: LogsServerFrame, bytes: number): void {
   switch (frame.t) {
     case 'l': {
-      serve();
+      markHealthy();
       const nowMs = Date.now();
-      let isNews = false;
-      for (const [tsNs, told, stream, level, text, flags] of frame.b) {
-        const task = numbers.of(told);
-        isNews = troubles.hear(task, nowMs) || isNews;
+      let hasRecovered = false;
+      for (const [tsNs, remoteIndex, stream, level, text, flags] of frame.b) {
+        const task = taskIndexes.of(remoteIndex);
+        hasRecovered = errors.hear(task, nowMs) || hasRecovered;
         view.push({
           tsNs,
           task,
@@ -114,38 +114,38 @@ function receive(frame: LogsServerFrame, bytes: number): void {
         });
         lastNs = tsNs;
       }
-      if (isNews) {
-        tellTroubles();
+      if (hasRecovered) {
+        reportErrors();
       }
       acknowledge(bytes);
-      changed();
+      scheduleReport();
       break;
     }
     case 'tasks':
-      tell({ t: 'tasks', tasks: numbers.add(frame.add) });
+      post({ t: 'tasks', tasks: taskIndexes.add(frame.add) });
       break;
     case 'src':
-      troubles.note(
+      errors.note(
         {
-          task: numbers.of(frame.taskIndex),
+          task: taskIndexes.of(frame.taskIndex),
           state: frame.state,
           dropped: frame.dropped ?? 0,
           message: frame.message,
         },
         Date.now(),
       );
-      tellTroubles();
+      reportErrors();
       break;
     case 'pos':
       lastNs = frame.tsNs;
       break;
     case 'end':
-      isWhole = open !== undefined && canEnd(open);
-      tell({ t: 'socket', state: 'ended' });
+      isComplete = open !== undefined && canEnd(open);
+      post({ t: 'socket', state: 'ended' });
       break;
     case 'error':
-      troubles.refuse({ code: frame.code, message: frame.message });
-      tellTroubles();
+      errors.refuse({ code: frame.code, message: frame.message });
+      reportErrors();
       break;
   }
 }
@@ -179,10 +179,10 @@ function reselect(select: LogsSelect): void {
   if (open === undefined) {
     return;
   }
-  const isMore = open.range.untilMs === undefined && hasMore(select, open.select);
+  const hasGrown = open.range.untilMs === undefined && hasAddedSources(select, open.select);
   open = { ...open, select };
   // A socket that is still connecting sends the current selection when it opens.
-  if ((isMore || troubles.isLasting) && socket?.readyState !== WebSocket.CONNECTING) {
+  if ((hasGrown || errors.isLasting) && socket?.readyState !== WebSocket.CONNECTING) {
     socket?.close();
     connect();
   }
@@ -193,20 +193,20 @@ function connect(): void {
     return;
   }
   clearTimeout(retryTimer);
-  clearTimeout(servedTimer);
-  isWhole = false;
-  troubles.connected();
+  clearTimeout(healthyTimer);
+  isComplete = false;
+  errors.connected();
   const current = new WebSocket(open.url);
   socket = current;
-  tell({ t: 'socket', state: 'connecting' });
+  post({ t: 'socket', state: 'connecting' });
   current.onopen = () => {
     if (socket !== current || open === undefined) {
       return;
     }
     const { select, range } = open;
-    numbers.connected();
-    servedTimer = setTimeout(serve, SERVED_MS);
-    tell({ t: 'socket', state: 'open' });
+    taskIndexes.connected();
+    healthyTimer = setTimeout(markHealthy, HEALTHY_AFTER_MS);
+    post({ t: 'socket', state: 'open' });
     send({ t: 'start', select, follow: range.untilMs === undefined, ...startOf(range) });
   };
   current.onmessage = (event: MessageEvent<unknown>) => {
@@ -218,10 +218,10 @@ function connect(): void {
     if (socket !== current || open === undefined) {
       return;
     }
-    clearTimeout(servedTimer);
-    isWhole ||= troubles.isLasting;
-    tell({ t: 'socket', state: isWhole ? 'ended' : 'lost' });
-    if (!isWhole) {
+    clearTimeout(healthyTimer);
+    isComplete ||= errors.isLasting;
+    post({ t: 'socket', state: isComplete ? 'ended' : 'lost' });
+    if (!isComplete) {
       retryTimer = setTimeout(connect, backoffMs(failures, { baseMs: RETRY_MS, maxMs: RETRY_MAX_MS }));
       failures += 1;
     }
@@ -239,8 +239,8 @@ addEventListener('message', (event: MessageEvent<ToWorker>) => {
       reselect(message.select);
       break;
     case 'filter':
-      tell({ t: 'filtered', id: message.id, error: view.setFilter(message.filter) });
-      changed();
+      post({ t: 'filtered', id: message.id, error: view.setFilter(message.filter) });
+      scheduleReport();
       break;
     case 'window':
       window = { from: message.from, to: message.to };
@@ -249,12 +249,12 @@ addEventListener('message', (event: MessageEvent<ToWorker>) => {
       }
       break;
     case 'export':
-      tell({ t: 'text', text: view.toText((task) => message.names[task] ?? '') });
+      post({ t: 'text', text: view.toText((task) => message.names[task] ?? '') });
       break;
     case 'close':
       open = undefined;
       socket?.close();
-      for (const each of [timer, histogramTimer, servedTimer, retryTimer]) {
+      for (const each of [timer, histogramTimer, healthyTimer, retryTimer]) {
         clearTimeout(each);
       }
       break;

@@ -1,5 +1,5 @@
-import type { Cut } from './histogram.ts';
-import type { ShownLine } from './ring.ts';
+import type { TimeRange } from './histogram.ts';
+import type { LogLine } from './ring.ts';
 import { millisecondsOf } from './time.ts';
 
 /** Selects the lines to show. */
@@ -12,7 +12,7 @@ export interface LogFilter {
   /** Task indexes. */
   readonly hiddenTasks: readonly number[];
   /** The selected time range, if any. */
-  readonly cut: Cut | undefined;
+  readonly cut: TimeRange | undefined;
 }
 
 export const NO_FILTER: LogFilter = {
@@ -26,9 +26,9 @@ export const NO_FILTER: LogFilter = {
 
 export interface Matcher {
   /** Returns whether a line passes the filter, ignoring the time range. */
-  readonly matches: (line: ShownLine) => boolean;
+  readonly matches: (line: LogLine) => boolean;
   /** Returns whether a line is in the selected time range. */
-  readonly isInCut: (line: ShownLine) => boolean;
+  readonly isInCut: (line: LogLine) => boolean;
   /** Returns the start and end offsets of each match as a flat list, in the text without escape sequences. */
   readonly marksIn: (text: string) => readonly number[];
 }
@@ -43,9 +43,9 @@ function escapeRegex(text: string): string {
   return text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 }
 
-function marksOf(every: RegExp, text: string): readonly number[] {
+function marksOf(globalRegex: RegExp, text: string): readonly number[] {
   const marks: number[] = [];
-  for (const match of text.matchAll(every)) {
+  for (const match of text.matchAll(globalRegex)) {
     if (match[0] !== '') {
       marks.push(match.index, match.index + match[0].length);
     }
@@ -72,13 +72,13 @@ export function createMatcher(filter: LogFilter): Matcher | { readonly error: st
     }
   }
   const { cut } = filter;
-  const every = regex === undefined ? undefined : new RegExp(regex, `${regex.flags}g`);
+  const globalRegex = regex === undefined ? undefined : new RegExp(regex, `${regex.flags}g`);
   return {
     isInCut: ({ tsNs }) => {
       const ms = cut === undefined ? 0 : millisecondsOf(tsNs);
       return cut === undefined || (ms >= cut.fromMs && ms < cut.toMs);
     },
-    marksIn: (text) => (every === undefined ? [] : marksOf(every, text.replace(ESCAPES, ''))),
+    marksIn: (text) => (globalRegex === undefined ? [] : marksOf(globalRegex, text.replace(ESCAPES, ''))),
     matches: (line) => {
       if (hiddenTasks.has(line.task) || hiddenLevels.has(line.level ?? 'I')) {
         return false;

@@ -2,7 +2,7 @@ import type { LogsSelect, LogsTask } from '@skep/contract';
 
 import type { Histogram } from './histogram.ts';
 import type { LogFilter } from './matcher.ts';
-import type { ShownLine } from './ring.ts';
+import type { LogLine } from './ring.ts';
 import type { Counts } from './view.ts';
 
 /** The lines to read from each task: a tail followed by new lines, or a time range. */
@@ -27,12 +27,12 @@ export type ToWorker =
   | { readonly t: 'close' };
 
 /** An error from the manager. */
-export interface Refusal {
+export interface StreamError {
   readonly code: string;
   readonly message: string;
 }
 
-export interface SourceNote {
+export interface SourceStatus {
   readonly task: number;
   readonly state: 'ended' | 'unreachable' | 'rate-limited';
   readonly dropped: number;
@@ -47,7 +47,7 @@ export type FromWorker =
       readonly shown: number;
       readonly counts: Counts;
       readonly from: number;
-      readonly lines: readonly ShownLine[];
+      readonly lines: readonly LogLine[];
     }
   | { readonly t: 'histogram'; readonly histogram: Histogram | undefined }
   | { readonly t: 'filtered'; readonly id: number; readonly error: string | undefined }
@@ -55,7 +55,7 @@ export type FromWorker =
   | { readonly t: 'socket'; readonly state: 'connecting' | 'open' | 'lost' | 'ended' }
   | {
       readonly t: 'troubles';
-      readonly refused: Refusal | undefined;
-      readonly notes: readonly SourceNote[];
+      readonly refused: StreamError | undefined;
+      readonly notes: readonly SourceStatus[];
     }
   | { readonly t: 'text'; readonly text: string };

@@ -1,5 +1,5 @@
 /** A buffered log line. The timestamp is a string, because nanoseconds exceed the safe integer range. */
-export interface ShownLine {
+export interface LogLine {
   readonly seq: number;
   readonly tsNs: string;
   readonly task: number;
@@ -26,7 +26,7 @@ export interface RingLimits {
  */
 export class LogRing {
   readonly #limits: RingLimits;
-  #lines: ShownLine[] = [];
+  #lines: LogLine[] = [];
   #first = 0;
   #start = 0;
   #bytes = 0;
@@ -49,19 +49,19 @@ export class LogRing {
     return this.#lines.length - this.#start;
   }
 
-  at(seq: number): ShownLine | undefined {
+  at(seq: number): LogLine | undefined {
     const index = seq - this.#first;
     return index < 0 ? undefined : this.#lines[this.#start + index];
   }
 
-  push(line: Omit<ShownLine, 'seq'>): ShownLine {
-    const kept: ShownLine = { ...line, seq: this.end };
-    this.#lines.push(kept);
+  push(line: Omit<LogLine, 'seq'>): LogLine {
+    const stored: LogLine = { ...line, seq: this.end };
+    this.#lines.push(stored);
     this.#bytes += line.text.length * 2 + LINE_OVERHEAD_BYTES;
     while (this.size > this.#limits.lines || (this.#bytes > this.#limits.bytes && this.size > 1)) {
       this.#dropOldest();
     }
-    return kept;
+    return stored;
   }
 
   #dropOldest(): void {

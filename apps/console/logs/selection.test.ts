@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 
-import { hasMore } from './selection.ts';
+import { hasAddedSources } from './selection.ts';
 
 test('detects only added names', () => {
   const before = { services: ['a', 'b'], nodes: ['n'] };
-  expect(hasMore(before, before)).toBe(false);
-  expect(hasMore({ services: ['b'] }, before)).toBe(false);
-  expect(hasMore({ services: ['b', 'c'] }, before)).toBe(true);
-  expect(hasMore({ stacks: ['a'] }, before)).toBe(true);
-  expect(hasMore({ tasks: ['t'] }, {})).toBe(true);
+  expect(hasAddedSources(before, before)).toBe(false);
+  expect(hasAddedSources({ services: ['b'] }, before)).toBe(false);
+  expect(hasAddedSources({ services: ['b', 'c'] }, before)).toBe(true);
+  expect(hasAddedSources({ stacks: ['a'] }, before)).toBe(true);
+  expect(hasAddedSources({ tasks: ['t'] }, {})).toBe(true);
 });

@@ -4,26 +4,26 @@ import type { LogsTask } from '@skep/contract';
  * Assigns task indexes that are stable across connections. Each connection numbers tasks in its own order, which would
  * mislabel buffered lines.
  */
-export class TaskNumbers {
-  readonly #own = new Map<string, number>();
-  #told = new Map<number, number>();
+export class TaskIndexes {
+  readonly #byId = new Map<string, number>();
+  #byRemoteIndex = new Map<number, number>();
 
   /** Resets the mapping for a new connection. */
   connected(): void {
-    this.#told = new Map();
+    this.#byRemoteIndex = new Map();
   }
 
   /** Registers the connection's tasks and returns them with stable indexes. */
   add(tasks: readonly LogsTask[]): readonly LogsTask[] {
-    return tasks.map(([told, id, service, slot, node, version]) => {
-      const own = this.#own.get(id) ?? this.#own.size;
-      this.#own.set(id, own);
-      this.#told.set(told, own);
-      return [own, id, service, slot, node, version];
+    return tasks.map(([remoteIndex, id, service, slot, node, version]) => {
+      const index = this.#byId.get(id) ?? this.#byId.size;
+      this.#byId.set(id, index);
+      this.#byRemoteIndex.set(remoteIndex, index);
+      return [index, id, service, slot, node, version];
     });
   }
 
-  of(told: number): number {
-    return this.#told.get(told) ?? told;
+  of(remoteIndex: number): number {
+    return this.#byRemoteIndex.get(remoteIndex) ?? remoteIndex;
   }
 }

@@ -1,7 +1,7 @@
-import type { Refusal, SourceNote } from './messages.ts';
+import type { StreamError, SourceStatus } from './messages.ts';
 
 /** Error codes that a retry cannot fix. */
-const LASTING: ReadonlySet<string> = new Set([
+const PERMANENT_CODES: ReadonlySet<string> = new Set([
   'invalid_argument',
   'not_found',
   'permission_denied',
@@ -11,46 +11,50 @@ const LASTING: ReadonlySet<string> = new Set([
 /** Managers buffer lines to order them, so a task's last lines can arrive after its unreachable status. */
 const LATE_MS = 1_000;
 
-interface Noted {
-  readonly note: SourceNote;
+interface StatusEntry {
+  readonly note: SourceStatus;
   readonly atMs: number;
   readonly connection: number;
 }
 
 /** Tracks the active errors of a log stream and of its sources. */
-export class Troubles {
-  readonly #notes = new Map<number, Noted>();
-  #refusal: Refusal | undefined;
+export class StreamErrors {
+  readonly #statuses = new Map<number, StatusEntry>();
+  #error: StreamError | undefined;
   /** The number of the connection that received the error. */
-  #refusedAt = 0;
+  #errorConnection = 0;
   #connection = 0;
-  #isServed = false;
+  #isHealthy = false;
 
-  get refused(): Refusal | undefined {
-    return this.#refusal;
+  get refused(): StreamError | undefined {
+    return this.#error;
   }
 
-  get notes(): readonly SourceNote[] {
-    return [...this.#notes.values()].map(({ note }) => note);
+  get notes(): readonly SourceStatus[] {
+    return [...this.#statuses.values()].map(({ note }) => note);
   }
 
   /** Whether this connection delivered only an error that a retry would repeat. */
   get isLasting(): boolean {
-    return !this.#isServed && this.#refusedAt === this.#connection && LASTING.has(this.#refusal?.code ?? '');
+    return (
+      !this.#isHealthy &&
+      this.#errorConnection === this.#connection &&
+      PERMANENT_CODES.has(this.#error?.code ?? '')
+    );
   }
 
   connected(): void {
     this.#connection += 1;
-    this.#isServed = false;
+    this.#isHealthy = false;
   }
 
-  refuse(refusal: Refusal): void {
-    this.#refusal = refusal;
-    this.#refusedAt = this.#connection;
+  refuse(error: StreamError): void {
+    this.#error = error;
+    this.#errorConnection = this.#connection;
   }
 
-  note(note: SourceNote, atMs: number): void {
-    this.#notes.set(note.task, { note, atMs, connection: this.#connection });
+  note(note: SourceStatus, atMs: number): void {
+    this.#statuses.set(note.task, { note, atMs, connection: this.#connection });
   }
 
   /**
@@ -58,16 +62,16 @@ export class Troubles {
    * false if it was already marked.
    */
   serve(): boolean {
-    if (this.#isServed) {
+    if (this.#isHealthy) {
       return false;
     }
-    this.#isServed = true;
-    if (this.#refusedAt !== this.#connection) {
-      this.#refusal = undefined;
+    this.#isHealthy = true;
+    if (this.#errorConnection !== this.#connection) {
+      this.#error = undefined;
     }
-    for (const [task, { note, connection }] of this.#notes) {
+    for (const [task, { note, connection }] of this.#statuses) {
       if (note.state === 'unreachable' && connection !== this.#connection) {
-        this.#notes.delete(task);
+        this.#statuses.delete(task);
       }
     }
     return true;
@@ -75,7 +79,7 @@ export class Troubles {
 
   /** Records a line from a task. Returns true if this clears the task's unreachable state. */
   hear(task: number, atMs: number): boolean {
-    const noted = this.#notes.get(task);
-    return noted?.note.state === 'unreachable' && atMs - noted.atMs > LATE_MS && this.#notes.delete(task);
+    const entry = this.#statuses.get(task);
+    return entry?.note.state === 'unreachable' && atMs - entry.atMs > LATE_MS && this.#statuses.delete(task);
   }
 }

@@ -6,8 +6,8 @@ import type { LogsSelect, LogsTask } from '@skep/contract';
 
 import type { Histogram } from './histogram.ts';
 import { NO_FILTER, type LogFilter } from './matcher.ts';
-import type { FromWorker, LogRange, Refusal, SourceNote, ToWorker } from './messages.ts';
-import type { ShownLine } from './ring.ts';
+import type { FromWorker, LogRange, StreamError, SourceStatus, ToWorker } from './messages.ts';
+import type { LogLine } from './ring.ts';
 import type { Counts } from './view.ts';
 
 /** If one filter pass takes longer, the worker restarts and matches the pattern literally. */
@@ -19,16 +19,16 @@ export interface LogsState {
   readonly counts: Counts;
   readonly histogram: Histogram | undefined;
   readonly from: number;
-  readonly lines: readonly ShownLine[];
+  readonly lines: readonly LogLine[];
   readonly tasks: readonly LogsTask[];
-  readonly notes: readonly SourceNote[];
+  readonly notes: readonly SourceStatus[];
   readonly socket: 'connecting' | 'open' | 'lost' | 'ended';
-  readonly refused: Refusal | undefined;
+  readonly refused: StreamError | undefined;
   readonly patternError: string | undefined;
   readonly isPatternSlow: boolean;
 }
 
-const FIRST: LogsState = {
+const INITIAL_STATE: LogsState = {
   total: 0,
   shown: 0,
   counts: { E: 0, W: 0, I: 0, D: 0 },
@@ -49,15 +49,15 @@ export interface LogsHandle extends LogsState {
   readonly toText: (names: readonly string[]) => Promise<string>;
 }
 
-function addTasks(known: readonly LogsTask[], added: readonly LogsTask[]): readonly LogsTask[] {
-  const tasks = [...known];
+function addTasks(existing: readonly LogsTask[], added: readonly LogsTask[]): readonly LogsTask[] {
+  const tasks = [...existing];
   for (const task of added) {
     tasks[task[0]] = task;
   }
   return tasks;
 }
 
-function next(state: LogsState, message: FromWorker): LogsState {
+function reduce(state: LogsState, message: FromWorker): LogsState {
   switch (message.t) {
     case 'view': {
       const { total, shown, counts, from, lines } = message;
@@ -89,20 +89,20 @@ function socketUrl(path: string): string {
  * selection may change over time. To show unrelated logs, remount the component with a new key.
  */
 export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/stream'): LogsHandle {
-  const [state, setState] = useState(FIRST);
+  const [state, setState] = useState(INITIAL_STATE);
   const worker = useRef<Worker>(undefined);
   const watchdog = useRef<ReturnType<typeof setTimeout>>(undefined);
   const pending = useRef<(text: string) => void>(undefined);
   const filter = useRef(NO_FILTER);
-  const turn = useRef(0);
+  const filterId = useRef(0);
   const restart = useRef<() => void>(() => undefined);
   /** Whether the worker has sent a message. Its start-up time must not count against the pattern. */
   const isUp = useRef(false);
   const key = JSON.stringify(range);
   const names = JSON.stringify(select);
   /** The current selection, for a worker restart. */
-  const asked = useRef(names);
-  const watch = useCallback(() => {
+  const selection = useRef(names);
+  const resetWatchdog = useCallback(() => {
     clearTimeout(watchdog.current);
     watchdog.current = setTimeout(() => {
       restart.current();
@@ -110,8 +110,8 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
   }, []);
 
   useEffect(() => {
-    if (asked.current !== names) {
-      asked.current = names;
+    if (selection.current !== names) {
+      selection.current = names;
       worker.current?.postMessage({
         t: 'select',
         select: JSON.parse(names) as LogsSelect,
@@ -128,36 +128,36 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
         const message = event.data;
         if (!isUp.current) {
           isUp.current = true;
-          watch();
+          resetWatchdog();
         }
         if (message.t === 'text') {
           pending.current?.(message.text);
         }
-        if (message.t === 'filtered' && message.id === turn.current) {
+        if (message.t === 'filtered' && message.id === filterId.current) {
           clearTimeout(watchdog.current);
         }
         // Urgent updates would keep interrupting a navigation, and a slow device could never leave the page.
         startTransition(() => {
-          setState((old) => next(old, message));
+          setState((old) => reduce(old, message));
         });
       };
       const open: ToWorker = {
         t: 'open',
         url: socketUrl(path),
-        select: JSON.parse(asked.current) as LogsSelect,
+        select: JSON.parse(selection.current) as LogsSelect,
         range: JSON.parse(key) as LogRange,
       };
       created.postMessage(open);
       created.postMessage({
         t: 'filter',
-        id: (turn.current += 1),
+        id: (filterId.current += 1),
         filter: filter.current,
       } satisfies ToWorker);
     };
     restart.current = () => {
       worker.current?.terminate();
       filter.current = { ...filter.current, isRegex: false };
-      setState((old) => ({ ...FIRST, tasks: old.tasks, isPatternSlow: true }));
+      setState((old) => ({ ...INITIAL_STATE, tasks: old.tasks, isPatternSlow: true }));
       start();
     };
     start();
@@ -167,19 +167,19 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
       worker.current?.terminate();
       worker.current = undefined;
     };
-  }, [key, path, watch]);
+  }, [key, path, resetWatchdog]);
 
   const setFilter = useCallback(
-    (wanted: LogFilter) => {
-      filter.current = wanted;
-      turn.current += 1;
+    (next: LogFilter) => {
+      filter.current = next;
+      filterId.current += 1;
       setState((old) => ({ ...old, isPatternSlow: false }));
-      worker.current?.postMessage({ t: 'filter', id: turn.current, filter: wanted } satisfies ToWorker);
+      worker.current?.postMessage({ t: 'filter', id: filterId.current, filter: next } satisfies ToWorker);
       if (isUp.current) {
-        watch();
+        resetWatchdog();
       }
     },
-    [watch],
+    [resetWatchdog],
   );
   const setWindow = useCallback((from: number, to: number) => {
     worker.current?.postMessage({ t: 'window', from, to } satisfies ToWorker);

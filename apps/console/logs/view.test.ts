@@ -2,11 +2,11 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
 import { NO_FILTER, createMatcher } from './matcher.ts';
-import { LogRing, type ShownLine } from './ring.ts';
+import { LogRing, type LogLine } from './ring.ts';
 import { isoTime, millisecondsOf } from './time.ts';
 import { LogView } from './view.ts';
 
-function line(text: string, part: Partial<ShownLine> = {}): Omit<ShownLine, 'seq'> {
+function line(text: string, part: Partial<LogLine> = {}): Omit<LogLine, 'seq'> {
   return { tsNs: '1700000000123000000', task: 0, isErr: false, level: 'I', text, isLate: false, ...part };
 }
 
@@ -19,10 +19,10 @@ describe('ring', () => {
         (texts, lines) => {
           const ring = new LogRing({ lines, bytes: 1_000_000 });
           texts.forEach((text) => ring.push(line(text)));
-          const kept = texts.slice(-lines);
-          expect(ring.size).toBe(kept.length);
+          const newest = texts.slice(-lines);
+          expect(ring.size).toBe(newest.length);
           expect(ring.end).toBe(texts.length);
-          expect(kept.map((_, index) => ring.at(ring.first + index)?.text)).toEqual(kept);
+          expect(newest.map((_, index) => ring.at(ring.first + index)?.text)).toEqual(newest);
           expect(ring.at(ring.first - 1)).toBeUndefined();
         },
       ),
@@ -50,9 +50,9 @@ describe('ring', () => {
 });
 
 describe('matcher', () => {
-  const matches = (filter: Partial<typeof NO_FILTER>, subject: Omit<ShownLine, 'seq'>) => {
-    const made = createMatcher({ ...NO_FILTER, ...filter });
-    return 'error' in made ? made.error : made.matches({ ...subject, seq: 0 });
+  const matches = (filter: Partial<typeof NO_FILTER>, subject: Omit<LogLine, 'seq'>) => {
+    const matcher = createMatcher({ ...NO_FILTER, ...filter });
+    return 'error' in matcher ? matcher.error : matcher.matches({ ...subject, seq: 0 });
   };
 
   test.each([
@@ -87,8 +87,8 @@ describe('view', () => {
         texts.slice(at).forEach((text) => {
           view.push(line(text));
         });
-        const wanted = texts.slice(-20).filter((text) => text.includes('a'));
-        expect(view.slice(0, view.shownCount).map(({ text }) => text)).toEqual(wanted);
+        const expected = texts.slice(-20).filter((text) => text.includes('a'));
+        expect(view.slice(0, view.shownCount).map(({ text }) => text)).toEqual(expected);
         expect(view.total).toBe(Math.min(20, texts.length));
       }),
     );

@@ -1,9 +1,9 @@
 import { LevelCounts, type Histogram } from './histogram.ts';
 import { createMatcher, type LogFilter, type Matcher } from './matcher.ts';
-import { LogRing, type RingLimits, type ShownLine } from './ring.ts';
+import { LogRing, type RingLimits, type LogLine } from './ring.ts';
 import { isoTime, millisecondsOf } from './time.ts';
 
-const ALL: Matcher = { matches: () => true, isInCut: () => true, marksIn: () => [] };
+const MATCH_ALL: Matcher = { matches: () => true, isInCut: () => true, marksIn: () => [] };
 
 export interface Counts {
   readonly E: number;
@@ -15,7 +15,7 @@ export interface Counts {
 /** A filtered view of the ring buffer, updated incrementally as lines are added and evicted. */
 export class LogView {
   readonly #ring: LogRing;
-  #matcher = ALL;
+  #matcher = MATCH_ALL;
   readonly #levels = new LevelCounts();
   #shown: number[] = [];
   #start = 0;
@@ -40,24 +40,24 @@ export class LogView {
 
   /** Sets the filter. For an invalid pattern, keeps the old filter and returns the error message. */
   setFilter(filter: LogFilter): string | undefined {
-    const made = createMatcher(filter);
-    if ('error' in made) {
-      return made.error;
+    const matcher = createMatcher(filter);
+    if ('error' in matcher) {
+      return matcher.error;
     }
-    this.#matcher = made;
+    this.#matcher = matcher;
     this.#levels.clear();
     this.#shown = [];
     this.#start = 0;
     for (let seq = this.#ring.first; seq < this.#ring.end; seq += 1) {
       const line = this.#ring.at(seq);
       if (line !== undefined) {
-        this.#consider(line);
+        this.#index(line);
       }
     }
     return undefined;
   }
 
-  #consider(line: ShownLine): void {
+  #index(line: LogLine): void {
     if (this.#matcher.matches(line)) {
       this.#levels.add(line);
       if (this.#matcher.isInCut(line)) {
@@ -66,10 +66,10 @@ export class LogView {
     }
   }
 
-  push(line: Omit<ShownLine, 'seq'>): void {
-    const kept = this.#ring.push(line);
-    this.#counts[kept.level ?? 'I'] += 1;
-    this.#consider(kept);
+  push(line: Omit<LogLine, 'seq'>): void {
+    const stored = this.#ring.push(line);
+    this.#counts[stored.level ?? 'I'] += 1;
+    this.#index(stored);
     while ((this.#shown[this.#start] ?? Number.MAX_SAFE_INTEGER) < this.#ring.first) {
       this.#start += 1;
     }
@@ -80,15 +80,15 @@ export class LogView {
   }
 
   /** Returns the filtered lines from index `from` to `to` (exclusive), with their match offsets. */
-  slice(from: number, to: number): readonly ShownLine[] {
+  slice(from: number, to: number): readonly LogLine[] {
     return this.#linesOf(from, to).map((line) => {
       const marks = this.#matcher.marksIn(line.text);
       return marks.length === 0 ? line : { ...line, marks };
     });
   }
 
-  #linesOf(from: number, to: number): readonly ShownLine[] {
-    const lines: ShownLine[] = [];
+  #linesOf(from: number, to: number): readonly LogLine[] {
+    const lines: LogLine[] = [];
     for (let index = Math.max(0, from); index < Math.min(to, this.shownCount); index += 1) {
       const line = this.#ring.at(this.#shown[this.#start + index] ?? -1);
       if (line !== undefined) {

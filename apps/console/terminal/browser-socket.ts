@@ -5,11 +5,11 @@ export type ShellTarget = { readonly taskId: string } | { readonly container: st
 
 /** Opens the exec WebSocket of a task or container on the manager that served this page. */
 export function connectExec(target: ShellTarget, handlers: ExecSocketHandlers): ExecSocket {
-  const place =
+  const path =
     'taskId' in target
       ? `tasks/${encodeURIComponent(target.taskId)}`
       : `nodes/${encodeURIComponent(target.node)}/containers/${encodeURIComponent(target.container)}`;
-  const url = new URL(`/api/v1/${place}/exec`, window.location.href);
+  const url = new URL(`/api/v1/${path}/exec`, window.location.href);
   url.protocol = url.protocol === 'https:' ? 'wss:' : 'ws:';
   const socket = new WebSocket(url);
   socket.binaryType = 'arraybuffer';

@@ -9,9 +9,9 @@ function open(command: readonly string[] = [], resume?: string) {
   const retries: (() => void)[] = [];
   let handlers: ExecSocketHandlers | undefined;
   const session = new ExecSession({
-    connect: (given) => {
-      handlers = given;
-      return { send: (data) => sent.push(data), close: () => given.onClose() };
+    connect: (socketHandlers) => {
+      handlers = socketHandlers;
+      return { send: (data) => sent.push(data), close: () => socketHandlers.onClose() };
     },
     command,
     size: { cols: 80, rows: 24 },
@@ -34,8 +34,8 @@ function open(command: readonly string[] = [], resume?: string) {
   return { session, sent, states, pending, server: handlers, retry };
 }
 
-const started = (place: { from: number; to: number; typed: number }) =>
-  JSON.stringify({ t: 'started', taskId: 't1', node: 'worker-1', session: { id: 's1', ...place } });
+const started = (position: { from: number; to: number; typed: number }) =>
+  JSON.stringify({ t: 'started', taskId: 't1', node: 'worker-1', session: { id: 's1', ...position } });
 
 const text = (sent: readonly (string | Uint8Array)[]) =>
   sent.filter((each) => typeof each === 'string').map((each) => JSON.parse(each) as Record<string, unknown>);
@@ -66,15 +66,15 @@ describe('ExecSession', () => {
   });
 
   test('distinguishes an error before the start from an error afterwards', () => {
-    const refusal = '{"t":"err","code":"unauthenticated","message":"the session has ended"}';
+    const errorFrame = '{"t":"err","code":"unauthenticated","message":"the session has ended"}';
     const refused = open();
     refused.server.onOpen();
-    refused.server.onText(refusal);
+    refused.server.onText(errorFrame);
     expect(refused.states.at(-1)).toMatchObject({ phase: 'refused' });
     const stopped = open();
     stopped.server.onOpen();
     stopped.server.onText('{"t":"started","taskId":"t1","node":"worker-1"}');
-    stopped.server.onText(refusal);
+    stopped.server.onText(errorFrame);
     stopped.server.onClose();
     expect(stopped.states.at(-1)).toMatchObject({ phase: 'stopped', code: 'unauthenticated' });
   });

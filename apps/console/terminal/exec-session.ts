@@ -1,6 +1,6 @@
 import type { ExecClientFrame, ExecServerFrame } from '@skep/contract';
 
-import { TypedInput } from './typed-input.ts';
+import { InputBuffer } from './typed-input.ts';
 
 /** The state of a shell. `ended`, `refused`, `stopped` and `lost` are final. */
 export type ShellState =
@@ -54,32 +54,32 @@ const LATER_RETRY_MS = 4_000;
 const RETRIES_MAX = 33;
 
 /** Transient errors: a manager or node is unreachable. */
-const PASSING: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'deadline_exceeded']);
+const TRANSIENT_CODES: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'deadline_exceeded']);
 
 /** Returns the delay before the next reconnect, or `undefined` once the session has expired. */
-export function retryDelayMs(tries: number): number | undefined {
-  return tries >= RETRIES_MAX ? undefined : (RETRY_MS[tries] ?? LATER_RETRY_MS);
+export function retryDelayMs(attempts: number): number | undefined {
+  return attempts >= RETRIES_MAX ? undefined : (RETRY_MS[attempts] ?? LATER_RETRY_MS);
 }
 
 /** Client of a resumable exec session. It reconnects automatically after a lost connection. */
 export class ExecSession {
   readonly #options: ExecSessionOptions;
   readonly #encoder = new TextEncoder();
-  readonly #typed = new TypedInput();
+  readonly #input = new InputBuffer();
   #socket: ExecSocket;
   #state: ShellState = { phase: 'connecting' };
   #size: { readonly cols: number; readonly rows: number };
-  #shownBytes = 0;
+  #unackedBytes = 0;
   #isOpen = false;
   /** Set once the node has made the session resumable. */
   #id: string | undefined;
   /** The output offset received so far. */
-  #seen = 0;
+  #outputOffset = 0;
   /** The session is being resumed in an empty terminal. */
   #isNewWindow: boolean;
   /** Bytes of replayed output that are not rendered yet. */
   #replayBytes = 0;
-  #tries = 0;
+  #attempts = 0;
   #cancelRetry: () => void = () => undefined;
 
   constructor(options: ExecSessionOptions) {
@@ -102,7 +102,7 @@ export class ExecSession {
       return;
     }
     const bytes = this.#encoder.encode(text);
-    this.#typed.add(bytes);
+    this.#input.add(bytes);
     if (this.#isOpen && (this.#id === undefined || this.#state.phase === 'open')) {
       this.#socket.send(bytes);
     }
@@ -114,14 +114,14 @@ export class ExecSession {
     }
     this.#size = { cols, rows };
     if (this.#state.phase === 'open') {
-      this.#tell({ t: 'resize', cols, rows });
+      this.#sendFrame({ t: 'resize', cols, rows });
     }
   }
 
   /** Terminates the command. Its exit code is reported as usual. */
   end(): void {
     if (this.#id !== undefined && this.#state.phase === 'open') {
-      this.#tell({ t: 'close' });
+      this.#sendFrame({ t: 'close' });
     } else {
       this.leave();
     }
@@ -131,7 +131,7 @@ export class ExecSession {
   leave(): void {
     this.#cancelRetry();
     if (!isShellOver(this.#state)) {
-      this.#become({ phase: 'lost' });
+      this.#setState({ phase: 'lost' });
     }
     this.#isOpen = false;
     this.#socket.close();
@@ -139,9 +139,9 @@ export class ExecSession {
 
   #connect(): ExecSocket {
     // The handlers can run before `connect` returns.
-    const made: { socket?: ExecSocket } = {};
-    const isCurrent = (): boolean => made.socket === undefined || this.#socket === made.socket;
-    made.socket = this.#options.connect({
+    const holder: { socket?: ExecSocket } = {};
+    const isCurrent = (): boolean => holder.socket === undefined || this.#socket === holder.socket;
+    holder.socket = this.#options.connect({
       onOpen: () => {
         this.#isOpen = true;
         this.#start();
@@ -155,56 +155,56 @@ export class ExecSession {
         if (!isCurrent()) {
           return;
         }
-        this.#seen += bytes.byteLength;
+        this.#outputOffset += bytes.byteLength;
         this.#options.show(bytes, () => {
-          this.#shown(bytes.byteLength, isCurrent());
+          this.#onRendered(bytes.byteLength, isCurrent());
         });
       },
       onClose: () => {
         if (isCurrent()) {
           this.#isOpen = false;
-          this.#lost();
+          this.#onDisconnect();
         }
       },
     });
-    return made.socket;
+    return holder.socket;
   }
 
   #start(): void {
     const { command } = this.#options;
-    this.#shownBytes = 0;
-    this.#tell({
+    this.#unackedBytes = 0;
+    this.#sendFrame({
       t: 'start',
       tty: true,
       keep: true,
       ...this.#size,
       ...(this.#id === undefined
         ? { env: ['TERM=xterm-256color'], ...(command.length === 0 ? {} : { cmd: [...command] }) }
-        : { resume: { session: this.#id, seen: this.#seen } }),
+        : { resume: { session: this.#id, seen: this.#outputOffset } }),
     });
     // Send input typed before the socket opened. A resumed session first reports how much input it has received.
     if (this.#id === undefined) {
-      this.#sendTypedAfter(0);
+      this.#sendInputAfter(0);
     }
   }
 
-  #lost(): void {
+  #onDisconnect(): void {
     if (isShellOver(this.#state)) {
       return;
     }
-    const delayMs = this.#id === undefined ? undefined : retryDelayMs(this.#tries);
+    const delayMs = this.#id === undefined ? undefined : retryDelayMs(this.#attempts);
     if (delayMs === undefined) {
-      this.#become({ phase: 'lost' });
+      this.#setState({ phase: 'lost' });
       return;
     }
-    this.#tries += 1;
-    this.#become({ phase: 'waiting' });
+    this.#attempts += 1;
+    this.#setState({ phase: 'waiting' });
     this.#cancelRetry = this.#options.after(delayMs, () => {
       this.#socket = this.#connect();
     });
   }
 
-  #tell(frame: ExecClientFrame): void {
+  #sendFrame(frame: ExecClientFrame): void {
     if (this.#isOpen) {
       this.#socket.send(JSON.stringify(frame));
     }
@@ -213,49 +213,49 @@ export class ExecSession {
   #receive(frame: ExecServerFrame): void {
     switch (frame.t) {
       case 'started':
-        this.#started(frame);
+        this.#onStarted(frame);
         break;
       case 'exit':
-        this.#become({ phase: 'ended', code: frame.code });
+        this.#setState({ phase: 'ended', code: frame.code });
         break;
       case 'err':
         // After a transient error, the manager closes the socket and the session reconnects.
-        if (this.#id === undefined || !PASSING.has(frame.code)) {
+        if (this.#id === undefined || !TRANSIENT_CODES.has(frame.code)) {
           const { code, message } = frame;
           const hasRun = this.#state.phase !== 'connecting' || this.#id !== undefined;
-          this.#become({ phase: hasRun ? 'stopped' : 'refused', code, message });
+          this.#setState({ phase: hasRun ? 'stopped' : 'refused', code, message });
         }
         break;
     }
   }
 
-  #started({ node, session }: Extract<ExecServerFrame, { t: 'started' }>): void {
+  #onStarted({ node, session }: Extract<ExecServerFrame, { t: 'started' }>): void {
     const isBack = this.#id !== undefined;
-    this.#tries = 0;
+    this.#attempts = 0;
     if (session !== undefined) {
       this.#id = session.id;
       if (this.#isNewWindow) {
         this.#isNewWindow = false;
         this.#replayBytes = session.to - session.from;
-        this.#typed.beginAt(session.typed);
+        this.#input.beginAt(session.typed);
       }
-      this.#seen = session.from;
+      this.#outputOffset = session.from;
     }
-    this.#become({ phase: 'open', node, isBack });
+    this.#setState({ phase: 'open', node, isBack });
     // The terminal may have been resized while the command was starting.
-    this.#tell({ t: 'resize', ...this.#size });
+    this.#sendFrame({ t: 'resize', ...this.#size });
     if (session !== undefined && isBack) {
-      this.#sendTypedAfter(session.typed);
+      this.#sendInputAfter(session.typed);
     }
   }
 
-  #sendTypedAfter(arrived: number): void {
-    this.#typed.after(arrived).forEach((bytes) => {
+  #sendInputAfter(offset: number): void {
+    this.#input.after(offset).forEach((bytes) => {
       this.#socket.send(bytes);
     });
   }
 
-  #become(state: ShellState): void {
+  #setState(state: ShellState): void {
     if (!isShellOver(this.#state)) {
       this.#state = state;
       this.#options.onState(state);
@@ -263,12 +263,12 @@ export class ExecSession {
   }
 
   /** Only output from the current connection is acknowledged. */
-  #shown(bytes: number, isCurrent: boolean): void {
+  #onRendered(bytes: number, isCurrent: boolean): void {
     this.#replayBytes = Math.max(0, this.#replayBytes - bytes);
-    this.#shownBytes += isCurrent ? bytes : 0;
-    if (this.#shownBytes >= ACK_BYTES) {
-      this.#tell({ t: 'ack', bytes: this.#shownBytes });
-      this.#shownBytes = 0;
+    this.#unackedBytes += isCurrent ? bytes : 0;
+    if (this.#unackedBytes >= ACK_BYTES) {
+      this.#sendFrame({ t: 'ack', bytes: this.#unackedBytes });
+      this.#unackedBytes = 0;
     }
   }
 }

@@ -9,19 +9,19 @@ import { History } from './fake-manager/history.ts';
 import { SCENARIOS } from './fake-manager/scenarios.ts';
 import { World } from './fake-manager/world.ts';
 
-const place = new DatabasePlace();
+const databaseFixture = new DatabasePlace();
 
 afterAll(async () => {
-  await place.remove();
+  await databaseFixture.remove();
 });
 
-async function ask(client: Client) {
+async function queryHistory(client: Client) {
   const service = { params: { service: 'shop_api' } };
   const first = await client.call('listEvents', { query: { limit: 3 } });
   const versions = await client.call('listServiceRevisions', service);
   const ofService = await client.call('listEvents', { query: { target: 'shop_search', action: ['task.'] } });
   const node = ofService.items[0]?.attributes?.['node'] ?? '';
-  const answers = {
+  const responses = {
     first,
     next: await client.call('listEvents', { query: { limit: 3, cursor: first.next ?? '' } }),
     errors: await client.call('listEvents', { query: { severity: 'error', kind: ['node', 'task'] } }),
@@ -37,7 +37,7 @@ async function ask(client: Client) {
   const before = versions.items.at(-1)?.revision ?? 0;
   await client.call('rollbackService', { ...service, body: { revision: before } });
   const { spec } = await client.call('getService', service);
-  return { ...answers, spec };
+  return { ...responses, spec };
 }
 
 test('the in-memory history returns the same responses as PostgreSQL', { timeout: 120_000 }, async () => {
@@ -52,20 +52,22 @@ test('the in-memory history returns the same responses as PostgreSQL', { timeout
   const viewer = inMemory.client(await inMemory.bearer('viewer'));
   await scenario.play({ world, admin: inMemory.local(), viewer });
   const state = manager.store.snapshot();
-  const said = await ask(inMemory.local());
+  const fromMemory = await queryHistory(inMemory.local());
   await inMemory.stop();
   world.cluster.managers.forEach(({ store }) => {
     store.restore(state);
   });
 
-  const database = place.embedded();
+  const database = databaseFixture.embedded();
   await database.start();
   const real = await TestEdge.start(manager, { database });
   await until(
     'all is in the database',
-    () => real.projector.projectedIndex >= (said.first.items[0]?.logIndex ?? 0),
+    () => real.projector.projectedIndex >= (fromMemory.first.items[0]?.logIndex ?? 0),
   );
-  expect(said).toEqual(await ask(real.local()));
-  expect(Object.entries(said).filter(([, answer]) => JSON.stringify(answer).length < 100)).toEqual([]);
+  expect(fromMemory).toEqual(await queryHistory(real.local()));
+  expect(Object.entries(fromMemory).filter(([, response]) => JSON.stringify(response).length < 100)).toEqual(
+    [],
+  );
   await real.stop();
 });

@@ -24,32 +24,32 @@ const FOLDERS = [
 function flatten(value: object, path = ''): Map<string, string> {
   const found = new Map<string, string>();
   for (const [key, inner] of Object.entries(value)) {
-    const here = path === '' ? key : `${path}.${key}`;
+    const keyPath = path === '' ? key : `${path}.${key}`;
     if (typeof inner === 'string') {
-      found.set(here, inner);
+      found.set(keyPath, inner);
     } else {
-      flatten(inner as object, here).forEach((text, at) => found.set(at, text));
+      flatten(inner as object, keyPath).forEach((text, at) => found.set(at, text));
     }
   }
   return found;
 }
 
-function filesUnder(folder: string): string[] {
+function listFiles(folder: string): string[] {
   return readdirSync(folder).flatMap((name) => {
     const path = join(folder, name);
-    return statSync(path).isDirectory() ? filesUnder(path) : [path];
+    return statSync(path).isDirectory() ? listFiles(path) : [path];
   });
 }
 
 /** Returns the names of a message's arguments and tags, ignoring their formats. */
-function holesOf(text: string): string[] {
+function placeholdersOf(text: string): string[] {
   const names = new Set<string>();
   let depth = 0;
   for (let at = 0; at < text.length; at += 1) {
     const rest = text.slice(at);
-    const hole = /^\{\s*(\w+)\s*(,|\})/.exec(rest);
-    if (hole?.[1] !== undefined && isArgument(text, at)) {
-      names.add(hole[1]);
+    const placeholder = /^\{\s*(\w+)\s*(,|\})/.exec(rest);
+    if (placeholder?.[1] !== undefined && isArgument(text, at)) {
+      names.add(placeholder[1]);
     }
     depth += text.charAt(at) === '{' ? 1 : text.charAt(at) === '}' ? -1 : 0;
     const tag = /^<(\w+)>/.exec(rest);
@@ -70,7 +70,7 @@ function isArgument(text: string, at: number): boolean {
 
 const english = flatten(en);
 const french = flatten(fr);
-const sources = FOLDERS.flatMap((folder) => filesUnder(join(ROOT, folder)))
+const sources = FOLDERS.flatMap((folder) => listFiles(join(ROOT, folder)))
   .filter((path) => /\.tsx?$/.test(path) && !path.includes('.test.'))
   .map((path) => readFileSync(path, 'utf8'));
 
@@ -80,7 +80,7 @@ test('both languages have the same keys', () => {
 
 test('each message has the same arguments in both languages', () => {
   const unequal = [...english].filter(
-    ([key, text]) => holesOf(french.get(key) ?? '').join() !== holesOf(text).join(),
+    ([key, text]) => placeholdersOf(french.get(key) ?? '').join() !== placeholdersOf(text).join(),
   );
   expect(unequal.map(([key]) => key)).toEqual([]);
 });
@@ -91,15 +91,15 @@ test('uses typographic apostrophes, because straight ones are ICU escapes', () =
 });
 
 test('French punctuation is preceded by a narrow no-break space', () => {
-  const loose = [...french].filter(([, text]) => / [;:!?»]|« /.test(text)).map(([key]) => key);
-  expect(loose).toEqual([]);
+  const offenders = [...french].filter(([, text]) => / [;:!?»]|« /.test(text)).map(([key]) => key);
+  expect(offenders).toEqual([]);
 });
 
 test('no French word that elides before a vowel precedes a role name', () => {
-  const stiff = [...french]
+  const offenders = [...french]
     .filter(([, text]) => /(?<!\p{L})(?:[dl]e|la|que) \{role\}/u.test(text))
     .map(([key]) => key);
-  expect(stiff).toEqual([]);
+  expect(offenders).toEqual([]);
 });
 
 test('no French message is untranslated', () => {
@@ -186,20 +186,20 @@ test('every message is used', () => {
 });
 
 test('the sources contain no hard-coded text', () => {
-  const loud: string[] = [];
-  for (const path of FOLDERS.flatMap((folder) => filesUnder(join(ROOT, folder)))) {
+  const offenders: string[] = [];
+  for (const path of FOLDERS.flatMap((folder) => listFiles(join(ROOT, folder)))) {
     if (!path.endsWith('.tsx') || path.includes('.test.')) {
       continue;
     }
     const source = readFileSync(path, 'utf8');
     for (const match of source.matchAll(/>\s*([A-Z][a-z]+(?: [a-z]+)+)[^<{]*</g)) {
-      loud.push(`${path}: ${match[1] ?? ''}`);
+      offenders.push(`${path}: ${match[1] ?? ''}`);
     }
     for (const match of source.matchAll(/(?:aria-label|title|placeholder)="([A-Z][^"]*)"/g)) {
-      loud.push(`${path}: ${match[1] ?? ''}`);
+      offenders.push(`${path}: ${match[1] ?? ''}`);
     }
   }
-  expect(loud).toEqual([]);
+  expect(offenders).toEqual([]);
 });
 
 test('no placeholder is a string literal', () => {

@@ -7,7 +7,10 @@ import { en } from '@skep/reasons/en';
 import { World } from './fake-manager/world.ts';
 
 /** Runs the real scheduler and returns the explanation of an unschedulable task. */
-function refusalOf(task: Partial<ServiceSpec['task']>, more: Partial<ServiceSpec> = {}): string | undefined {
+function explainUnschedulable(
+  task: Partial<ServiceSpec['task']>,
+  more: Partial<ServiceSpec> = {},
+): string | undefined {
   const world = new World({ managers: 1, workers: 1, nowMs: 0 });
   world.createService({
     name: 'web',
@@ -28,27 +31,27 @@ function refusalOf(task: Partial<ServiceSpec['task']>, more: Partial<ServiceSpec
 test.each<[string, string | undefined, string]>([
   [
     'constraint',
-    refusalOf({ placement: { constraints: ['node.labels.disk==nvme'] } }),
+    explainUnschedulable({ placement: { constraints: ['node.labels.disk==nvme'] } }),
     'No node satisfies the constraint node.labels.disk==nvme.',
   ],
   [
     'resources',
-    refusalOf({ resources: { reservations: { memoryBytes: 2 ** 40 } } }),
+    explainUnschedulable({ resources: { reservations: { memoryBytes: 2 ** 40 } } }),
     'Not enough memory: 1 TiB required, at most 16 GiB available (on manager-1).',
   ],
   [
     'platform',
-    refusalOf({ placement: { platforms: [{ os: 'linux', architecture: 'arm64' }] } }),
+    explainUnschedulable({ placement: { platforms: [{ os: 'linux', architecture: 'arm64' }] } }),
     'The image does not support linux/x86_64 (2 of 2 nodes).',
   ],
   [
     'limit per node',
-    refusalOf({ placement: { maxReplicasPerNode: 1 } }),
+    explainUnschedulable({ placement: { maxReplicasPerNode: 1 } }),
     'Every node has reached the maximum replicas per node (1).',
   ],
   [
     'port',
-    refusalOf(
+    explainUnschedulable(
       {},
       {
         endpoint: {
@@ -58,6 +61,6 @@ test.each<[string, string | undefined, string]>([
     ),
     'Port 80 is already used by web.',
   ],
-])('explains a task that is unschedulable because of its %s', (_name, said, sentence) => {
-  expect(said).toBe(sentence);
+])('explains a task that is unschedulable because of its %s', (_name, actual, expected) => {
+  expect(actual).toBe(expected);
 });

@@ -27,7 +27,7 @@ function rollOut(image: string, update: UpdateConfig = {}): World {
 }
 
 /** Returns the console's rollout report for the current cluster state. */
-function look(world: World): RolloutReport {
+function currentReport(world: World): RolloutReport {
   const service = world.service('web');
   const report =
     service === undefined
@@ -53,10 +53,10 @@ function leftMs({ wait }: RolloutReport): number {
 }
 
 /** Advances time until the condition holds, for at most 30 seconds. */
-function passUntil(world: World, isSo: () => boolean): void {
-  for (let steps = 0; !isSo(); steps += 1) {
+function advanceUntil(world: World, condition: () => boolean): void {
+  for (let steps = 0; !condition(); steps += 1) {
     if (steps > 600) {
-      throw new Error(`it never came: ${JSON.stringify(look(world).wait)}`);
+      throw new Error(`it never came: ${JSON.stringify(currentReport(world).wait)}`);
     }
     world.pass(50);
   }
@@ -67,8 +67,8 @@ const stateOf = (world: World) => world.service('web')?.updateStatus?.state;
 describe('a rollout', () => {
   test('starts with the first batch in progress and no task done', () => {
     const world = rollOut('web:2', { parallelism: 2 });
-    passUntil(world, () => look(world).fresh.length > 0);
-    const report = look(world);
+    advanceUntil(world, () => currentReport(world).fresh.length > 0);
+    const report = currentReport(world);
     expect(report).toMatchObject({ done: 0, batch: { at: 1, of: 3 }, isBack: false, isOver: false });
     expect(['starting', 'stopping']).toContain(report.wait?.kind);
     expect(report.failure).toBeUndefined();
@@ -84,29 +84,29 @@ describe('a rollout', () => {
   ])('that waits for %s continues at the reported time', (_what, kind, policy) => {
     const world = rollOut('web:2', policy);
     world.pass(4_000);
-    const before = look(world);
+    const before = currentReport(world);
     expect(before).toMatchObject({ done: 2, batch: { at: 1, of: 3 }, wait: { kind } });
     world.pass(leftMs(before) - 500);
-    expect(look(world).fresh).toHaveLength(2);
+    expect(currentReport(world).fresh).toHaveLength(2);
     world.pass(1_500);
-    expect(look(world).fresh.length).toBeGreaterThan(2);
-    expect(look(world).batch).toEqual({ at: 2, of: 3 });
+    expect(currentReport(world).fresh.length).toBeGreaterThan(2);
+    expect(currentReport(world).batch).toEqual({ at: 2, of: 3 });
   });
 
   test('completes after the reported monitor period, and not before the estimated minimum', () => {
     const world = rollOut('web:2', { parallelism: 3, delayNs: 6 * SECOND_NS, monitorNs: 8 * SECOND_NS });
     world.pass(4_000);
-    const leastEndMs = world.nowMs + (look(world).leastLeftMs ?? 0);
-    passUntil(world, () => look(world).done === 6);
-    const last = look(world);
+    const earliestEndMs = world.nowMs + (currentReport(world).leastLeftMs ?? 0);
+    advanceUntil(world, () => currentReport(world).done === 6);
+    const last = currentReport(world);
     expect(last).toMatchObject({ old: [], wait: { kind: 'watching' } });
     world.pass(leftMs(last) - 500);
     expect(stateOf(world)).toBe('updating');
     world.pass(1_500);
     expect(stateOf(world)).toBe('completed');
-    expect(world.nowMs).toBeGreaterThanOrEqual(leastEndMs);
-    expect(look(world)).toMatchObject({ isOver: true, done: 6 });
-    expect(look(world).wait).toBeUndefined();
+    expect(world.nowMs).toBeGreaterThanOrEqual(earliestEndMs);
+    expect(currentReport(world)).toMatchObject({ isOver: true, done: 6 });
+    expect(currentReport(world).wait).toBeUndefined();
   });
 
   test('reports who paused it', () => {
@@ -114,14 +114,14 @@ describe('a rollout', () => {
     world.changeInBatches((tx) => {
       pauseRollout(tx, { service: 'web', by: 'user:ada' });
     });
-    expect(look(world).wait).toEqual({ kind: 'paused', by: 'ada' });
+    expect(currentReport(world).wait).toEqual({ kind: 'paused', by: 'ada' });
   });
 
   test('that fails reports the first failure and the number of tolerated failures', () => {
     const world = rollOut('crash/web:2', { maxFailurePerMille: 200 });
     world.pass(60_000);
     expect(stateOf(world)).toBe('paused');
-    const report = look(world);
+    const report = currentReport(world);
     expect(report).toMatchObject({ wait: { kind: 'paused' }, allowed: 1, failure: { count: 2 } });
     expect(report.failure?.first.status.container?.exitCode).toBe(1);
     expect(report.cause).toBeUndefined();
@@ -129,11 +129,11 @@ describe('a rollout', () => {
 
   test('that rolls back automatically reports the task that caused it', () => {
     const world = rollOut('crash/web:2', { failureAction: 'rollback' });
-    passUntil(world, () => stateOf(world) !== 'updating');
+    advanceUntil(world, () => stateOf(world) !== 'updating');
     // The failed task does not count as rolled back.
-    expect(look(world)).toMatchObject({ isAutomatic: true, isOver: false, done: 5 });
+    expect(currentReport(world)).toMatchObject({ isAutomatic: true, isOver: false, done: 5 });
     world.pass(60_000);
-    const report = look(world);
+    const report = currentReport(world);
     expect(report).toMatchObject({ isAutomatic: true, isBack: true, isOver: true, done: 6 });
     expect(report.cause?.first.image).toBe('crash/web:2');
     expect(report.failure).toBeUndefined();

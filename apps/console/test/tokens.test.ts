@@ -7,15 +7,15 @@ import { HUES } from '../ui/charts/series.tsx';
 
 const ROOT = join(import.meta.dirname, '..');
 
-function filesUnder(folder: string): string[] {
+function listFiles(folder: string): string[] {
   return readdirSync(folder).flatMap((name) => {
     const path = join(folder, name);
-    return statSync(path).isDirectory() ? filesUnder(path) : [path];
+    return statSync(path).isDirectory() ? listFiles(path) : [path];
   });
 }
 
 const sources = ['app', 'features', 'components', 'navigation', 'ui', 'edit', 'terminal', 'styles']
-  .flatMap((folder) => filesUnder(join(ROOT, folder)))
+  .flatMap((folder) => listFiles(join(ROOT, folder)))
   .filter((path) => /\.(tsx?|css)$/.test(path) && !path.endsWith('tokens.css') && !path.includes('.test.'));
 
 test('colour literals appear only in tokens.css', () => {
@@ -28,7 +28,7 @@ test('colour literals appear only in tokens.css', () => {
 });
 
 test('zod stays out of the bundle: only types are imported from the contract and the model', () => {
-  const loud = [
+  const offenders = [
     'app',
     'features',
     'components',
@@ -41,12 +41,12 @@ test('zod stays out of the bundle: only types are imported from the contract and
     'i18n',
     'terminal',
   ]
-    .flatMap((folder) => filesUnder(join(ROOT, folder)))
+    .flatMap((folder) => listFiles(join(ROOT, folder)))
     .filter((path) => /\.tsx?$/.test(path) && !path.includes('.test.'))
     .filter((path) =>
       /import (?!type)[^;]*from '(?:@skep\/(?:contract|model|kernel)|zod)'/.test(readFileSync(path, 'utf8')),
     );
-  expect(loud.map((path) => relative(ROOT, path))).toEqual([]);
+  expect(offenders.map((path) => relative(ROOT, path))).toEqual([]);
 });
 
 type Rgb = readonly [number, number, number];
@@ -73,10 +73,11 @@ function luminance([red, green, blue]: Rgb): number {
 }
 
 /** Alpha-blends one colour over another in gamma-encoded space, as browsers do. */
-function over([r, g, b]: Rgb, share: number, [r2, g2, b2]: Rgb): Rgb {
+function blend([r, g, b]: Rgb, share: number, [r2, g2, b2]: Rgb): Rgb {
   const encode = (value: number) => (value <= 0.0031308 ? 12.92 * value : 1.055 * value ** (1 / 2.4) - 0.055);
   const decode = (value: number) => (value <= 0.04045 ? value / 12.92 : ((value + 0.055) / 1.055) ** 2.4);
-  const mix = (top: number, ground: number) => decode(encode(top) * share + encode(ground) * (1 - share));
+  const mix = (top: number, background: number) =>
+    decode(encode(top) * share + encode(background) * (1 - share));
   return [mix(r, r2), mix(g, g2), mix(b, b2)];
 }
 
@@ -107,15 +108,15 @@ describe.each([...themes()])('theme %s', (_name, tokens) => {
   test.each(['text', 'muted', 'accent', 'ok', 'go', 'wait', 'warn', 'bad', 'off'])(
     '%s is legible on every surface',
     (token) => {
-      for (const ground of ['bg', 'surface', 'raised']) {
-        expect(contrast(of(token), of(ground)), `${token} on ${ground}`).toBeGreaterThanOrEqual(4.5);
+      for (const background of ['bg', 'surface', 'raised']) {
+        expect(contrast(of(token), of(background)), `${token} on ${background}`).toBeGreaterThanOrEqual(4.5);
       }
     },
   );
   test('log lines are legible, including on the error background', () => {
-    const ground = luminance(over(colour('bad'), 0.1, colour('bg')));
+    const background = luminance(blend(colour('bad'), 0.1, colour('bg')));
     for (const token of ['text', 'muted', 'bad', ...HUES.map((hue) => `series ${String(hue)}`)]) {
-      expect(contrast(of(token), ground), `${token} on an error`).toBeGreaterThanOrEqual(4.5);
+      expect(contrast(of(token), background), `${token} on an error`).toBeGreaterThanOrEqual(4.5);
       expect(contrast(of(token), of('surface')), `${token} under the pointer`).toBeGreaterThanOrEqual(4.5);
     }
   });

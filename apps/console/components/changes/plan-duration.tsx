@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import type { Plan } from '@skep/contract';
 
 import { useRows } from '../../live/live.tsx';
-import { leastPlanMs } from '../../live/rollout-time.ts';
+import { minPlanMs } from '../../live/rollout-time.ts';
 import { useDuration } from '../../ui/format/quantity.tsx';
 
 /** Shorter durations are not worth showing. */
@@ -15,7 +15,7 @@ const SHOWN_MS_MIN = 10_000;
 export function PlanDuration({ plan }: { readonly plan: Plan }) {
   const t = useTranslations('plan');
   const duration = useDuration();
-  const minMs = leastPlanMs(plan.actions, useRows('services'));
+  const minMs = minPlanMs(plan.actions, useRows('services'));
   return minMs < SHOWN_MS_MIN || plan.blockers.length > 0 ? null : (
     <p className="mt-2 text-muted figures">{t('least', { least: duration(minMs) })}</p>
   );

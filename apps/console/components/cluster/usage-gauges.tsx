@@ -4,9 +4,9 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import type { ServiceUsage } from '@skep/contract';
 
-import type { Fill } from '../../live/fill.ts';
+import type { Allocation } from '../../live/fill.ts';
 import type { ServiceRow } from '../../live/rows.ts';
-import { barOf } from '../../live/use.ts';
+import { usageBar } from '../../live/use.ts';
 import { FlowGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
 import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
@@ -20,7 +20,7 @@ function Amount({ kind, value }: { readonly kind: Kind; readonly value: number }
 
 interface CapacityGaugeProps {
   readonly kind: Kind;
-  readonly fill: Fill;
+  readonly fill: Allocation;
   /** Undefined without a measurement. The gauge then shows only reservations. */
   readonly used: number | undefined;
   readonly isAsked: boolean;
@@ -105,7 +105,7 @@ interface ContainerGaugeProps {
 function ContainerGauge({ kind, used, reserved, limit }: ContainerGaugeProps) {
   const t = useTranslations('usage');
   const format = useFormatter();
-  const { share, mark } = barOf({ used, reserved, limit });
+  const { share, mark } = usageBar({ used, reserved, limit });
   const bound = limit ?? reserved;
   const percent =
     used === undefined || bound === undefined

@@ -21,7 +21,7 @@ import { useReasonTexts } from '../../i18n/provider.tsx';
 import { useNow } from '../../live/clock.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
-import { useLoopsNow } from '../../live/task-state.ts';
+import { useCrashLoopClock } from '../../live/task-state.ts';
 import { usePreferences } from '../../ui/browser/preferences.ts';
 import { dayParts } from '../../ui/format/wall-time.ts';
 
@@ -62,7 +62,7 @@ export function useTaskExplanation(): (task: TaskRow) => Why {
 export function useTaskHeadline(): (task: TaskRow) => string {
   const explain = useExplainFinding();
   const nodeOf = useNodeOf();
-  const nowMs = useLoopsNow();
+  const nowMs = useCrashLoopClock();
   return (task) => explain(taskCause(task, nodeOf, nowMs)).headline;
 }
 

@@ -1,6 +1,6 @@
 import type { LogsSelect } from '@skep/contract';
 
-import type { LogChoice } from '../../logs/choice.ts';
+import type { LogSettings } from '../../logs/choice.ts';
 import type { LogRange } from '../../logs/messages.ts';
 import type { ShellTarget } from '../../terminal/browser-socket.ts';
 
@@ -12,7 +12,7 @@ export interface PinnedView {
   readonly chosen?: string;
   readonly range: LogRange;
   readonly isCurrentOnly: boolean;
-  readonly first: LogChoice;
+  readonly first: LogSettings;
 }
 
 /** A request to the dock. Every page bundles this module, and the first request loads the dock lazily. */

@@ -6,7 +6,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import type { Family } from '@skep/reasons';
 
 import { useNow } from '../../live/clock.ts';
-import { foldEvents, type FoldedEvent } from '../../live/fold-events.ts';
+import { groupEvents, type EventGroup } from '../../live/fold-events.ts';
 import type { EventRow } from '../../live/rows.ts';
 import { Clock } from '../../ui/format/quantity.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
@@ -31,7 +31,7 @@ interface EventLinesProps {
 export function EventLines({ events, maxLines }: EventLinesProps) {
   const { time } = useReader();
   const dateHeading = useDateHeading();
-  const lines = useMemo(() => foldEvents(events).slice(0, maxLines), [events, maxLines]);
+  const lines = useMemo(() => groupEvents(events).slice(0, maxLines), [events, maxLines]);
   return lines.map((folded, at) => (
     <Fragment key={folded.key}>
       {dateHeading(folded.event.atMs, lines[at - 1]?.event.atMs)}
@@ -57,7 +57,7 @@ function useDateHeading(): (atMs: number, newerMs: number | undefined) => ReactN
 }
 
 interface EventLineProps {
-  readonly folded: FoldedEvent;
+  readonly folded: EventGroup;
   readonly time: (atMs: number) => string;
 }
 

@@ -8,7 +8,7 @@ import type { QueryResult } from '../../api/use-request.ts';
 import { useEventRows, type EventQuery } from '../../api/use-event-rows.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName, type EventRow } from '../../live/rows.ts';
-import { tellOrSay } from '../../live/say-event.ts';
+import { translateEvent } from '../../live/say-event.ts';
 import { useReader } from '../cluster/use-explanations.ts';
 
 /** Queries the newest events and translates them. */
@@ -29,6 +29,6 @@ export function useTranslatedEvents(events: readonly EventRow[] | undefined): Ev
   const reader = useReader();
   return useMemo(() => {
     const names = new Map(nodes.map((node) => [node.id, nodeName(node)]));
-    return events?.map((event) => tellOrSay(event, (id) => names.get(id), reader));
+    return events?.map((event) => translateEvent(event, (id) => names.get(id), reader));
   }, [events, nodes, reader]);
 }

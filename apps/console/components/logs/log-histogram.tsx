@@ -6,10 +6,10 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import {
   LEVELS,
-  cutOf,
+  timeRangeOf,
   edgesOf,
   moveEdge,
-  type Cut,
+  type TimeRange,
   type Edges,
   type Histogram,
   type Level,
@@ -27,8 +27,8 @@ const SIDES = [0, 1] as const;
 
 interface LogHistogramProps {
   readonly histogram: Histogram;
-  readonly cut: Cut | undefined;
-  readonly onCut: (cut: Cut | undefined) => void;
+  readonly cut: TimeRange | undefined;
+  readonly onCut: (cut: TimeRange | undefined) => void;
 }
 
 /**
@@ -56,7 +56,7 @@ export function LogHistogram({ histogram, cut, onCut }: LogHistogramProps) {
     const moved = moveEdge(edges, side, event.key, count);
     if (moved !== undefined) {
       event.preventDefault();
-      onCut(cutOf(histogram, moved));
+      onCut(timeRangeOf(histogram, moved));
     }
   };
   const timeAt = (edge: number) =>
@@ -81,7 +81,7 @@ export function LogHistogram({ histogram, cut, onCut }: LogHistogramProps) {
         onPointerUp={() => {
           if (dragged !== undefined) {
             setDragged(undefined);
-            onCut(cutOf(histogram, shown));
+            onCut(timeRangeOf(histogram, shown));
           }
         }}
         onPointerCancel={() => {

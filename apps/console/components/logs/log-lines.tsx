@@ -4,9 +4,9 @@ import clsx from 'clsx';
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type CSSProperties } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { roomOf } from '../../logs/choice.ts';
+import { nameColumnWidth } from '../../logs/choice.ts';
 import type { Level } from '../../logs/histogram.ts';
-import type { ShownLine } from '../../logs/ring.ts';
+import type { LogLine } from '../../logs/ring.ts';
 import { isoTime, millisecondsOf } from '../../logs/time.ts';
 import type { LogsHandle } from '../../logs/use-logs.ts';
 import { seriesStyle } from '../../ui/charts/series.tsx';
@@ -160,7 +160,7 @@ export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollo
             onFollow(true);
           }
         }}
-        style={{ '--name': `${String(roomOf(names))}ch` } as CSSProperties}
+        style={{ '--name': `${String(nameColumnWidth(names))}ch` } as CSSProperties}
         className="absolute inset-0 overflow-auto bg-bg py-1 focus-visible:outline-offset-[-2px]"
       >
         {isWrapped ? (
@@ -187,7 +187,7 @@ export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollo
 }
 
 interface RowProps {
-  readonly line: ShownLine;
+  readonly line: LogLine;
   readonly clock: (atMs: number) => string;
   readonly name: string;
   readonly colour: number;

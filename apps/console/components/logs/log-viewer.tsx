@@ -9,7 +9,7 @@ import { isEnded } from '@skep/reasons';
 
 import { useLive } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
-import { FIRST_CHOICE, filterOf, namesOf, type LogChoice } from '../../logs/choice.ts';
+import { DEFAULT_LOG_SETTINGS, toLogFilter, taskLabels, type LogSettings } from '../../logs/choice.ts';
 import type { LogRange } from '../../logs/messages.ts';
 import { useLogs } from '../../logs/use-logs.ts';
 import { download } from '../../ui/browser/download.ts';
@@ -38,8 +38,8 @@ interface LogViewerProps {
   /** Hides tasks that have ended. */
   readonly isCurrentOnly?: boolean;
   /** The initial filter settings. */
-  readonly first?: LogChoice;
-  readonly onChoice?: (choice: LogChoice) => void;
+  readonly first?: LogSettings;
+  readonly onChoice?: (choice: LogSettings) => void;
   /** The viewer is in the dock. */
   readonly isPinned?: boolean;
 }
@@ -50,7 +50,7 @@ export function LogViewer(props: LogViewerProps) {
 }
 
 function Viewer(props: LogViewerProps) {
-  const { select, name, emptyHint, range = LAST_LINES, first = FIRST_CHOICE, onChoice } = props;
+  const { select, name, emptyHint, range = LAST_LINES, first = DEFAULT_LOG_SETTINGS, onChoice } = props;
   const { isCurrentOnly = false, isPinned = false, path, chosen } = props;
   const t = useTranslations('logs');
   const c = useTranslations('common');
@@ -60,7 +60,7 @@ function Viewer(props: LogViewerProps) {
   const [wrapChoice, setWrap] = useState<boolean>();
   const [isFollowing, setFollowing] = useState(true);
   const isWrapped = wrapChoice ?? isPhone;
-  const names = useMemo(() => namesOf(logs.tasks), [logs.tasks]);
+  const names = useMemo(() => taskLabels(logs.tasks), [logs.tasks]);
   const slotNames = useMemo(() => [...new Set(names)], [names]);
   const colours = useMemo(() => names.map((each) => slotNames.indexOf(each)), [names, slotNames]);
 
@@ -72,14 +72,14 @@ function Viewer(props: LogViewerProps) {
       })
     : [];
   // Serialized, so that new tasks retrigger the effect only if the filter really changes.
-  const filter = JSON.stringify(filterOf(choice, names, new Set(ended)));
+  const filter = JSON.stringify(toLogFilter(choice, names, new Set(ended)));
   const { setFilter } = logs;
   useEffect(() => {
-    setFilter(JSON.parse(filter) as ReturnType<typeof filterOf>);
+    setFilter(JSON.parse(filter) as ReturnType<typeof toLogFilter>);
   }, [filter, setFilter]);
 
   const change = useCallback(
-    (part: Partial<LogChoice>) => {
+    (part: Partial<LogSettings>) => {
       const next = { ...choice, ...part };
       setChoice(next);
       onChoice?.(next);

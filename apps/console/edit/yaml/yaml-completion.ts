@@ -2,7 +2,7 @@ import { completionsAt, type KeyView } from '@skep/compose/keys';
 import { isDeepEqual } from '@skep/kernel/deep-equal';
 
 import type { LiveNames } from './live-names.ts';
-import { keysIn, outlineOf, spotAt, type Section, type Spot } from './yaml-spot.ts';
+import { keysIn, outlineOf, cursorContextAt, type Section, type CursorContext } from './yaml-spot.ts';
 
 export interface Suggestion {
   readonly label: string;
@@ -23,7 +23,7 @@ export interface Suggestions {
 
 /** Returns the completions at an offset in a compose file, best first, or `undefined` if there are none. */
 export function suggestionsAt(text: string, offset: number, live: LiveNames): Suggestions | undefined {
-  const cursor = spotAt(text, offset);
+  const cursor = cursorContextAt(text, offset);
   if (cursor === undefined) {
     return undefined;
   }
@@ -52,7 +52,11 @@ function indentAt(text: string, from: number): string {
   return ' '.repeat(from - (text.lastIndexOf('\n', from - 1) + 1));
 }
 
-function toSuggestion({ key, name, holds, isRequired }: KeyView, cursor: Spot, indent: string): Suggestion {
+function toSuggestion(
+  { key, name, holds, isRequired }: KeyView,
+  cursor: CursorContext,
+  indent: string,
+): Suggestion {
   const below = { value: ' ', map: `\n${indent}  `, list: `\n${indent}  - ` }[
     cursor.isFlow ? 'value' : holds
   ];
@@ -61,7 +65,7 @@ function toSuggestion({ key, name, holds, isRequired }: KeyView, cursor: Spot, i
 
 const PAYLOADS = ['secrets', 'configs'] as const;
 
-function namesAt(cursor: Spot, text: string, live: LiveNames): readonly Suggestion[] {
+function namesAt(cursor: CursorContext, text: string, live: LiveNames): readonly Suggestion[] {
   const [section, , key, ...rest] = cursor.path;
   if (section !== 'services' || key === undefined) {
     return [];
@@ -102,14 +106,14 @@ function namesAt(cursor: Spot, text: string, live: LiveNames): readonly Suggesti
   return isConstraint(cursor) ? live.constraints.map(asName) : [];
 }
 
-function isConstraint({ path }: Spot): boolean {
+function isConstraint({ path }: CursorContext): boolean {
   return path.length === 6 && path.slice(2, 5).join('.') === 'deploy.placement.constraints';
 }
 
 const asName = (name: string): Suggestion => ({ label: name, insert: name, kind: 'name' });
 
 /** Returns a suggestion that inserts the name as a mapping key. */
-const asMember = (name: string, { hasColon }: Spot): Suggestion => ({
+const asMember = (name: string, { hasColon }: CursorContext): Suggestion => ({
   ...asName(name),
   insert: hasColon ? name : `${name}:`,
 });

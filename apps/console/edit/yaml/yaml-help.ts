@@ -7,7 +7,7 @@ import { helpOn, keyAt, suggestKeys, type KeyHelp } from '@skep/compose/keys';
 
 import type { LiveNames } from './live-names.ts';
 import { externalDeclaration, suggestionsAt, type Suggestion } from './yaml-completion.ts';
-import { keySpotAt } from './yaml-spot.ts';
+import { keyRangeAt } from './yaml-spot.ts';
 
 const HELP: Readonly<Record<'en' | 'fr', () => Promise<{ readonly keyHelp: KeyHelp }>>> = {
   en: () => import('@skep/compose/key-help-en'),
@@ -46,7 +46,7 @@ export function yamlHelp({ locale, names }: YamlHelpOptions): Extension {
       ],
     }),
     hoverTooltip((view, pos) => {
-      const range = keySpotAt(view.state.doc.toString(), pos);
+      const range = keyRangeAt(view.state.doc.toString(), pos);
       const key = range === undefined ? undefined : keyAt(range.path);
       const helpText = key === undefined ? undefined : helpOn(help, key.name);
       if (range === undefined || helpText === undefined) {
@@ -134,11 +134,11 @@ function toCompletion(item: Suggestion, index: number, help: KeyHelp): Completio
 
 /** Returns the quick fixes for a misspelled key at an offset. `name` returns the button label. */
 export function fixesAt(text: string, offset: number, name: (key: string) => string): readonly Action[] {
-  const range = keySpotAt(text, offset);
+  const range = keyRangeAt(text, offset);
   return (range === undefined ? [] : suggestKeys(range.path)).map((key) => ({
     name: name(key),
     apply: (view, from) => {
-      const current = keySpotAt(view.state.doc.toString(), from);
+      const current = keyRangeAt(view.state.doc.toString(), from);
       if (current !== undefined) {
         view.dispatch({
           changes: { from: current.from, to: current.to, insert: key },

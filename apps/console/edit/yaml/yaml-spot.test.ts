@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 
-import { keySpotAt, outlineOf, spotAt } from './yaml-spot.ts';
+import { keyRangeAt, outlineOf, cursorContextAt } from './yaml-spot.ts';
 
 /** `|` marks the cursor. */
-function contextIn(marked: string): ReturnType<typeof spotAt> {
+function contextIn(marked: string): ReturnType<typeof cursorContextAt> {
   const offset = marked.indexOf('|');
-  return spotAt(marked.slice(0, offset) + marked.slice(offset + 1), offset);
+  return cursorContextAt(marked.slice(0, offset) + marked.slice(offset + 1), offset);
 }
 
 const WEB = 'services:\n  web:\n    image: nginx\n';
@@ -99,8 +99,8 @@ test.each([
 
 test('finds the key at an offset, with its path', () => {
   const text = `${WEB}    deploy: {replicas: 2}\n`;
-  expect(keySpotAt(text, text.indexOf('plicas'))?.path).toEqual(['services', 'web', 'deploy', 'replicas']);
-  expect(keySpotAt(text, text.indexOf('nginx') + 1)).toBeUndefined();
+  expect(keyRangeAt(text, text.indexOf('plicas'))?.path).toEqual(['services', 'web', 'deploy', 'replicas']);
+  expect(keyRangeAt(text, text.indexOf('nginx') + 1)).toBeUndefined();
 });
 
 test('outlines an incomplete file', () => {

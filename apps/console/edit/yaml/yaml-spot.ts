@@ -3,7 +3,7 @@ import { isAlias, isMap, isNode, isScalar, isSeq, parseAllDocuments, type Node, 
 type YamlPath = readonly (string | number)[];
 
 /** The syntactic context of the cursor in a YAML document. */
-export interface Spot {
+export interface CursorContext {
   /** The path of the value, or of the mapping that contains the key. */
   readonly path: YamlPath;
   readonly kind: 'key' | 'value';
@@ -36,26 +36,26 @@ interface Visit {
   readonly path: YamlPath;
 }
 
-interface Found {
+interface MarkerMatch {
   readonly path: YamlPath;
-  readonly kind: Spot['kind'];
+  readonly kind: CursorContext['kind'];
   readonly beside: readonly string[];
   readonly isFlow: boolean;
   /** The nodes from the document root down to the cursor. */
   readonly way: readonly Visit[];
 }
 
-function findMark(node: unknown, path: YamlPath, above: readonly Visit[]): Found | undefined {
+function findMark(node: unknown, path: YamlPath, above: readonly Visit[]): MarkerMatch | undefined {
   if (!isNode(node)) {
     return undefined;
   }
-  const way = [...above, { node, path }];
+  const ancestry = [...above, { node, path }];
   if (isScalar(node)) {
     const isFlow = above.some(({ node: outer }) => (isMap(outer) || isSeq(outer)) && outer.flow === true);
-    return textOf(node) === MARK ? { path, kind: 'value', beside: [], isFlow, way } : undefined;
+    return textOf(node) === MARK ? { path, kind: 'value', beside: [], isFlow, way: ancestry } : undefined;
   }
   if (isSeq(node)) {
-    return firstOf(node.items, (item, index) => findMark(item, [...path, index], way));
+    return firstOf(node.items, (item, index) => findMark(item, [...path, index], ancestry));
   }
   if (!isMap(node)) {
     return undefined;
@@ -63,9 +63,9 @@ function findMark(node: unknown, path: YamlPath, above: readonly Visit[]): Found
   const keys = node.items.map(({ key }) => textOf(key) ?? '');
   if (keys.includes(MARK)) {
     const beside = keys.filter((key) => key !== MARK);
-    return { path, kind: 'key', beside, isFlow: node.flow === true, way };
+    return { path, kind: 'key', beside, isFlow: node.flow === true, way: ancestry };
   }
-  return firstOf(node.items, ({ value }, index) => findMark(value, [...path, keys[index] ?? ''], way));
+  return firstOf(node.items, ({ value }, index) => findMark(value, [...path, keys[index] ?? ''], ancestry));
 }
 
 function firstOf<T, R>(items: readonly T[], find: (item: T, index: number) => R | undefined): R | undefined {
@@ -79,32 +79,32 @@ function firstOf<T, R>(items: readonly T[], find: (item: T, index: number) => R 
 }
 
 /** Returns the path where an anchor is used. For `<<: *name`, this is the enclosing mapping. */
-function placeOf(node: unknown, anchor: string, path: YamlPath): YamlPath | undefined {
+function aliasPath(node: unknown, anchor: string, path: YamlPath): YamlPath | undefined {
   if (isAlias(node)) {
     return node.source === anchor ? path : undefined;
   }
   if (isSeq(node)) {
-    return firstOf(node.items, (item, index) => placeOf(item, anchor, [...path, index]));
+    return firstOf(node.items, (item, index) => aliasPath(item, anchor, [...path, index]));
   }
   return isMap(node)
     ? firstOf(node.items, ({ key, value }) => {
         const name = textOf(key) ?? '';
         const isMerged = name === '<<';
-        const found = placeOf(value, anchor, isMerged ? path : [...path, name]);
+        const found = aliasPath(value, anchor, isMerged ? path : [...path, name]);
         return isMerged && found !== undefined ? path : found;
       })
     : undefined;
 }
 
 /** Resolves a path in an `x-` extension field to the path where its anchor is used. */
-function meaningOf({ path, way }: Found, root: Node): YamlPath {
+function resolvedPath({ path, way: ancestry }: MarkerMatch, root: Node): YamlPath {
   if (typeof path[0] !== 'string' || !path[0].startsWith('x-')) {
     return path;
   }
-  const used = firstOf(way.toReversed(), ({ node, path: here }) => {
+  const used = firstOf(ancestry.toReversed(), ({ node, path: here }) => {
     const anchor = isMap(node) || isSeq(node) || isScalar(node) ? node.anchor : undefined;
-    const place = anchor === undefined ? undefined : placeOf(root, anchor, []);
-    return place === undefined ? undefined : [...place, ...path.slice(here.length)];
+    const usedAt = anchor === undefined ? undefined : aliasPath(root, anchor, []);
+    return usedAt === undefined ? undefined : [...usedAt, ...path.slice(here.length)];
   });
   return used ?? path;
 }
@@ -113,7 +113,7 @@ function meaningOf({ path, way }: Found, root: Node): YamlPath {
  * Returns the context at `offset`. Text being typed is rarely valid, so this replaces the current word with a marker
  * and finds the marker in the parsed document. Returns `undefined` in comments and inside longer scalars.
  */
-export function spotAt(text: string, offset: number): Spot | undefined {
+export function cursorContextAt(text: string, offset: number): CursorContext | undefined {
   const line = text.slice(text.lastIndexOf('\n', offset - 1) + 1, offset);
   const key = /^\s*(?:[-?]\s+)*([\w.-]*)$/.exec(line);
   const before = key?.[1] ?? /[^\s,[\]{}"'#]*$/.exec(line)?.[0] ?? '';
@@ -130,25 +130,35 @@ export function spotAt(text: string, offset: number): Spot | undefined {
     }
     const { kind, beside, isFlow } = found;
     const isAlone = kind === 'key' && beside.length === 0 && !hasColon;
-    return { path: meaningOf(found, root), kind, beside, isFlow, isAlone, from, to, typed: before, hasColon };
+    return {
+      path: resolvedPath(found, root),
+      kind,
+      beside,
+      isFlow,
+      isAlone,
+      from,
+      to,
+      typed: before,
+      hasColon,
+    };
   });
 }
 
 /** A key's path and its range in the text. */
-export interface KeySpot {
+export interface KeyRange {
   readonly path: YamlPath;
   readonly from: number;
   readonly to: number;
 }
 
-function keysUnder(node: unknown, path: YamlPath): readonly KeySpot[] {
+function keysUnder(node: unknown, path: YamlPath): readonly KeyRange[] {
   if (isSeq(node)) {
     return node.items.flatMap((item, index) => keysUnder(item, [...path, index]));
   }
   return isMap(node) ? node.items.flatMap((pair) => keysOfPair(pair, path)) : [];
 }
 
-function keysOfPair({ key, value }: Pair, path: YamlPath): readonly KeySpot[] {
+function keysOfPair({ key, value }: Pair, path: YamlPath): readonly KeyRange[] {
   const name = textOf(key);
   const range = isScalar(key) ? key.range : undefined;
   if (name === undefined || !range) {
@@ -159,12 +169,12 @@ function keysOfPair({ key, value }: Pair, path: YamlPath): readonly KeySpot[] {
 }
 
 /** Returns all keys in document order. */
-export function keysIn(text: string): readonly KeySpot[] {
+export function keysIn(text: string): readonly KeyRange[] {
   return documentsOf(text).flatMap((root) => keysUnder(root, []));
 }
 
 /** Returns the key at `offset`. */
-export function keySpotAt(text: string, offset: number): KeySpot | undefined {
+export function keyRangeAt(text: string, offset: number): KeyRange | undefined {
   return keysIn(text).find(({ from, to }) => from <= offset && offset <= to);
 }
 

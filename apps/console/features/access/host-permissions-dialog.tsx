@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useSettled } from '../../live/live.tsx';
+import { useWaitForRevision } from '../../live/live.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { HOST_PERMISSIONS, grantedHostPermissions, type AccessRules } from './permissions.ts';
@@ -18,7 +18,7 @@ interface HostPermissionsDialogProps {
 /** Dialog that grants or revokes the host permissions of deployers. */
 export function HostPermissionsDialog({ rights, onClose }: HostPermissionsDialogProps) {
   const t = useTranslations('roles');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const [selected, setSelected] = useState(grantedHostPermissions(rights));
   const action = useMutation(async () => {
     const { rev } = await call('patchCluster', { body: { deployerPermissions: selected } });

@@ -7,7 +7,7 @@ import type { ClusterView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useSettled } from '../../live/live.tsx';
+import { useWaitForRevision } from '../../live/live.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { LIMITS, clusterPatch, formOfCluster, invalidFields, type ClusterField } from './cluster-form.ts';
@@ -22,7 +22,7 @@ interface ClusterDialogProps {
 /** Dialog that edits cluster settings. It sends only the changed fields, so concurrent changes are preserved. */
 export function ClusterDialog({ spec, onClose }: ClusterDialogProps) {
   const t = useTranslations('cluster');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const [base] = useState(() => formOfCluster(spec));
   const [form, setForm] = useState(base);
   const invalid = invalidFields(base, form);

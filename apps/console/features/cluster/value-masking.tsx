@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import type { ClusterView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useSettled } from '../../live/live.tsx';
+import { useWaitForRevision } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
@@ -16,7 +16,7 @@ import { useBlocked } from '../session/blocked.ts';
 export function ValueMasking({ cluster }: { readonly cluster: Pick<ClusterView, 'maskSensitiveValues'> }) {
   const t = useTranslations('settings.masking');
   const blocked = useBlocked('cluster.write');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const isEnabled = cluster.maskSensitiveValues === true;
 
   const toggle = useConfirmation((enable: boolean) => ({

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import type { ClusterView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useSettled } from '../../live/live.tsx';
+import { useWaitForRevision } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
@@ -20,7 +20,7 @@ export function VolumeFailover({
 }) {
   const t = useTranslations('storage.failover');
   const blocked = useBlocked('cluster.write');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   // Clusters created by 0.1.0 and 0.2.0 have no value, which means enabled.
   const isEnabled = cluster.volumeFailover ?? true;
   const toggle = useConfirmation((enable: boolean) => ({

@@ -10,7 +10,7 @@ import type { Conflict } from '../../edit/changes/rebase.ts';
 import { formatShortChange } from '../../edit/changes/short-change.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import type { ServiceForm } from '../../edit/service/service-form.ts';
-import { personName } from '../../live/person-name.ts';
+import { principalName } from '../../live/person-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
@@ -116,7 +116,7 @@ function useEditors(service: ServiceRow, since: number | undefined): Editors | u
       }),
   );
   const changes = (data?.items ?? []).filter(({ logIndex }) => since !== undefined && logIndex > since);
-  const names = new Set(changes.map(({ actor }) => personName(actor.name)));
+  const names = new Set(changes.map(({ actor }) => principalName(actor.name)));
   const [last] = changes;
   return last === undefined ? undefined : { who: [...names].join(', '), lastMs: last.atMs };
 }

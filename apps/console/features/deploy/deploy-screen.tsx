@@ -13,7 +13,7 @@ import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
 import { EMPTY_FORM, toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
-import { useRows, useSettled } from '../../live/live.tsx';
+import { useRows, useWaitForRevision } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
@@ -93,7 +93,7 @@ interface FormProps {
 
 function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
   const t = useTranslations('deploy');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const blocked = useBlocked('service.write');
   const formRef = useRef<HTMLFormElement>(null);
   const [isSubmitted, setSubmitted] = useState(false);

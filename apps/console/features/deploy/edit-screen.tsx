@@ -19,7 +19,7 @@ import { prefilledFields } from '../../edit/service/prefill.ts';
 import { fromSpec } from '../../edit/service/form-from-spec.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import { toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
-import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
+import { useIsLoaded, useRows, useWaitForRevision } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
@@ -117,7 +117,7 @@ interface FormProps {
 function Form({ service, live, value, onChange, onDone }: FormProps) {
   const t = useTranslations('deploy');
   const router = useRouter();
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const blocked = useBlocked('service.write');
   const { form, base } = value;
   const { errors } = useMemo(() => toSpec(form), [form]);

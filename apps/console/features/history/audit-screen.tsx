@@ -10,7 +10,7 @@ import type { ViewState } from '@skep/reasons';
 import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
 import { useConnection } from '../../live/live.tsx';
-import { personName } from '../../live/person-name.ts';
+import { principalName } from '../../live/person-name.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
@@ -93,7 +93,7 @@ function useColumns(formatter: AuditFormatter): readonly Column<AuditEntry>[] {
         key: 'actor',
         header: t('actor'),
         width: '190px',
-        cell: (entry) => <span className="whitespace-nowrap">{personName(entry.actor.name)}</span>,
+        cell: (entry) => <span className="whitespace-nowrap">{principalName(entry.actor.name)}</span>,
       },
       {
         key: 'action',
@@ -171,7 +171,7 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
               <p className="font-medium">{entry.target.name ?? ''}</p>
               <p className="text-xs break-words text-muted empty:hidden">{formatter.detail(entry)}</p>
               <p className="flex justify-between text-xs text-muted">
-                <span>{personName(entry.actor.name)}</span>
+                <span>{principalName(entry.actor.name)}</span>
                 <RelTime atMs={entry.atMs} />
               </p>
               <RevertButton entry={entry} onRevert={setReverted} />

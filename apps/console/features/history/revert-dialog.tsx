@@ -11,7 +11,7 @@ import { useMutation, useQuery } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { diffPatch } from '../../edit/changes/patch.ts';
 import { revertChange, type Change } from '../../edit/changes/revert.ts';
-import { useRows, useSettled } from '../../live/live.tsx';
+import { useRows, useWaitForRevision } from '../../live/live.tsx';
 import { nodeName, type ServiceRow } from '../../live/rows.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
@@ -103,7 +103,7 @@ interface ServicePlanProps extends Omit<RevertDialogProps, 'revertible'> {
 function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
   const t = useTranslations('history');
   const p = useTranslations('plan');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const blocked = useBlocked('service.write');
   const { value, kept } = revertChange(change, service.spec);
   const spec = value as ServiceSpec;
@@ -154,7 +154,7 @@ function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
 
 function NodeRevert({ id, before, after, name, onClose }: PartProps<'node'>) {
   const t = useTranslations('history');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const blocked = useBlocked('node.operate');
   const nodes = useRows('nodes');
   const node = nodes.find((each) => each.id === id);

@@ -5,8 +5,8 @@ import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useIsLoaded } from '../../live/live.tsx';
-import { choiceOf, listOf, queryOf, type LogChoice } from '../../logs/choice.ts';
-import type { Cut } from '../../logs/histogram.ts';
+import { parseLogSettings, parseList, toLogQuery, type LogSettings } from '../../logs/choice.ts';
+import type { TimeRange } from '../../logs/histogram.ts';
 import { replaceQuery, useQueryState } from '../../ui/browser/query-state.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
@@ -37,13 +37,13 @@ function Explorer() {
   const [nodes, setNodes] = useQueryState('nodes');
   const [last, setLast] = useQueryState('last', 'live');
   const [ended, setEnded] = useQueryState('ended', 'yes');
-  const [choice, setChoice] = useState(() => choiceOf(new URLSearchParams(search.toString())));
+  const [choice, setChoice] = useState(() => parseLogSettings(new URLSearchParams(search.toString())));
   // A time range in the initial URL limits what is fetched.
   const [between, setBetween] = useState(choice.cut);
   const withEnded = ended === 'yes';
   const span = isSpan(last) ? last : 'live';
   const sources = useMemo<Sources>(
-    () => ({ services: listOf(services), stacks: listOf(stacks), nodes: listOf(nodes) }),
+    () => ({ services: parseList(services), stacks: parseList(stacks), nodes: parseList(nodes) }),
     [services, stacks, nodes],
   );
   const setters: Readonly<Record<SourceKind, (text: string) => void>> = {
@@ -52,11 +52,11 @@ function Explorer() {
     nodes: setNodes,
   };
   const { select, chosen: key } = useSelection({ chosen: sources, withEnded }, available);
-  const saveChoice = (next: LogChoice, time: Cut | undefined) => {
+  const saveChoice = (next: LogSettings, time: TimeRange | undefined) => {
     setChoice(next);
-    replaceQuery(queryOf({ ...next, cut: next.cut ?? time }));
+    replaceQuery(toLogQuery({ ...next, cut: next.cut ?? time }));
   };
-  const setRange = (time: Cut | undefined) => {
+  const setRange = (time: TimeRange | undefined) => {
     setBetween(time);
     saveChoice({ ...choice, cut: undefined }, time);
   };

@@ -1,6 +1,6 @@
 import type { LogsSelect } from '@skep/contract';
 
-import type { Cut } from '../../logs/histogram.ts';
+import type { TimeRange } from '../../logs/histogram.ts';
 import type { LogRange } from '../../logs/messages.ts';
 
 /** Kinds of log sources. */
@@ -82,7 +82,7 @@ export function isSpan(text: string): text is Span {
 const TAIL_LIVE = 200;
 const TAIL_SPAN = 20_000;
 
-export function rangeOf(span: Span, between: Cut | undefined): LogRange {
+export function rangeOf(span: Span, between: TimeRange | undefined): LogRange {
   if (between !== undefined) {
     return { tail: TAIL_SPAN, sinceMs: between.fromMs, untilMs: between.toMs };
   }

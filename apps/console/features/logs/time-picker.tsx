@@ -3,7 +3,7 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { Cut } from '../../logs/histogram.ts';
+import type { TimeRange } from '../../logs/histogram.ts';
 import { usePreferences } from '../../ui/browser/preferences.ts';
 import { Select } from '../../ui/controls/field.tsx';
 import { fromWallTime, wallTime } from '../../ui/format/wall-time.ts';
@@ -14,16 +14,16 @@ const HOUR_MS = 3_600_000;
 
 interface TimePickerProps {
   readonly span: Span;
-  readonly between: Cut | undefined;
+  readonly between: TimeRange | undefined;
   readonly onSpan: (span: Span) => void;
-  readonly onBetween: (between: Cut) => void;
+  readonly onBetween: (between: TimeRange) => void;
 }
 
 /** Selects the time range of the logs. */
 export function TimePicker({ span, between, onSpan, onBetween }: TimePickerProps) {
   const t = useTranslations('logs');
   const [isReversed, setReversed] = useState(false);
-  const choose = (range: Cut) => {
+  const choose = (range: TimeRange) => {
     const isOrdered = range.fromMs < range.toMs;
     setReversed(!isOrdered);
     if (isOrdered) {

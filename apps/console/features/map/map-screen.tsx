@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import { isActive, occupiesNode, taskStateAt } from '@skep/reasons';
 
 import { useNodeUsage } from '../../api/use-usage.ts';
-import { useIsLoaded, useLive, useRows, useTasksBySecond } from '../../live/live.tsx';
+import { useIsLoaded, useLive, useRows, useThrottledTasks } from '../../live/live.tsx';
 import type { NodeRow, TaskRow } from '../../live/rows.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Select } from '../../ui/controls/field.tsx';
@@ -146,7 +146,7 @@ function TaskCount({ lens, nodes }: { readonly lens: MapView; readonly nodes: nu
   const t = useTranslations('map');
   const c = useTranslations('common');
   const { store } = useLive();
-  const tasks = useTasksBySecond().filter((task) => occupiesNode(task));
+  const tasks = useThrottledTasks().filter((task) => occupiesNode(task));
   const isShown = useMemo(() => memoizedFilter(lens), [lens]);
   if (lens.terms.length === 0) {
     const active = tasks.filter((task) => isActive(task)).length;

@@ -7,12 +7,12 @@ import { occupiesNode } from '@skep/reasons';
 
 import { useAllTaskUsage } from '../../api/use-usage.ts';
 import { TasksTable } from '../../components/tasks/tasks-table.tsx';
-import { useTasksBySecond } from '../../live/live.tsx';
+import { useThrottledTasks } from '../../live/live.tsx';
 
 /** Shows the map's tasks as a table. */
 export function MapTable() {
   const t = useTranslations('map');
-  const all = useTasksBySecond();
+  const all = useThrottledTasks();
   const tasks = useMemo(() => all.filter((task) => occupiesNode(task)), [all]);
   return <TasksTable tasks={tasks} label={t('title')} usage={useAllTaskUsage(true)} />;
 }

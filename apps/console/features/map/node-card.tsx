@@ -8,8 +8,8 @@ import type { NodeUsage } from '@skep/contract';
 import { nodeState, occupiesNode } from '@skep/reasons';
 
 import { LeaderMark } from '../../components/cluster/leader-mark.tsx';
-import { clusterFill, type Fill } from '../../live/fill.ts';
-import { useIsCrowded, useLive, useTasksOf } from '../../live/live.tsx';
+import { clusterAllocation, type Allocation } from '../../live/fill.ts';
+import { useIsLargeCluster, useLive, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type NodeRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { fieldHeight, useNearView } from '../../ui/browser/near-view.ts';
@@ -36,10 +36,10 @@ export const NodeCard = memo(function NodeCard({ node, use, lens }: NodeCardProp
   const t = useTranslations('map');
   const { store } = useLive();
   const tasks = useTasksOf('node', node.id);
-  const { ref, isNear, width } = useNearView<HTMLLIElement>(useIsCrowded());
+  const { ref, isNear, width } = useNearView<HTMLLIElement>(useIsLargeCluster());
   const all = useMemo(() => (isNear ? tilesOf(tasks, node, lens) : []), [isNear, tasks, node, lens]);
   const ready = { ...node, status: { ...node.status, state: 'ready' as const } };
-  const fill = clusterFill([ready], tasks, (task) => {
+  const fill = clusterAllocation([ready], tasks, (task) => {
     const service = store.get('services', task.serviceId) as unknown as ServiceRow | undefined;
     return service?.spec.task;
   });
@@ -106,7 +106,7 @@ export const NodeCard = memo(function NodeCard({ node, use, lens }: NodeCardProp
 interface NodeBarProps {
   readonly kind: 'cpu' | 'memory';
   readonly used: number | undefined;
-  readonly fill: Fill;
+  readonly fill: Allocation;
 }
 
 /** Usage bar with a marker for the reservations. Without usage data it shows only the marker. */

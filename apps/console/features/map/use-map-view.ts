@@ -5,7 +5,7 @@ import { useMemo } from 'react';
 import { useAllTaskUsage } from '../../api/use-usage.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
-import { useLoopsNow } from '../../live/task-state.ts';
+import { useCrashLoopClock } from '../../live/task-state.ts';
 import { countFacts } from '../../ui/lists/chips.ts';
 import { parseFilter } from '../../ui/lists/filter.ts';
 import { useStateLabel } from '../../ui/status/state-badge.tsx';
@@ -18,7 +18,7 @@ import type { ColourBy, MapView } from './tiles.ts';
 export function useMapView(by: ColourBy, filter: string): MapView {
   const word = useStateLabel();
   const services = useRows('services');
-  const nowMs = useLoopsNow();
+  const nowMs = useCrashLoopClock();
   const isMeasured = by === 'cpu' || by === 'memory';
   const usage = useAllTaskUsage(isMeasured);
   // Creation order, so that a new service does not change the colors of the others.

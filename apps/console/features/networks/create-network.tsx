@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useSettled } from '../../live/live.tsx';
+import { useWaitForRevision } from '../../live/live.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 
@@ -13,7 +13,7 @@ import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('networks');
   const c = useTranslations('common');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const [name, setName] = useState('');
   const [subnet, setSubnet] = useState('');
   const [isAttachable, setAttachable] = useState(true);

@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { usePolling } from '../../api/use-polling.ts';
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
-import { useIsLoaded, useNodeOf, useRows, useTasksBySecond } from '../../live/live.tsx';
+import { useIsLoaded, useNodeOf, useRows, useThrottledTasks } from '../../live/live.tsx';
 import { nodeName, taskName, type NetworkRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
@@ -191,7 +191,7 @@ const TASKS_MAX = 50;
 
 function Addresses({ network }: { readonly network: NetworkRow }) {
   const t = useTranslations('networks');
-  const tasks = useTasksBySecond();
+  const tasks = useThrottledTasks();
   const nodeOf = useNodeOf();
   const nodeGroups = useMemo(
     () =>

@@ -5,7 +5,7 @@ import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
+import { useIsLoaded, useRows, useWaitForRevision } from '../../live/live.tsx';
 import { stackOf, type NetworkRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, RemoveButton } from '../../ui/controls/button.tsx';
@@ -47,7 +47,7 @@ export function NetworksScreen() {
   const blocked = useBlocked('network.write');
 
   const [isCreating, setCreating] = useState(false);
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const items = useMemo<readonly NetworkItem[]>(
     () =>
       networks

@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { usePlacements } from '../../api/use-volumes.ts';
-import { useRows, useSettled } from '../../live/live.tsx';
+import { useRows, useWaitForRevision } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
@@ -30,7 +30,7 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
   const t = useTranslations('nodes');
   const c = useTranslations('common');
   const router = useRouter();
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const ref = nodeRef(node, useRows('nodes'));
   const moveBlocked = useBlocked('volume.write');
   const { data, error } = usePlacements({ node: node.id });

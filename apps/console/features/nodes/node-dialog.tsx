@@ -10,7 +10,7 @@ import { isNodeLocal } from '@skep/model/volume-storage';
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { usePlacements } from '../../api/use-volumes.ts';
-import { useRows, useSettled, useTasksOf } from '../../live/live.tsx';
+import { useRows, useWaitForRevision, useTasksOf } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -64,7 +64,7 @@ export function NodeDialog({ verb, ...props }: NodeDialogProps) {
 
 function SimpleDialog({ verb, node, onClose }: NodeDialogProps<SimpleAction>) {
   const t = useTranslations('nodes');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const nodes = useRows('nodes');
   const tasks = useTasksOf('node', node.id).filter((task) => !isEnded(task));
   const [isForced, setForced] = useState(false);

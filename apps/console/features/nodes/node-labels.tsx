@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useRows, useSettled } from '../../live/live.tsx';
+import { useRows, useWaitForRevision } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
@@ -23,7 +23,7 @@ const LabelDialog = lazy(() =>
 /** Panel that edits a node's labels. Each label is patched separately, so concurrent changes are preserved. */
 export function NodeLabels({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const blocked = useBlocked('node.operate');
   const [text, setText] = useState('');
   const labels = Object.entries(node.spec.labels ?? {});

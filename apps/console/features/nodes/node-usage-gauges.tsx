@@ -4,7 +4,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { CapacityGauge } from '../../components/cluster/usage-gauges.tsx';
-import { clusterFill } from '../../live/fill.ts';
+import { clusterAllocation } from '../../live/fill.ts';
 import { useLive, useTasksOf } from '../../live/live.tsx';
 import type { NodeRow, ServiceRow } from '../../live/rows.ts';
 import { FlowGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
@@ -18,7 +18,7 @@ export function NodeUsageGauges({ node }: { readonly node: NodeRow }) {
   const usage = useNodeUsage(node.id);
   const sample = usage.of(node.id)?.usage;
   const ready = { ...node, status: { ...node.status, state: 'ready' as const } };
-  const fill = clusterFill([ready], tasks, (task) => {
+  const fill = clusterAllocation([ready], tasks, (task) => {
     const service = store.get('services', task.serviceId) as unknown as ServiceRow | undefined;
     return service?.spec.task;
   });

@@ -8,9 +8,9 @@ import type { Cluster } from '@skep/reasons';
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { CapacityGauge } from '../../components/cluster/usage-gauges.tsx';
-import { clusterFill } from '../../live/fill.ts';
+import { clusterAllocation } from '../../live/fill.ts';
 import { useRows } from '../../live/live.tsx';
-import { usedOfAll } from '../../live/use.ts';
+import { totalUsage } from '../../live/use.ts';
 import { Gauge, Gauges } from '../../ui/charts/gauge.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { useCan } from '../session/session.tsx';
@@ -29,13 +29,13 @@ export function ClusterGauges({ cluster, managers, tolerance }: ClusterGaugesPro
   const { services, nodes } = cluster;
   const fill = useMemo(() => {
     const specs = new Map(services.map(({ service }) => [service.id, service.spec.task]));
-    return clusterFill(nodes, tasks, (task) => specs.get(task.serviceId));
+    return clusterAllocation(nodes, tasks, (task) => specs.get(task.serviceId));
   }, [services, nodes, tasks]);
   const healthy = services.reduce((sum, { summary }) => sum + summary.healthy, 0);
   const desired = services.reduce((sum, { summary }) => sum + summary.desired, 0);
   const bars = services.flatMap(({ summary }) => summary.bar);
   const usage = useNodeUsage();
-  const used = usedOfAll(usage.all);
+  const used = totalUsage(usage.all);
   const [trend] = useTrends('cluster', useCan('cluster.read')).values();
   const reachable = nodes.filter(
     (node) => node.manager !== undefined && node.manager.reachability !== 'unreachable',

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import { nodeState, occupiesNode } from '@skep/reasons';
 
 import { LeaderMark } from '../../components/cluster/leader-mark.tsx';
-import { useIsCrowded, useTasksOf } from '../../live/live.tsx';
+import { useIsLargeCluster, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -26,7 +26,7 @@ const NodeTile = memo(function NodeTile({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('overview');
   const stateOf = useTaskState();
   const tasks = useTasksOf('node', node.id).filter((task) => occupiesNode(task));
-  const { ref, isNear, width } = useNearView<HTMLLIElement>(useIsCrowded());
+  const { ref, isNear, width } = useNearView<HTMLLIElement>(useIsLargeCluster());
   const placeholderCount = isNear ? 0 : Math.min(TILES_MAX, tasks.length);
   const families = (isNear ? tasks : [])
     .toSorted((a, b) =>

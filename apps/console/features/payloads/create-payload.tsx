@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { toBase64 } from '../../edit/files/base64.ts';
-import { useSettled } from '../../live/live.tsx';
+import { useWaitForRevision } from '../../live/live.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
@@ -20,7 +20,7 @@ interface CreatePayloadProps {
 export function CreatePayload({ kind, onClose }: CreatePayloadProps) {
   const t = useTranslations('payloads');
   const c = useTranslations('common');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const [name, setName] = useState('');
   const value = usePayloadValue(kind);
   const { bytes, isFilled } = value;

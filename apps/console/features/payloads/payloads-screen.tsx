@@ -5,7 +5,7 @@ import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
+import { useIsLoaded, useRows, useWaitForRevision } from '../../live/live.tsx';
 import { stackOf, type ConfigRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
@@ -54,7 +54,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
   const services = useRows('services');
   const payloads: readonly Payload[] = kind === 'secret' ? secrets : configs;
   const blocked = useBlocked(kind === 'secret' ? 'secret.write' : 'config.write');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
 
   const [isCreating, setCreating] = useState(false);
   const [reading, setReading] = useState<ConfigRow>();

@@ -7,7 +7,7 @@ import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { isSameData, textOfBase64, toBase64 } from '../../edit/files/base64.ts';
-import { useSettled, useSummaries } from '../../live/live.tsx';
+import { useWaitForRevision, useSummaries } from '../../live/live.tsx';
 import { stackOf } from '../../live/rows.ts';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -58,7 +58,7 @@ function RotateForm({ kind, line, onClose, present, error }: RotateFormProps) {
   const text = present === undefined ? undefined : textOfBase64(present);
   const initial = text ?? '';
   const value = usePayloadValue(kind, initial);
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const summaries = useSummaries();
   const selected = users.filter(({ id }) => !excluded.has(id));
   const stack = stackOf(labels);

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useRows, useSettled } from '../../live/live.tsx';
+import { useRows, useWaitForRevision } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';
 import { Button } from '../../ui/controls/button.tsx';
@@ -50,7 +50,7 @@ interface RotationOptions {
  */
 export function useRotation({ kind, newestId, services }: RotationOptions): Rotation {
   const rows = useRows('services');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const [updated, setUpdated] = useState<readonly string[]>([]);
   const steps = services.map((key) => {
     const service = rows.find(({ id }) => id === key);

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useSettled } from '../../live/live.tsx';
+import { useWaitForRevision } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
@@ -30,7 +30,7 @@ interface VersionsDialogProps {
 export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
   const t = useTranslations('payloads');
   const c = useTranslations('common');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const blocked = useBlocked(kind === 'secret' ? 'secret.write' : 'config.write');
   const write = useBlocked('service.write');
   const [moving, setMoving] = useState<readonly string[]>();

@@ -14,8 +14,8 @@ import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { PlanDuration } from '../../components/changes/plan-duration.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { specChanges } from '../../edit/changes/patch.ts';
-import { useConnection, useSettled } from '../../live/live.tsx';
-import { personName } from '../../live/person-name.ts';
+import { useConnection, useWaitForRevision } from '../../live/live.tsx';
+import { principalName } from '../../live/person-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
@@ -131,7 +131,7 @@ function VersionLine({ revision, before, isFirst, isCurrent, onBack, onCompare }
         <p className="flex flex-wrap items-baseline gap-x-3">
           <ImageName image={revision.spec.task.container.image} max={48} />
           <span className="text-xs text-muted">
-            {t('by', { who: personName(revision.actor.name), via: revision.actor.via })}{' '}
+            {t('by', { who: principalName(revision.actor.name), via: revision.actor.via })}{' '}
             <RelTime atMs={revision.atMs} />
           </span>
         </p>
@@ -198,7 +198,7 @@ interface RollbackDialogProps {
 function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
   const t = useTranslations('versions');
   const p = useTranslations('plan');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const plan = useQuery<Plan>(`${String(revision.revision)} ${String(service.version)}`, (signal) =>
     call('createPlan', {
       body: { kind: 'service', service: service.id, spec: revision.spec },

@@ -11,7 +11,7 @@ import { useMutation } from '../../api/use-request.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { YamlEditor, type YamlEditorHandle } from '../../components/changes/yaml-editor.tsx';
-import { useSettled } from '../../live/live.tsx';
+import { useWaitForRevision } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
@@ -45,7 +45,7 @@ export function TextEditor(props: TextEditorProps) {
   const t = useTranslations('service');
   const d = useTranslations('deploy');
   const router = useRouter();
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const blocked = useBlocked('service.write');
   const names = useLiveNames();
   const editor = useRef<YamlEditorHandle>(null);

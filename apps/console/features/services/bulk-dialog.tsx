@@ -9,7 +9,7 @@ import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { useSettled } from '../../live/live.tsx';
+import { useWaitForRevision } from '../../live/live.tsx';
 import { Field, Stepper } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
@@ -53,7 +53,7 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
   const c = useTranslations('common');
   const p = useTranslations('plan');
   const problemText = useProblemText();
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   // Initially all services. After an attempt, those that failed.
   const [remaining, setRemaining] = useState(services);
   const [failures, setFailures] = useState<readonly Failure<SummarisedService>[]>([]);

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useSettled } from '../../live/live.tsx';
+import { useWaitForRevision } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
@@ -22,7 +22,7 @@ interface PullDialogProps {
 export function PullDialog({ service, onClose }: PullDialogProps) {
   const t = useTranslations('services');
   const c = useTranslations('common');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const [current, setCurrent] = useState<string>();
   const { name, task } = service.spec;
   const action = useMutation(async () => {

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useSettled } from '../../live/live.tsx';
+import { useWaitForRevision } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { updateOrder } from '../../live/update-order.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -45,7 +45,7 @@ interface ServiceActionDialogProps {
 /** Shared frame of the service dialogs: description, plan, equivalent CLI command and confirm button. */
 function ServiceActionDialog(props: ServiceActionDialogProps) {
   const { needs, act, onDone, onClose, ...dialog } = props;
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const blocked = useBlocked(needs) ?? props.blocked;
   const action = useMutation(async () => {
     const { rev } = await act();

@@ -6,7 +6,7 @@ import { Suspense, lazy, useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useEventRows } from '../../api/use-event-rows.ts';
-import { ACTIVITY, unseenCount } from '../../live/activity.ts';
+import { ACTIVITY_ACTIONS, unseenCount } from '../../live/activity.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
@@ -29,7 +29,7 @@ export function ActivityBell({ barEntry }: ActivityBellProps) {
   const { seenIndex } = usePreferences();
   // The read marker when the drawer opened, so that new events stay marked while it is open.
   const [openedAt, setOpenedAt] = useState<number>();
-  const { data } = useEventRows({ limit: EVENTS_LIMIT, action: ACTIVITY, refreshMs: REFRESH_MS });
+  const { data } = useEventRows({ limit: EVENTS_LIMIT, action: ACTIVITY_ACTIONS, refreshMs: REFRESH_MS });
   const newest = data?.items[0]?.logIndex ?? 0;
   const isOpen = openedAt !== undefined;
   useRolloutNotifications();

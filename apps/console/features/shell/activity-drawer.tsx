@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 
 import { EventLines } from '../../components/events/event-line.tsx';
 import { useEvents } from '../../components/events/use-events.ts';
-import { ACTIVITY } from '../../live/activity.ts';
+import { ACTIVITY_ACTIONS } from '../../live/activity.ts';
 import type { EventRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
@@ -30,7 +30,7 @@ export function ActivityDrawer({ seenIndex, onClose }: ActivityDrawerProps) {
   const t = useTranslations('notifications');
   const [scope, setScope] = useState<'all' | 'mine'>('all');
   const [limit, setLimit] = useState(PAGE_SIZE);
-  const { data, error, reload } = useEvents({ limit, action: ACTIVITY, mine: scope === 'mine' });
+  const { data, error, reload } = useEvents({ limit, action: ACTIVITY_ACTIONS, mine: scope === 'mine' });
   const events = data?.items ?? [];
   const isNew = ({ logIndex }: EventRow) => seenIndex > 0 && logIndex > seenIndex;
   const unread = events.filter(isNew);

@@ -8,7 +8,7 @@ import type { Reader } from '@skep/reasons';
 import { call } from '../../api/call.ts';
 import { HISTORY_LAG_MS } from '../../api/use-history-caught-up.ts';
 import { useReasonTexts } from '../../i18n/provider.tsx';
-import { endedRollouts, endingOf, rolloutsOf, type EndedRollout } from '../../live/activity.ts';
+import { endedRollouts, findEndEvent, rolloutsOf, type EndedRollout } from '../../live/activity.ts';
 import { useRows } from '../../live/live.tsx';
 import type { EventRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -86,7 +86,7 @@ async function notify(due: readonly PendingRollout[], formatters: Formatters): P
   const missing: PendingRollout[] = [];
   const found: EventRow[] = [];
   for (const rollout of due) {
-    const event = endingOf(rollout, items);
+    const event = findEndEvent(rollout, items);
     if (event !== undefined) {
       found.push(event);
     } else if (rollout.tries + 1 < TRIES_MAX) {
@@ -103,7 +103,7 @@ async function notify(due: readonly PendingRollout[], formatters: Formatters): P
     return;
   }
   // Loaded on demand, because this hook is on every page.
-  const { tellOrSay } = await import('../../live/say-event.ts');
+  const { translateEvent: tellOrSay } = await import('../../live/say-event.ts');
   for (const event of found) {
     const { message, target } = tellOrSay(event, () => undefined, formatters);
     const { id = '', name } = target;

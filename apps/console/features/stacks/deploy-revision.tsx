@@ -8,7 +8,7 @@ import type { Plan } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../api/use-request.ts';
 import { PlanPanel, isDrifted } from '../../components/changes/plan-panel.tsx';
-import { useRows, useSettled } from '../../live/live.tsx';
+import { useRows, useWaitForRevision } from '../../live/live.tsx';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -27,7 +27,7 @@ interface DeployRevisionProps {
 export function DeployRevision({ name, revision, current, onClose }: DeployRevisionProps) {
   const t = useTranslations('revisions');
   const p = useTranslations('plan');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const isRedeploy = revision === current;
   const [isReset, setReset] = useState(isRedeploy);
   const [message, setMessage] = useState('');

@@ -10,7 +10,7 @@ import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { useHistoryCaughtUp } from '../../api/use-history-caught-up.ts';
 import { useConnection } from '../../live/live.tsx';
-import { personName } from '../../live/person-name.ts';
+import { principalName } from '../../live/person-name.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
@@ -185,7 +185,7 @@ function RevisionLine({ revision: view, current, isOpen, onOpen, onBack }: Revis
         <span className="mono pt-1 font-semibold">#{revision}</span>
         <div className="min-w-0 pt-1">
           <p>
-            {t('by', { name: personName(deployedBy) })} <RelTime atMs={deployedAtMs} />
+            {t('by', { name: principalName(deployedBy) })} <RelTime atMs={deployedAtMs} />
           </p>
           {message === undefined ? null : <p className="break-words text-muted">{message}</p>}
         </div>

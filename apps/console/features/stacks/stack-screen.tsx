@@ -11,8 +11,8 @@ import { call } from '../../api/call.ts';
 import { AbsentPage } from '../../components/cluster/absent.tsx';
 import { ImageName, PortsCell, TasksCell } from '../../components/cluster/service-cells.tsx';
 import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
-import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
-import { personName } from '../../live/person-name.ts';
+import { useIsLoaded, useRows, useWaitForRevision } from '../../live/live.tsx';
+import { principalName } from '../../live/person-name.ts';
 import { stackOf } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
@@ -63,7 +63,7 @@ function StackPage({ line, tab }: { readonly line: StackSummary; readonly tab: T
   const c = useTranslations('common');
   const shell = useTranslations('shell');
   const router = useRouter();
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const blocked = useBlocked('stack.write');
   const { name, stack } = line;
   const removal = useConfirmation(() => ({
@@ -87,7 +87,7 @@ function StackPage({ line, tab }: { readonly line: StackSummary; readonly tab: T
           {stack === undefined ? null : (
             <span className="text-muted">
               <code className="text-text">#{stack.revision}</code> <RelTime atMs={stack.updatedAtMs} />{' '}
-              {t('by', { name: personName(stack.deployedBy) })}
+              {t('by', { name: principalName(stack.deployedBy) })}
             </span>
           )}
         </span>

@@ -9,7 +9,7 @@ import { stackState, type SummarisedService, type ViewState } from '@skep/reason
 
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { useIsLoaded, useRows, useSummaries } from '../../live/live.tsx';
-import { personName } from '../../live/person-name.ts';
+import { principalName } from '../../live/person-name.ts';
 import type { StackRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
@@ -212,7 +212,8 @@ function useColumns(): readonly Column<StackSummary>[] {
         cell: (line) =>
           line.stack === undefined ? null : (
             <span className="text-muted">
-              <RelTime atMs={line.stack.updatedAtMs} /> {t('by', { name: personName(line.stack.deployedBy) })}
+              <RelTime atMs={line.stack.updatedAtMs} />{' '}
+              {t('by', { name: principalName(line.stack.deployedBy) })}
             </span>
           ),
         sort: (line) => line.stack?.updatedAtMs ?? 0,

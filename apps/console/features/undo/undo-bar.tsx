@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useRows, useSettled } from '../../live/live.tsx';
+import { useRows, useWaitForRevision } from '../../live/live.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
@@ -58,7 +58,7 @@ function UndoToast({ offer }: { readonly offer: UndoOffer }) {
   const c = useTranslations('common');
   const services = useRows('services');
   const nodes = useRows('nodes');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const [isHeld, setHeld] = useState(false);
   const [outcome, setOutcome] = useState<'undone' | 'gone' | 'changed'>();
   const describe = useDescribeChange();

@@ -10,7 +10,7 @@ import { usePolling } from '../../api/use-polling.ts';
 import { useReader } from '../../components/cluster/use-explanations.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
-import { tellOrSay } from '../../live/say-event.ts';
+import { translateEvent } from '../../live/say-event.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import type { ChartMark } from '../../ui/charts/chart-model.ts';
 import { Chart } from '../../ui/charts/chart.tsx';
@@ -145,7 +145,7 @@ function useMarks({ annotations }: UsageHistoryView): readonly ChartMark[] {
       // An OOM kill has the same message as any task failure.
       const action = mark.action === 'task.oom' ? 'task.failed' : mark.action;
       const event = { ...mark, action, target: mark.target ?? { kind: '' } };
-      return markOf(mark, tellOrSay(event, nameOfNode, reader).message);
+      return markOf(mark, translateEvent(event, nameOfNode, reader).message);
     });
   }, [annotations, nodeOf, reader]);
 }

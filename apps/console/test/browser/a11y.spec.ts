@@ -12,7 +12,7 @@ import { SCREENS } from './screens.ts';
 test.use({ scenario: 'trouble', hasPast: true });
 
 /** Screens of failing services and missing pages. */
-const TROUBLES = ['/service?name=shop_search', '/service?name=nowhere', '/nothing-here'];
+const ERROR_SCREENS = ['/service?name=shop_search', '/service?name=nowhere', '/nothing-here'];
 
 const WIDTHS = [1440, 390];
 const HEIGHT = 860;
@@ -25,16 +25,16 @@ async function setTheme(page: Page, theme: Theme): Promise<void> {
 }
 
 /** The Next.js router, as exposed on `window`. */
-interface Application {
+interface NextWindow {
   readonly next: { readonly router: { readonly push: (path: string) => void } };
 }
 
 /** Navigates on the client, because a full page load takes as long as the scan. */
-async function goOn(page: Page, path: string): Promise<void> {
+async function navigate(page: Page, path: string): Promise<void> {
   await Promise.all([
     page.waitForURL(({ pathname, search }) => `${pathname}${search}` === path, { timeout: 20_000 }),
     page.evaluate((to) => {
-      (window as unknown as Application).next.router.push(to);
+      (window as unknown as NextWindow).next.router.push(to);
     }, path),
   ]);
   await page.locator('main h1').waitFor();
@@ -46,9 +46,9 @@ async function closeDialog(page: Page): Promise<void> {
 }
 
 /** Waits for the skeletons to disappear. If a request never completes, the loading state is scanned instead. */
-async function filled(page: Page): Promise<void> {
-  const awaited = page.locator('main .skeleton').first();
-  await awaited.waitFor({ state: 'detached', timeout: 5_000 }).catch(() => undefined);
+async function waitForContent(page: Page): Promise<void> {
+  const skeleton = page.locator('main .skeleton').first();
+  await skeleton.waitFor({ state: 'detached', timeout: 5_000 }).catch(() => undefined);
 }
 
 /** Checks that the page fits its window at each width, and leaves it at the width `current`. */
@@ -81,7 +81,7 @@ const VARIANTS = [
   { locale: 'fr-FR', width: 390, theme: 'dark' },
 ] as const;
 
-const ALL = [...SCREENS, ...TROUBLES];
+const ALL = [...SCREENS, ...ERROR_SCREENS];
 
 /** The screens in groups, one per variant. Neighbouring screens, such as the tabs of a page, are in different groups. */
 const GROUPS = VARIANTS.map((_, group) => ALL.filter((_screen, index) => index % VARIANTS.length === group));
@@ -126,9 +126,9 @@ for (const { theme, locale, width, group, screens } of CASES) {
         } else if (index === 0) {
           await openLive(page, path);
         } else {
-          await goOn(page, path);
+          await navigate(page, path);
         }
-        await filled(page);
+        await waitForContent(page);
         await page.waitForTimeout(250);
         await expect(page.locator('html')).toHaveAttribute('data-theme', theme);
         const faults = [...(await axeViolations(page)), ...(await overflows(page, width))];
@@ -196,7 +196,7 @@ test('axe reports no violations in dialogs, menus and public pages', async ({
   await page.getByRole('dialog').waitFor();
   await page.keyboard.press('Escape');
   await expect(page.getByRole('button', { name: 'Actions for shop_web' })).toBeFocused();
-  await goOn(page, '/stack?name=shop&tab=revisions');
+  await navigate(page, '/stack?name=shop&tab=revisions');
   await page.getByRole('button', { name: 'Roll back to revision 1' }).click();
   await page
     .getByRole('dialog')
@@ -205,12 +205,12 @@ test('axe reports no violations in dialogs, menus and public pages', async ({
     .waitFor();
   await check('roll back a stack');
   await closeDialog(page);
-  await goOn(page, '/services');
+  await navigate(page, '/services');
   await page.getByRole('searchbox').fill('state:');
   await page.getByRole('option').first().waitFor();
   await page.keyboard.press('ArrowDown');
   await check('suggestions');
-  await goOn(page, '/secrets');
+  await navigate(page, '/secrets');
   await page.getByRole('button', { name: 'Create secret' }).click();
   await page.getByRole('dialog').waitFor();
   await check('create secret');
@@ -228,13 +228,13 @@ test('axe reports no violations in dialogs, menus and public pages', async ({
     ['settings/upgrade', 'Upgrade cluster'],
   ] as const) {
     await closeDialog(page);
-    await goOn(page, `/${path}`);
+    await navigate(page, `/${path}`);
     await page.getByRole('button', { name: button, exact: true }).click();
     await page.getByRole('dialog').waitFor();
     await check(button);
   }
   await closeDialog(page);
-  await goOn(page, '/settings/managers');
+  await navigate(page, '/settings/managers');
   await page.getByRole('button', { name: 'How to recover from quorum loss' }).click();
   await page.getByText('swarm init --force-new-cluster').waitFor();
   await check('disaster recovery');

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';
-import { useSettled } from '../../../live/live.tsx';
+import { useWaitForRevision } from '../../../live/live.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { Button } from '../../../ui/controls/button.tsx';
 import { InlineProblem } from '../../../ui/status/problem.tsx';
@@ -24,7 +24,7 @@ export function RolloutControls({ service, isRunning }: RolloutControlsProps) {
   const s = useTranslations('services');
   const openDialog = useServiceDialog();
   const operate = useBlocked('service.operate');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const state = service.updateStatus?.state ?? '';
   const verb = state.endsWith('paused') ? 'resume' : 'pause';
   const { name } = service.spec;

@@ -11,7 +11,7 @@ import {
   type Slot,
 } from '@skep/reasons';
 
-import { leastRolloutMs, paceMs, type RolloutPolicy } from '../../../live/rollout-time.ts';
+import { minRolloutMs, batchIntervalMs, type RolloutPolicy } from '../../../live/rollout-time.ts';
 import type { ServiceRow, TaskRow } from '../../../live/rows.ts';
 
 /** The condition that an update is currently waiting for. */
@@ -244,8 +244,8 @@ function minRemainingOf(
   }
   // If no task of the batch is running yet, its full delay is still ahead.
   const isFullBatch = 'count' in wait && wait.count >= policy.parallelism;
-  const untilNextMs = 'leftMs' in wait ? wait.leftMs : isFullBatch ? paceMs(policy) : 0;
-  return untilNextMs + leastRolloutMs(dirty, policy);
+  const untilNextMs = 'leftMs' in wait ? wait.leftMs : isFullBatch ? batchIntervalMs(policy) : 0;
+  return untilNextMs + minRolloutMs(dirty, policy);
 }
 
 /** Returns the task that ended first. */

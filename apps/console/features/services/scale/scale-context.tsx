@@ -2,7 +2,7 @@
 
 import { createContext, useContext, useMemo, useSyncExternalStore, type ReactNode } from 'react';
 
-import { useLive, useSettled } from '../../../live/live.tsx';
+import { useLive, useWaitForRevision } from '../../../live/live.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
 import type { ScaleState } from './scale-decision.ts';
 import { ScaleSteps, type Scaling } from './scale-steps.ts';
@@ -25,7 +25,7 @@ function scaleStateOf(service: ServiceRow | undefined): ScaleState | undefined {
  */
 export function ScaleProvider({ children }: { readonly children: ReactNode }) {
   const { store } = useLive();
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const steps = useMemo(
     () =>
       new ScaleSteps({

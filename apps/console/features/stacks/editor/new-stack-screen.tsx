@@ -11,7 +11,7 @@ import { useQuery } from '../../../api/use-request.ts';
 import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
 import { useDraft } from '../../../edit/drafts/use-draft.ts';
 import { useRows } from '../../../live/live.tsx';
-import { personName } from '../../../live/person-name.ts';
+import { principalName } from '../../../live/person-name.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { Page, Tabs } from '../../../ui/layout/page.tsx';
 import { Banner } from '../../../ui/layout/panel.tsx';
@@ -127,7 +127,7 @@ function YamlStack({ from, isRunning }: YamlStackProps) {
         )}
         {current !== undefined && openedRevision !== undefined && current.revision > openedRevision ? (
           <Banner tone="warn" role="status">
-            {t('meanwhile', { name: personName(current.deployedBy), revision: current.revision })}
+            {t('meanwhile', { name: principalName(current.deployedBy), revision: current.revision })}
           </Banner>
         ) : null}
         {current?.git === undefined ? null : <Banner tone="warn">{t('followsGit')}</Banner>}

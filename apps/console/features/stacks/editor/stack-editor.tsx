@@ -10,7 +10,7 @@ import { useMutation } from '../../../api/use-request.ts';
 import { PlanPanel, Diagnostics, isDrifted } from '../../../components/changes/plan-panel.tsx';
 import { PlanDuration } from '../../../components/changes/plan-duration.tsx';
 import { YamlEditor, type YamlEditorHandle } from '../../../components/changes/yaml-editor.tsx';
-import { useSettled } from '../../../live/live.tsx';
+import { useWaitForRevision } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
 import { pickFiles } from '../../../ui/browser/pick-files.ts';
 import { Button } from '../../../ui/controls/button.tsx';
@@ -45,7 +45,7 @@ const NONE: readonly never[] = [];
 
 /** Returns the mutation that deploys the planned stack. It resolves to `true` once the change is in the live store. */
 function useDeploy(value: StackDraft, plan: StackPlan) {
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   return useMutation(async () => {
     const message = value.message?.trim() ?? '';
     const { rev } = await call('deployStack', {

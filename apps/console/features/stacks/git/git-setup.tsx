@@ -8,7 +8,7 @@ import type { Plan, StackGitView } from '@skep/contract';
 import { call } from '../../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../../api/use-request.ts';
 import { PlanPanel } from '../../../components/changes/plan-panel.tsx';
-import { useSettled } from '../../../live/live.tsx';
+import { useWaitForRevision } from '../../../live/live.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
 import { InlineProblem, toProblem } from '../../../ui/status/problem.tsx';
@@ -38,7 +38,7 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
   const t = useTranslations('stackGit');
   const c = useTranslations('common');
   const p = useTranslations('plan');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const blocked = useBlocked('stack.write');
   const [form, setForm] = useState<GitForm>(() => gitFormOf(view));
   const [requestedSource, setRequestedSource] = useState<string>();

@@ -7,7 +7,7 @@ import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';
-import { useSettled } from '../../../live/live.tsx';
+import { useWaitForRevision } from '../../../live/live.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
 import { CopyField } from '../../../ui/controls/copy.tsx';
 import { Banner, Panel } from '../../../ui/layout/panel.tsx';
@@ -24,7 +24,7 @@ interface GitWebhookProps {
 /** Panel that manages the webhook for new commits. Its secret is shown only once, after creation. */
 export function GitWebhook({ name, path, onChanged }: GitWebhookProps) {
   const t = useTranslations('stackGit');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const blocked = useBlocked('stack.write');
   const [created, setCreated] = useState<ResponseOf<'updateStackGit'>['webhook']>();
   const action = useMutation(async (webhook: boolean) => {

@@ -9,8 +9,8 @@ import type { StackGitView } from '@skep/contract';
 import { call } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';
 import { usePolling } from '../../../api/use-polling.ts';
-import { useSettled } from '../../../live/live.tsx';
-import { personName } from '../../../live/person-name.ts';
+import { useWaitForRevision } from '../../../live/live.tsx';
+import { principalName } from '../../../live/person-name.ts';
 import type { StackRow } from '../../../live/rows.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { Button } from '../../../ui/controls/button.tsx';
@@ -92,7 +92,7 @@ interface GitSyncDetailsProps {
 
 function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps) {
   const t = useTranslations('stackGit');
-  const settled = useSettled();
+  const settled = useWaitForRevision();
   const blocked = useBlocked('stack.write');
   const syncMutation = useMutation(async () => {
     const { rev } = await call('syncStackGit', { params: { stack: name } });
@@ -220,7 +220,7 @@ function Repository({ view }: { readonly view: StackGitView }) {
         </Fact>
       )}
       <Fact name={t('setBy')}>
-        {personName(view.setBy)} <RelTime atMs={view.setAtMs} />
+        {principalName(view.setBy)} <RelTime atMs={view.setAtMs} />
       </Fact>
     </Facts>
   );
