@@ -1,6 +1,6 @@
 import type { ExecClientFrame, ExecServerFrame } from '@skep/contract';
 
-import { InputBuffer } from './typed-input.ts';
+import { InputBuffer } from './input-buffer.ts';
 
 /** The state of a shell. `ended`, `refused`, `stopped` and `lost` are final. */
 export type ShellState =

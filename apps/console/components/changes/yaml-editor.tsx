@@ -5,7 +5,7 @@ import { useLocale, useTranslations } from 'use-intl';
 
 import type { Editor, EditorDiagnostic } from '../../edit/yaml/code-mirror.ts';
 import { NO_NAMES, type LiveNames } from '../../edit/yaml/live-names.ts';
-import type { OutlineItem } from '../../edit/yaml/yaml-spot.ts';
+import type { OutlineItem } from '../../edit/yaml/yaml-cursor.ts';
 import { Select } from '../../ui/controls/field.tsx';
 
 /** The outline is hidden with fewer entries. */

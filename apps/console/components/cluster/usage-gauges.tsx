@@ -4,9 +4,9 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import type { ServiceUsage } from '@skep/contract';
 
-import type { Allocation } from '../../live/fill.ts';
+import type { Allocation } from '../../live/allocation.ts';
 import type { ServiceRow } from '../../live/rows.ts';
-import { usageBar } from '../../live/use.ts';
+import { usageBar } from '../../live/usage.ts';
 import { FlowGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
 import { Bytes, Cpus } from '../../ui/format/quantity.tsx';

@@ -1,6 +1,6 @@
 import type { LogsSelect } from '@skep/contract';
 
-import type { LogSettings } from '../../logs/choice.ts';
+import type { LogSettings } from '../../logs/settings.ts';
 import type { LogRange } from '../../logs/messages.ts';
 import type { ShellTarget } from '../../terminal/browser-socket.ts';
 

@@ -6,7 +6,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import type { Family } from '@skep/reasons';
 
 import { useNow } from '../../live/clock.ts';
-import { groupEvents, type EventGroup } from '../../live/fold-events.ts';
+import { groupEvents, type EventGroup } from '../../live/group-events.ts';
 import type { EventRow } from '../../live/rows.ts';
 import { Clock } from '../../ui/format/quantity.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';

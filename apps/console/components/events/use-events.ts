@@ -8,7 +8,7 @@ import type { QueryResult } from '../../api/use-request.ts';
 import { useEventRows, type EventQuery } from '../../api/use-event-rows.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName, type EventRow } from '../../live/rows.ts';
-import { translateEvent } from '../../live/say-event.ts';
+import { translateEvent } from '../../live/translate-event.ts';
 import { useReader } from '../cluster/use-explanations.ts';
 
 /** Queries the newest events and translates them. */

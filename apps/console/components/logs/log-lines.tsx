@@ -4,7 +4,7 @@ import clsx from 'clsx';
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type CSSProperties } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { nameColumnWidth } from '../../logs/choice.ts';
+import { nameColumnWidth } from '../../logs/settings.ts';
 import type { Level } from '../../logs/histogram.ts';
 import type { LogLine } from '../../logs/ring.ts';
 import { isoTime, millisecondsOf } from '../../logs/time.ts';

@@ -9,7 +9,7 @@ import { isEnded } from '@skep/reasons';
 
 import { useLive } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
-import { DEFAULT_LOG_SETTINGS, toLogFilter, taskLabels, type LogSettings } from '../../logs/choice.ts';
+import { DEFAULT_LOG_SETTINGS, toLogFilter, taskLabels, type LogSettings } from '../../logs/settings.ts';
 import type { LogRange } from '../../logs/messages.ts';
 import { useLogs } from '../../logs/use-logs.ts';
 import { download } from '../../ui/browser/download.ts';

@@ -24,7 +24,7 @@ import { tags } from '@lezer/highlight';
 
 import type { LiveNames } from './live-names.ts';
 import { applyFix, fixesAt, yamlHelp } from './yaml-help.ts';
-import { outlineOf, type OutlineItem } from './yaml-spot.ts';
+import { outlineOf, type OutlineItem } from './yaml-cursor.ts';
 
 /** An error or warning at a position in the text. Lines and columns start at 1. */
 export interface EditorDiagnostic {

@@ -2,7 +2,7 @@ import { completionsAt, type KeyView } from '@skep/compose/keys';
 import { isDeepEqual } from '@skep/kernel/deep-equal';
 
 import type { LiveNames } from './live-names.ts';
-import { keysIn, outlineOf, cursorContextAt, type Section, type CursorContext } from './yaml-spot.ts';
+import { keysIn, outlineOf, cursorContextAt, type Section, type CursorContext } from './yaml-cursor.ts';
 
 export interface Suggestion {
   readonly label: string;

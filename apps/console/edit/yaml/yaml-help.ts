@@ -7,7 +7,7 @@ import { helpOn, keyAt, suggestKeys, type KeyHelp } from '@skep/compose/keys';
 
 import type { LiveNames } from './live-names.ts';
 import { externalDeclaration, suggestionsAt, type Suggestion } from './yaml-completion.ts';
-import { keyRangeAt } from './yaml-spot.ts';
+import { keyRangeAt } from './yaml-cursor.ts';
 
 const HELP: Readonly<Record<'en' | 'fr', () => Promise<{ readonly keyHelp: KeyHelp }>>> = {
   en: () => import('@skep/compose/key-help-en'),

@@ -10,7 +10,7 @@ import type { Conflict } from '../../edit/changes/rebase.ts';
 import { formatShortChange } from '../../edit/changes/short-change.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import type { ServiceForm } from '../../edit/service/service-form.ts';
-import { principalName } from '../../live/person-name.ts';
+import { principalName } from '../../live/principal-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';

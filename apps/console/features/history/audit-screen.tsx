@@ -10,7 +10,7 @@ import type { ViewState } from '@skep/reasons';
 import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
 import { useConnection } from '../../live/live.tsx';
-import { principalName } from '../../live/person-name.ts';
+import { principalName } from '../../live/principal-name.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';

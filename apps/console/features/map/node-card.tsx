@@ -8,7 +8,7 @@ import type { NodeUsage } from '@skep/contract';
 import { nodeState, occupiesNode } from '@skep/reasons';
 
 import { LeaderMark } from '../../components/cluster/leader-mark.tsx';
-import { clusterAllocation, type Allocation } from '../../live/fill.ts';
+import { clusterAllocation, type Allocation } from '../../live/allocation.ts';
 import { useIsLargeCluster, useLive, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type NodeRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';

@@ -4,7 +4,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { CapacityGauge } from '../../components/cluster/usage-gauges.tsx';
-import { clusterAllocation } from '../../live/fill.ts';
+import { clusterAllocation } from '../../live/allocation.ts';
 import { useLive, useTasksOf } from '../../live/live.tsx';
 import type { NodeRow, ServiceRow } from '../../live/rows.ts';
 import { FlowGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';

@@ -15,7 +15,7 @@ import { PlanDuration } from '../../components/changes/plan-duration.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { specChanges } from '../../edit/changes/patch.ts';
 import { useConnection, useWaitForRevision } from '../../live/live.tsx';
-import { principalName } from '../../live/person-name.ts';
+import { principalName } from '../../live/principal-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';

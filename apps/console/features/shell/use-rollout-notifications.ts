@@ -103,7 +103,7 @@ async function notify(due: readonly PendingRollout[], formatters: Formatters): P
     return;
   }
   // Loaded on demand, because this hook is on every page.
-  const { translateEvent: tellOrSay } = await import('../../live/say-event.ts');
+  const { translateEvent: tellOrSay } = await import('../../live/translate-event.ts');
   for (const event of found) {
     const { message, target } = tellOrSay(event, () => undefined, formatters);
     const { id = '', name } = target;

@@ -10,7 +10,7 @@ import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { useHistoryCaughtUp } from '../../api/use-history-caught-up.ts';
 import { useConnection } from '../../live/live.tsx';
-import { principalName } from '../../live/person-name.ts';
+import { principalName } from '../../live/principal-name.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';

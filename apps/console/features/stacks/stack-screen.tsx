@@ -12,7 +12,7 @@ import { AbsentPage } from '../../components/cluster/absent.tsx';
 import { ImageName, PortsCell, TasksCell } from '../../components/cluster/service-cells.tsx';
 import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
 import { useIsLoaded, useRows, useWaitForRevision } from '../../live/live.tsx';
-import { principalName } from '../../live/person-name.ts';
+import { principalName } from '../../live/principal-name.ts';
 import { stackOf } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';

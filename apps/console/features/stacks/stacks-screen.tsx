@@ -9,7 +9,7 @@ import { stackState, type SummarisedService, type ViewState } from '@skep/reason
 
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { useIsLoaded, useRows, useSummaries } from '../../live/live.tsx';
-import { principalName } from '../../live/person-name.ts';
+import { principalName } from '../../live/principal-name.ts';
 import type { StackRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';

@@ -10,7 +10,7 @@ import { usePolling } from '../../api/use-polling.ts';
 import { useReader } from '../../components/cluster/use-explanations.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
-import { translateEvent } from '../../live/say-event.ts';
+import { translateEvent } from '../../live/translate-event.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import type { ChartMark } from '../../ui/charts/chart-model.ts';
 import { Chart } from '../../ui/charts/chart.tsx';

@@ -11,7 +11,7 @@ import { useQuery } from '../../../api/use-request.ts';
 import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
 import { useDraft } from '../../../edit/drafts/use-draft.ts';
 import { useRows } from '../../../live/live.tsx';
-import { principalName } from '../../../live/person-name.ts';
+import { principalName } from '../../../live/principal-name.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { Page, Tabs } from '../../../ui/layout/page.tsx';
 import { Banner } from '../../../ui/layout/panel.tsx';

@@ -10,7 +10,7 @@ import { call } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';
 import { usePolling } from '../../../api/use-polling.ts';
 import { useWaitForRevision } from '../../../live/live.tsx';
-import { principalName } from '../../../live/person-name.ts';
+import { principalName } from '../../../live/principal-name.ts';
 import type { StackRow } from '../../../live/rows.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { Button } from '../../../ui/controls/button.tsx';

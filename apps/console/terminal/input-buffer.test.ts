@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { InputBuffer } from './typed-input.ts';
+import { InputBuffer } from './input-buffer.ts';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (parts: readonly Uint8Array[]) => parts.map((part) => new TextDecoder().decode(part)).join('');

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { keyRangeAt, outlineOf, cursorContextAt } from './yaml-spot.ts';
+import { keyRangeAt, outlineOf, cursorContextAt } from './yaml-cursor.ts';
 
 /** `|` marks the cursor. */
 function contextIn(marked: string): ReturnType<typeof cursorContextAt> {

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 
 import { fr } from '@skep/reasons/fr';
 
-import { groupEvents } from './fold-events.ts';
+import { groupEvents } from './group-events.ts';
 import type { EventRow } from './rows.ts';
-import { normalizeEvent, translateEvent } from './say-event.ts';
+import { normalizeEvent, translateEvent } from './translate-event.ts';
 
 const event = (target: EventRow['target'], message: string): EventRow => ({
   id: '1',

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { groupEvents } from './fold-events.ts';
+import { groupEvents } from './group-events.ts';
 import type { EventRow } from './rows.ts';
 
 const MINUTE_MS = 60_000;

@@ -10,7 +10,7 @@ import {
   taskLabels,
   toLogQuery,
   nameColumnWidth,
-} from './choice.ts';
+} from './settings.ts';
 
 const task = (index: number, service: string, slot: number, node = 'worker-1'): LogsTask => [
   index,

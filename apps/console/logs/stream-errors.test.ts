@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import type { SourceStatus } from './messages.ts';
-import { StreamErrors } from './troubles.ts';
+import { StreamErrors } from './stream-errors.ts';
 
 const lost = (task: number): SourceStatus => ({
   task,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { LogsTask } from '@skep/contract';
 
-import { TaskIndexes } from './task-numbers.ts';
+import { TaskIndexes } from './task-indexes.ts';
 
 const task = (index: number, id: string): LogsTask => [index, id, 'web', 1, 'worker-1', 1];
 

@@ -1,6 +1,6 @@
 import { describeEvent, type Reader } from '@skep/reasons';
 
-import { principalName } from './person-name.ts';
+import { principalName } from './principal-name.ts';
 import type { EventRow } from './rows.ts';
 
 /** The fields that an event and a chart annotation share. */

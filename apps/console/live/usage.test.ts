@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { NodeUsage } from '@skep/contract';
 
-import { usageBar, totalUsage } from './use.ts';
+import { usageBar, totalUsage } from './usage.ts';
 
 const node = (part: Partial<NodeUsage>): NodeUsage => ({
   id: 'n',
