@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 
 import type { SshAddress } from './ssh-address.ts';
 import { SshHost, type PasswordPrompt } from './ssh.ts';
-import { promptSecret } from '../terminal/prompts.ts';
+import { isInteractive, promptSecret } from '../terminal/prompts.ts';
 
 /**
  * Returns a function that connects to a host as root and reuses the sudo password. Call it sequentially, so that
@@ -24,11 +24,6 @@ export function hostConnector(identity: string | undefined): (address: SshAddres
       throw error;
     }
   };
-}
-
-/** Whether somebody sits there who can answer questions. */
-function isInteractive(): boolean {
-  return process.stdin.isTTY && process.stderr.isTTY;
 }
 
 /** Prompts for the sudo password once for all hosts, and again when a host rejects it. */

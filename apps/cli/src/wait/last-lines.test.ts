@@ -9,10 +9,17 @@ import { lastLogLines } from './last-lines.ts';
 const GONE = { id: 't1', serviceId: 's', slot: 1, nodeId: 'n' } as Task;
 
 const taskOf = (id: string, slot: number): LogsPage['tasks'][number] => ({
-  ...{ id, slot, service: 'web', nodeId: 'n', node: 'host-1' },
+  id,
+  slot,
+  service: 'web',
+  nodeId: 'n',
+  node: 'host-1',
 });
 const line = (tsNs: number, taskId: string, text: string): LogsPage['lines'][number] => ({
-  ...{ tsNs: String(tsNs), taskId, stream: 'stdout', text },
+  tsNs: String(tsNs),
+  taskId,
+  stream: 'stdout',
+  text,
 });
 
 function connectionWith(respond: (query: { readonly task?: readonly string[] }) => LogsPage): Connection {

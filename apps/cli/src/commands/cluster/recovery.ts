@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { createReadStream, readFileSync, writeFileSync } from 'node:fs';
+import { createReadStream, writeFileSync } from 'node:fs';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 
@@ -7,13 +7,10 @@ import type { Connection } from '../../connection/connection.ts';
 import { print } from '../../terminal/output.ts';
 import { action, type Command } from '../command.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
+import { readPassphraseFile, type PassphraseFlag } from '../volume/backup-jobs.ts';
 import { describeHistory, registerScheduledBackups } from './backup.ts';
 
-interface PassphraseOptions {
-  readonly passphraseFile?: string;
-}
-
-interface RestoreOptions extends PassphraseOptions {
+interface RestoreOptions extends PassphraseFlag {
   readonly advertiseAddr: string;
   readonly listenAddr?: string;
   readonly dataPathAddr?: string;
@@ -79,7 +76,7 @@ function registerBackup(program: Command): void {
     .examples('swarm backup cluster.backup --passphrase-file passphrase.txt')
     .option('--passphrase-file <file>', 'read the passphrase from a file (default: prompt, or read stdin)')
     .action(
-      action<PassphraseOptions>(async ({ connection, options, args }) => {
+      action<PassphraseFlag>(async ({ connection, options, args }) => {
         const [path = ''] = args;
         const passphrase = await readPassphrase(options);
         const { data, sha256, sizeBytes, rev, history } = await connection.client.call('backupCluster', {
@@ -140,13 +137,6 @@ function registerBackup(program: Command): void {
     );
 }
 
-async function readPassphrase({ passphraseFile }: PassphraseOptions): Promise<string> {
-  if (passphraseFile === undefined) {
-    return promptSecret('Passphrase: ');
-  }
-  try {
-    return readFileSync(passphraseFile, 'utf8').replace(/\r?\n$/, '');
-  } catch (error) {
-    throw new SwarmError('invalid_argument', `--passphrase-file: ${errorMessage(error)}`);
-  }
+async function readPassphrase(options: PassphraseFlag): Promise<string> {
+  return readPassphraseFile(options) ?? promptSecret('Passphrase: ');
 }

@@ -1,5 +1,5 @@
 import type { Connection } from '../../connection/connection.ts';
-import type { Finding } from './volumes.ts';
+import type { Finding } from './finding.ts';
 
 /** Recommends masking when it is disabled, as in clusters created by 0.1.0 and 0.2.0. */
 export async function checkMasking({ client }: Pick<Connection, 'client'>): Promise<Finding[]> {

@@ -8,7 +8,7 @@ import {
 } from '@skep/reasons';
 
 import type { HostInfo } from '../../connection/host-info.ts';
-import type { Finding } from './volumes.ts';
+import type { Finding } from './finding.ts';
 
 /** Formats a reason as a failed `swarm doctor` check, with the problem, the remedy and its command. */
 export function failedCheck(section: string, reason: Reason, reader: Reader): Finding {

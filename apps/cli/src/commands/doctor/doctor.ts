@@ -11,7 +11,8 @@ import { findCrashLoops, formatProblem } from '../../wait/slot-problems.ts';
 import { checkDataPath, checkHostNetwork, formatNodeNames } from './network.ts';
 import { checkConditions, checkHostConditions } from './conditions.ts';
 import { checkLoopback, checkMasking } from './access.ts';
-import { checkVolumes, type Finding } from './volumes.ts';
+import type { Finding } from './finding.ts';
+import { checkVolumes } from './volumes.ts';
 import { readPlacements } from '../volume/placements.ts';
 import { rolloutNote } from '../service/rollout-notes.ts';
 

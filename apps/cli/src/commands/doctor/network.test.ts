@@ -5,7 +5,10 @@ import type { Node } from '@skep/model';
 import { checkDataPath, checkHostNetwork } from './network.ts';
 
 const node = (id: string, isDataPathProbed: boolean): Node => ({
-  ...{ id, version: 1, createdAtMs: 1, updatedAtMs: 1 },
+  id,
+  version: 1,
+  createdAtMs: 1,
+  updatedAtMs: 1,
   spec: { role: 'worker', availability: 'active' },
   status: { state: 'ready', addr: '10.0.0.1', isDataPathProbed },
 });

@@ -2,7 +2,7 @@ import type { Node } from '@skep/model';
 import { conditionFindings, isDataPathFinding, nodeName, unprobedNodes } from '@skep/reasons';
 
 import type { HostInfo } from '../../connection/host-info.ts';
-import type { Finding } from './volumes.ts';
+import type { Finding } from './finding.ts';
 
 const NAMES_MAX = 8;
 

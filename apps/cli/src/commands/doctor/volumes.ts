@@ -3,15 +3,9 @@ import { isNodeLocal } from '@skep/model';
 
 import { ago } from '../../terminal/output.ts';
 import { boundServices, copyTitle, isNodeLost, type Placements } from '../volume/placements.ts';
+import type { Finding } from './finding.ts';
 
 type Copy = VolumePlacementView;
-
-/** A result of `swarm doctor`. A hint is advice that does not change the exit code. */
-export interface Finding {
-  readonly isOk: boolean;
-  readonly isHint?: boolean;
-  readonly text: string;
-}
 
 const problem = (text: string): Finding => ({ isOk: false, text: `volumes: ${text}` });
 const hint = (text: string): Finding => ({ isOk: true, isHint: true, text: `volumes: ${text}` });

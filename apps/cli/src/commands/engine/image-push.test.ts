@@ -58,8 +58,17 @@ test('suggests docker push when no target node is given', async () => {
 });
 
 const image = (id: string, node: string): ImageView => ({
-  ...{ id: `sha256:${id}`, tags: ['app:1'], digests: [], createdAtMs: 1, sizeBytes: 1, labels: {} },
-  ...{ architecture: 'amd64', os: 'linux', services: [], isUnused: true, ambiguousTags: ['app:1'] },
+  id: `sha256:${id}`,
+  tags: ['app:1'],
+  digests: [],
+  createdAtMs: 1,
+  sizeBytes: 1,
+  labels: {},
+  architecture: 'amd64',
+  os: 'linux',
+  services: [],
+  isUnused: true,
+  ambiguousTags: ['app:1'],
   nodes: [{ nodeId: node, node, tags: ['app:1'], usedBy: [] }],
 });
 

@@ -114,16 +114,17 @@ describe('a deploy', () => {
     const [first = '', second = ''] = calls.filter((path) => path.startsWith('/build?'));
     const query = new URLSearchParams(first.slice('/build?'.length));
     expect(Object.fromEntries(query)).toEqual({
-      ...{
-        t: 'shop:new',
-        target: 'dev',
-        platform: 'linux/amd64',
-        networkmode: 'none',
-        nocache: '1',
-        pull: '1',
-      },
-      ...{ buildargs: '{"A":"1","B":"2"}', labels: '{"a":"b"}', cachefrom: '["shop:0"]' },
-      ...{ extrahosts: 'a:1.2.3.4', shmsize: '1048576' },
+      t: 'shop:new',
+      target: 'dev',
+      platform: 'linux/amd64',
+      networkmode: 'none',
+      nocache: '1',
+      pull: '1',
+      buildargs: '{"A":"1","B":"2"}',
+      labels: '{"a":"b"}',
+      cachefrom: '["shop:0"]',
+      extrahosts: 'a:1.2.3.4',
+      shmsize: '1048576',
       ulimits: '[{"Name":"nofile","Soft":9,"Hard":9}]',
     });
     expect(query.getAll('t')).toEqual(['shop:1', 'shop:new']);

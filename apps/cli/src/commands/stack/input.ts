@@ -82,8 +82,14 @@ export function readInput(name: string, options: FileOptions): StackInput {
       .map(([path, bytes]) => [path, Buffer.from(bytes).toString('base64')] as const);
     const { builds, builtNames } = stack;
     return {
-      ...{ source, variables: Object.fromEntries(used), files: Object.fromEntries(sent) },
-      ...{ told: warnings, texts, folder, builds, builtNames },
+      source,
+      variables: Object.fromEntries(used),
+      files: Object.fromEntries(sent),
+      told: warnings,
+      texts,
+      folder,
+      builds,
+      builtNames,
     };
   }
 }

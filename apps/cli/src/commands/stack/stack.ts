@@ -115,8 +115,13 @@ function inputOf(name: string, options: PlanOptions, template: TemplateInput | u
   return template === undefined
     ? readInput(name, options)
     : {
-        ...{ source: template.source, variables: template.variables, files: {} },
-        ...{ told: [], folder: '.', builds: [], builtNames: new Map() },
+        source: template.source,
+        variables: template.variables,
+        files: {},
+        told: [],
+        folder: '.',
+        builds: [],
+        builtNames: new Map(),
       };
 }
 

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import type { EventView } from '@skep/contract';
-import { SwarmError, errorMessage } from '@skep/kernel';
+import { SwarmError, errorMessage, VERSION } from '@skep/kernel';
 import { describeEvent } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
@@ -10,7 +10,6 @@ import { sanitizeLine } from '../../terminal/sanitize.ts';
 import { print, printJson, printObject, type ListOptions } from '../../terminal/output.ts';
 import { action, type Command } from '../command.ts';
 import { terminalReader } from '../../terminal/locale.ts';
-import { VERSION } from '../../version.ts';
 import { runDoctor } from '../doctor/doctor.ts';
 import { registerTop } from './top.ts';
 

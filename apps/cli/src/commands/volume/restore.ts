@@ -36,7 +36,11 @@ export function registerVolumeRestore(parent: Command, verb: string, examples: r
       const [name = ''] = args;
       const [volume = '', node] = name.startsWith('/') ? [name] : name.split('/').reverse();
       const body = defined<BodyOf<'restoreVolume'>>({
-        ...{ volume, node, backup: options.from, toNode: options.to, toVolume: options.as },
+        volume,
+        node,
+        backup: options.from,
+        toNode: options.to,
+        toVolume: options.as,
         passphrase: readPassphraseFile(options),
       });
       const replace = options.replace === true;

@@ -56,7 +56,10 @@ export function registerVolumeMove(volume: Command): void {
       const { node, service, slot, empty } = options;
       await requirePlacements(connection.client);
       const body = defined<BodyOf<'useVolume'>>({
-        ...{ volume: args[0] ?? '', node, service, allowEmpty: empty },
+        volume: args[0] ?? '',
+        node,
+        service,
+        allowEmpty: empty,
         slot: slot === undefined ? undefined : Number(slot),
       });
       const { item, warnings } = await connection.client.call('useVolume', { body });

@@ -88,8 +88,16 @@ const running: Task = {
 };
 
 const raft = {
-  ...{ nodeId: 'node-1', leaderId: 'node-1', isLeader: true, term: 1, commitIndex: 1, appliedIndex: 1 },
-  ...{ disk: 'ok', members: [], summary: '', advice: [] },
+  nodeId: 'node-1',
+  leaderId: 'node-1',
+  isLeader: true,
+  term: 1,
+  commitIndex: 1,
+  appliedIndex: 1,
+  disk: 'ok',
+  members: [],
+  summary: '',
+  advice: [],
 };
 
 let nodes = [node];

@@ -1,2 +1,0 @@
-/** The CLI version, set by the release build. */
-export { VERSION } from '@skep/kernel';
