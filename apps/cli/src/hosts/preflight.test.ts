@@ -41,12 +41,12 @@ test('a new server passes the checks and needs the package', () => {
 test.each<[string, HostFacts, RegExp, Partial<HostRequirements>?]>([
   ['no systemd', host('systemd='), /--start-command/],
   ['no overlayfs', host('overlay='), /6\.12\.0.*overlayfs/],
-  ['little room for images', host('data=1000'), /\/var\/lib has .* free, but 1 GiB is required/],
-  ['little room for programs', host('usr=1000'), /\/usr has .* free/],
+  ['low disk space in /var/lib', host('data=1000'), /\/var\/lib has .* free, but 1 GiB is required/],
+  ['low disk space in /usr', host('usr=1000'), /\/usr has .* free/],
   ['another architecture', host('machine=aarch64'), /is aarch64.*for x86_64/],
   ['another distribution', host('installer=dnf', 'system=Fedora 43'), /Fedora 43 cannot install a \.deb/],
   [
-    'another way of installing',
+    'another installation method',
     host('skep=9.8.6', 'means=archive'),
     /was installed from a tarball.*--package/,
   ],

@@ -171,20 +171,20 @@ describe('usage errors', () => {
 
   test.each([
     ['swarm', [], /requires a command/],
-    ['a noun alone', ['service'], /swarm service requires a command/],
-    ['a mistyped noun', ['servcie', 'ls'], /did you mean swarm service\?/],
-    ['a mistyped verb', ['service', 'udpate', 'web'], /did you mean swarm service update\?/],
+    ['a group without a subcommand', ['service'], /swarm service requires a command/],
+    ['a mistyped command', ['servcie', 'ls'], /did you mean swarm service\?/],
+    ['a mistyped subcommand', ['service', 'udpate', 'web'], /did you mean swarm service update\?/],
     ['a mistyped flag', ['service', 'create', '--replicsa', '3', 'nginx'], /did you mean --replicas\?/],
     ['a flag of create', ['service', 'update', '--env', 'A=1', 'web'], /use --env-add or --env-rm/],
     ['a flag of docker run', ['service', 'create', '-v', 'a:/b', 'nginx'], /--mount type=volume/],
     ['a global flag too late', ['service', 'ls', '--context', 'x'], /swarm --context \.\.\. service ls/],
     ['kubectl', ['get', 'pods'], /try: swarm service ls/],
     ['a plural', ['nodes'], /try: swarm node ls/],
-    ['another verb for the same', ['service', 'describe', 'web'], /try: swarm service inspect/],
-    ['an argument too few', ['service', 'scale'], /missing required argument 'service=replicas'/],
-    ['an argument too many', ['node', 'ls', 'x'], /too many arguments/],
+    ['a synonym', ['service', 'describe', 'web'], /try: swarm service inspect/],
+    ['a missing argument', ['service', 'scale'], /missing required argument 'service=replicas'/],
+    ['an extra argument', ['node', 'ls', 'x'], /too many arguments/],
     ['a flag without its value', ['service', 'create', '--name'], /--name <name>' argument missing/],
-    ['a template that is none', ['node', 'ls', '--format', '{{.Name'], /--format.*missing }}/s],
+    ['an invalid template', ['node', 'ls', '--format', '{{.Name'], /--format.*missing }}/s],
   ])('%s: exits with code 2 and a hint', async (_name, argv, expected) => {
     const { code, said: stderr } = await run(...argv);
     expect(stderr).toMatch(expected);

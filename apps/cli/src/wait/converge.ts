@@ -128,16 +128,16 @@ class ServiceWaiter {
     }
     await this.#showLastLines(convergence);
     const cause =
-      convergence.trouble === undefined
+      convergence.problem === undefined
         ? convergence.blocked
-        : formatProblem(convergence.trouble, this.#messageContext());
+        : formatProblem(convergence.problem, this.#messageContext());
     return [
       `service ${this.name}: not finished: ${convergence.text}${cause === undefined ? '' : `  (${cause})`}`,
     ];
   }
 
   /** Polls the service once. `failed` names the services of the same change that have failed. */
-  async look(failed: ReadonlySet<string>): Promise<'there' | 'waiting' | Failure> {
+  async look(failed: ReadonlySet<string>): Promise<'converged' | 'waiting' | Failure> {
     const nowMs = performance.now();
     let snapshot: ServiceSnapshot;
     try {
@@ -154,11 +154,11 @@ class ServiceWaiter {
       await this.#showLastLines(convergence);
       return { code: convergence.code, message: `service ${name}: ${convergence.reason}` };
     }
-    if (convergence.state === 'there') {
+    if (convergence.state === 'converged') {
       this.#convergedSinceMs ??= nowMs;
       if (nowMs - this.#convergedSinceMs >= (convergence.isShaky ? STABLE_AFTER_CRASH_MS : STABLE_MS)) {
         this.#line.end(`${name}: converged, ${convergence.text}`);
-        return 'there';
+        return 'converged';
       }
     } else {
       this.#convergedSinceMs = undefined;
@@ -183,7 +183,7 @@ class ServiceWaiter {
     nowMs: number,
   ): Promise<'waiting' | Failure> {
     const { name, mode } = this.#target.spec;
-    const taskProblem = convergence.state === 'waiting' ? convergence.trouble : undefined;
+    const taskProblem = convergence.state === 'waiting' ? convergence.problem : undefined;
     const problem = volume === undefined ? taskProblem : ({ kind: 'waits', task: volume.task } as const);
     const cause = problem === undefined ? '' : formatProblem(problem, this.#messageContext());
     const reason = cause === '' ? '' : `  (${cause})`;
@@ -259,7 +259,7 @@ class ServiceWaiter {
 
   /** Prints the last log lines of the failing task, which often contain the only explanation. */
   async #showLastLines(convergence: Convergence): Promise<void> {
-    const problem = convergence.state === 'there' ? undefined : convergence.trouble;
+    const problem = convergence.state === 'converged' ? undefined : convergence.problem;
     const lines = problem === undefined ? [] : await lastLogLines(this.#connection, problem.task);
     if (lines.length > 0) {
       this.#line.clear();

@@ -69,7 +69,9 @@ const ended = (exitCode: number): Partial<Task> => ({
 
 describe('convergence', () => {
   test('is reached when the desired number of tasks is running', () => {
-    expect(evaluate(aService({ tasks: { running: 1, desired: 1 } }), [aTask('running')]).state).toBe('there');
+    expect(evaluate(aService({ tasks: { running: 1, desired: 1 } }), [aTask('running')]).state).toBe(
+      'converged',
+    );
     expect(evaluate(aService(), [aTask('preparing')]).state).toBe('waiting');
   });
 
@@ -77,7 +79,7 @@ describe('convergence', () => {
     const view = aService({ tasks: { running: 2, desired: 1 } });
     const stopping = aTask('running', { id: 't2', slot: 2, desiredState: 'remove', nodeId: 'n2' });
     expect(evaluate(view, [aTask('running'), stopping]).state).toBe('waiting');
-    expect(evaluate(view, [aTask('running'), { ...stopping, nodeId: 'away' }]).state).toBe('there');
+    expect(evaluate(view, [aTask('running'), { ...stopping, nodeId: 'away' }]).state).toBe('converged');
   });
 
   test('fails with the reason when the update was rolled back or paused', () => {
@@ -98,7 +100,7 @@ describe('convergence', () => {
 
   test('is reached after a requested rollback has completed', () => {
     const done = { updateStatus: updateStatusOf('rollback_completed'), tasks: { running: 1, desired: 1 } };
-    expect(evaluate(aService(done), [aTask('running')]).state).toBe('there');
+    expect(evaluate(aService(done), [aTask('running')]).state).toBe('converged');
   });
 
   test('fails when another change supersedes or removes the service', () => {
@@ -131,14 +133,14 @@ describe('convergence', () => {
     const { spec } = aService();
     const restart = { condition: 'on-failure' as const };
     const once = aService({ spec: { ...spec, task: { ...spec.task, restart } } });
-    expect(evaluate(once, [aTask('complete', ended(0))]).state).toBe('there');
+    expect(evaluate(once, [aTask('complete', ended(0))]).state).toBe('converged');
     expect(evaluate(once, [aTask('failed', ended(1))]).state).toBe('failed');
   });
 
   test('fails in a crash loop, even with exit code 0', () => {
     const loop = (count: number): Task =>
       aTask('pending', { loop: { count, sinceMs: NOW - 20_000, lastMs: NOW - 1000, exitCode: 0 } });
-    expect(evaluate(aService(), [loop(3)])).toMatchObject({ state: 'waiting', trouble: { kind: 'loops' } });
+    expect(evaluate(aService(), [loop(3)])).toMatchObject({ state: 'waiting', problem: { kind: 'loops' } });
     expect(evaluate(aService(), [loop(5)])).toMatchObject({
       state: 'failed',
       reason: expect.stringMatching(/^web\.1: Exited 5 times since .*, most recently with code 0/) as string,
@@ -150,7 +152,7 @@ describe('convergence', () => {
     const job = (completed: number): ServiceView =>
       aService({ tasks: { running: 0, desired: 1, completed } }, mode);
     expect(evaluate(job(1), [aTask('complete', ended(0))], job(0)).state).toBe('waiting');
-    expect(evaluate(job(3), [], job(0)).state).toBe('there');
+    expect(evaluate(job(3), [], job(0)).state).toBe('converged');
     expect(evaluate(job(1), [aTask('failed', ended(3))], job(0)).state).toBe('failed');
   });
 });

@@ -34,17 +34,17 @@ export type Convergence =
   | {
       readonly state: 'waiting';
       readonly text: string;
-      readonly trouble?: SlotProblem;
+      readonly problem?: SlotProblem;
       readonly blocked?: string;
     }
   /** `isShaky` marks a recent crash loop, after which the service must be stable for longer. */
-  | { readonly state: 'there'; readonly text: string; readonly isShaky: boolean }
+  | { readonly state: 'converged'; readonly text: string; readonly isShaky: boolean }
   | {
       readonly state: 'failed';
       readonly text: string;
       readonly code: ErrorCode;
       readonly reason: string;
-      readonly trouble?: SlotProblem;
+      readonly problem?: SlotProblem;
     };
 
 export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnapshot): Convergence {
@@ -60,7 +60,7 @@ export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnap
       text,
       code,
       reason,
-      trouble: problem,
+      problem,
     });
   if (view.pendingDelete === true) {
     return fail('not_found', 'removed while waiting');
@@ -92,10 +92,10 @@ function evaluateTasks(
     text,
     code: 'failed_precondition',
     reason: formatProblem(cause, context) + oneShotHint(cause),
-    trouble: cause,
+    problem: cause,
   });
   if (isDone(snapshot)) {
-    return { state: 'there', text, isShaky: problem?.kind === 'loops' };
+    return { state: 'converged', text, isShaky: problem?.kind === 'loops' };
   }
   if (view.updateStatus?.state === 'updating') {
     return waiting(text, problem);
@@ -116,7 +116,7 @@ function oneShotHint(problem: SlotProblem): string {
 }
 
 function waiting(text: string, problem: SlotProblem | undefined): Convergence {
-  return defined({ state: 'waiting', text, trouble: problem });
+  return defined({ state: 'waiting', text, problem });
 }
 
 /** Detects a change that was superseded, paused or rolled back. */

@@ -8,11 +8,15 @@ const COPIED = 'Step 3/3 : COPY . .\n ---> ba9876543210\n';
 const END = 'Successfully built ba9876543210\nSuccessfully tagged shop:1\n';
 
 test.each<[string, readonly string[], string]>([
-  ['all from the cache', [FROM, CACHED, CACHED, END], ''],
-  ['a later stage from the cache', [FROM, CACHED, `[2/2] ${FROM}`, `[2/2] ${CACHED}`, END], ''],
-  ['a file that is new', [FROM, CACHED, COPIED, END], FROM + CACHED + COPIED + END],
-  ['a program that speaks', [FROM, 'Step 2/3 : RUN make\n', 'cc\n'], `${FROM}Step 2/3 : RUN make\ncc\n`],
-  ['a warning', [FROM, CACHED, '[Warning] no such arg\n'], `${FROM}${CACHED}[Warning] no such arg\n`],
+  ['hides a fully cached build', [FROM, CACHED, CACHED, END], ''],
+  ['hides a cached later stage', [FROM, CACHED, `[2/2] ${FROM}`, `[2/2] ${CACHED}`, END], ''],
+  ['shows a cache miss', [FROM, CACHED, COPIED, END], FROM + CACHED + COPIED + END],
+  [
+    'shows the output of a command',
+    [FROM, 'Step 2/3 : RUN make\n', 'cc\n'],
+    `${FROM}Step 2/3 : RUN make\ncc\n`,
+  ],
+  ['shows a warning', [FROM, CACHED, '[Warning] no such arg\n'], `${FROM}${CACHED}[Warning] no such arg\n`],
 ])('%s', (_name, chunks, shown) => {
   const steps = new BuildSteps();
   expect(chunks.map((piece) => steps.take(piece)).join('')).toBe(shown);

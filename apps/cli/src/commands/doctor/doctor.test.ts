@@ -8,12 +8,12 @@ const good = { ...meta, name: 'good', endedAtMs: 9 * DAY, rev: 5 };
 const failed = { ...meta, name: 'failed', endedAtMs: 10 * DAY, error: 'no room', failures: 2 };
 
 test.each([
-  ['a young cluster without backups', { isScheduled: false, items: [], bornMs: 8 * DAY }, [true]],
+  ['a new cluster without backups', { isScheduled: false, items: [], bornMs: 8 * DAY }, [true]],
   ['an old cluster without backups', { isScheduled: false, items: [], bornMs: 0 }, [false]],
-  ['one whose first backup is missing', { isScheduled: true, items: [], bornMs: 0 }, [false]],
-  ['one with a good backup', { isScheduled: true, items: [good], bornMs: 0 }, [true]],
+  ['a cluster whose first backup is missing', { isScheduled: true, items: [], bornMs: 0 }, [false]],
+  ['a cluster with a good backup', { isScheduled: true, items: [good], bornMs: 0 }, [true]],
   [
-    'one whose last backup lacks a volume',
+    'a last backup that lacks a volume',
     {
       isScheduled: true,
       items: [{ ...good, volumes: [{ node: 'h2', name: 'data', error: 'h2 is down' }] }],
@@ -22,12 +22,12 @@ test.each([
     [false, true],
   ],
   [
-    'one whose last backup lacks the history',
+    'a last backup that lacks the history',
     { isScheduled: true, items: [{ ...good, history: { records: 0, error: 'it is down' } }], bornMs: 0 },
     [false, true],
   ],
-  ['one whose backups fail now', { isScheduled: true, items: [failed, good], bornMs: 0 }, [false, true]],
-  ['one that made backups once', { isScheduled: false, items: [good], bornMs: 0 }, [false]],
+  ['a failure after a good backup', { isScheduled: true, items: [failed, good], bornMs: 0 }, [false, true]],
+  ['old backups without a schedule', { isScheduled: false, items: [good], bornMs: 0 }, [false]],
 ])('%s', (_name, state, expected) => {
   const findings = evaluateBackups(state, 10 * DAY);
   expect(findings.map(({ isOk }) => isOk)).toEqual(expected);

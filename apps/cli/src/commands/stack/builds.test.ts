@@ -150,14 +150,14 @@ describe('a deploy', () => {
   });
 
   test.each<[string, Host, string]>([
-    ['what stands in its way', { blockers: [{ message: 'no room' }] }, 'no room'],
+    ['a blocker', { blockers: [{ message: 'no room' }] }, 'no room'],
     [
-      'managers that know no digests of builds',
+      'managers that are too old for built images',
       { warnings: [{ path: 'services.web.build', message: 'build: nothing is built here' }] },
       'the managers are too old to run locally built images',
     ],
     [
-      'a manager elsewhere',
+      'a remote connection',
       { isRemote: true },
       'cannot build web, other over a remote connection; run the command on a node',
     ],

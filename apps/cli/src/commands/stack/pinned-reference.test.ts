@@ -6,15 +6,15 @@ const image: HostImage = { id: 'sha256:new', manifest: 'sha256:m', digests: ['ot
 const OLD: HostImage = { ...image, id: 'sha256:old' };
 
 test.each<[string, Partial<HostImage>, Readonly<Record<string, HostImage>>, string]>([
-  ['by the manifest of this host', {}, {}, 'host:5000/shop:1@sha256:m'],
+  ['pins the local manifest', {}, {}, 'host:5000/shop:1@sha256:m'],
   [
-    'by the digest that a registry has',
+    'prefers the digest of a registry',
     { digests: ['host:5000/shop@sha256:r'] },
     {},
     'host:5000/shop:1@sha256:r',
   ],
-  ['as before, while that is the same image', {}, { before: image }, 'before'],
-  ['not as before, once it is another', {}, { before: OLD }, 'host:5000/shop:1@sha256:m'],
+  ['keeps the deployed reference to the same image', {}, { before: image }, 'before'],
+  ['replaces the reference to another image', {}, { before: OLD }, 'host:5000/shop:1@sha256:m'],
 ])('%s', async (_name, overrides, images, reference) => {
   const find = (name: string) => Promise.resolve(images[name]);
   expect(
