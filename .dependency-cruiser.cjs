@@ -282,7 +282,7 @@ module.exports = {
           '^$1/$2/',
           '^libs/controlplane/src/driver/thread/raft-thread\\.ts$',
           '^libs/controlplane/src/(parts|[^/]+/index)\\.ts$',
-          '^libs/orchestrator/src/checkers/index\\.ts$',
+          '^libs/orchestrator/src/(checkers/index\\.ts$|control/)',
           '^libs/oci/src/confined\\.ts$',
           '^libs/wire/src/tree-codec\\.ts$',
           '^libs/(kernel|oci)/src/testing/index\\.ts$',

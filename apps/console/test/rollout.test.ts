@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 
 import type { UpdateConfig } from '@skep/model';
-import { pauseRollout, updateService } from '@skep/orchestrator';
+import { pauseRollout } from '@skep/orchestrator/control/rollout';
+import { updateService } from '@skep/orchestrator/control/service';
 import { taskFacts } from '@skep/reasons';
 
 import { rolloutReport } from '../features/service/rollout/rollout-report.ts';

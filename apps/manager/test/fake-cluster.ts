@@ -31,7 +31,8 @@ import { PackageStore } from '@skep/controlplane/upgrades';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, defined, newObjectId } from '@skep/kernel';
 import { defaultClusterSpec, type HistoryEntry } from '@skep/model';
-import { createCluster, updateNode } from '@skep/orchestrator';
+import { createCluster } from '@skep/orchestrator/control/cluster';
+import { updateNode } from '@skep/orchestrator/control/node';
 import {
   Store,
   encodeEntry,

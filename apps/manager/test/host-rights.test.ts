@@ -1,6 +1,6 @@
 import dns from 'node:dns/promises';
 
-import { requireCluster } from '@skep/orchestrator';
+import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import type { Client } from '@skep/contract';

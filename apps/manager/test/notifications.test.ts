@@ -8,7 +8,8 @@ import { join } from 'node:path';
 
 import { notificationDuties, sendMessage } from '@skep/controlplane/notifications';
 import { until } from '@skep/kernel/testing';
-import { setNotificationChannel, requireCluster } from '@skep/orchestrator';
+import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { setNotificationChannel } from '@skep/orchestrator/control/notification';
 import { pino } from 'pino';
 import { SMTPServer } from 'smtp-server';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';

@@ -1,4 +1,4 @@
-import { recordBackup, setBackupPlan } from '@skep/orchestrator';
+import { recordBackup, setBackupPlan } from '@skep/orchestrator/control/backup';
 
 import { newId, type World } from './world.ts';
 

@@ -3,7 +3,8 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 
 import type { Client } from '@skep/contract';
-import { createSession, setSetupLink } from '@skep/orchestrator';
+import { createSession } from '@skep/orchestrator/control/access';
+import { setSetupLink } from '@skep/orchestrator/control/cluster';
 
 import { TestEdge } from '../../../manager/test/test-edge.ts';
 import { History } from './history.ts';

@@ -1,7 +1,8 @@
 import type { PackageStore } from '@skep/controlplane/upgrades';
 import { every } from '@skep/kernel';
 import type { UpgradeOrder, UpgradeReport } from '@skep/model';
-import { advanceUpgrade, orderFor, replaceUpgrade, observeCluster, latestUpgrade } from '@skep/orchestrator';
+import { advanceUpgrade, orderFor, observeCluster } from '@skep/orchestrator';
+import { replaceUpgrade, latestUpgrade } from '@skep/orchestrator/control/upgrade';
 
 import { newId, type World } from './world.ts';
 

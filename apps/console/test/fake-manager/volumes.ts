@@ -1,5 +1,6 @@
 import { isTransferActive, type VolumeTransfer } from '@skep/model';
-import { applyInventories, enterPhase, nextTransferStep, recordBackup } from '@skep/orchestrator';
+import { applyInventories, enterPhase, nextTransferStep } from '@skep/orchestrator';
+import { recordBackup } from '@skep/orchestrator/control/backup';
 import type { WriteTx } from '@skep/store';
 
 import { newId, type World } from './world.ts';

@@ -10,7 +10,7 @@ import {
   type Service,
   type ServiceSpec,
 } from '@skep/model';
-import { createService } from '@skep/orchestrator';
+import { createService } from '@skep/orchestrator/control/service';
 import { toEntries, toEntry, type Kind, type ReadTx, type WriteTx } from '@skep/store';
 
 import { FakeCluster } from '../../../manager/test/fake-cluster.ts';

@@ -8,7 +8,7 @@ import {
   type Role,
   type Service,
 } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator';
+import { requireCluster } from '@skep/orchestrator/control/cluster';
 import type { ReadTx } from '@skep/store';
 
 /** What a change has a service do to its hosts that it did not do before. */

@@ -5,7 +5,7 @@ import { HostClient, type ControlPlane } from '@skep/controlplane';
 import { coded, detailFields, partsOf, type AuditDetail } from '@skep/controlplane/audit';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 import { supports, type Node, type RegistryCredentials } from '@skep/model';
-import { credentialsFor } from '@skep/orchestrator';
+import { credentialsFor } from '@skep/orchestrator/control/credentials';
 import type { ReadTx } from '@skep/store';
 import type { HostResponse, HostRequest } from '@skep/wire';
 

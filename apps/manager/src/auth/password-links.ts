@@ -5,7 +5,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { coded, detailFields } from '@skep/controlplane/audit';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { User } from '@skep/model';
-import { setPasswordLink, updateUser } from '@skep/orchestrator';
+import { setPasswordLink, updateUser } from '@skep/orchestrator/control/access';
 import type { ReadTx } from '@skep/store';
 
 import { LEADER_WAIT_MS } from '../core/leader-gate.ts';

@@ -3,7 +3,12 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { User } from '@skep/model';
-import { createSession, extendSession, removeExpiredSessions, removeSession } from '@skep/orchestrator';
+import {
+  createSession,
+  extendSession,
+  removeExpiredSessions,
+  removeSession,
+} from '@skep/orchestrator/control/access';
 
 import { FailureAudit } from '../audit/failure-audit.ts';
 import { Ids } from '../core/ids.ts';

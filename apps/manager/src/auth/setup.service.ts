@@ -4,7 +4,8 @@ import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { Cluster, User } from '@skep/model';
 import type { SetupTokenView } from '@skep/contract';
-import { createUser, setSetupLink, requireCluster } from '@skep/orchestrator';
+import { createUser } from '@skep/orchestrator/control/access';
+import { setSetupLink, requireCluster } from '@skep/orchestrator/control/cluster';
 
 import { Ids } from '../core/ids.ts';
 import { LEADER_WAIT_MS } from '../core/leader-gate.ts';

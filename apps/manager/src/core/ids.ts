@@ -1,7 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import { newObjectId, type RandomBytes } from '@skep/kernel';
-import type { ControlEnv } from '@skep/orchestrator';
+import type { ControlEnv } from '@skep/orchestrator/control/env';
 
 import { RANDOM_BYTES } from './tokens.ts';
 

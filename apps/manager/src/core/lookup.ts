@@ -1,5 +1,5 @@
 import type { Node, Task } from '@skep/model';
-import { resolveNode } from '@skep/orchestrator';
+import { resolveNode } from '@skep/orchestrator/control/resolve';
 import { slotKeyOf } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

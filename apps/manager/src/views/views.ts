@@ -30,7 +30,7 @@ import type {
   Task,
   User,
 } from '@skep/model';
-import { STACK_LABEL } from '@skep/orchestrator';
+import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
 import { mayComplete, slotsOf, taskFacts, type NodeLookup, type Slot } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

@@ -3,7 +3,7 @@ import { WebSocketGateway } from '@nestjs/websockets';
 import { SOCKETS } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock } from '@skep/kernel';
-import { resolveTask } from '@skep/orchestrator';
+import { resolveTask } from '@skep/orchestrator/control/resolve';
 
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';

@@ -1,6 +1,6 @@
 import type { StatsRow, StreamClientFrame, StreamServerFrame } from '@skep/contract';
 import type { ControlPlane, StreamChannel, StreamRequest } from '@skep/controlplane';
-import { resolveService } from '@skep/orchestrator';
+import { resolveService } from '@skep/orchestrator/control/resolve';
 
 import { findNode } from '../core/lookup.ts';
 import { toSwarmError } from '../request/problem.filter.ts';

@@ -1,4 +1,5 @@
-import { allocateNetwork, createNetwork } from '@skep/orchestrator';
+import { allocateNetwork } from '@skep/orchestrator';
+import { createNetwork } from '@skep/orchestrator/control/network';
 import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
 import type { WireContainer } from '@skep/wire';
 import { expect, test } from 'vitest';

@@ -1,5 +1,7 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
-import { AddressAllocator, resolveNetwork, setAttachments, type AttachmentResult } from '@skep/orchestrator';
+import { AddressAllocator } from '@skep/orchestrator';
+import { setAttachments, type AttachmentResult } from '@skep/orchestrator/control/attachment';
+import { resolveNetwork } from '@skep/orchestrator/control/resolve';
 import {
   toWireError,
   type WireAttachmentResult,

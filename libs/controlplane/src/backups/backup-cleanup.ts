@@ -1,15 +1,13 @@
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { isTransferActive, type BackupRecord } from '@skep/model';
 import {
-  BACKUP_RECORDS_MAX,
-  backupResultOf,
   backupTimeOf,
   lastCopiesIn,
   planRetention,
-  updateBackupRecords,
   type BackupResult,
   type RetentionInput,
 } from '@skep/orchestrator';
+import { BACKUP_RECORDS_MAX, backupResultOf, updateBackupRecords } from '@skep/orchestrator/control/backup';
 import type { ReadTx } from '@skep/store';
 
 import type { UpdateContext } from '../api/control-plane-api.ts';

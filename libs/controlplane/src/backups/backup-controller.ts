@@ -1,7 +1,9 @@
 import type { KeyedMutex } from '@skep/io/concurrency';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { formatBackupDestination, type BackupPlan, type BackupRecord } from '@skep/model';
-import { dueBackup, newBackupName, nextBackupTime, resolveNode, requireCluster } from '@skep/orchestrator';
+import { dueBackup, newBackupName, nextBackupTime } from '@skep/orchestrator';
+import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { resolveNode } from '@skep/orchestrator/control/resolve';
 
 import type { Controller, Term } from '../leadership/controller.ts';
 import {

@@ -2,14 +2,13 @@ import { sleep } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { formatBackupDestination, type BackupPlan, type BackupRecord } from '@skep/model';
 import {
-  backupResultOf,
   hookFailure,
   missingBackupParts,
-  recordBackup,
   withCheckResult,
   type BackupDamage,
   type BackupResult,
 } from '@skep/orchestrator';
+import { backupResultOf, recordBackup } from '@skep/orchestrator/control/backup';
 import type { ReadTx } from '@skep/store';
 
 import type { EventDraft } from '../api/control-plane-api.ts';

@@ -4,7 +4,8 @@ import { expect, test } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
 import { defaultClusterSpec } from '@skep/model';
-import { createCluster, type StoredVolumeCopy } from '@skep/orchestrator';
+import type { StoredVolumeCopy } from '@skep/orchestrator';
+import { createCluster } from '@skep/orchestrator/control/cluster';
 import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
 
 import type { UpdateContext } from '../api/control-plane-api.ts';

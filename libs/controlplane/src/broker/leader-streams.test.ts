@@ -1,4 +1,4 @@
-import { createService } from '@skep/orchestrator';
+import { createService } from '@skep/orchestrator/control/service';
 import type { StreamOpen } from '@skep/wire';
 import { expect, test, vi } from 'vitest';
 

@@ -6,7 +6,7 @@ import {
   type Login,
   type RegistryCredentials,
 } from '@skep/model';
-import { credentialsFor } from '@skep/orchestrator';
+import { credentialsFor } from '@skep/orchestrator/control/credentials';
 import type { ReadTx } from '@skep/store';
 import type { RpcRequest, RpcResponse } from '@skep/wire';
 import type { Logger } from 'pino';

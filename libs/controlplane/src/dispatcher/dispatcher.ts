@@ -1,7 +1,7 @@
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage, every, isSwarmError, type Clock, type Timers } from '@skep/kernel';
 import { sessionLevelOf, type Node, type NodeRole } from '@skep/model';
-import { isInstalling } from '@skep/orchestrator';
+import { isInstalling } from '@skep/orchestrator/control/upgrade';
 import type { AppliedEntry } from '@skep/store';
 import {
   CLOSE_RESTART,

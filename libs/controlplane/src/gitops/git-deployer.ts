@@ -1,7 +1,7 @@
 import type { Plan } from '@skep/contract';
 import { SwarmError, assert, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import type { GitCommit, StackGit } from '@skep/model';
-import { changeStackGit } from '@skep/orchestrator';
+import { changeStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
 import { FOLLOWS_GIT, type DeployResult } from '../stacks/stack-deployer.ts';
 import type { ComposeReading, ComposeText } from '../stacks/parse-compose.ts';

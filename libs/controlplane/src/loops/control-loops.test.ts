@@ -2,16 +2,15 @@ import { convergenceProblem } from '@skep/orchestrator/checkers';
 import { describe, expect, test } from 'vitest';
 
 import { crashLoopOf, type ServiceSpec, type UpdateConfig } from '@skep/model';
+import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
+import { removeNode } from '@skep/orchestrator/control/node';
 import {
-  createNetwork,
   createService,
-  removeNetwork,
-  removeNode,
   removeService,
   restartService,
   scaleService,
   updateService,
-} from '@skep/orchestrator';
+} from '@skep/orchestrator/control/service';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 

@@ -1,5 +1,6 @@
 import { backoffMs, type Clock, type Timers } from '@skep/kernel';
-import { AddressAllocator, ORPHAN_AFTER_MS, removeExpiredSessions } from '@skep/orchestrator';
+import { AddressAllocator, ORPHAN_AFTER_MS } from '@skep/orchestrator';
+import { removeExpiredSessions } from '@skep/orchestrator/control/access';
 import type { AppliedEntry, WriteTx } from '@skep/store';
 
 import type { ReadsState } from '../state/state-access.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { START_AFTER_LABEL, type Service, type ServiceSpec, type Task } from '@skep/model';
-import { createService, rollbackService, updateService } from '@skep/orchestrator';
+import { createService, rollbackService, updateService } from '@skep/orchestrator/control/service';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 

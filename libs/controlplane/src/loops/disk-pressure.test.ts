@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import type { ServiceSpec, Task } from '@skep/model';
-import { createService, rollbackService, updateService } from '@skep/orchestrator';
+import { createService, rollbackService, updateService } from '@skep/orchestrator/control/service';
 
 import { replaceConditions } from '../dispatcher/nodes/node-conditions.ts';
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';

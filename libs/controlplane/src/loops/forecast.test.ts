@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 
 import type { ServiceSpec } from '@skep/model';
-import { NodeSet, createService, forecastTasks, updateService } from '@skep/orchestrator';
+import { NodeSet, forecastTasks } from '@skep/orchestrator';
+import { createService, updateService } from '@skep/orchestrator/control/service';
 import type { WriteTx } from '@skep/store';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';

@@ -1,6 +1,6 @@
 import { afterEach, test } from 'vitest';
 
-import { createService } from '@skep/orchestrator';
+import { createService } from '@skep/orchestrator/control/service';
 
 import type { UpdateContext } from '../api/control-plane-api.ts';
 import { FakeAgent } from '../testing/fake-agent.ts';

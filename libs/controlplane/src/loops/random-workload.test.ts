@@ -12,17 +12,16 @@ import { describe, expect, test } from 'vitest';
 import { Prng, isSwarmError } from '@skep/kernel';
 import { testSize } from '@skep/kernel/testing';
 import { isTerminalState, type ServiceSpec } from '@skep/model';
+import { NodeSet } from '@skep/orchestrator';
+import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
 import {
-  NodeSet,
-  createNetwork,
   createService,
-  removeNetwork,
   removeService,
   restartService,
   rollbackService,
   scaleService,
   updateService,
-} from '@skep/orchestrator';
+} from '@skep/orchestrator/control/service';
 
 import { MiniCluster } from './testing/mini-cluster.ts';
 import { WorkQueue } from './work-queue.ts';

@@ -1,14 +1,9 @@
 import { describe, expect, test } from 'vitest';
 
 import type { ServiceSpec, UpdateConfig } from '@skep/model';
-import {
-  createService,
-  pauseRollout,
-  resumeRollout,
-  rollbackService,
-  updateNode,
-  updateService,
-} from '@skep/orchestrator';
+import { updateNode } from '@skep/orchestrator/control/node';
+import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
+import { createService, rollbackService, updateService } from '@skep/orchestrator/control/service';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 

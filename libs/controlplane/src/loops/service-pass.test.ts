@@ -1,4 +1,5 @@
-import { AddressAllocator, createService, removeService } from '@skep/orchestrator';
+import { AddressAllocator } from '@skep/orchestrator';
+import { createService, removeService } from '@skep/orchestrator/control/service';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';

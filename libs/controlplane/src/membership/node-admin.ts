@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
 
-import { removeNode, resolveNode, setJoinTokens, requireCluster, updateNode } from '@skep/orchestrator';
+import { setJoinTokens, requireCluster } from '@skep/orchestrator/control/cluster';
+import { removeNode, updateNode } from '@skep/orchestrator/control/node';
+import { resolveNode } from '@skep/orchestrator/control/resolve';
 import type { WriteTx } from '@skep/store';
 import { newJoinToken } from '@skep/wire';
 

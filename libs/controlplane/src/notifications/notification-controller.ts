@@ -1,6 +1,6 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { NotificationChannel, NotificationState } from '@skep/model';
-import { setNotified } from '@skep/orchestrator';
+import { setNotified } from '@skep/orchestrator/control/notification';
 
 import type { ControlPlane, EventDraft } from '../api/control-plane-api.ts';
 import { ControllerLoop, type Controller, type ControllerPorts } from '../leadership/controller.ts';

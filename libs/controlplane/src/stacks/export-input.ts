@@ -1,6 +1,7 @@
 import type { ExportInput } from '@skep/compose';
 import { SwarmError } from '@skep/kernel';
-import { originalNameOf, objectsOfStack } from '@skep/orchestrator';
+import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
+import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
 import type { ReadTx } from '@skep/store';
 
 import { withNetworkNames } from './readable-spec.ts';

@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto';
 import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract';
 import { defined } from '@skep/kernel';
 import type { Config, Network, Secret, Service, ServiceSpec } from '@skep/model';
-import { NodeSet, VolumeIndex, forecastTasks, type StackChange } from '@skep/orchestrator';
+import { NodeSet, VolumeIndex, forecastTasks } from '@skep/orchestrator';
+import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
 import type { WriteTx } from '@skep/store';
 
 import { fieldChanges } from '../audit/diff.ts';

@@ -7,7 +7,7 @@ import {
   type SecretReference,
   type ServiceSpec,
 } from '@skep/model';
-import { originalNameOf } from '@skep/orchestrator';
+import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import type { ReadTx } from '@skep/store';
 
 /** A service's spec with the names of its networks in place of their ids. */

@@ -1,6 +1,7 @@
 import type { FieldProblem, Plan, PlanAction, PlanRequest } from '@skep/contract';
 import type { Service } from '@skep/model';
-import { createService, resolveService, scaleService, updateService } from '@skep/orchestrator';
+import { resolveService } from '@skep/orchestrator/control/resolve';
+import { createService, scaleService, updateService } from '@skep/orchestrator/control/service';
 import type { WriteTx } from '@skep/store';
 
 import { toPlan, toPlanAction } from './plan-builder.ts';

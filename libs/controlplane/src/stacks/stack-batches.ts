@@ -1,5 +1,6 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
-import type { DeployStackInput, StackChange } from '@skep/orchestrator';
+import type { DeployStackInput } from '@skep/orchestrator/control/stacks/stack';
+import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
 import { type WriteTx, ENTRY_BYTES_MAX } from '@skep/store';
 
 import { coded, type AuditDetail } from '../audit/audit-detail.ts';

@@ -2,18 +2,18 @@ import { listNames, type StackSpecs } from '@skep/compose';
 import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf } from '@skep/contract';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import type { ConfigSpec, Service, Stack, StackGit } from '@skep/model';
+import { unknownHostAddresses } from '@skep/orchestrator';
+import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import {
   deployStack,
   deployStackBatch,
-  originalNameOf,
   objectsOfStack,
   type DeployStackInput,
   type StackPayload,
   removeStack,
   removeStackBatch,
-  unknownHostAddresses,
-  type StackChange,
-} from '@skep/orchestrator';
+} from '@skep/orchestrator/control/stacks/stack';
+import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
 import type { WriteTx } from '@skep/store';
 
 import type { UpdateResult } from '../api/control-plane-api.ts';

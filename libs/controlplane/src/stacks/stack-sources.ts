@@ -7,7 +7,9 @@ import {
 } from '@skep/contract';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import type { StackSnapshot } from '@skep/model';
-import { originalNameOf, objectsOfStack, resolveStack } from '@skep/orchestrator';
+import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
+import { resolveStack } from '@skep/orchestrator/control/resolve';
+import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
 import type { ReadTx } from '@skep/store';
 
 import type { ComposeReading, ComposeText, KeptPayloads } from './parse-compose.ts';

@@ -8,7 +8,8 @@ import {
   DEFAULT_SUBNET_PREFIX_LENGTH,
   defaultClusterSpec,
 } from '@skep/model';
-import { beginRecovery, createCluster } from '@skep/orchestrator';
+import { createCluster } from '@skep/orchestrator/control/cluster';
+import { beginRecovery } from '@skep/orchestrator/control/volumes/volume';
 import type { WriteTx } from '@skep/store';
 import { caDigest, newJoinToken, type BootstrapIdentity, type BootstrapSettings } from '@skep/wire';
 import type { Logger } from 'pino';

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { updateCluster, requireCluster } from '@skep/orchestrator';
+import { updateCluster, requireCluster } from '@skep/orchestrator/control/cluster';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
 import type { ControlPlane, UpdateContext } from '../api/control-plane-api.ts';

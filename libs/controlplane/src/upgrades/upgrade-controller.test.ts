@@ -1,6 +1,6 @@
 import { ManualClock } from '@skep/kernel';
 import { UPGRADE_LABEL, type UpgradePackage } from '@skep/model';
-import { beginUpgrade, latestUpgrade } from '@skep/orchestrator';
+import { beginUpgrade, latestUpgrade } from '@skep/orchestrator/control/upgrade';
 import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
 import { pino } from 'pino';
 import { beforeEach, expect, test } from 'vitest';

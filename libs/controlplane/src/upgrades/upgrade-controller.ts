@@ -5,11 +5,10 @@ import {
   nodeTitle,
   orderFor,
   packageOf,
-  replaceUpgrade,
   observeCluster,
-  latestUpgrade,
   type UpgradeLeaderState,
 } from '@skep/orchestrator';
+import { replaceUpgrade, latestUpgrade } from '@skep/orchestrator/control/upgrade';
 import type { ReadTx } from '@skep/store';
 
 import type { EventDraft } from '../api/control-plane-api.ts';

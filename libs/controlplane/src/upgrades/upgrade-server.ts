@@ -1,5 +1,6 @@
 import { SwarmError } from '@skep/kernel';
-import { orderFor, latestUpgrade } from '@skep/orchestrator';
+import { orderFor } from '@skep/orchestrator';
+import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
 import { PACKAGE_PART_BYTES, type RpcRequest, type RpcResponse } from '@skep/wire';
 
 import { notLeader } from '../leadership/leader-errors.ts';

@@ -1,5 +1,5 @@
 import { errorMessage } from '@skep/kernel';
-import { isUnknownToLeader } from '@skep/orchestrator';
+import { isUnknownToLeader } from '@skep/orchestrator/control/upgrade';
 
 import type { Controller } from '../leadership/controller.ts';
 import type { LoopLog } from '../loops/control-loops.ts';

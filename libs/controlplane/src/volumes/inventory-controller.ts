@@ -6,13 +6,13 @@ import {
   applyInventories,
   canTransfer,
   dropSearchResults,
-  endRecovery,
   isRecovered,
   recordDirectory,
   rewriteVolumeRecords,
   unsearchedDirectories,
   type Inventory,
 } from '@skep/orchestrator';
+import { endRecovery } from '@skep/orchestrator/control/volumes/volume';
 import type { StoreEvent, WriteTx } from '@skep/store';
 import { VOLUME_REPORT_MAX } from '@skep/wire';
 

@@ -6,7 +6,8 @@ import {
   type NotificationPorts,
 } from '@skep/controlplane/notifications';
 import { SwarmError } from '@skep/kernel';
-import { requireCluster, setNotificationChannel } from '@skep/orchestrator';
+import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { setNotificationChannel } from '@skep/orchestrator/control/notification';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import type { ControllersExtension, ExtensionContext } from '../controllers/extension.ts';

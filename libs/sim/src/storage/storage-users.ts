@@ -6,19 +6,21 @@ import {
   type UpdateConfig,
   type Volume,
 } from '@skep/model';
+import { setBackupPlan } from '@skep/orchestrator/control/backup';
+import { updateNode } from '@skep/orchestrator/control/node';
 import {
-  cancelTransfer,
   createService,
-  moveNodeVolumes,
-  moveVolume,
   removeService,
   restartService,
-  restoreVolume,
   scaleService,
-  setBackupPlan,
-  updateNode,
   updateService,
-} from '@skep/orchestrator';
+} from '@skep/orchestrator/control/service';
+import { restoreVolume } from '@skep/orchestrator/control/volumes/volume-restore';
+import {
+  cancelTransfer,
+  moveNodeVolumes,
+  moveVolume,
+} from '@skep/orchestrator/control/volumes/volume-transfer';
 import type { WriteTx } from '@skep/store';
 
 import type { BackupCopy } from '../checkers/anytime-backups-restore.ts';

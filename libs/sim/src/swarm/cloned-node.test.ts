@@ -1,6 +1,6 @@
 import { Prng } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL, conditionOf, SESSION_LEVEL, type Node } from '@skep/model';
-import { createService } from '@skep/orchestrator';
+import { createService } from '@skep/orchestrator/control/service';
 import { expect, test } from 'vitest';
 
 import { SimProcess } from '../sim-process.ts';

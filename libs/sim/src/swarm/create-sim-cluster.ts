@@ -1,5 +1,5 @@
 import { defaultClusterSpec } from '@skep/model';
-import { createCluster } from '@skep/orchestrator';
+import { createCluster } from '@skep/orchestrator/control/cluster';
 import type { WriteTx } from '@skep/store';
 
 import type { SimHost } from './sim-host.ts';

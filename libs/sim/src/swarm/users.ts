@@ -1,16 +1,15 @@
 import type { Prng } from '@skep/kernel';
 import type { ServiceSpec, UpdateConfig } from '@skep/model';
+import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
+import { updateNode } from '@skep/orchestrator/control/node';
 import {
-  createNetwork,
   createService,
-  removeNetwork,
   removeService,
   restartService,
   rollbackService,
   scaleService,
-  updateNode,
   updateService,
-} from '@skep/orchestrator';
+} from '@skep/orchestrator/control/service';
 import type { WriteTx } from '@skep/store';
 
 const NAMES = ['a', 'b', 'c', 'd'];

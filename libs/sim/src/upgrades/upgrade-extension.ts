@@ -3,7 +3,12 @@ import { isBehind } from '@skep/controlplane/parts';
 import { UpgradeService, UpgradeTakeover, type TakeoverPorts } from '@skep/controlplane/upgrades';
 import { isSwarmError } from '@skep/kernel';
 import { UPGRADE_LABEL, type NodeDescription, type Upgrade, type UpgradePackage } from '@skep/model';
-import { beginUpgrade, latestUpgrade, replaceUpgrade, resumeUpgrade } from '@skep/orchestrator';
+import {
+  beginUpgrade,
+  latestUpgrade,
+  replaceUpgrade,
+  resumeUpgrade,
+} from '@skep/orchestrator/control/upgrade';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AnytimeUpgradeLimitHolds } from '../checkers/anytime-upgrade-limit-holds.ts';

@@ -5,7 +5,8 @@ import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError, defined, type RandomBytes } from '@skep/kernel';
 import type { ApiToken } from '@skep/model';
-import { createApiToken, removeApiToken, resolveApiToken } from '@skep/orchestrator';
+import { createApiToken, removeApiToken } from '@skep/orchestrator/control/access';
+import { resolveApiToken } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
 import { newCredential } from '../../access/credential.ts';

@@ -10,9 +10,9 @@ import {
   revokeSessions,
   isSessionExpired,
   removeUser,
-  resolveUser,
   updateUser,
-} from '@skep/orchestrator';
+} from '@skep/orchestrator/control/access';
+import { resolveUser } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
 import { PasswordHasher } from '../../auth/password.ts';

@@ -6,7 +6,8 @@ import { requireBackupPlan } from '@skep/controlplane/backups';
 import { withTimeout } from '@skep/io/timers';
 import { defined, type Clock } from '@skep/kernel';
 import { formatBackupDestination, type BackupPlan, type BackupRecord } from '@skep/model';
-import { nextBackupTime, removeBackupPlan, setBackupPlan } from '@skep/orchestrator';
+import { nextBackupTime } from '@skep/orchestrator';
+import { removeBackupPlan, setBackupPlan } from '@skep/orchestrator/control/backup';
 
 import { AuditNotes } from '../../audit/audit-notes.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';

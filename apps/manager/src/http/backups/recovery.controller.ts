@@ -5,7 +5,7 @@ import { Controller, Inject } from '@nestjs/common';
 import type { BackupView, RequestOf, UnlockKeyView } from '@skep/contract';
 import { replaceUnlockKey, type ControlPlane } from '@skep/controlplane';
 import type { Clock, RandomBytes } from '@skep/kernel';
-import { requireCluster } from '@skep/orchestrator';
+import { requireCluster } from '@skep/orchestrator/control/cluster';
 
 import { AuditNotes } from '../../audit/audit-notes.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';

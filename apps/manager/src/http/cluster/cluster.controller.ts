@@ -5,7 +5,7 @@ import { syncUnlockKey, type ControlPlane } from '@skep/controlplane';
 import { fieldChanges, summarize } from '@skep/controlplane/audit';
 import { type RandomBytes, mergePatch } from '@skep/kernel';
 import { Cluster, ClusterSpec } from '@skep/model';
-import { requireCluster, updateCluster } from '@skep/orchestrator';
+import { requireCluster, updateCluster } from '@skep/orchestrator/control/cluster';
 
 import { AuditNotes } from '../../audit/audit-notes.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';

@@ -2,7 +2,8 @@ import { Controller, Inject } from '@nestjs/common';
 
 import type { NetworkView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { createNetwork, removeNetwork, resolveNetwork } from '@skep/orchestrator';
+import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
+import { resolveNetwork } from '@skep/orchestrator/control/resolve';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Ids } from '../../core/ids.ts';

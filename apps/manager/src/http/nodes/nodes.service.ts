@@ -5,7 +5,8 @@ import type { ControlPlane, UpdateContext } from '@skep/controlplane';
 import { coded, type AuditDetail } from '@skep/controlplane/audit';
 import { SwarmError, mergePatch } from '@skep/kernel';
 import { NodeSpec, type Node, type NodeRole } from '@skep/model';
-import { assertVersion, updateNode } from '@skep/orchestrator';
+import { assertVersion } from '@skep/orchestrator/control/env';
+import { updateNode } from '@skep/orchestrator/control/node';
 import { nodeProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

@@ -5,7 +5,8 @@ import type { ControlPlane } from '@skep/controlplane';
 import type { NotificationLoop } from '@skep/controlplane/notifications';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { NotificationChannel } from '@skep/model';
-import { removeNotificationChannel, setNotificationChannel, requireCluster } from '@skep/orchestrator';
+import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { removeNotificationChannel, setNotificationChannel } from '@skep/orchestrator/control/notification';
 
 import { AuditNotes } from '../../audit/audit-notes.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';

@@ -6,7 +6,7 @@ import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded, detailFields } from '@skep/controlplane/audit';
 import { SwarmError, type Clock } from '@skep/kernel';
-import { resolveSecret } from '@skep/orchestrator';
+import { resolveSecret } from '@skep/orchestrator/control/resolve';
 
 import { AuditNotes } from '../../audit/audit-notes.ts';
 import type { Caller } from '../../request/request-context.ts';

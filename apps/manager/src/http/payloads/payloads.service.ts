@@ -10,11 +10,10 @@ import {
   createSecret,
   removeConfig,
   removeSecret,
-  resolveConfig,
-  resolveSecret,
   updateConfig,
   updateSecret,
-} from '@skep/orchestrator';
+} from '@skep/orchestrator/control/payload';
+import { resolveConfig, resolveSecret } from '@skep/orchestrator/control/resolve';
 
 import { Ids } from '../../core/ids.ts';
 import { hasLabel, toPage, type ListFacts } from '../../request/list.ts';

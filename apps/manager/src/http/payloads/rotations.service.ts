@@ -4,13 +4,12 @@ import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { changeEvent, coded, recordRevision } from '@skep/controlplane/audit';
 import { defined } from '@skep/kernel';
+import { resolveConfig, resolveSecret } from '@skep/orchestrator/control/resolve';
 import {
-  resolveConfig,
-  resolveSecret,
   rotatePayload,
   servicesOnOldVersions,
   type RotatedPayload,
-} from '@skep/orchestrator';
+} from '@skep/orchestrator/control/rotate-payload';
 
 import { assertAccess } from '../../access/standing.ts';
 import { Ids } from '../../core/ids.ts';

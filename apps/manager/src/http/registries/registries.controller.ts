@@ -4,7 +4,7 @@ import type { RegistryLoginView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { Login } from '@skep/model';
-import { removeRegistryCredentials, setRegistryCredentials } from '@skep/orchestrator';
+import { removeRegistryCredentials, setRegistryCredentials } from '@skep/orchestrator/control/credentials';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Ids } from '../../core/ids.ts';

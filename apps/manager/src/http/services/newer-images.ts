@@ -4,7 +4,7 @@ import type { RequestOf, ResponseOf } from '@skep/contract';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError } from '@skep/kernel';
 import type { Service, Task } from '@skep/model';
-import { resolveService } from '@skep/orchestrator';
+import { resolveService } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
 import type { Caller } from '../../request/request-context.ts';

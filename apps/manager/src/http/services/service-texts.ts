@@ -15,7 +15,7 @@ import {
   type ComposeReading,
 } from '@skep/controlplane/stacks';
 import { ServiceSpec } from '@skep/model';
-import { resolveService } from '@skep/orchestrator';
+import { resolveService } from '@skep/orchestrator/control/resolve';
 
 import type { Caller } from '../../request/request-context.ts';
 import { validateValue } from '../../request/validate.ts';

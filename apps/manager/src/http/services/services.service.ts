@@ -15,18 +15,17 @@ import {
 import { assertNoBlockers } from '@skep/controlplane/stacks';
 import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
 import { ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
+import { setServiceCredentials } from '@skep/orchestrator/control/credentials';
+import { resolveService } from '@skep/orchestrator/control/resolve';
+import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
 import {
   createService,
-  setServiceCredentials,
-  pauseRollout,
   removeService,
-  resolveService,
   restartService,
-  resumeRollout,
   rollbackService,
   scaleService,
   updateService,
-} from '@skep/orchestrator';
+} from '@skep/orchestrator/control/service';
 import type { Reader } from '@skep/reasons';
 import type { WriteTx } from '@skep/store';
 

@@ -6,7 +6,8 @@ import { NO_LOOKS, type GitSettings, type GitSyncController } from '@skep/contro
 import type { DeployResult } from '@skep/controlplane/stacks';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
-import { changeStackGit, requireStackGit, resolveStack } from '@skep/orchestrator';
+import { resolveStack } from '@skep/orchestrator/control/resolve';
+import { changeStackGit, requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';

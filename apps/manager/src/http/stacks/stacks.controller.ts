@@ -3,7 +3,8 @@ import { Controller, Inject } from '@nestjs/common';
 import type { Plan, RequestOf, ResponseOf, StackView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { ServicePlanner, StackDeployer } from '@skep/controlplane/stacks';
-import { STACK_LABEL, resolveStack } from '@skep/orchestrator';
+import { resolveStack } from '@skep/orchestrator/control/resolve';
+import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';

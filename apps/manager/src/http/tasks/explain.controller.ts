@@ -4,7 +4,8 @@ import { roleHolds, type ExplainView, type RequestOf } from '@skep/contract';
 import { serviceSummary, type ControlPlane } from '@skep/controlplane';
 import { defined, type Clock } from '@skep/kernel';
 import { slotOrNodeOf, type Task } from '@skep/model';
-import { fitsOf, hasLocalData, resolveService, resolveTask } from '@skep/orchestrator';
+import { fitsOf, hasLocalData } from '@skep/orchestrator';
+import { resolveService, resolveTask } from '@skep/orchestrator/control/resolve';
 import {
   dataPathFindings,
   exitMeaning,

@@ -4,7 +4,8 @@ import type { RequestOf, ResponseOf, TaskView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { isSwarmError, type Clock } from '@skep/kernel';
 import type { Task } from '@skep/model';
-import { isTaskCurrent, resolveService, resolveTask } from '@skep/orchestrator';
+import { isTaskCurrent } from '@skep/orchestrator';
+import { resolveService, resolveTask } from '@skep/orchestrator/control/resolve';
 import { taskFacts, taskProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

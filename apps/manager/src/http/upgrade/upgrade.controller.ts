@@ -4,14 +4,14 @@ import type { RequestOf, ResponseOf, UpgradeView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 import type { Upgrade, UpgradePackage } from '@skep/model';
+import { nodeTitle } from '@skep/orchestrator';
 import {
   beginUpgrade,
   cancelUpgrade,
-  nodeTitle,
   planClusterUpgrade,
   resumeUpgrade,
   latestUpgrade,
-} from '@skep/orchestrator';
+} from '@skep/orchestrator/control/upgrade';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';

@@ -2,7 +2,7 @@ import type { RequestOf, UsageHistoryView } from '@skep/contract';
 import { CLUSTER_SERIES_ID } from '@skep/controlplane/usage-history';
 import { defined } from '@skep/kernel';
 import type { Node, Task } from '@skep/model';
-import { resolveService, resolveTask } from '@skep/orchestrator';
+import { resolveService, resolveTask } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
 import { findNode, nodeName, taskName } from '../../core/lookup.ts';

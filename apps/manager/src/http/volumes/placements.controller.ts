@@ -4,14 +4,9 @@ import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
 import { defined } from '@skep/kernel';
 import type { Volume } from '@skep/model';
-import {
-  VolumeIndex,
-  copiesOnNode,
-  forgetVolume,
-  isFailoverEnabled,
-  useVolume,
-  resolveService,
-} from '@skep/orchestrator';
+import { VolumeIndex, isFailoverEnabled } from '@skep/orchestrator';
+import { resolveService } from '@skep/orchestrator/control/resolve';
+import { copiesOnNode, forgetVolume, useVolume } from '@skep/orchestrator/control/volumes/volume';
 import type { ReadTx } from '@skep/store';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';

@@ -6,7 +6,8 @@ import type { ControlPlane } from '@skep/controlplane';
 import { dryRun } from '@skep/controlplane/stacks';
 import { ERROR_CODES, SwarmError } from '@skep/kernel';
 import { isTransferActive, type VolumeTransfer } from '@skep/model';
-import { endRecovery, recoverVolumes, restoreVolume } from '@skep/orchestrator';
+import { endRecovery } from '@skep/orchestrator/control/volumes/volume';
+import { recoverVolumes, restoreVolume } from '@skep/orchestrator/control/volumes/volume-restore';
 import type { WriteTx } from '@skep/store';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';

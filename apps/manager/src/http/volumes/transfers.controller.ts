@@ -2,13 +2,13 @@ import { Controller, Inject } from '@nestjs/common';
 import type { RequestOf, ResponseOf, VolumeTransferView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { VolumeTransfer } from '@skep/model';
+import { VolumeIndex } from '@skep/orchestrator';
 import {
-  VolumeIndex,
   cancelTransfer,
   moveNodeVolumes,
   moveVolume,
   resolveTransfer,
-} from '@skep/orchestrator';
+} from '@skep/orchestrator/control/volumes/volume-transfer';
 
 import { assertAccess } from '../../access/standing.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';

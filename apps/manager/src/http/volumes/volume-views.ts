@@ -8,8 +8,8 @@ import {
   overlappingTransfer,
   repinWarnings,
   servicesOfTransfer,
-  type StartedTransfers,
 } from '@skep/orchestrator';
+import type { StartedTransfers } from '@skep/orchestrator/control/volumes/volume-transfer';
 import type { ReadTx } from '@skep/store';
 
 type LastBackup = NonNullable<VolumePlacementView['lastBackup']>;

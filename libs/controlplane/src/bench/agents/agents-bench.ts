@@ -1,6 +1,6 @@
 import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
 import type { ServiceSpec } from '@skep/model';
-import { updateService } from '@skep/orchestrator';
+import { updateService } from '@skep/orchestrator/control/service';
 
 import { BenchRun, until, type Step } from './bench-run.ts';
 

@@ -1,7 +1,8 @@
 import { MessageChannel, Worker } from 'node:worker_threads';
 
 import { defaultClusterSpec, type ServiceSpec, type Task } from '@skep/model';
-import { createCluster, createService } from '@skep/orchestrator';
+import { createCluster } from '@skep/orchestrator/control/cluster';
+import { createService } from '@skep/orchestrator/control/service';
 
 import { BenchCore } from './bench-core.ts';
 import { TALLY, type FleetData, type FleetCommand } from './fleet-protocol.ts';

@@ -9,7 +9,7 @@ import {
   type Task,
   type TaskState,
 } from '@skep/model';
-import { createCluster } from '@skep/orchestrator';
+import { createCluster } from '@skep/orchestrator/control/cluster';
 import { Store, encodeEntry, toEntries, toEntry, type WriteTx } from '@skep/store';
 
 import { ControlLoops, type ControlLoopPorts } from '../control-loops.ts';
