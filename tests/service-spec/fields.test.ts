@@ -9,7 +9,7 @@ import {
   parseBody,
   serviceSpecFromDocker,
   serviceSpecToDocker,
-  withUnspoken,
+  carryOverNativeFields,
 } from '@skep/docker-api';
 import { STACK_LABEL, type Service, type ServiceSpec, type Task } from '@skep/model';
 import { demandOf } from '@skep/orchestrator';
@@ -45,7 +45,7 @@ test('every field survives an update by a Docker client', () => {
   const lost = SAMPLES.filter((sample) => {
     const body: unknown = JSON.parse(JSON.stringify(serviceSpecToDocker(sample.spec)));
     const sent = serviceSpecFromDocker(parseBody(DockerServiceSpec, body));
-    return !contains(withUnspoken(sent, sample.spec), sample);
+    return !contains(carryOverNativeFields(sent, sample.spec), sample);
   });
   // `container` is the only runtime, and the default.
   expect(fieldsOf(lost)).toEqual(['task.runtime']);
