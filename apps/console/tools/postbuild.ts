@@ -4,11 +4,11 @@ import { extname, join, relative } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 
 /**
- * After `next build`: compressed siblings, the CSP hashes of every page, a manifest with sizes, and the budget of what
- * a first visit loads. Exits 1 when a page is over its budget.
+ * Runs after `next build`. Writes precompressed files, the CSP hashes of every page and a size manifest. Exits with 1
+ * if a page exceeds its size budget.
  */
 const OUT = join(import.meta.dirname, '../out');
-/** Scripts that a page loads first, by both ways to compress them. */
+/** The budget for a page's initial scripts. */
 const GZIP_KB_MAX = 235;
 const BROTLI_KB_MAX = 205;
 const CSS_KB_MAX = 28;

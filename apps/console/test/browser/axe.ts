@@ -16,7 +16,7 @@ export async function axeViolations(page: Page): Promise<string[]> {
     await page.evaluate(`${SOURCE};undefined`);
   }
   return page.evaluate(async (tags) => {
-    // A fading element has less contrast than the finished one.
+    // An element has less contrast while it fades in.
     const fading = document
       .getAnimations()
       .filter(({ effect }) => effect?.getComputedTiming().endTime !== Infinity);

@@ -30,7 +30,7 @@ test('a scale is taken back by a key', async ({ page, manager }) => {
   await page.keyboard.press('u');
   await expect(page.getByText('Change to shop_worker undone.')).toBeVisible();
   expect(manager.world.service('shop_worker')?.spec).toEqual(before);
-  // The same change made again is a new one, with its own way back.
+  // Repeating the change offers a new undo.
   await page.locator('tr[data-row]', { hasText: 'shop_worker' }).focus();
   await page.keyboard.press('s');
   await page.getByRole('button', { name: 'Increase replicas' }).click();
@@ -267,7 +267,7 @@ test('a service that went back by itself says why, and its versions can be compa
   manager,
 }) => {
   const clock = { params: { service: 'clock' } };
-  // The way back has the policy of the version that it leads to: this one is watched for a second.
+  // A rollback uses the policy of its target version, so shorten the monitor period there.
   await manager.admin.call('patchService', { ...clock, body: { rollback: { monitorNs: 1e9 } } });
   await manager.admin.call('patchService', {
     ...clock,

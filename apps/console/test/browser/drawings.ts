@@ -1,6 +1,6 @@
 import type { Page } from '@playwright/test';
 
-/** What React knows of a part of the page, as its developer tools see it; they are told in the built console as well. */
+/** A React fiber, as the DevTools hook receives it. Production builds call the hook too. */
 interface Fiber {
   readonly tag: number;
   readonly flags: number;
@@ -11,16 +11,18 @@ interface Fiber {
   readonly stateNode: unknown;
 }
 
-/** What was drawn since it was asked last. */
+/** The renders since the previous call. */
 interface Drawings {
   readonly commits: number;
-  /** Rows of tables, nodes of the map, or `page` for what is in neither. The frame around the page is left out. */
+  /**
+   * The table rows and map nodes that rendered, or `page` for other content. The layout around the page is excluded.
+   */
   readonly places: readonly string[];
 }
 
-/** Runs in the page before anything else does. */
+/** Runs in the page before any other script. */
 function watch(): void {
-  /** Functions, classes, and functions behind `forwardRef` and `memo`. */
+  /** Fiber tags of function, class, `forwardRef` and `memo` components. */
   const components = new Set([0, 1, 11, 14, 15]);
   const wasDrawn = 1;
   const places = new Set<string>();
@@ -41,7 +43,7 @@ function watch(): void {
     if (components.has(fiber.tag) && (fiber.flags & wasDrawn) !== 0) {
       note(fiber);
     }
-    // What has the children that it had before was passed over, and all below it.
+    // React skipped a subtree whose child fiber is unchanged.
     if (fiber.child !== fiber.alternate?.child) {
       for (let child = fiber.child; child !== null; child = child.sibling) {
         visit(child);
@@ -67,18 +69,18 @@ function watch(): void {
       places.clear();
       return taken;
     },
-    // The clock and all that is asked for now and then stand still: only what the manager sends draws.
+    // Disable the clock and polling, so that only stream messages cause renders.
     setInterval: (run: Run, ms: number, ...args: unknown[]) => (ms === 1_000 ? 0 : repeat(run, ms, ...args)),
     setTimeout: (run: Run, ms: number, ...args: unknown[]) => (ms >= 2_000 ? 0 : later(run, ms, ...args)),
   });
 }
 
-/** Counts what React draws on the pages that are opened from now on. */
+/** Records React renders in the pages that are opened afterwards. */
 export async function watchDrawings(page: Page): Promise<void> {
   await page.addInitScript(watch);
 }
 
-/** What was drawn up to the next frame. */
+/** Returns and resets the renders recorded up to the next frame. */
 export function takeDrawings(page: Page): Promise<Drawings> {
   return page.evaluate(async () => {
     await new Promise((resolve) => {

@@ -15,7 +15,7 @@ import { SharedContext } from './shared-context.ts';
 export const OUT = join(import.meta.dirname, '../../out');
 
 interface Options {
-  /** Which world the manager plays; see scenarios.ts. */
+  /** The name of a scenario in scenarios.ts. */
   scenario: string;
   /** Whether the manager has a day of usage history, which is expensive to generate. */
   hasPast: boolean;
@@ -28,7 +28,7 @@ interface PageOptions {
 
 interface Fixtures {
   readonly manager: FakeManager;
-  /** Faults the page reported: uncaught errors, console errors, refused scripts. */
+  /** The page's uncaught errors, console errors and CSP violations. */
   readonly faults: string[];
 }
 
@@ -63,7 +63,7 @@ function disablePrefetch(): void {
   };
 }
 
-/** One manager and one signed-in page per test. A page that reports a fault fails its test. */
+/** Provides one manager and one page per test. A page error fails the test. */
 export const test = base.extend<Options & PageOptions & Fixtures, WorkerFixtures>({
   scenario: ['calm', { option: true }],
   hasPast: [false, { option: true }],
@@ -97,7 +97,7 @@ export const test = base.extend<Options & PageOptions & Fixtures, WorkerFixtures
     const faults: string[] = [];
     page.on('pageerror', (error) => faults.push(error.message));
     page.on('console', (message) => {
-      // Requests that are refused on purpose show up as failed resources.
+      // Expected error responses are logged as failed resources.
       if (message.type() === 'error' && !message.text().startsWith('Failed to load resource')) {
         faults.push(message.text());
       }
@@ -115,7 +115,7 @@ export async function signIn(context: BrowserContext, manager: FakeManager): Pro
   await context.addCookies([{ name: 'sid', value: 'fake', url: manager.url }]);
 }
 
-/** Holds back the script that has this text in it, until the function that is answered is called. */
+/** Delays every script that contains `text` until the returned function is called. */
 export async function holdScript(page: Page, text: string): Promise<() => void> {
   const { promise: isAwaited, resolve } = Promise.withResolvers<undefined>();
   await page.route('**/*.js', async (route) => {
@@ -131,7 +131,7 @@ export async function holdScript(page: Page, text: string): Promise<() => void> 
   };
 }
 
-/** A key will be pressed in the very moment in which something appears, as happens by chance on a busy machine. */
+/** Presses a key at the instant an element appears, to reproduce a race that occurs on a busy machine. */
 export async function pressOnSight(page: Page, selector: string, key: string): Promise<void> {
   await page.evaluate(
     (wanted) => {

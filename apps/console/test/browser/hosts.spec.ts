@@ -114,7 +114,7 @@ test('an image that only nodes have is told from its namesake, and brought to ot
   await expect(row).toHaveCount(2);
   await row.first().getByRole('button', { name: 'Copy theme:2 to nodes…' }).click();
   const dialog = page.getByRole('dialog', { name: 'Copy image to nodes' });
-  // Those that lack it are chosen, the one with the namesake too.
+  // Nodes without the image are preselected, including the one with another image under the same tag.
   await expect(dialog.getByRole('checkbox', { checked: true })).toHaveCount(6);
   await dialog.getByRole('button', { name: 'Copy', exact: true }).click();
   await expect(dialog.getByRole('listitem').filter({ hasText: 'Done' })).toHaveCount(6);

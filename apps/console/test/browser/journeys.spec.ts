@@ -339,7 +339,7 @@ test('the keyboard reaches the lists and their verbs', async ({ page }) => {
   await expect(page.locator('tr[data-row]').nth(2)).toBeFocused();
   await page.keyboard.press('Enter');
   await expect(page).toHaveURL(/\/service\?name=/);
-  // The address is there before the page that has the keys.
+  // The URL changes before the new page registers its shortcuts.
   const name = new URL(page.url()).searchParams.get('name') ?? '';
   await expect(page.getByRole('heading', { level: 1, name })).toBeVisible();
   await page.keyboard.press('3');

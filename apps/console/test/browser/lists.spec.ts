@@ -20,7 +20,7 @@ test('chips write the filter of a list, show what is typed into it, and count wh
   await expect(rows).toHaveCount(4);
   await stacks.getByRole('button', { name: /infra/ }).click();
   await expect(rows).toHaveCount(6);
-  // The address is all that a colleague needs.
+  // The URL contains the complete filter.
   await expect(page).toHaveURL(/q=stack%3Ashop%2Cinfra$/);
   await page.reload();
   await expect(rows).toHaveCount(6);
@@ -66,7 +66,7 @@ test('the filter suggests keys and names to those who ask, and leaves others alo
   await expect(filter).toBeFocused();
   await expect(options).toHaveCount(0);
 
-  // Escape closes them first, and empties the filter then.
+  // The first Escape closes the suggestions, and the second clears the filter.
   await filter.fill('sta');
   await expect(options).toHaveCount(2);
   await page.keyboard.press('Escape');
@@ -75,7 +75,7 @@ test('the filter suggests keys and names to those who ask, and leaves others alo
   await page.keyboard.press('Escape');
   await expect(filter).toHaveValue('');
 
-  // Nothing was pointed at: Tab leaves the field as ever.
+  // Without an active suggestion, Tab moves the focus as usual.
   await filter.fill('sta');
   await expect(options).toHaveCount(2);
   await page.keyboard.press('Tab');

@@ -7,16 +7,16 @@ import { takeDrawings, watchDrawings } from './drawings.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
 
 /**
- * What a busy second costs: 500 changes among 1,000 tasks, in 25 messages. No clock decides here, but what is sent and
- * what is drawn: a component that listens to more than it shows is drawn too often, and is found by its place.
+ * Measures the cost of one busy second: 500 changes among 1,000 tasks, in 25 messages. The tests count bytes and
+ * renders instead of time, so they identify a component that subscribes to more than it shows.
  */
 test.use({ scenario: 'big' });
 
 const MESSAGES = 25;
 const CHANGES_EACH = 20;
-/** A change carries the columns that changed, not the whole task, and never the whole list. */
+/** A delta carries only the changed columns, not the entire task or list. */
 const BYTES_PER_CHANGE = 1_024;
-/** A message is drawn at once; a component may answer it with one more change, and that with another. */
+/** One commit for the message, and up to two for cascading state updates. */
 const COMMITS_PER_MESSAGE = 3;
 
 interface Second {
@@ -27,17 +27,17 @@ interface Second {
 
 const isChange = (text: string | Buffer) => text.includes('"t":"delta"');
 
-/** Opens a page and answers the socket by which it hears of changes. */
+/** Opens a page with render tracking and returns its stream socket. */
 async function openCounted(page: Page, path: string): Promise<WebSocket> {
   await watchDrawings(page);
   const opened = page.waitForEvent('websocket');
   await openLive(page, path);
-  // What the page asks for once, such as what is used, is drawn as well when it comes.
+  // Wait for one-time requests, such as usage, whose responses also cause renders.
   await page.waitForLoadState('networkidle');
   return opened;
 }
 
-/** Tasks begin to have their health checked and cease to, each message when the one before has been drawn. */
+/** Toggles the health of the matching tasks. Each message is sent after the previous one has arrived. */
 async function playSecond(
   manager: FakeManager,
   socket: WebSocket,
@@ -54,7 +54,7 @@ async function playSecond(
     .list('task')
     .filter((task) => task.status.state === 'running' && isWanted(task))
     .map(({ id }) => id);
-  // Twice in one message would be no change.
+  // Toggling a task twice in one message would cancel out.
   const count = Math.min(CHANGES_EACH, ids.length);
   const changed = new Set<string>();
   for (let turn = 0; turn < MESSAGES; turn += 1) {
@@ -79,7 +79,7 @@ async function playSecond(
 }
 
 function expectFew({ messages }: Second, commits: number): void {
-  // The rest of the world may have one or two of its own.
+  // Background activity can add a few messages.
   expect(messages.length).toBeLessThan(MESSAGES * 2);
   const bytes = messages.reduce((sum, text) => sum + text.length, 0);
   expect(bytes / (MESSAGES * CHANGES_EACH)).toBeLessThan(BYTES_PER_CHANGE);
@@ -143,7 +143,7 @@ test('the page of a service is drawn again for its own tasks, and for no others'
   expect((await takeDrawings(page)).places).toEqual(['page']);
 });
 
-/** What a page costs must not grow with the cluster, but for what is sent once. */
+/** Apart from the initial snapshot, a page's cost must not grow with the cluster. */
 test.describe('with 1,200 services and 4,000 tasks', () => {
   test.use({ scenario: 'crowd' });
 
@@ -159,7 +159,7 @@ test.describe('with 1,200 services and 4,000 tasks', () => {
     expect(await tiles.count()).toBeLessThan(2_400);
     expect(sent.reduce((sum, length) => sum + length, 0) / 5_200).toBeLessThan(600);
 
-    // What is not drawn has its place all the same: the page is as long as it will be.
+    // Placeholders reserve the space of unrendered tiles, so the page height is stable.
     const lengthOf = () => page.locator('main').evaluate((main) => main.scrollHeight);
     const before = await lengthOf();
     const last = page.locator('[data-node]').last();
@@ -169,7 +169,7 @@ test.describe('with 1,200 services and 4,000 tasks', () => {
     expect(await tiles.count()).toBeLessThan(2_400);
     expect(Math.abs((await lengthOf()) - before) / before).toBeLessThan(0.1);
 
-    // The filter counts all of them.
+    // The filter also counts unrendered tiles.
     await page.getByRole('searchbox').fill('service:app0001_web');
     await expect(page.getByText('3 of 4,000')).toBeVisible();
     expect(faults).toEqual([]);

@@ -8,7 +8,7 @@ test.beforeEach(async ({ context, manager }) => {
 
 test('logs of several services are one stream, and the address tells the whole view', async ({ page }) => {
   await openLive(page, '/services');
-  // A row has an `l` of its own, for the logs of its service.
+  // A focused row has its own `l` shortcut, which must not intercept `g l`.
   await page.locator('tr[data-row]').first().focus();
   await page.keyboard.press('g');
   await page.keyboard.press('l');
@@ -65,14 +65,14 @@ test('a part of the time is keyed or dragged out of the histogram, kept, and dow
   await page.getByRole('button', { name: 'Download visible lines' }).click();
   const lines = (await readFile(await (await downloading).path(), 'utf8')).split('\n');
   expect(lines.length).toBeGreaterThan(1);
-  // What goes on with a line before has a time too.
+  // Continuation lines also have a timestamp.
   expect(lines.filter((line) => line.slice(0, 24) < from || line.slice(0, 24) >= until)).toEqual([]);
 
   await page.reload();
   await expect(page.getByLabel('Time', { exact: true })).toHaveValue('between');
   await expect(page.getByRole('status').filter({ hasText: 'Ended' })).toBeVisible();
   await expect(log).toContainText('web.1');
-  // The histogram comes after the lines and takes some of their room: the last one stays in view.
+  // The histogram appears later and shrinks the list. The last line must stay visible.
   await expect(end).toBeVisible();
   await expect
     .poll(() => log.evaluate((element) => element.scrollHeight - element.scrollTop - element.clientHeight))
@@ -128,7 +128,7 @@ test.describe('far from Greenwich', () => {
   test('who chose UTC reads lines, histogram and fields in it, with their day', async ({ page }) => {
     await openLive(page, '/me');
     await page.getByLabel('Time format', { exact: true }).selectOption('utc');
-    // Fields leave out seconds that are zero.
+    // Time fields omit zero seconds.
     const fromMs = new Date(Date.now() - 2 * 86_400_000).setUTCSeconds(15);
     const [from, to] = [new Date(fromMs).toISOString(), new Date(fromMs + 3_600_000).toISOString()];
     await openLive(page, `/logs?services=clock&from=${from}&to=${to}`);

@@ -20,7 +20,7 @@ test.describe('in trouble', () => {
     await expect(page.getByRole('heading', { name: 'Map', level: 1 })).toBeVisible();
     await expect(page.getByRole('region', { name: /unscheduled tasks/ })).toContainText(/2 tasks: /);
     await expect(page.locator('[data-node="worker-4"]')).toContainText('Down');
-    // Those of the lost node run elsewhere by now.
+    // The lost node's tasks have been rescheduled.
     await expect(page.getByText(/ on 7 nodes, \d+ more stopping$/)).toBeVisible();
     await page.getByRole('searchbox').fill('service:shop_web');
     await expect(page).toHaveURL(/q=service/);
@@ -63,7 +63,7 @@ test('a tile says what it is, shows its siblings, and opens; keys do the same', 
   await page.keyboard.press('ArrowRight');
   const second = card.locator('a[data-task]').nth(1);
   await expect(second).toBeFocused();
-  // One stop of Tab for each node.
+  // Each node is one tab stop.
   await page.keyboard.press('Tab');
   expect(await card.evaluate((element) => element.contains(document.activeElement))).toBe(false);
   await page.keyboard.press('Shift+Tab');
@@ -101,7 +101,7 @@ test('the same in a table', async ({ page }) => {
 test.describe('with a thousand tasks', () => {
   test.use({ scenario: 'big' });
 
-  /** Tasks that run, `count` of them from `from` on, begin to have their health checked, or cease to. */
+  /** Toggles the health of `count` running tasks, starting at index `from`. */
   function change(manager: FakeManager, from: number, count: number): readonly string[] {
     const tasks = manager.world.view
       .list('task')
@@ -136,7 +136,7 @@ test.describe('with a thousand tasks', () => {
       }).observe(document.body, { subtree: true, childList: true, attributes: true });
     });
     const changed: string[] = [];
-    // 500 changes while somebody types.
+    // Apply 500 changes while the filter has the focus.
     await page.getByRole('searchbox').focus();
     for (let turn = 0; turn < 25; turn += 1) {
       changed.push(...change(manager, turn * 20, 20));

@@ -50,7 +50,7 @@ test('a service that reserves too much is offered less, filled into its form', a
   await page.getByRole('link', { name: 'Use in form' }).click();
   await expect(page).toHaveURL(/\/deploy\?service=importer&part=resources&cpuReserved=/);
   await expect(page.getByRole('textbox', { name: 'CPU reservation' })).toHaveValue(/^0\.\d+$/);
-  // Nothing changes before somebody says so.
+  // Nothing changes until the user applies the form.
   expect(manager.world.service('importer')?.spec.task.resources?.reservations?.nanoCpus).toBe(1e9);
 });
 

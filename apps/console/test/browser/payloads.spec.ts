@@ -14,7 +14,7 @@ test('services that wait for a new value keep its dialog open', async ({ page, m
         name,
         task: { container: { image: 'busybox:1.37', secrets } },
         mode: { type: 'replicated', replicas: 1 },
-        // Long enough for all that follows.
+        // Longer than the rest of the test.
         update: { monitorNs: 60e9 },
       },
     });
@@ -60,7 +60,7 @@ test('a file that was taken out again can be chosen once more', async ({ page })
   const field = dialog.getByLabel('Load from file');
   await field.setInputFiles(key);
   await expect(dialog.getByText('server.key')).toBeVisible();
-  // Browsers tell of a choice only where it differs from what the field has.
+  // Browsers fire `change` only if the selection differs from the field's value.
   await expect(field).toHaveValue('');
   await dialog.getByRole('button', { name: 'Remove' }).click();
   await expect(dialog.getByText('server.key')).toHaveCount(0);

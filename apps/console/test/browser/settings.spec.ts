@@ -62,7 +62,7 @@ test.describe('backups', () => {
     await dialog.getByLabel('Directory', { exact: true }).fill(folder);
     await dialog.getByRole('button', { name: 'Save' }).click();
     await expect(page.getByText('Daily at 03:30')).toBeVisible();
-    // The zone of the schedule may be another one than the reader's.
+    // The schedule's time zone can differ from the user's.
     await expect(page.getByText(/03:30 [A-Z]{3}/)).toBeVisible();
     await expect(page.getByRole('row', { name: /^Good/ })).toHaveCount(1);
     await page.getByRole('button', { name: 'Back up now' }).click();
@@ -95,7 +95,7 @@ test('the cluster is upgraded: what would happen, a node that fails, resumed to 
   await expect(dialog.getByText('0.2.0 for amd64')).toBeVisible();
   await expect(dialog.getByRole('listitem').last()).toContainText('manager-1');
   await dialog.getByRole('button', { name: 'Upgrade 7 nodes' }).click();
-  // The nodes' time is made to fly.
+  // Speed up the simulated time.
   const wings = setInterval(() => {
     manager.world.pass(1_000);
   }, 20);

@@ -8,10 +8,10 @@ interface OpenContext {
 }
 
 /**
- * The browser context that the tests of one worker use in turn. It keeps the HTTP cache and the compiled scripts, which
- * are most of the cost of a page load. Every test starts without pages, cookies or stored data.
+ * A browser context that the tests of one worker share. It keeps the HTTP cache and the compiled scripts, which are
+ * most of the cost of a page load. Every test starts without pages, cookies or stored data.
  *
- * Add routes, listeners and init scripts to the page: those of the context would outlive the test.
+ * Add routes, listeners and init scripts to the page, because those of the context would outlive the test.
  */
 export class SharedContext {
   readonly #browser: Browser;

@@ -8,7 +8,7 @@ test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
 });
 
-/** Keys as a person presses them: one by one, 70 to 200 ms apart, to whatever has the focus. */
+/** Presses keys one by one, 70 to 200 ms apart, in the focused element. */
 async function typeLikeAPerson(page: Page, text: string, seed: number): Promise<void> {
   const prng = new Prng(seed);
   for (const key of text) {

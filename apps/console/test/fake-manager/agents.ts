@@ -10,11 +10,11 @@ import {
 } from '../../../../agent/src/worker/task/task-machine.ts';
 import type { World } from './world.ts';
 
-/** How long a node takes for one step of a task. */
+/** The duration of one step of a task. */
 const STEP_MS = 150;
-/** How long programs run whose image is called `brief…`. */
+/** The run time of `brief…` images. */
 const BRIEF_MS = 2_000;
-/** Of a program that the kernel ends, here always for want of memory. */
+/** The exit code for SIGKILL, which always means an OOM kill here. */
 const KILLED = 137;
 
 interface Kept {
@@ -28,9 +28,9 @@ interface Report {
 }
 
 /**
- * The agents of all nodes, with containers that are only noted down. What comes next for a task, and what its node says
- * of it, is decided by the code that runs on nodes. Images named `missing…` are in no registry, `crash…` end at once with
- * code 1, `brief…` end well after two seconds; those below `private/` need a login.
+ * Simulates the agents of all nodes, using the real task state machine with fake containers. The image name selects the
+ * behaviour: `missing…` is not found, `crash…` exits with 1 immediately, `brief…` exits with 0 after two seconds, and
+ * `private/…` requires credentials.
  */
 export class Agents {
   readonly #world: World;
@@ -46,12 +46,12 @@ export class Agents {
     });
   }
 
-  /** A node does nothing any more that anybody could hear of. */
+  /** Stops processing a node's tasks. */
   silence(nodeId: string): void {
     this.#silent.add(nodeId);
   }
 
-  /** The program of a running task has used more memory than there is. */
+  /** Simulates an OOM kill of a running task. */
   runOutOfMemory(task: Task): void {
     this.#end(task, KILLED);
   }
@@ -161,7 +161,7 @@ export class Agents {
   }
 }
 
-/** Always the same for a task. */
+/** Derives a deterministic container ID from the task ID. */
 function containerId({ id }: Task): string {
   return newHexId((count) => Uint8Array.from({ length: count }, (_, at) => id.charCodeAt(at % id.length)));
 }

@@ -6,8 +6,8 @@ const DAY_MS = 86_400_000;
 const PLACE = '/mnt/backups';
 
 /**
- * A schedule with the backups of some nights, as records without files. The newest stands for tomorrow's too, so that the
- * manager makes none on this machine.
+ * Creates a backup schedule and the records of a few nightly backups, without files. The records are dated so that no
+ * backup is due, which keeps the manager from writing one to disk.
  */
 export function planBackups(world: World): void {
   const { nodeId } = world.cluster.first;
@@ -42,7 +42,7 @@ export function planBackups(world: World): void {
   }
 }
 
-/** The place is full since three attempts. */
+/** Records three failed backups caused by a full destination. */
 export function failBackups(world: World): void {
   const error = `${PLACE} is full: no space left on device`;
   for (let attempt = 0; attempt < 3; attempt += 1) {

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
 
-/** Files by their paths; folders are there because something is in them. */
+/** In-memory files by path. Directories are implicit. */
 export class FileTree {
   readonly #files: Map<string, Buffer>;
   readonly #atMs: number;
@@ -16,7 +16,7 @@ export class FileTree {
     this.#files.set(path, content);
   }
 
-  /** A folder's tar is only a word here. @throws SwarmError `not_found`. */
+  /** Returns a file's content, or a placeholder for a tar archive. @throws SwarmError `not_found`. */
   read(path: string, asTar: boolean): Buffer {
     const content = asTar ? Buffer.from(`tar of ${path}`) : this.#files.get(path);
     if (content === undefined) {

@@ -18,7 +18,7 @@ interface Wanted {
   readonly take?: number;
 }
 
-/** The hours of one thing's use, as their table has them: of each figure the average and the peak. */
+/** A query for the hourly usage of one object. */
 export interface HoursWanted {
   readonly kind: UsageKind;
   readonly targetId: string;
@@ -32,8 +32,8 @@ interface Hour {
 }
 
 /**
- * The history database as the manager reads it, with its tables made from the records in the store. It starts at once,
- * which PostgreSQL does not, and can be away for as long as a test wants.
+ * An in-memory history database whose tables are derived from the store's records. Unlike PostgreSQL, it starts
+ * instantly, and tests can make it unavailable.
  */
 export class History {
   isDown = false;
@@ -65,7 +65,7 @@ export class History {
     return work(client as unknown as Client);
   }
 
-  /** The hours of use are the one thing that the manager reads by a statement of its own. */
+  /** Handles the manager's only raw SQL query, for hourly usage. */
   async rows({ text, values }: Statement): Promise<readonly object[]> {
     await Promise.resolve();
     this.#assertUp();
@@ -82,13 +82,13 @@ export class History {
     }
   }
 
-  /** As the edge wants it. */
+  /** Returns this object with the type that the edge expects. */
   asDatabase(): Database {
     return this as unknown as Database;
   }
 }
 
-/** The questions that the manager asks of a table. */
+/** The subset of a Prisma model that the manager uses. */
 class Table {
   readonly #rows: readonly Fields[];
 
@@ -106,7 +106,7 @@ class Table {
     return (await this.findMany({ where })).length;
   }
 
-  /** By its key, whose name puts those of its columns together. */
+  /** `where` has a single compound key, whose value holds the key's columns. */
   async findUnique({ where = {} }: Wanted): Promise<Fields | null> {
     return (await this.findMany({ where: Object.values(where)[0] as Fields }))[0] ?? null;
   }

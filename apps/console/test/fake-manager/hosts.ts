@@ -9,7 +9,7 @@ import { FakeStream } from '../../../manager/test/fake-cluster.ts';
 import { FileTree } from './file-tree.ts';
 import type { World } from './world.ts';
 
-/** What these hosts answer; shells are dealt with apart. */
+/** The requests that fake hosts serve. `Shells` handles exec. */
 type Open = Exclude<Extract<StreamRequest, { kind: 'host' }>['open'], { kind: 'containerExec' }>;
 
 const MIB = 1024 ** 2;
@@ -18,13 +18,13 @@ const hashOf = (text: string): string => createHash('sha256').update(text).diges
 
 const manifestOf = (id: string): string => `sha256:${hashOf(`manifest of ${id}`)}`;
 
-/** What is on one host beside its tasks. */
+/** A host's objects, apart from its tasks. */
 interface Host {
   readonly containers: Map<string, HostContainer>;
   readonly volumes: Map<string, Omit<HostVolume, 'usedBy'>>;
-  /** Names of images that were pulled by hand. */
+  /** The names of manually pulled images. */
   readonly images: Set<string>;
-  /** Ids of those that were built on a node, by name: no registry has them. */
+  /** The IDs of locally built images by name. They are in no registry. */
   readonly built: Map<string, string>;
   readonly files: FileTree;
 }
@@ -55,7 +55,7 @@ function plainContainer(
   };
 }
 
-/** Hosts whose containers, images and volumes are only noted down: those of tasks, and a few that somebody made by hand. */
+/** Simulates the containers, images and volumes of all hosts: those of tasks, and a few standalone ones. */
 export class Hosts {
   readonly #world: World;
   readonly #hosts = new Map<string, Host>();
@@ -64,14 +64,14 @@ export class Hosts {
     this.#world = world;
   }
 
-  /** What `docker build -t` leaves on a node; each build is another image. */
+  /** Simulates `docker build -t` on a node. Each node gets a different image ID. */
   build(node: string, name: string): void {
     const host = this.#host(this.#world.node(node).id);
     host.images.add(name);
     host.built.set(name, `sha256:${hashOf(`${name} of ${node}`)}`);
   }
 
-  /** Answers as an agent does. */
+  /** Serves a host request like an agent. */
   open({ nodeId, open }: { readonly nodeId: string; readonly open: Open }): FakeStream {
     if (open.kind === 'writeFile') {
       return new Upload((content) => this.#host(nodeId).files.write(open.path, content));
@@ -168,7 +168,7 @@ export class Hosts {
       }));
   }
 
-  /** A check that has failed once, while the program was starting. */
+  /** Returns health checks with one failure during start-up. */
   #probes(): unknown {
     return ['connection refused', 'HTTP/1.1 200 OK', 'HTTP/1.1 200 OK'].map((output, at) => {
       const startedAtMs = this.#world.nowMs - (3 - at) * 10_000;
@@ -176,7 +176,7 @@ export class Hosts {
     });
   }
 
-  /** Takes two questions, so that somebody sees it under way. */
+  /** Completes on the second request, so that the progress is visible. */
   #pull(
     host: Host,
     { image, tag = image }: { readonly image: string; readonly tag?: string | undefined },
@@ -262,7 +262,7 @@ export class Hosts {
     return host;
   }
 
-  /** Only the first worker has things that are of no service. */
+  /** Creates a host's initial objects. Only the first worker has standalone ones. */
   #furnish(name: string | undefined): Host {
     const createdAtMs = this.#world.nowMs - 3 * 3_600_000;
     const isFurnished = name === 'worker-1';
@@ -311,7 +311,7 @@ function ofTask({ id, serviceId, serviceName, slot, spec, status, createdAtMs }:
   });
 }
 
-/** Takes a file until its end. */
+/** Collects an uploaded file until the end of input. */
 class Upload extends FakeStream {
   readonly #onWhole: (content: Buffer) => void;
   readonly #parts: Uint8Array[] = [];

@@ -20,7 +20,7 @@ const MESSAGES: readonly string[] = [
   '    at Connection.connect (/app/node_modules/pg/lib/client.js:132:11)',
 ];
 
-/** What programs say that end. */
+/** The final output of a task that has exited. */
 const LAST_WORDS: readonly string[] = [
   'reading /etc/app.conf',
   '[error] /etc/app.conf:3: unknown key "prot"',
@@ -30,7 +30,7 @@ const HISTORY_MAX = 100;
 const LINE_MS = 410;
 const TICK_MS = 100;
 
-/** The output of tasks: what they said, and with `follow` what they go on saying. */
+/** A fake log stream: past lines, then new lines if `follow` is set. */
 export class LogStream extends FakeStream {
   readonly #prng = new Prng(7);
   #timer: NodeJS.Timeout | undefined;
@@ -45,7 +45,7 @@ export class LogStream extends FakeStream {
     const tail = request.tail < 0 ? HISTORY_MAX : Math.min(request.tail, HISTORY_MAX);
     const { sinceMs = 0, untilMs = Date.now() } = request;
     const isAsked = ({ tsNs }: Line) => Number(tsNs.slice(0, -6)) >= sinceMs;
-    // A long time has its lines further apart, a short one fewer.
+    // Spread the lines over a long range. A short range gets fewer lines.
     const apartMs = Math.max(LINE_MS, sinceMs === 0 ? 0 : (untilMs - sinceMs) / HISTORY_MAX);
     for (const task of first) {
       const said =
@@ -54,7 +54,7 @@ export class LogStream extends FakeStream {
           : LAST_WORDS.map((text) => lineOf(task.status.atMs, text)).slice(-tail);
       this.#say(task, said.filter(isAsked));
     }
-    // A service that is followed brings its next tasks itself.
+    // A followed service stays open without tasks, because new ones can start.
     if (!request.follow || ('taskId' in request && first.length === 0)) {
       this.end();
       return;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { PASSWORD } from './password.ts';
 import { startFakeManager } from './server.ts';
 
-/** `npm run dev:fake -- <scenario> [port]`: the built console on a cluster that exists only in memory. */
+/** `npm run dev:fake -- <scenario> [port]` serves the built console on an in-memory cluster. */
 const [scenario = 'calm', port = '4400'] = process.argv.slice(2);
 const manager = await startFakeManager({
   scenario,

@@ -26,7 +26,7 @@ export interface FakeManagerOptions {
   readonly port?: number;
   /** Starts with an administrator, who is signed in with the cookie `sid=fake`. */
   readonly isSetUp?: boolean;
-  /** How often the world is brought up to the present. */
+  /** How often the simulated time catches up with real time. */
   readonly stepMs?: number;
   /** Whether the manager has a usage history. Defaults to the scenario's setting. */
   readonly hasPast?: boolean;
@@ -38,7 +38,7 @@ function sha256Of(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-/** The connections to a port of this process. */
+/** Tracks the open connections to a port of this process. */
 class Connections {
   readonly #open = new Set<Socket>();
   readonly #note = (message: unknown): void => {
@@ -67,17 +67,14 @@ class Connections {
   }
 }
 
-/**
- * A manager for the console: its REST API, sockets and files are those of the real one, over a world that exists only in
- * memory.
- */
+/** A manager for console tests. It serves the real REST API, WebSockets and static files over an in-memory cluster. */
 export class FakeManager {
   readonly world: World;
   readonly history: History;
   readonly hosts: Hosts;
   readonly volumes: Volumes;
   readonly shells = new Shells();
-  /** There once the scenario has been played. */
+  /** Set after the scenario has run. */
   upgrades: Upgrades | undefined;
   linesPerSecond = 4;
   readonly #edge: TestEdge;
@@ -144,12 +141,12 @@ export class FakeManager {
     return this.#edge.origin;
   }
 
-  /** The administrator's browser, without the browser. */
+  /** An API client with the administrator's session. */
   get admin(): Client {
     return this.#edge.client({ cookie: 'sid=fake', 'x-requested-with': 'tests' });
   }
 
-  /** Closes every connection, as a manager that is killed would. */
+  /** Closes every connection, as if the manager were killed. */
   dropSockets(): void {
     this.#connections.cut();
   }

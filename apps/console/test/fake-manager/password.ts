@@ -1,2 +1,2 @@
-/** The administrator's. */
+/** The administrator's password. */
 export const PASSWORD = 'correct horse battery';

@@ -8,17 +8,17 @@ import type { World } from './world.ts';
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
-/** A little more than the fine steps reach back. */
+/** Slightly more than the retention of the fine resolution. */
 const FINE_MS = 65 * MINUTE_MS;
-/** When nobody measured: shown as gaps in the hour and in the day. */
+/** Periods without samples, which appear as gaps in the hour and day charts. */
 const GAPS = [
   { fromMs: 28 * MINUTE_MS, untilMs: 24 * MINUTE_MS },
   { fromMs: 9 * HOUR_MS, untilMs: 8 * HOUR_MS },
 ] as const;
 
 /**
- * What a world's nodes and tasks used, as if all of them had been there for a month: the last day as a manager remembers it,
- * and the days before as its database does. Made when it is first looked at.
+ * Generates a month of usage history: the last day as a manager holds it in memory, and earlier days as database rows.
+ * The data is generated on first use.
  */
 export class PastUse extends UsageHistory {
   readonly #world: World;
@@ -44,7 +44,7 @@ export class PastUse extends UsageHistory {
     return super.trend(...args);
   }
 
-  /** The last day again and again, calmer at weekends. */
+  /** Returns hourly rows that repeat the last day, with lower usage at weekends. */
   hours({
     kind,
     targetId,
@@ -87,7 +87,7 @@ export class PastUse extends UsageHistory {
     let then: Then | undefined;
     const usage = measuredUse(this.#world, () => then);
     for (const atMs of timesBefore(nowMs)) {
-      // Half as much in the middle of the night, which was half a day ago.
+      // The load drops to half at night, which was twelve hours ago.
       const load = 1 - 0.5 * Math.sin((Math.PI * (nowMs - atMs)) / DAY_MS) ** 2;
       then = { nowMs: atMs, load };
       const sample = new UsageSample(this, atMs);
@@ -99,7 +99,7 @@ export class PastUse extends UsageHistory {
   }
 }
 
-/** One for each step that is kept: ten minutes apart at first, then half a minute. */
+/** Returns the sample times: every ten minutes, then every 30 seconds in the last hour. */
 function timesBefore(nowMs: number): number[] {
   const times: number[] = [];
   for (let agoMs = 25 * HOUR_MS; agoMs > 0; agoMs -= agoMs > FINE_MS ? 10 * MINUTE_MS : MINUTE_MS / 2) {

@@ -8,7 +8,7 @@ import type { World, WorldOptions } from './world.ts';
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-/** What a scenario is told with: requests to the manager, as people and programs send them, and time that passes. */
+/** The simulated cluster and the API clients that a scenario uses. */
 export interface Stage {
   readonly world: World;
   readonly admin: Client;
@@ -16,9 +16,9 @@ export interface Stage {
 }
 
 export interface Scenario extends Pick<WorldOptions, 'managers' | 'workers'> {
-  /** How long ago it begins. */
+  /** How long ago the scenario starts. */
   readonly ageMs: number;
-  /** Whether managers remember what was used before. */
+  /** Whether the manager has a usage history. */
   readonly hasPast?: boolean;
   readonly play: (stage: Stage) => Promise<void>;
 }
@@ -84,7 +84,7 @@ async function run(
   });
 }
 
-/** Something that the manager refuses, for the audit log. */
+/** Expects a request to be denied, to create an audit log entry. */
 async function inVain(attempt: Promise<unknown>): Promise<void> {
   await attempt.then(
     () => {
@@ -129,13 +129,13 @@ async function getIntoTrouble({ world, admin }: Stage): Promise<void> {
     constraints: ['node.labels.gpu==impossible'],
   });
   await world.loseNode('worker-4');
-  // Long enough for programs that end to do so three times.
+  // Long enough for crashing tasks to exit three times.
   world.pass(40_000);
   await deploy(admin, 'shop', SHOP.replace('shop/api:2.4.1', 'shop/api:2.5.0'));
   world.pass(500);
 }
 
-/** A service that reserves far more than it needs, was deployed anew half an hour ago, and ran out of memory since. */
+/** Adds a service with oversized reservations, which is restarted and then has an OOM kill. */
 async function waste({ world, admin }: Stage): Promise<void> {
   const resources = {
     reservations: { nanoCpus: 1e9, memoryBytes: 1024 ** 3 },
@@ -167,7 +167,7 @@ async function fill({ world, admin }: Stage): Promise<void> {
   world.pass(10_000);
 }
 
-/** Stacks of four services each, with ten tasks for three services. */
+/** Creates stacks of four services each, with ten tasks per three services. */
 function crowd(services: number): Scenario['play'] {
   return ({ world }) => {
     world.createServices(Array.from({ length: services }, (_, index) => memberOf(index)));
@@ -187,7 +187,7 @@ function memberOf(index: number): ServiceSpec {
   };
 }
 
-/** Worlds by name. */
+/** The scenarios by name. */
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   calm: { managers: 3, workers: 4, ageMs: 5 * HOUR_MS, hasPast: true, play: furnish },
   wasteful: {
@@ -213,6 +213,6 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
   big: { managers: 3, workers: 47, ageMs: MINUTE_MS, play: fill },
   crowd: { managers: 3, workers: 97, ageMs: MINUTE_MS, play: crowd(1_200) },
-  /** As large as a cluster gets, for measuring: it takes ten seconds to begin. */
+  /** The largest supported cluster, for benchmarks. It takes ten seconds to start. */
   huge: { managers: 3, workers: 97, ageMs: MINUTE_MS, play: crowd(6_000) },
 };

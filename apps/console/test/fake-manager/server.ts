@@ -10,12 +10,11 @@ import type { FakeManager, FakeManagerOptions } from './manager.ts';
 export type { FakeManager };
 
 const ROOT = join(import.meta.dirname, '../../../..');
-/** Among the packages, because the browser tests translate all other modules that they load. */
+/** Inside node_modules, because Playwright transpiles all other modules that it loads. */
 const OUT = join(ROOT, 'node_modules/.cache/fake-manager');
 
 /**
- * The manager's sources have decorators, which neither Node nor the browser tests can read: they are put together as for
- * a release, but for the packages from elsewhere.
+ * Bundles the manager, because neither Node nor Playwright can load its decorators. Third-party packages stay external.
  */
 async function bundle(): Promise<string> {
   const { outputFiles } = await build({
@@ -45,7 +44,7 @@ async function bundle(): Promise<string> {
   });
   mkdirSync(OUT, { recursive: true });
   for (const { path, contents } of outputFiles) {
-    // Another process may be reading the file, or writing the same.
+    // Write atomically, because another process may be reading or writing the same file.
     const draft = join(OUT, `${String(process.pid)}-${basename(path)}`);
     writeFileSync(draft, contents);
     renameSync(draft, path);
@@ -55,7 +54,7 @@ async function bundle(): Promise<string> {
 
 let parts: Promise<typeof Parts> | undefined;
 
-/** Starts a manager on loopback whose cluster exists only in memory. */
+/** Starts a manager with an in-memory cluster on loopback. */
 export async function startFakeManager(options: FakeManagerOptions): Promise<FakeManager> {
   parts ??= bundle().then((url) => import(url) as Promise<typeof Parts>);
   return (await parts).FakeManager.start(options);

@@ -5,7 +5,7 @@ import { FakeStream } from '../../../manager/test/fake-cluster.ts';
 
 const PROMPT = '/ # ';
 
-/** A command in a task, or in a container that is of none. */
+/** A command in a task or a standalone container. */
 interface Request {
   readonly taskId?: string;
   readonly command: readonly string[];
@@ -16,13 +16,13 @@ interface Request {
     | undefined;
 }
 
-/** The shells of all nodes; one that was left goes on, as on a real node. */
+/** The exec sessions of all nodes. A detached session stays alive, as on a real node. */
 export class Shells {
-  /** Set by a test: a task whose image has no shell. */
+  /** The ID of a task whose image has no shell. Tests set it. */
   shellless: string | undefined;
   readonly #shells = new Map<string, Shell>();
 
-  /** As on a node, what cannot be opened is a stream that ends with the reason. */
+  /** Opens or resumes a session. As on a real node, a failure is a stream that ends with the error. */
   open(request: Request): FakeStream {
     const resume = request.shell?.resume;
     const known = this.#shells.get(resume?.id ?? '');
@@ -40,7 +40,7 @@ export class Shells {
     return stream;
   }
 
-  /** No image has the program `missing`. */
+  /** Returns the error for a request, if any. The program `missing` never exists. */
   #refusalOf({ taskId, command, shell }: Request): SwarmError | undefined {
     if (shell?.resume !== undefined) {
       return new SwarmError('unavailable', 'this shell has ended', { details: { code: 'not_found' } });
@@ -68,7 +68,7 @@ class ShellStream extends FakeStream {
   }
 }
 
-/** A shell that echoes, knows `size`, `flood`, `later`, and ends at `exit N`; what else is typed is not found. */
+/** A fake shell that echoes input and supports `size`, `flood`, `later` and `exit N`. */
 class Shell {
   #line = '';
   #size: { readonly cols: number; readonly rows: number };

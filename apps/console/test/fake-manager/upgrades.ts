@@ -9,8 +9,8 @@ import { newId, type World } from './world.ts';
 const LOOK_MS = 1_000;
 
 /**
- * Upgrades as the leader decides on them, and nodes that obey: they have a package as soon as they are to fetch it, and the
- * version of those that install it changes. On nodes named in `broken` the next installation fails.
+ * Runs the leader's real upgrade logic against fake nodes, which fetch and install packages instantly. The next
+ * installation fails on the nodes named in `broken`.
  */
 export class Upgrades {
   readonly broken = new Set<string>();
@@ -62,7 +62,7 @@ export class Upgrades {
     }
   }
 
-  /** What the installer said when it failed. */
+  /** Returns the installer's error output, or an empty string on success. */
   #install(nodeId: string, version: string): string {
     const { description } = this.#world.view.get('node', nodeId) ?? {};
     if (description === undefined) {

@@ -5,22 +5,22 @@ import type { World } from './world.ts';
 const GIB = 1024 ** 3;
 const MIB = 1024 ** 2;
 const EVERY_MS = 10_000;
-/** How long a wave of load takes. */
+/** The period of the load oscillation. */
 const WAVE_MS = 240_000;
 
-/** Between 0 and 1, always the same for a text. */
+/** Hashes a string to a number between 0 and 1. */
 function chanceOf(text: string): number {
   const hash = Buffer.from(text).reduce((sum, byte) => (sum * 31 + byte) % 9_973, 7);
   return hash / 9_973;
 }
 
-/** Some time that is not the present, and how busy it was: 1 is like now. */
+/** A point in time and its load, relative to the present. */
 export interface Then {
   readonly nowMs: number;
   readonly load: number;
 }
 
-/** What nodes and tasks of a world use: steady figures of their own, which rise and fall a little. */
+/** Returns fake usage for nodes and tasks: a fixed base per ID with a small oscillation. */
 export function measuredUse(world: World, then: () => Then | undefined = () => undefined): UsageView {
   const wave = (id: string): number => {
     const { nowMs, load } = then() ?? { nowMs: world.nowMs, load: 1 };

@@ -14,7 +14,7 @@ function report(tx: WriteTx, nodeId: string, names: readonly string[]): void {
   applyInventories(tx, [{ nodeId, volumes, isComplete: false }]);
 }
 
-/** Volumes without files. The orchestrator decides every step of a transfer, and the copying takes no time. */
+/** Simulates volumes without files. The real orchestrator drives each transfer, and copying is instant. */
 export class Volumes {
   /** Keeps transfers in the `copying` phase, so that a test can see their progress. */
   isCopyPaused = false;
@@ -24,7 +24,7 @@ export class Volumes {
   constructor(world: World) {
     this.#world = world;
     const manager = world.cluster.first;
-    // As in a new cluster.
+    // Failover is off by default in a new cluster.
     world.changeInBatches((tx) => {
       tx.patch('cluster', world.cluster.clusterId, { volumeFailover: false });
     });
@@ -51,7 +51,7 @@ export class Volumes {
     world.pass(2_000);
   }
 
-  /** Records a backup that has one volume. It has no files. */
+  /** Records a backup of one volume, without files. */
   backUp(node: string, name: string): void {
     const { cluster, nowMs } = this.#world;
     const backup = 'skep-2hq5xk0v4m1n-20991231T033000Z.backup';

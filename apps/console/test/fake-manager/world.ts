@@ -27,14 +27,14 @@ interface Timer {
   readonly run: () => void;
 }
 
-/** What the control loops and the dispatcher tell their log is of no use here. */
+/** Discards the logs of the control loops and the dispatcher. */
 const LOG = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 
 function ignore(): void {
-  // Nothing.
+  // No-op.
 }
 
-/** Changes that the parts of the control plane make go into the log with the time of the world. */
+/** Returns a fake cluster that stamps its log entries with the simulated time. */
 function clusterAt(nowMs: () => number, managers: number): FakeCluster {
   return new (class extends FakeCluster {
     override commit<T>(fn: (tx: WriteTx) => T, requestId?: string): { value: T; rev: number } {
@@ -53,8 +53,8 @@ export function newId(): string {
 }
 
 /**
- * A cluster without Raft and without hosts: the store and the control loops of the managers, nodes that go through a
- * task's states as real ones do, and a time that passes when it is told to.
+ * A simulated cluster without Raft or hosts. It runs the real store, control loops and task state machine on a manual
+ * clock.
  */
 export class World implements Timers {
   readonly cluster: FakeCluster;
@@ -103,7 +103,7 @@ export class World implements Timers {
     return found;
   }
 
-  /** A change in as many entries as it needs. */
+  /** Applies a change, split into as many log entries as necessary. */
   changeInBatches(fn: (tx: WriteTx) => void): void {
     const planned = this.cluster.first.store.plan(fn, { nowMs: this.nowMs });
     toEntries(planned, { newId }).forEach((entry) => {
@@ -162,7 +162,7 @@ export class World implements Timers {
     };
   }
 
-  /** Lets time pass, with all that happens in it. */
+  /** Advances the clock and fires the timers that become due. */
   pass(durationMs: number): void {
     const endMs = this.nowMs + durationMs;
     for (;;) {
@@ -179,22 +179,19 @@ export class World implements Timers {
     this.nowMs = Math.max(this.nowMs, endMs);
   }
 
-  /** No majority of the managers answers any more. */
+  /** Simulates the loss of a majority of the managers. */
   loseQuorum(): void {
     this.#loops.stop();
     this.cluster.elect(undefined);
   }
 
-  /**
-   * A host loses its power. What the managers make of it is the dispatcher's to say: this one leads a cluster in which
-   * only the lost node does not come back.
-   */
+  /** Simulates a power loss on a node. A real dispatcher that sees only this node marks it as down. */
   async loseNode(name: string): Promise<void> {
     const lost = this.node(name);
     this.agents.silence(lost.id);
     const manager = this.cluster.first;
     const dispatcher = new Dispatcher({
-      // It leads from a host of which it hears nothing either way.
+      // The dispatcher's own node is outside the cluster.
       nodeId: newId(),
       clock: { nowMs: () => this.nowMs, monotonicMs: () => this.nowMs },
       timers: this,
@@ -209,14 +206,14 @@ export class World implements Timers {
     dispatcher.leadershipGained();
     while (this.node(name).status.state !== 'down') {
       this.pass(500);
-      // The dispatcher writes when the present turn of the program is over.
+      // The dispatcher writes on a later event loop iteration.
       await new Promise((resolve) => setImmediate(resolve));
     }
     dispatcher.stop();
   }
 }
 
-/** What is stored, but of its lists only the one node. */
+/** Returns a view whose lists contain only this node. */
 function withoutOthers(tx: ReadTx, only: Node): ReadTx {
   return new Proxy(tx, {
     get: (_, name) => {

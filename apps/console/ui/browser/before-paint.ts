@@ -1,9 +1,9 @@
-/** Where this browser keeps a person's choices. */
+/** The localStorage key of the user's preferences. */
 export const PREFERENCES_KEY = 'skep.preferences';
 
 /**
- * Runs before the first paint, inline, so that no page flashes in the wrong theme or speaks the wrong language to a
- * screen reader. Kept as text: the bundle comes too late.
+ * An inline script that sets the theme and language before the first paint. It prevents a flash of the wrong theme and
+ * a wrong language for screen readers. The bundle would load too late.
  */
 export const BEFORE_PAINT = `(function(){var d=document.documentElement,p={};try{p=JSON.parse(localStorage.getItem('${PREFERENCES_KEY}')||'{}')}catch(e){}
 var l=p.theme==='light'||(p.theme!=='dark'&&matchMedia('(prefers-color-scheme: light)').matches);d.dataset.theme=l?'light':'dark';

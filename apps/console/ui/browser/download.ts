@@ -1,4 +1,4 @@
-/** Saves a text as a file of the browser's user. */
+/** Downloads text as a file. */
 export function download(name: string, text: string, type = 'text/plain'): void {
   const link = document.createElement('a');
   link.href = URL.createObjectURL(new Blob([text], { type }));

@@ -1,6 +1,6 @@
 import { useEffect } from 'react';
 
-/** The browser asks before the page is closed or loaded anew, while something would be lost by it. */
+/** Makes the browser ask for confirmation before it closes or reloads the page. */
 export function useLeaveGuard(isOn: boolean): void {
   useEffect(() => {
     if (!isOn) {

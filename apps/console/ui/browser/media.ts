@@ -20,12 +20,12 @@ function useMedia(query: string): boolean {
   );
 }
 
-/** Narrower than 600 px: rows become cards, navigation moves to the bottom. */
+/** Returns true below 600 px, where rows become cards and the navigation moves to the bottom. */
 export function useIsPhone(): boolean {
   return useMedia('(max-width: 599.9px)');
 }
 
-/** 1,280 px and wider: names fit beside the icons of the navigation. */
+/** Returns true from 1,280 px, where the sidebar shows labels next to its icons. */
 export function useHasRoom(): boolean {
   return useMedia('(min-width: 1280px)');
 }

@@ -4,16 +4,19 @@ import { useEffect, useRef, useState, type RefObject } from 'react';
 
 interface NearView<E extends HTMLElement> {
   readonly ref: RefObject<E | null>;
-  /** In view of the page, or half a window away from it. */
+  /** Within half a viewport height of the visible area. */
   readonly isNear: boolean;
-  /** In pixels, to hold the place of what is not drawn. */
+  /** In pixels, for sizing a placeholder. */
   readonly width: number;
 }
 
-/** Taken for the width of an element until it is known. */
+/** The assumed width until the element is measured. */
 const WIDTH_PX = 260;
 
-/** Tells whenever an element comes as near to the view of the page as `margin` says, or leaves; answers what ends that. */
+/**
+ * Calls `onChange` when an element comes within `margin` of the viewport or leaves that area. Returns a function that
+ * stops observing.
+ */
 export function watchView(
   element: Element,
   margin: string,
@@ -35,8 +38,8 @@ export function watchView(
 }
 
 /**
- * Whether an element is worth drawing whole. Twenty thousand tiles take seconds, and a window shows some hundreds. Without
- * `isOn` everything is.
+ * Returns whether an element is near the viewport and should render in full. Rendering 20,000 tiles takes seconds, and
+ * only a few hundred are visible. Always true if disabled.
  */
 export function useNearView<E extends HTMLElement>(isOn: boolean): NearView<E> {
   const ref = useRef<E>(null);
@@ -47,7 +50,7 @@ export function useNearView<E extends HTMLElement>(isOn: boolean): NearView<E> {
       return undefined;
     }
     return watchView(element, '50%', ({ isIntersecting, boundingClientRect }) => {
-      // What has the focus keeps it, wherever the page is scrolled to.
+      // A focused element stays rendered, so that it keeps the focus.
       const isNear = isIntersecting || element.contains(document.activeElement);
       setSeen({ isNear, width: boundingClientRect.width });
     });
@@ -55,7 +58,7 @@ export function useNearView<E extends HTMLElement>(isOn: boolean): NearView<E> {
   return { ref, isNear: !isOn || seen.isNear, width: seen.width };
 }
 
-/** How high tiles stand that wrap within a width. */
+/** Returns the height of a grid of tiles that wrap at a width. */
 export function fieldHeight(
   count: number,
   { width, tile }: { readonly width: number; readonly tile: number },

@@ -1,4 +1,4 @@
-/** Lets someone choose files of their computer; none when they think better of it. */
+/** Opens the file picker. Resolves to an empty list if the user cancels. */
 export function pickFiles({ isSeveral }: { readonly isSeveral: boolean }): Promise<readonly File[]> {
   return new Promise((resolve) => {
     const input = document.createElement('input');
