@@ -5,7 +5,7 @@ test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
 });
 
-test('somebody is invited by a link, chooses a password, and is let in no more', async ({
+test('an invited user sets a password, signs in, and loses access when disabled', async ({
   page,
   browser,
   manager,
@@ -47,7 +47,7 @@ test('somebody is invited by a link, chooses a password, and is let in no more',
   expect(faults).toEqual([]);
 });
 
-test('the last administrator is kept, and the menu says why', async ({ page }) => {
+test('the last administrator cannot be removed, and the menu explains why', async ({ page }) => {
   await openLive(page, '/access/users');
   await page.getByRole('button', { name: 'Actions for admin' }).click();
   const entry = page.getByRole('menuitem', { name: /^Remove/ });
@@ -55,7 +55,7 @@ test('the last administrator is kept, and the menu says why', async ({ page }) =
   await expect(entry).toContainText('This is the last administrator');
 });
 
-test('what a deployer may do is looked up, and changed', async ({ page, manager, faults }) => {
+test('checks and changes the permissions of a deployer', async ({ page, manager, faults }) => {
   await manager.admin.call('createUser', { body: { name: 'bob', role: 'deployer', password: PASSWORD } });
   await openLive(page, '/access/roles');
   await page.getByLabel('User', { exact: true }).selectOption('bob');
@@ -75,7 +75,7 @@ test('what a deployer may do is looked up, and changed', async ({ page, manager,
   expect(faults).toEqual([]);
 });
 
-test('settings are changed by field, and a lock is not left without its key', async ({
+test('edits cluster settings, confirms the autolock key, and rotates a join token', async ({
   page,
   manager,
   faults,
@@ -113,7 +113,7 @@ test('settings are changed by field, and a lock is not left without its key', as
   expect(faults).toEqual([]);
 });
 
-test('the managers are told in words, one is made the leader, and the bad day has its steps', async ({
+test('shows the health of the managers, and the recovery steps after quorum loss', async ({
   page,
   manager,
 }) => {

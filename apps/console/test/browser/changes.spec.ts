@@ -6,7 +6,7 @@ test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
 });
 
-test('a rollout is paused by one click, resumed by the next, and rolled back', async ({ page, manager }) => {
+test('pauses and resumes a rollout', async ({ page, manager }) => {
   await openLive(page, '/service?name=shop_api');
   await page.getByRole('button', { name: 'Deploy new image' }).click();
   await page.getByRole('textbox', { name: 'Image' }).fill('registry.example.net/shop/api:2.5.0');
@@ -19,7 +19,7 @@ test('a rollout is paused by one click, resumed by the next, and rolled back', a
   await expect(rollout.getByRole('button', { name: 'Pause' })).toBeVisible();
 });
 
-test('a scale is taken back by a key', async ({ page, manager }) => {
+test('undoes a scale operation with a shortcut', async ({ page, manager }) => {
   const before = manager.world.service('shop_worker')?.spec;
   await openLive(page, '/services');
   await page.locator('tr[data-row]', { hasText: 'shop_worker' }).focus();
@@ -41,7 +41,7 @@ test('a scale is taken back by a key', async ({ page, manager }) => {
 
 const rowOf = (page: Page, name: string) => page.locator('tr[data-row]', { hasText: name });
 
-test('clicks on the steps of a row are one change, which is shown until it is made and taken back', async ({
+test('batches stepper clicks into one change, shows it optimistically, and undoes it', async ({
   page,
   manager,
 }) => {
@@ -76,7 +76,7 @@ test('clicks on the steps of a row are one change, which is shown until it is ma
   expect(manager.world.service('shop_worker')?.spec).toEqual(before);
 });
 
-test('a change waits for its own plan, not for that of the number before', async ({ page, manager }) => {
+test('disables the scale button until the plan for the current count arrives', async ({ page, manager }) => {
   let letGo: () => void = () => undefined;
   const held = new Promise<void>((resolve) => {
     letGo = resolve;
@@ -106,7 +106,7 @@ test('a change waits for its own plan, not for that of the number before', async
     .toEqual({ type: 'replicated', replicas: 6 });
 });
 
-test('a step by a key that changes much shows its plan under the row, and waits', async ({
+test('a large scale step by keyboard shows its plan and waits for confirmation', async ({
   page,
   manager,
 }) => {
@@ -128,7 +128,7 @@ test('a step by a key that changes much shows its plan under the row, and waits'
   expect(mode()).toEqual({ type: 'replicated', replicas: 0 });
 });
 
-test('a step says why it cannot be taken, and a global service has none', async ({ page, manager }) => {
+test('a disabled stepper explains why, and global services have none', async ({ page, manager }) => {
   await openLive(page, '/services');
   const services = manager.world.view.list('service');
   const scalable = services.filter(({ spec }) => spec.mode.type === 'replicated');
@@ -142,7 +142,7 @@ test('a step says why it cannot be taken, and a global service has none', async 
   await expect(page.getByRole('tooltip')).toContainText('lost quorum');
 });
 
-test('a phone has the steps as well', async ({ page, manager }) => {
+test('scales with the stepper on a phone', async ({ page, manager }) => {
   await page.setViewportSize({ width: 390, height: 860 });
   await openLive(page, '/services');
   await page.getByRole('button', { name: 'Scale shop_worker down by one' }).click();
@@ -151,7 +151,7 @@ test('a phone has the steps as well', async ({ page, manager }) => {
     .toEqual({ type: 'replicated', replicas: 3 });
 });
 
-test('several services are selected and restarted by the keyboard alone', async ({ page, manager }) => {
+test('selects and restarts several services by keyboard', async ({ page, manager }) => {
   await openLive(page, '/services');
   const rows = page.locator('tr[data-row]');
   const ids = await rows.evaluateAll((found) => found.slice(0, 2).map((row) => row.getAttribute('data-row')));
@@ -171,7 +171,7 @@ test('several services are selected and restarted by the keyboard alone', async 
   expect(restarted).toEqual(expect.arrayContaining(ids));
 });
 
-test('a secret gets a new value, and its services follow', async ({ page, manager }) => {
+test('rotates a secret to a new version', async ({ page, manager }) => {
   await openLive(page, '/secrets');
   const row = page.locator('tr[data-row]').first();
   const name = (await row.locator('td').first().innerText()).trim();
@@ -183,7 +183,7 @@ test('a secret gets a new value, and its services follow', async ({ page, manage
   expect(secrets.map(({ spec }) => spec.name)).toContain(`${name}.1`);
 });
 
-test('a secret tells whether it has a value, not which', async ({ page }) => {
+test('compares a value with a secret without revealing it', async ({ page }) => {
   await openLive(page, '/secrets');
   await page
     .getByRole('button', { name: /^Versions of/ })
@@ -198,7 +198,7 @@ test('a secret tells whether it has a value, not which', async ({ page }) => {
   await expect(dialog.getByText('The values differ.')).toHaveCount(0);
 });
 
-test('the audit takes a change back', async ({ page, manager }) => {
+test('reverts a change from the audit log', async ({ page, manager }) => {
   const mode = () => manager.world.service('shop_worker')?.spec.mode;
   const before = mode();
   await openLive(page, '/services');
@@ -214,9 +214,7 @@ test('the audit takes a change back', async ({ page, manager }) => {
   await expect.poll(mode).toEqual(before);
 });
 
-test('the audit shows in full what was changed, and what is too long makes the page no wider', async ({
-  page,
-}) => {
+test('the audit log shows long changes in full without overflow', async ({ page }) => {
   await openLive(page, '/audit');
   const detail = page.getByText(/^└ image registry\.example\.net\/tools\/mailer:1\.0\.14/);
   expect(await detail.evaluate((line) => line.scrollWidth <= line.clientWidth)).toBe(true);
@@ -224,7 +222,7 @@ test('the audit shows in full what was changed, and what is too long makes the p
   expect(await frame.evaluate((box) => box.scrollWidth <= box.clientWidth)).toBe(true);
 });
 
-test('on a phone a button brings the boxes by which services are selected', async ({ page }) => {
+test('a button shows the selection checkboxes on a phone', async ({ page }) => {
   await page.setViewportSize({ width: 390, height: 860 });
   await openLive(page, '/services');
   await expect(page.getByRole('checkbox')).toHaveCount(0);
@@ -235,10 +233,7 @@ test('on a phone a button brings the boxes by which services are selected', asyn
   await expect(page.getByRole('checkbox')).toHaveCount(0);
 });
 
-test('a service is changed in its compose file, on top of what others changed meanwhile', async ({
-  page,
-  manager,
-}) => {
+test('edits a service as YAML and keeps concurrent changes', async ({ page, manager }) => {
   const params = { service: 'shop_worker' };
   const { source } = await manager.admin.call('exportService', { params });
   const write = async (text: string) => {
@@ -262,10 +257,7 @@ test('a service is changed in its compose file, on top of what others changed me
   expect(spec?.labels).toMatchObject({ team: 'back', 'com.docker.stack.namespace': 'shop' });
 });
 
-test('a service that went back by itself says why, and its versions can be compared', async ({
-  page,
-  manager,
-}) => {
+test('explains an automatic rollback and compares revisions', async ({ page, manager }) => {
   const clock = { params: { service: 'clock' } };
   // A rollback uses the policy of its target version, so shorten the monitor period there.
   await manager.admin.call('patchService', { ...clock, body: { rollback: { monitorNs: 1e9 } } });
@@ -286,7 +278,10 @@ test('a service that went back by itself says why, and its versions can be compa
   await expect(dialog.getByText('The revisions are identical.')).toBeVisible();
 });
 
-test('while nobody looks, the browser tells what became of one’s own rollout', async ({ page, manager }) => {
+test('sends a browser notification for the user’s rollout while the tab is hidden', async ({
+  page,
+  manager,
+}) => {
   await page.addInitScript(`
     window.told = [];
     window.Notification = class {

@@ -6,7 +6,7 @@ test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
 });
 
-test('containers of all nodes are found, stopped, started and removed; those of services are left alone', async ({
+test('filters, stops, starts and removes standalone containers, but not task containers', async ({
   page,
   faults,
 }) => {
@@ -31,7 +31,7 @@ test('containers of all nodes are found, stopped, started and removed; those of 
   expect(faults).toEqual([]);
 });
 
-test('a container shows what it reaches, and its logs as they come', async ({ page, faults }) => {
+test('a container page shows its ports, volumes and live logs', async ({ page, faults }) => {
   await openLive(page, '/containers?q=pg');
   await page.getByRole('link', { name: 'pg', exact: true }).click();
   await expect(page.getByText('5432 → 5432/tcp')).toBeVisible();
@@ -49,10 +49,7 @@ test('a container shows what it reaches, and its logs as they come', async ({ pa
   expect(faults).toEqual([]);
 });
 
-test('a shell in a container that is of no service: in the dock by a key, and on its own page', async ({
-  page,
-  faults,
-}) => {
+test('opens a shell in a standalone container, in the dock and on its page', async ({ page, faults }) => {
   await openLive(page, '/containers?q=pg');
   await page
     .locator('tr[data-row]')
@@ -71,10 +68,7 @@ test('a shell in a container that is of no service: in the dock by a key, and on
   expect(faults).toEqual([]);
 });
 
-test('an image is pulled on chosen nodes, and what nobody uses is planned before it goes', async ({
-  page,
-  faults,
-}) => {
+test('pulls an image on selected nodes, and previews a prune before running it', async ({ page, faults }) => {
   await openLive(page, '/images');
   await page.getByRole('button', { name: 'Pull image' }).click();
   const dialog = page.getByRole('dialog');
@@ -98,7 +92,7 @@ test('an image is pulled on chosen nodes, and what nobody uses is planned before
   expect(faults).toEqual([]);
 });
 
-test('an image that only nodes have is told from its namesake, and brought to others from where it is', async ({
+test('distinguishes local images with the same tag, and copies one to other nodes', async ({
   page,
   manager,
   faults,
@@ -127,7 +121,7 @@ test('an image that only nodes have is told from its namesake, and brought to ot
   expect(faults).toEqual([]);
 });
 
-test('a table in a panel begins where the title of the panel does', async ({ page }) => {
+test('a table in a panel is aligned with the panel title', async ({ page }) => {
   await openLive(page, '/network?name=shop_default');
   const title = await page.getByRole('heading', { name: 'Connected services' }).boundingBox();
   const table = page.getByRole('columnheader', { name: 'Service', exact: true });
@@ -135,7 +129,10 @@ test('a table in a panel begins where the title of the panel does', async ({ pag
   expect(first?.x).toBeCloseTo(title?.x ?? 0, 0);
 });
 
-test('a volume is looked into, given a file, and removed by its name', async ({ page, faults }) => {
+test('browses a volume, uploads a file, and removes the volume after name confirmation', async ({
+  page,
+  faults,
+}) => {
   await openLive(page, '/volume?name=old-uploads&node=worker-1');
   await expect(page.getByText('12 MiB')).toBeVisible();
   await page.getByRole('button', { name: 'base' }).click();
@@ -212,7 +209,10 @@ test('recovery restores the volumes of a lost node, and names those without a ba
   expect(faults).toEqual([]);
 });
 
-test('a volume is not shown under the address of its namesake on another node', async ({ page, faults }) => {
+test('does not show a volume under the URL of a same-named volume on another node', async ({
+  page,
+  faults,
+}) => {
   await openLive(page, '/volume?name=old-uploads&node=worker-1');
   await expect(page.getByText('12 MiB')).toBeVisible();
   await page.evaluate(() => {
@@ -223,7 +223,7 @@ test('a volume is not shown under the address of its namesake on another node', 
   expect(faults).toEqual([]);
 });
 
-test('who may only look is told what each thing takes, and what is in volumes stays closed', async ({
+test('a viewer sees the required permission and cannot browse volumes', async ({
   page,
   context,
   manager,
@@ -243,7 +243,7 @@ test('who may only look is told what each thing takes, and what is in volumes st
   await expect(page.getByRole('button', { name: 'Pull image' })).toHaveAttribute('aria-disabled', 'true');
 });
 
-test('a network tells who is on it, by which names, and how it is reached', async ({ page, faults }) => {
+test('a network page shows its services, ports and tasks', async ({ page, faults }) => {
   await openLive(page, '/networks');
   await page.getByRole('link', { name: 'shop_default' }).click();
   await expect(page.getByRole('row', { name: /shop_api/ })).toBeVisible();
@@ -252,10 +252,7 @@ test('a network tells who is on it, by which names, and how it is reached', asyn
   expect(faults).toEqual([]);
 });
 
-test('containers that have joined a network by themselves are named on its page', async ({
-  page,
-  manager,
-}) => {
+test('a network page lists attached standalone containers', async ({ page, manager }) => {
   const { world } = manager;
   const network = world.view.list('network').find(({ spec }) => spec.name === 'shop_default');
   world.changeInBatches((tx) => {
@@ -277,7 +274,7 @@ test('containers that have joined a network by themselves are named on its page'
 test.describe('with a node that is down', () => {
   test.use({ scenario: 'trouble' });
 
-  test('lists name it, and show the others', async ({ page }) => {
+  test('lists report the unreachable node and show the other nodes', async ({ page }) => {
     await openLive(page, '/containers');
     await expect(page.getByText('Could not query 1 node')).toBeVisible();
     await expect(page.getByRole('listitem').filter({ hasText: 'worker-4 is down.' })).toBeVisible();
@@ -285,7 +282,7 @@ test.describe('with a node that is down', () => {
   });
 });
 
-test('before a label goes, it is said which services it drives off; one that none asks for is changed at once', async ({
+test('warns before a label removal that evicts tasks, and applies other label changes directly', async ({
   page,
   manager,
   faults,
@@ -316,7 +313,7 @@ test('before a label goes, it is said which services it drives off; one that non
   expect(faults).toEqual([]);
 });
 
-test('a host is seen to arrive step by step, and others get user data that installs and joins', async ({
+test('shows the progress of a joining node, and generates cloud-init user data', async ({
   page,
   manager,
   faults,

@@ -12,7 +12,7 @@ test.beforeEach(async ({ context, manager }, { title }) => {
   }
 });
 
-test('sign-in leads back to the page that was asked for @signed-out', async ({ page, faults }) => {
+test('sign-in redirects to the requested page @signed-out', async ({ page, faults }) => {
   await page.goto('/service?name=shop_web&tab=tasks');
   await expect(page).toHaveURL(/\/login\?next=/);
   await page.getByLabel('Username').fill('admin');
@@ -25,7 +25,7 @@ test('sign-in leads back to the page that was asked for @signed-out', async ({ p
   expect(faults).toEqual([]);
 });
 
-test('the set-up link makes the administrator, once @signed-out', async ({ page }) => {
+test('the setup link creates the administrator only once @signed-out', async ({ page }) => {
   const fresh = await startFakeManager({
     scenario: 'empty',
     root: join(import.meta.dirname, '../../out'),
@@ -41,10 +41,7 @@ test('the set-up link makes the administrator, once @signed-out', async ({ page 
   await fresh.stop();
 });
 
-test('a service is deployed from an image alone, and comes up where the plan was', async ({
-  page,
-  manager,
-}) => {
+test('deploys a service from an image alone and shows its progress', async ({ page, manager }) => {
   await openLive(page, '/');
   let clicks = 0;
   await page.getByRole('link', { name: 'Deploy service' }).click();
@@ -62,7 +59,7 @@ test('a service is deployed from an image alone, and comes up where the plan was
   });
 });
 
-test('a port that is taken is said next to the ports', async ({ page }) => {
+test('shows a port conflict at the port field', async ({ page }) => {
   await openLive(page, '/deploy');
   await page.getByLabel('Image', { exact: true }).fill('nginx:alpine');
   await page.getByRole('button', { name: 'Publish port' }).click();
@@ -87,7 +84,7 @@ test('scaling changes the replicas and nothing else', async ({ page, manager }) 
   });
 });
 
-test('a new image is planned, rolled out before the eyes, and rolled back', async ({ page, manager }) => {
+test('plans, rolls out and rolls back a new image', async ({ page, manager }) => {
   await openLive(page, '/service?name=shop_api');
   await page.getByRole('button', { name: 'Deploy new image' }).click();
   await page.getByRole('textbox', { name: 'Image' }).fill('registry.example.net/shop/api:2.5.0');
@@ -99,7 +96,7 @@ test('a new image is planned, rolled out before the eyes, and rolled back', asyn
   await expect.poll(() => manager.world.service('shop_api')?.spec.task.container.image).toContain(':2.4.1');
 });
 
-test('what is typed stays while fifty changes a second arrive', async ({ page, manager }) => {
+test('keeps input intact during fifty updates per second', async ({ page, manager }) => {
   await openLive(page, '/deploy');
   const flood = setInterval(() => {
     manager.world.changeInBatches((tx) => {
@@ -147,10 +144,7 @@ test('a draft survives a reload, and can be discarded', async ({ page }) => {
   await expect(page.locator('.cm-content')).not.toContainText('# mine');
 });
 
-test('a stack with an error says so at its line and column, and is deployed once mended', async ({
-  page,
-  manager,
-}) => {
+test('shows a stack error at its line and column, and deploys after the fix', async ({ page, manager }) => {
   await openLive(page, '/stacks/new');
   await page.getByLabel('Stack name').fill('blog');
   await page.locator('.cm-content').click();
@@ -169,10 +163,7 @@ test('a stack with an error says so at its line and column, and is deployed once
   await expect(page.getByText('Healthy').first()).toBeVisible();
 });
 
-test('what was changed by hand is told beside the text, and an earlier revision is gone back to', async ({
-  page,
-  manager,
-}) => {
+test('shows and resets stack drift, and rolls back to an earlier revision', async ({ page, manager }) => {
   const params = { stack: 'shop' };
   const { source } = await manager.admin.call('getStackSource', { params });
   await manager.admin.call('deployStack', {
@@ -213,7 +204,10 @@ test('what was changed by hand is told beside the text, and an earlier revision 
   await expect(page.getByRole('button', { name: 'Roll back to revision 3' })).toBeVisible();
 });
 
-test('a compose file brings its overrides, values and files along', async ({ page, manager }) => {
+test('deploys a compose file with its override, variables and referenced files', async ({
+  page,
+  manager,
+}) => {
   await openLive(page, '/stacks/new');
   const chooser = page.waitForEvent('filechooser');
   await page.getByRole('button', { name: 'Open files' }).click();
@@ -238,7 +232,7 @@ test('a compose file brings its overrides, values and files along', async ({ pag
   });
 });
 
-test('when the manager drops the socket, the page goes on where it was', async ({ page, manager }) => {
+test('resumes live updates after the manager drops the socket', async ({ page, manager }) => {
   await openLive(page, '/services');
   manager.dropSockets();
   await expect(page.getByText('shop_web')).toBeVisible();
@@ -250,7 +244,7 @@ test('when the manager drops the socket, the page goes on where it was', async (
   await expect(page.getByRole('link', { name: 'late' })).toBeVisible();
 });
 
-test('without quorum nothing can be changed, and each control says why', async ({ page, manager }) => {
+test('disables changes without quorum and explains why', async ({ page, manager }) => {
   await openLive(page, '/service?name=shop_web');
   manager.world.loseQuorum();
   await expect(page.getByRole('alert').filter({ hasText: 'lost quorum' })).toBeVisible();
@@ -260,7 +254,10 @@ test('without quorum nothing can be changed, and each control says why', async (
   await expect(page.getByRole('tooltip')).toContainText('lost quorum');
 });
 
-test('without the history database the audit says so and the rest works', async ({ page, manager }) => {
+test('the audit page reports an unavailable history database, and other pages work', async ({
+  page,
+  manager,
+}) => {
   manager.history.isDown = true;
   await openLive(page, '/audit');
   await expect(page.getByText('The history database is unavailable.', { exact: true })).toBeVisible();
@@ -268,7 +265,7 @@ test('without the history database the audit says so and the rest works', async 
   await expect(page.getByRole('link', { name: 'shop_web' })).toBeVisible();
 });
 
-test('a session that ends asks for the password in place and loses nothing', async ({
+test('prompts for the password after session expiry and retries the request', async ({
   page,
   context,
   manager,
@@ -283,7 +280,7 @@ test('a session that ends asks for the password in place and loses nothing', asy
   await expect.poll(() => manager.world.service('nginx')?.spec.name).toBe('nginx');
 });
 
-test('a service removed while it is open stays as it was, and says that it is gone', async ({
+test('shows the last state of a service that is removed while its page is open', async ({
   page,
   manager,
 }) => {
@@ -293,7 +290,7 @@ test('a service removed while it is open stays as it was, and says that it is go
   await expect(page.getByRole('heading', { name: 'mailer' })).toBeVisible();
 });
 
-test('logs of all tasks arrive, are labelled, filtered and followed', async ({ page, manager }) => {
+test('labels, filters and follows the logs of all tasks', async ({ page, manager }) => {
   await openLive(page, '/service?name=shop_web&tab=logs');
   const log = page.getByRole('log');
   await expect(log).toContainText('web.1');
@@ -316,7 +313,7 @@ test('logs of all tasks arrive, are labelled, filtered and followed', async ({ p
     .toBeLessThan(60);
 });
 
-test('the language and the theme change at once and are kept', async ({ page }) => {
+test('applies language and theme immediately and persists them', async ({ page }) => {
   await openLive(page, '/me');
   await page.getByLabel('Language').selectOption('fr');
   await expect(page.getByRole('heading', { name: 'Paramètres' })).toBeVisible();
@@ -328,7 +325,7 @@ test('the language and the theme change at once and are kept', async ({ page }) 
   await expect(page.locator('html')).toHaveAttribute('data-theme', 'light');
 });
 
-test('the keyboard reaches the lists and their verbs', async ({ page }) => {
+test('navigates lists, rows and tabs by keyboard', async ({ page }) => {
   await openLive(page, '/');
   await page.keyboard.press('g');
   await page.keyboard.press('s');
@@ -349,10 +346,7 @@ test('the keyboard reaches the lists and their verbs', async ({ page }) => {
   await expect(page.getByRole('searchbox')).toBeFocused();
 });
 
-test('two people edit one service: nothing is overwritten, and both changes arrive', async ({
-  page,
-  manager,
-}) => {
+test('merges concurrent edits of a service without losing either', async ({ page, manager }) => {
   await openLive(page, '/deploy?service=mailer');
   await page.getByLabel('Environment').fill('TZ=UTC');
   const mailer = manager.world.service('mailer');
@@ -384,13 +378,10 @@ test('two people edit one service: nothing is overwritten, and both changes arri
   });
 });
 
-test.describe('in trouble', () => {
+test.describe('with failing services', () => {
   test.use({ scenario: 'trouble' });
 
-  test('what happened says to what: a node by its name, a rollout with its service', async ({
-    page,
-    manager,
-  }) => {
+  test('events name their node or service', async ({ page, manager }) => {
     await openLive(page, '/events?q=worker-4');
     await expect(page.getByText('Node worker-4 is down.').first()).toBeVisible();
     await manager.admin.call('patchService', {
@@ -401,9 +392,7 @@ test.describe('in trouble', () => {
     await expect(page.getByText('Update of clock completed.').first()).toBeVisible();
   });
 
-  test('what fails again and again is one line that opens, and services and nodes have their own story', async ({
-    page,
-  }) => {
+  test('groups repeated events, and shows events per service and node', async ({ page }) => {
     await openLive(page, '/events');
     const line = page
       .getByRole('listitem')
@@ -421,7 +410,7 @@ test.describe('in trouble', () => {
     await expect(page.getByText('Node worker-4 is down.').first()).toBeVisible();
   });
 
-  test('a program that ends well again and again is a crash loop, and Explain shows its last lines', async ({
+  test('repeated exits with code 0 are a crash loop, and Explain shows the last log lines', async ({
     page,
   }) => {
     await openLive(page, '/');
@@ -439,7 +428,7 @@ test.describe('in trouble', () => {
   });
 });
 
-test('the palette goes anywhere by a few letters', async ({ page }) => {
+test('the command palette navigates by fuzzy search', async ({ page }) => {
   await openLive(page, '/');
   await page.keyboard.press('Control+k');
   await page.getByRole('combobox').fill('logs shop_w');
@@ -449,7 +438,9 @@ test('the palette goes anywhere by a few letters', async ({ page }) => {
   await expect(page.locator('main h1')).toBeFocused();
 });
 
-test('what is typed before the palette is there goes into it, and acts on nothing else', async ({ page }) => {
+test('input typed before the palette loads goes to the palette and triggers no shortcut', async ({
+  page,
+}) => {
   await page.route('**/*.js', async (route) => {
     await new Promise((resolve) => setTimeout(resolve, 100));
     await route.continue();
@@ -464,7 +455,7 @@ test('what is typed before the palette is there goes into it, and acts on nothin
   await expect(page.getByRole('dialog')).toHaveCount(1);
 });
 
-test('a key lists the keys of the page, and others open what has happened', async ({ page }) => {
+test('shortcuts open the shortcut help and the activity feed', async ({ page }) => {
   await openLive(page, '/secrets');
   const row = page.locator('tr[data-row]').first();
   await row.focus();
@@ -478,7 +469,7 @@ test('a key lists the keys of the page, and others open what has happened', asyn
   await expect(page.getByRole('dialog', { name: 'Activity' })).toBeVisible();
 });
 
-test('the palette acts on the service of the page, by the same plan as the mouse', async ({ page }) => {
+test('the palette offers actions on the current service and opens their dialogs', async ({ page }) => {
   await openLive(page, '/service?name=shop_worker');
   await page.keyboard.press('Control+k');
   const options = page.getByRole('option');
@@ -491,7 +482,7 @@ test('the palette acts on the service of the page, by the same plan as the mouse
   await expect(dialog.getByRole('button', { name: 'Restart' })).toBeVisible();
 });
 
-test('the palette gives the focus back to the row it came from', async ({ page }) => {
+test('the palette returns the focus to the previous row', async ({ page }) => {
   await openLive(page, '/services');
   const row = page.locator('tr[data-row]').first();
   await row.focus();
@@ -501,7 +492,7 @@ test('the palette gives the focus back to the row it came from', async ({ page }
   await expect(row).toBeFocused();
 });
 
-test('a menu opens with the first key or click, and gives the focus back', async ({ page, faults }) => {
+test('a menu opens on the first key press or click, and returns the focus', async ({ page, faults }) => {
   await openLive(page, '/service?name=shop_web');
   const button = page.getByRole('button', { name: 'Actions for shop_web' });
   await button.press('Enter');
@@ -515,7 +506,7 @@ test('a menu opens with the first key or click, and gives the focus back', async
   expect(faults).toEqual([]);
 });
 
-test('a tip shows for who comes by keyboard, and Escape dismisses it', async ({ page, faults }) => {
+test('a tooltip appears on keyboard focus, and Escape dismisses it', async ({ page, faults }) => {
   await openLive(page, '/service?name=shop_web');
   const button = page.getByRole('button', { name: 'Actions for shop_web' });
   await button.focus();
@@ -527,7 +518,7 @@ test('a tip shows for who comes by keyboard, and Escape dismisses it', async ({ 
   expect(faults).toEqual([]);
 });
 
-test('in a narrow window the navigation is a rail whose icons tell their names', async ({ page }) => {
+test('in a narrow window the sidebar collapses to icons with tooltips', async ({ page }) => {
   await page.setViewportSize({ width: 1100, height: 800 });
   await openLive(page, '/');
   const link = page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name: 'Map' });
@@ -536,7 +527,7 @@ test('in a narrow window the navigation is a rail whose icons tell their names',
   await expect(page.getByRole('tooltip')).toHaveText('Map');
 });
 
-test('nothing is fetched from elsewhere', async ({ page, manager }) => {
+test('sends no requests to other origins', async ({ page, manager }) => {
   const origins = new Set<string>();
   page.on('request', (request) => origins.add(new URL(request.url()).origin));
   await openLive(page, '/stacks/new');
@@ -544,7 +535,7 @@ test('nothing is fetched from elsewhere', async ({ page, manager }) => {
   expect([...origins].filter((origin) => !origin.startsWith('data'))).toEqual([manager.url]);
 });
 
-test('the editor proposes keys and values, and mends a mistyped key', async ({ page }) => {
+test('the editor completes keys and fixes a misspelled key', async ({ page }) => {
   await openLive(page, '/stacks/new');
   await page.getByLabel('Stack name').fill('blog');
   await page.locator('.cm-content').click();
@@ -561,7 +552,7 @@ test('the editor proposes keys and values, and mends a mistyped key', async ({ p
   await expect(page.locator('.cm-content')).not.toContainText('comand: x');
 });
 
-test('a template is chosen, answered and deployed, with secrets of its own', async ({ page, manager }) => {
+test('deploys a template after its required parameters are filled in', async ({ page, manager }) => {
   await openLive(page, '/stacks/new?way=template');
   await page.getByRole('link', { name: 'Select Gitea' }).click();
   const question = page.getByLabel('Public hostname or IP address');

@@ -4,7 +4,7 @@ test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
 });
 
-test('chips write the filter of a list, show what is typed into it, and count what is there', async ({
+test('filter chips edit the filter text, reflect it, and show live counts', async ({
   page,
   manager,
   faults,
@@ -45,10 +45,7 @@ test('chips write the filter of a list, show what is typed into it, and count wh
   expect(faults).toEqual([]);
 });
 
-test('the filter suggests keys and names to those who ask, and leaves others alone', async ({
-  page,
-  faults,
-}) => {
+test('the filter suggests keys and values without taking over Tab or Escape', async ({ page, faults }) => {
   await openLive(page, '/services');
   const filter = page.getByRole('searchbox');
   const options = page.getByRole('option');
@@ -85,7 +82,7 @@ test('the filter suggests keys and names to those who ask, and leaves others alo
   expect(faults).toEqual([]);
 });
 
-test('on a phone the chips are one row, beside the count', async ({ page }) => {
+test('the chips fit in one row on a phone', async ({ page }) => {
   await page.setViewportSize({ width: 390, height: 860 });
   await openLive(page, '/containers');
   const chips = page.getByRole('group', { name: /^(State|Kind|Node)$/ }).getByRole('button');

@@ -93,7 +93,7 @@ test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
 });
 
-test('the list of services draws the rows again whose tasks changed', async ({ page, manager }) => {
+test('the service list rerenders only the rows whose tasks changed', async ({ page, manager }) => {
   const socket = await openCounted(page, '/services');
   await expect(page.locator('tr[data-row]')).toHaveCount(100);
   const some = new Set(
@@ -111,7 +111,7 @@ test('the list of services draws the rows again whose tasks changed', async ({ p
   );
 });
 
-test('the map draws the nodes again whose tasks changed', async ({ page, manager }) => {
+test('the map rerenders only the nodes whose tasks changed', async ({ page, manager }) => {
   const socket = await openCounted(page, '/map');
   await expect(page.locator('a[data-task]')).toHaveCount(1_000);
   const nodes = manager.world.view.list('node');
@@ -126,10 +126,7 @@ test('the map draws the nodes again whose tasks changed', async ({ page, manager
   );
 });
 
-test('the page of a service is drawn again for its own tasks, and for no others', async ({
-  page,
-  manager,
-}) => {
+test('a service page rerenders only for its own tasks', async ({ page, manager }) => {
   const [service] = manager.world.view.list('service');
   const socket = await openCounted(page, `/service?name=${service?.spec.name ?? ''}`);
   await expect(page.getByText('Tasks by slot')).toBeVisible();
@@ -147,7 +144,7 @@ test('the page of a service is drawn again for its own tasks, and for no others'
 test.describe('with 1,200 services and 4,000 tasks', () => {
   test.use({ scenario: 'crowd' });
 
-  test('the map draws the tiles that the page is scrolled to', async ({ page, faults }) => {
+  test('the map renders only the tiles near the viewport', async ({ page, faults }) => {
     const sent: number[] = [];
     page.on('websocket', (socket) => {
       socket.on('framereceived', ({ payload }) => sent.push(payload.length));
@@ -175,7 +172,7 @@ test.describe('with 1,200 services and 4,000 tasks', () => {
     expect(faults).toEqual([]);
   });
 
-  test('a change of one task draws one row of the services and of the stacks', async ({ page, manager }) => {
+  test('a task change rerenders one row of the service and stack lists', async ({ page, manager }) => {
     const [first] = manager.world.view.list('service');
     const name = first?.spec.name ?? '';
     for (const [path, row] of [
@@ -193,7 +190,7 @@ test.describe('with 1,200 services and 4,000 tasks', () => {
     }
   });
 
-  test('a phone gets the first cards, and more as it is scrolled', async ({ page }) => {
+  test('a phone renders the first cards, and more on scroll', async ({ page }) => {
     await page.setViewportSize({ width: 390, height: 860 });
     await openLive(page, '/services');
     const cards = page.getByRole('list', { name: 'Services' }).locator('> li');

@@ -6,7 +6,7 @@ test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
 });
 
-test('logs of several services are one stream, and the address tells the whole view', async ({ page }) => {
+test('merges the logs of several services and keeps the view in the URL', async ({ page }) => {
   await openLive(page, '/services');
   // A focused row has its own `l` shortcut, which must not intercept `g l`.
   await page.locator('tr[data-row]').first().focus();
@@ -36,7 +36,7 @@ test('logs of several services are one stream, and the address tells the whole v
   await expect(log).not.toContainText('clock.1');
 });
 
-test('a part of the time is keyed or dragged out of the histogram, kept, and downloaded', async ({
+test('selects a time range in the histogram by keyboard or drag, persists it, and downloads it', async ({
   page,
 }) => {
   await openLive(page, '/logs?services=shop_web&last=1h');
@@ -84,7 +84,7 @@ test('a part of the time is keyed or dragged out of the histogram, kept, and dow
   await expect(page.getByText('The start must be before the end.')).toBeVisible();
 });
 
-test('names that come later join the lines that are here; what is gone is not asked for again', async ({
+test('adds services that are created later, and does not request removed ones again', async ({
   page,
   manager,
 }) => {
@@ -107,7 +107,7 @@ test('names that come later join the lines that are here; what is gone is not as
   await expect(log).toContainText('late.1');
 });
 
-test('pinned logs take in what comes later as those of their page do', async ({ page, manager }) => {
+test('pinned logs also add services that are created later', async ({ page, manager }) => {
   await openLive(page, '/logs?services=clock,late&q=GET');
   await page.getByRole('button', { name: 'Pin to dock' }).click();
   await page.getByRole('link', { name: 'Overview' }).first().click();
@@ -122,10 +122,10 @@ test('pinned logs take in what comes later as those of their page do', async ({ 
   await expect(dock.getByRole('log')).toContainText('late.1');
 });
 
-test.describe('far from Greenwich', () => {
+test.describe('in a time zone other than UTC', () => {
   test.use({ timezoneId: 'Asia/Kathmandu' });
 
-  test('who chose UTC reads lines, histogram and fields in it, with their day', async ({ page }) => {
+  test('with the UTC preference, lines and fields show UTC times with the date', async ({ page }) => {
     await openLive(page, '/me');
     await page.getByLabel('Time format', { exact: true }).selectOption('utc');
     // Time fields omit zero seconds.

@@ -9,10 +9,10 @@ test.beforeEach(async ({ context, manager }) => {
 
 const tileOf = (page: Page, name: string) => page.locator(`a[data-task][aria-label^="${name},"]`);
 
-test.describe('in trouble', () => {
+test.describe('with failing services', () => {
   test.use({ scenario: 'trouble' });
 
-  test('the map says what is broken, where, and what has no place and why', async ({ page }) => {
+  test('the map shows a down node and unscheduled tasks with their reason', async ({ page }) => {
     await openLive(page, '/');
     await page.locator('h1').focus();
     await page.keyboard.press('g');
@@ -29,15 +29,13 @@ test.describe('in trouble', () => {
     );
   });
 
-  test('the next attempt of a crash loop is no good news on the page of its service either', async ({
-    page,
-  }) => {
+  test('the service page shows the next attempt of a crash loop as failing', async ({ page }) => {
     await openLive(page, '/service?name=tick');
     const attempt = page.getByText(/^(?:Waiting to start|Restarted)$/).first();
     await expect(attempt).toHaveClass(/text-bad/);
   });
 
-  test('a lost node has no figures of use, not those of what it has', async ({ page }) => {
+  test('a down node shows neither usage nor capacity', async ({ page }) => {
     await openLive(page, '/nodes');
     const row = page.getByRole('row', { name: /worker-4/ }).first();
     await expect(row).toContainText('Down');
@@ -46,7 +44,7 @@ test.describe('in trouble', () => {
   });
 });
 
-test('a tile says what it is, shows its siblings, and opens; keys do the same', async ({ page }) => {
+test('a tile shows details, highlights its siblings, and opens by keyboard', async ({ page }) => {
   await openLive(page, '/map');
   const tile = tileOf(page, 'shop_web.1');
   await tile.hover();
@@ -79,7 +77,7 @@ test('a tile says what it is, shows its siblings, and opens; keys do the same', 
   await expect(page).toHaveURL(/\/task\?id=/);
 });
 
-test('what a tile is stands at the foot of the window, however few there are', async ({ page }) => {
+test('the detail line stays at the bottom of a tall window', async ({ page }) => {
   await page.setViewportSize({ width: 1440, height: 1_600 });
   await openLive(page, '/map');
   const footOf = async (place: Locator) => {
@@ -91,7 +89,7 @@ test('what a tile is stands at the foot of the window, however few there are', a
   expect((await footOf(page.locator('main'))) - (await footOf(line))).toBeLessThan(20);
 });
 
-test('the same in a table', async ({ page }) => {
+test('shows the filtered tasks as a table', async ({ page }) => {
   await openLive(page, '/map?q=shop_cache');
   await page.getByRole('button', { name: 'Table' }).click();
   await expect(page.locator('tr[data-row]')).toHaveCount(1);
@@ -117,7 +115,7 @@ test.describe('with a thousand tasks', () => {
     return tasks.map(({ id }) => id);
   }
 
-  test('a change draws the tiles again that look different, and no others', async ({ page, manager }) => {
+  test('a change updates only the affected tiles', async ({ page, manager }) => {
     await openLive(page, '/map');
     await expect(page.locator('[data-node]')).toHaveCount(50);
     await expect(page.locator('a[data-task]')).toHaveCount(1_000);

@@ -8,10 +8,7 @@ test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
 });
 
-test('what a service used is shown as lines, as a table and as a file, over the time that is asked for', async ({
-  page,
-  faults,
-}) => {
+test('shows service usage as a chart, a table and CSV for each time range', async ({ page, faults }) => {
   await openLive(page, '/service?name=importer&tab=metrics');
   const cpu = page.getByRole('figure', { name: /^CPU usage\. CPU usage: average .* peak/ });
   await expect(cpu).toBeVisible();
@@ -34,7 +31,7 @@ test('what a service used is shown as lines, as a table and as a file, over the 
   expect(faults).toEqual([]);
 });
 
-test('a mark leads to the task that ran out of memory', async ({ page }) => {
+test('an annotation links to the task that ran out of memory', async ({ page }) => {
   await openLive(page, '/service?name=importer&tab=metrics');
   await page
     .getByRole('link', { name: /importer\.\d: Out of memory/ })
@@ -44,7 +41,7 @@ test('a mark leads to the task that ran out of memory', async ({ page }) => {
   await expect(page.getByText(/Out of memory/).first()).toBeVisible();
 });
 
-test('a service that reserves too much is offered less, filled into its form', async ({ page, manager }) => {
+test('recommends lower reservations and prefills the form', async ({ page, manager }) => {
   await openLive(page, '/service?name=importer&tab=metrics');
   await expect(page.getByText('Reservations differ significantly from usage')).toBeVisible();
   await page.getByRole('link', { name: 'Use in form' }).click();
@@ -54,7 +51,7 @@ test('a service that reserves too much is offered less, filled into its form', a
   expect(manager.world.service('importer')?.spec.task.resources?.reservations?.nanoCpus).toBe(1e9);
 });
 
-test('the lines of a chart are not drawn anew because a node changed', async ({ page, manager }) => {
+test('a node change does not recreate the chart canvas', async ({ page, manager }) => {
   await openLive(page, '/node?name=manager-1&tab=metrics');
   const lines = page.locator('canvas').first();
   const before = await lines.elementHandle();

@@ -4,7 +4,7 @@ test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
 });
 
-test('services that wait for a new value keep its dialog open', async ({ page, manager }) => {
+test('the rotation dialog stays open while services are pending', async ({ page, manager }) => {
   const { item } = await manager.admin.call('createSecret', { body: { name: 'shared', data: btoa('old') } });
   const file = { name: 'shared', uid: '0', gid: '0', mode: 0o444 };
   const secrets = [{ secretId: item.id, secretName: 'shared', file }];
@@ -32,10 +32,7 @@ test('services that wait for a new value keep its dialog open', async ({ page, m
   await expect(dialog).toBeHidden();
 });
 
-test('a config that is unchanged, or was never seen, does not restart its services', async ({
-  page,
-  manager,
-}) => {
+test('cannot save a config rotation with an unchanged or binary value', async ({ page, manager }) => {
   await manager.admin.call('createConfig', { body: { name: 'blob', data: btoa('\u00ff\u00fe') } });
   await openLive(page, '/configs');
   await page.getByRole('button', { name: 'Rotate infra_prometheus_yml' }).click();
@@ -52,7 +49,7 @@ test('a config that is unchanged, or was never seen, does not restart its servic
   await expect(store).toHaveAttribute('aria-disabled', 'true');
 });
 
-test('a file that was taken out again can be chosen once more', async ({ page }) => {
+test('a removed file can be picked again', async ({ page }) => {
   const key = { name: 'server.key', mimeType: 'text/plain', buffer: Buffer.from('key') };
   await openLive(page, '/secrets');
   await page.getByRole('button', { name: 'Create secret' }).click();
@@ -68,10 +65,7 @@ test('a file that was taken out again can be chosen once more', async ({ page })
   await expect(dialog.getByText('server.key')).toBeVisible();
 });
 
-test('the difference of two versions of a config never stands under the names of others', async ({
-  page,
-  manager,
-}) => {
+test('never shows a stale config diff for a newly selected version', async ({ page, manager }) => {
   const name = 'rules';
   await manager.admin.call('createConfig', { body: { name, data: btoa('first: 1\n') } });
   await manager.admin.call('rotateConfig', { params: { config: name }, body: { data: btoa('second: 2\n') } });

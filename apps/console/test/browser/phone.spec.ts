@@ -9,10 +9,7 @@ test.beforeEach(async ({ context, manager, page }) => {
   await signIn(context, manager);
 });
 
-test('the bar at the bottom has logs and activity, and marks More for the pages behind it', async ({
-  page,
-  faults,
-}) => {
+test('the bottom bar has logs and activity, and highlights More for its pages', async ({ page, faults }) => {
   await openLive(page, '/');
   const bar = page.getByRole('navigation', { name: 'Main navigation' });
   await expect(bar.getByRole('link')).toHaveText([/^Overview/, /^Services/, /^Logs/]);
@@ -31,7 +28,7 @@ test('the bar at the bottom has logs and activity, and marks More for the pages 
   expect(faults).toEqual([]);
 });
 
-test('the size of an image and the number of its nodes stand on one line', async ({ page }) => {
+test("an image's size and node count are on one line", async ({ page }) => {
   await openLive(page, '/images');
   const image = page.getByRole('listitem').filter({ hasText: 'busybox:1.37' });
   const middles = await Promise.all(
@@ -44,9 +41,7 @@ test('the size of an image and the number of its nodes stand on one line', async
   expect(Math.abs((middles[0] ?? 0) - (middles[1] ?? 0))).toBeLessThan(4);
 });
 
-test('the console can be put on the home screen, and pulling a list down does not reload it', async ({
-  page,
-}) => {
+test('has a web app manifest and disables pull-to-refresh', async ({ page }) => {
   await openLive(page, '/services');
   const address = await page.locator('link[rel=manifest]').getAttribute('href');
   const answer = await page.request.get(address ?? '');
@@ -59,7 +54,7 @@ test('the console can be put on the home screen, and pulling a list down does no
   await expect(page.locator('html')).toHaveCSS('overscroll-behavior-y', 'none');
 });
 
-test('secrets, configs and networks can be removed, and a config read', async ({ page, manager }) => {
+test('removes secrets, configs and networks, and shows a config', async ({ page, manager }) => {
   const admin = manager.admin;
   await admin.call('createSecret', { body: { name: 'spare_key', data: btoa('key') } });
   await admin.call('createConfig', { body: { name: 'spare_conf', data: btoa('listen 80;') } });

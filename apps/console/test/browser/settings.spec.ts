@@ -17,10 +17,14 @@ test.afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-test.describe('an image that needs a login', () => {
+test.describe('an image that requires credentials', () => {
   test.use({ scenario: 'trouble' });
 
-  test('leads to the dialog for its registry, and runs after it', async ({ page, manager, faults }) => {
+  test('links to the dialog for its registry, and runs after credentials are saved', async ({
+    page,
+    manager,
+    faults,
+  }) => {
     await openLive(page, '/service?name=ledger');
     await page.getByRole('link', { name: 'Credentials for registry.example.org' }).click();
     const dialog = page.getByRole('dialog');
@@ -50,7 +54,7 @@ test.describe('an image that needs a login', () => {
 test.describe('backups', () => {
   test.use({ scenario: 'empty' });
 
-  test('are scheduled, made, checked and switched off', async ({ page, faults }) => {
+  test('can be scheduled, created, verified and disabled', async ({ page, faults }) => {
     await openLive(page, '/settings/backups');
     await page.getByRole('button', { name: 'Set schedule' }).click();
     const dialog = page.getByRole('dialog');
@@ -78,7 +82,7 @@ test.describe('backups', () => {
   });
 });
 
-test('the cluster is upgraded: what would happen, a node that fails, resumed to the end', async ({
+test('previews an upgrade, stops at a failed node, and resumes to completion', async ({
   page,
   manager,
   faults,
@@ -109,11 +113,7 @@ test('the cluster is upgraded: what would happen, a node that fails, resumed to 
   expect(faults).toEqual([]);
 });
 
-test('who may only look sees all of it, and no button that could fail', async ({
-  page,
-  context,
-  manager,
-}) => {
+test('a viewer sees all settings, with every action disabled', async ({ page, context, manager }) => {
   await manager.admin.call('createUser', { body: { name: 'eve', role: 'viewer', password: PASSWORD } });
   await context.clearCookies();
   await context.request.post(`${manager.url}/api/v1/session`, {
@@ -137,10 +137,7 @@ test('who may only look sees all of it, and no button that could fail', async ({
   }
 });
 
-test('pages show what is really used, and only reservations where nobody has measured', async ({
-  page,
-  manager,
-}) => {
+test('shows measured usage, and only reservations without measurements', async ({ page, manager }) => {
   await openLive(page, '/node?name=manager-1');
   await expect(page.getByText('CPU usage')).toBeVisible();
   await expect(page.getByText(/ of 200 GiB/)).toBeVisible();

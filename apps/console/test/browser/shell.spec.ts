@@ -20,7 +20,7 @@ function runningTask(manager: FakeManager, service: string) {
 
 const screenOf = (page: Page) => page.locator('[data-terminal] .xterm-rows');
 
-test('a shell in a task: from its row by a key, typed into, resized, ended, started again', async ({
+test('opens a task shell with a shortcut, then types, resizes, exits and restarts', async ({
   page,
   faults,
 }) => {
@@ -53,10 +53,7 @@ test('a shell in a task: from its row by a key, typed into, resized, ended, star
   expect(faults).toEqual([]);
 });
 
-test('several pasted lines are asked about first; a program the image lacks says so', async ({
-  page,
-  manager,
-}) => {
+test('confirms a multi-line paste, and reports a missing executable', async ({ page, manager }) => {
   const task = runningTask(manager, 'shop_web');
   await openLive(page, `/task?id=${task.id}&tab=shell`);
   await expect(page.getByRole('status').filter({ hasText: 'Connected on' })).toBeVisible();
@@ -77,7 +74,7 @@ test('several pasted lines are asked about first; a program the image lacks says
   await expect(page.getByText('executable file not found in $PATH')).toBeVisible();
 });
 
-test('a key opens a shell in a task of the service whose row has the focus', async ({ page }) => {
+test('a shortcut opens a shell in a task of the focused service', async ({ page }) => {
   await openLive(page, '/services');
   await page.locator('tr[data-row]', { hasText: 'shop_worker' }).focus();
   await page.keyboard.press('x');
@@ -85,9 +82,7 @@ test('a key opens a shell in a task of the service whose row has the focus', asy
   await expect(dock.getByRole('tab', { name: /^shop_worker\.\d+@/ })).toBeVisible();
 });
 
-test('what is typed before the terminal is there goes to the shell, and acts on nothing else', async ({
-  page,
-}) => {
+test('input typed before the terminal loads goes to the shell and triggers no shortcut', async ({ page }) => {
   const letTerminalCome = await holdScript(page, 'xterm-rows');
   await openLive(page, '/service?name=shop_web&tab=tasks');
   await page.locator('tr[data-row]').first().focus();
@@ -99,7 +94,7 @@ test('what is typed before the terminal is there goes to the shell, and acts on 
   await expect(screenOf(page)).toContainText('restart: not found');
 });
 
-test('a key that comes in the moment when the dock appears is kept too', async ({ page }) => {
+test('keeps a key that is pressed at the instant the dock appears', async ({ page }) => {
   const letTerminalCome = await holdScript(page, 'xterm-rows');
   await openLive(page, '/service?name=shop_web&tab=tasks');
   await page.locator('tr[data-row]').first().focus();
@@ -111,7 +106,7 @@ test('a key that comes in the moment when the dock appears is kept too', async (
   await expect(screenOf(page)).toContainText('sh: quit: not found');
 });
 
-test('the same key opens a shell from the page of a task', async ({ page, manager }) => {
+test('the shortcut also opens a shell from a task page', async ({ page, manager }) => {
   await openLive(page, `/task?id=${runningTask(manager, 'shop_cache').id}`);
   await page.getByText('Attempts in this slot').waitFor();
   await page.keyboard.press('x');
@@ -119,7 +114,7 @@ test('the same key opens a shell from the page of a task', async ({ page, manage
   await expect(dock.getByRole('tab', { name: /^shop_cache\.1@/ })).toBeVisible();
 });
 
-test('a shell in the dock stays over pages, a lost connection and a reload', async ({ page, manager }) => {
+test('a docked shell survives navigation, a lost connection and a reload', async ({ page, manager }) => {
   await openLive(page, '/service?name=shop_web&tab=tasks');
   await page.locator('tr[data-row]').first().focus();
   await page.keyboard.press('x');
@@ -142,9 +137,7 @@ test('a shell in the dock stays over pages, a lost connection and a reload', asy
   await expect(screenOf(page)).toContainText('sh: before: not found');
 });
 
-test('the dock by keyboard: hidden and shown, resized, a tab renamed, and closed after a question', async ({
-  page,
-}) => {
+test('toggles and resizes the dock, renames a tab, and closes it after confirmation', async ({ page }) => {
   await openLive(page, '/service?name=shop_web&tab=tasks');
   const row = page.locator('tr[data-row]').first();
   await row.focus();
@@ -180,7 +173,7 @@ test('the dock by keyboard: hidden and shown, resized, a tab renamed, and closed
   await expect(row).toBeFocused();
 });
 
-test('what can be taken back is offered above the dock, not over it', async ({ page }) => {
+test('the undo bar does not overlap the dock', async ({ page }) => {
   await openLive(page, '/services');
   await page.keyboard.press('Control+Backquote');
   const dock = page.getByRole('region', { name: 'Dock' });
@@ -196,7 +189,7 @@ test('what can be taken back is offered above the dock, not over it', async ({ p
   expect(y + height).toBeLessThanOrEqual((await dock.boundingBox())?.y ?? 0);
 });
 
-test('a shell that has ended stays so after a reload, until it is started again', async ({ page }) => {
+test('an ended shell stays ended after a reload until it is restarted', async ({ page }) => {
   await openLive(page, '/service?name=shop_web&tab=tasks');
   await page.locator('tr[data-row]').first().focus();
   await page.keyboard.press('x');
@@ -218,7 +211,7 @@ test('a shell that has ended stays so after a reload, until it is started again'
   await expect(dock.getByRole('status').filter({ hasText: 'Connected on' })).toBeVisible();
 });
 
-test('a log is pinned to the dock, and a shell of the task page moves there', async ({ page, manager }) => {
+test('pins logs to the dock, and moves a shell there from the task page', async ({ page, manager }) => {
   const task = runningTask(manager, 'shop_web');
   await openLive(page, `/task?id=${task.id}&tab=logs`);
   await page.getByRole('button', { name: 'Pin to dock' }).click();
@@ -230,10 +223,7 @@ test('a log is pinned to the dock, and a shell of the task page moves there', as
   await expect(dock.getByRole('tab')).toHaveCount(2);
 });
 
-test('a full dock says so, and the shell that was to move there stays on its page', async ({
-  page,
-  manager,
-}) => {
+test('a full dock reports its limit, and the shell stays on its page', async ({ page, manager }) => {
   const task = runningTask(manager, 'shop_web');
   await page.addInitScript((taskId) => {
     const tabs = Array.from({ length: 12 }, (_, at) => ({
@@ -260,7 +250,7 @@ test('a full dock says so, and the shell that was to move there stays on its pag
   await expect(dock.getByRole('status').filter({ hasText: 'Reconnected on' })).toBeVisible();
 });
 
-test('an image without a shell asks for a command', async ({ page, manager }) => {
+test('prompts for a command if the image has no shell', async ({ page, manager }) => {
   const task = runningTask(manager, 'shop_web');
   manager.shells.shellless = task.id;
   await openLive(page, `/task?id=${task.id}&tab=shell`);
@@ -270,14 +260,14 @@ test('an image without a shell asks for a command', async ({ page, manager }) =>
   await expect(page.getByRole('status').filter({ hasText: 'Connected on' })).toBeVisible();
 });
 
-test('a task that ended has no shell, and says so', async ({ page, manager }) => {
+test('explains that an ended task has no shell', async ({ page, manager }) => {
   const task = runningTask(manager, 'shop_cache');
   manager.world.changeInBatches((tx) => tx.setTaskStatus(task.id, { ...task.status, state: 'failed' }));
   await openLive(page, `/task?id=${task.id}&tab=shell`);
   await expect(page.getByRole('heading', { name: 'A shell requires a running task' })).toBeVisible();
 });
 
-test('a service goes back to any version, after its plan', async ({ page, manager }) => {
+test('rolls a service back to any revision after showing the plan', async ({ page, manager }) => {
   const service = manager.world.service('shop_worker');
   if (service === undefined) {
     throw new Error('no shop_worker');
@@ -302,7 +292,7 @@ test('a service goes back to any version, after its plan', async ({ page, manage
   await expect(page.getByText('Could not load revisions')).toBeVisible();
 });
 
-test('a drain says first what moves and what is down meanwhile', async ({ page, manager }) => {
+test('the drain dialog previews which tasks move and which have downtime', async ({ page, manager }) => {
   const task = runningTask(manager, 'shop_cache');
   const node = manager.world.view.list('node').find(({ id }) => id === task.nodeId);
   await openLive(page, `/node?name=${node?.description?.hostname ?? ''}`);

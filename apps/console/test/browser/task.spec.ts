@@ -4,7 +4,7 @@ test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
 });
 
-test('a task tells how soon it ran, what it was given, and how its health checks went', async ({
+test('a task page shows its start time, configuration and health checks', async ({
   page,
   manager,
   faults,
@@ -42,11 +42,7 @@ test('a task tells how soon it ran, what it was given, and how its health checks
   expect(faults).toEqual([]);
 });
 
-test('a service that was changed by hand says in what it differs from the text of its stack', async ({
-  page,
-  manager,
-  faults,
-}) => {
+test('a service page shows drift from the compose file of its stack', async ({ page, manager, faults }) => {
   const compared = page.waitForResponse((answer) => answer.url().endsWith('/stacks/shop/plan'));
   await openLive(page, '/service?name=shop_worker');
   await compared;
@@ -61,10 +57,10 @@ test('a service that was changed by hand says in what it differs from the text o
   expect(faults).toEqual([]);
 });
 
-test.describe('in trouble', () => {
+test.describe('with failing services', () => {
   test.use({ scenario: 'trouble' });
 
-  test('last lines that a busy host could not give at first are there a little later', async ({ page }) => {
+  test('retries loading the last log lines after transient errors', async ({ page }) => {
     let asked = 0;
     await page.route(/\/logs\?.*previous=true/, (route) => {
       asked += 1;

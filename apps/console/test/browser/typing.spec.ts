@@ -24,7 +24,7 @@ async function typeInto(page: Page, field: Locator, text: string, seed: number):
   await expect(field).toHaveValue(text);
 }
 
-test('a list filter takes every letter, tells the address, and hears Back', async ({ page }) => {
+test('a list filter keeps every character, updates the URL, and follows Back', async ({ page }) => {
   await openLive(page, '/services');
   await typeInto(page, page.getByRole('searchbox'), 'shop_worker', 1);
   await expect(page).toHaveURL(/q=shop_worker/);
@@ -37,7 +37,7 @@ test('a list filter takes every letter, tells the address, and hears Back', asyn
   await expect(page.getByRole('searchbox')).toHaveValue('');
 });
 
-test('every kind of field of the deploy form keeps what is typed, in sections that stay open', async ({
+test('every field type of the deploy form keeps its input, and sections stay open', async ({
   page,
   manager,
 }) => {
@@ -69,7 +69,7 @@ test('every kind of field of the deploy form keeps what is typed, in sections th
     });
 });
 
-test('what is typed before the editor is there goes on in it, at the same place', async ({ page }) => {
+test('the editor takes over the text and cursor typed before it loaded', async ({ page }) => {
   const letEditorCome = await holdScript(page, 'cm-content');
   await openLive(page, '/stacks/new');
   const field = page.getByRole('textbox', { name: 'Compose file' });
@@ -82,21 +82,21 @@ test('what is typed before the editor is there goes on in it, at the same place'
   await expect(page.locator('.cm-line').first()).toHaveText('# mine services:');
 });
 
-test('the key of a filter works from the moment in which it is seen', async ({ page }) => {
+test('the filter shortcut works as soon as the filter is visible', async ({ page }) => {
   await openLive(page, '/service?name=shop_web');
   await pressOnSight(page, '[role=searchbox]', '/');
   await page.keyboard.press('3');
   await expect(page.getByRole('searchbox')).toBeFocused();
 });
 
-test('the keys of a page work from the moment in which it is seen', async ({ page }) => {
+test('page shortcuts work as soon as the page is visible', async ({ page }) => {
   await openLive(page, '/nodes');
   await pressOnSight(page, 'tr[data-row] a[href^="/service?"]', 'n');
   await page.keyboard.type('gs');
   await expect(page).toHaveURL(/\/deploy/);
 });
 
-test('keys that fall to the page when their field vanishes are no commands', async ({ page }) => {
+test('keys typed after a field loses the focus do not trigger shortcuts', async ({ page }) => {
   await openLive(page, '/services');
   await page.getByRole('searchbox').click();
   await typeLikeAPerson(page, 'we', 10);
