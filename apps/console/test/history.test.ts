@@ -5,7 +5,7 @@ import type { Client } from '@skep/contract';
 
 import { DatabasePlace } from '../../manager/test/test-database.ts';
 import { TestEdge } from '../../manager/test/test-edge.ts';
-import { History } from './fake-manager/history.ts';
+import { FakeHistory } from './fake-manager/history.ts';
 import { SCENARIOS } from './fake-manager/scenarios.ts';
 import { World } from './fake-manager/world.ts';
 
@@ -44,7 +44,7 @@ test('the in-memory history returns the same responses as PostgreSQL', { timeout
   const scenario = SCENARIOS['trouble']!;
   const world = new World({ ...scenario, nowMs: Date.now() - scenario.ageMs });
   const manager = world.cluster.first;
-  const history = new History(world.cluster.clusterId, () =>
+  const history = new FakeHistory(world.cluster.clusterId, () =>
     manager.historyAfter(0, Number.POSITIVE_INFINITY),
   );
   const inMemory = new TestEdge(manager, { database: history.asDatabase() });

@@ -15,21 +15,21 @@ const CSS_KB_MAX = 28;
 const COMPRESSED = new Set(['.html', '.js', '.css', '.txt', '.json', '.svg', '.map']);
 const KB = 1024;
 
-interface FileFacts {
+interface FileSizes {
   readonly path: string;
   readonly bytes: number;
   readonly gzip: number;
   readonly brotli: number;
 }
 
-function filesUnder(folder: string): string[] {
+function listFiles(folder: string): string[] {
   return readdirSync(folder).flatMap((name) => {
     const path = join(folder, name);
-    return statSync(path).isDirectory() ? filesUnder(path) : [path];
+    return statSync(path).isDirectory() ? listFiles(path) : [path];
   });
 }
 
-function compress(path: string): FileFacts {
+function compress(path: string): FileSizes {
   const data = readFileSync(path);
   const name = relative(OUT, path);
   if (!COMPRESSED.has(extname(path))) {
@@ -64,16 +64,16 @@ function loadedBy(html: string, pattern: RegExp): string[] {
   return [
     ...new Set(
       [...html.matchAll(pattern)]
-        .filter(([whole]) => !whole.includes('noModule'))
+        .filter(([tag]) => !tag.includes('noModule'))
         .map(([, url]) => (url ?? '').replace(/^\//, '')),
     ),
   ];
 }
 
-const files = filesUnder(OUT)
+const files = listFiles(OUT)
   .filter((path) => !/\.(?:gz|br)$/.test(path))
   .map(compress);
-const facts = new Map(files.map((file) => [file.path, file]));
+const sizes = new Map(files.map((file) => [file.path, file]));
 const pages = files.filter(({ path }) => path.endsWith('.html'));
 const csp: Record<string, string[]> = {};
 const rows: { page: string; html: number; js: number; jsBrotli: number; css: number }[] = [];
@@ -82,7 +82,7 @@ for (const page of pages) {
   const html = readFileSync(join(OUT, page.path), 'utf8');
   csp[page.path] = hashesOf(html);
   const sum = (paths: string[], of: 'gzip' | 'brotli') =>
-    paths.reduce((total, path) => total + (facts.get(path)?.[of] ?? 0), 0);
+    paths.reduce((total, path) => total + (sizes.get(path)?.[of] ?? 0), 0);
   const scripts = loadedBy(html, SOURCE);
   rows.push({
     page: page.path,
@@ -107,12 +107,12 @@ for (const row of rows.toSorted((a, b) => b.js - a.js)) {
     `${row.page.padEnd(28)}${cell(row.html)}${cell(row.js)}${cell(row.jsBrotli)}${cell(row.css)}\n`,
   );
 }
-const over = rows.filter(
+const oversized = rows.filter(
   (row) => row.js > GZIP_KB_MAX || row.jsBrotli > BROTLI_KB_MAX || row.css > CSS_KB_MAX,
 );
-if (over.length > 0) {
+if (oversized.length > 0) {
   process.stderr.write(
-    `over the budget of ${String(GZIP_KB_MAX)} KB (gz) or ${String(BROTLI_KB_MAX)} KB (br): ${over.map((row) => row.page).join(', ')}\n`,
+    `over the budget of ${String(GZIP_KB_MAX)} KB (gz) or ${String(BROTLI_KB_MAX)} KB (br): ${oversized.map((row) => row.page).join(', ')}\n`,
   );
   process.exitCode = 1;
 }

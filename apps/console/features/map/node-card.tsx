@@ -12,7 +12,7 @@ import { clusterAllocation, type Allocation } from '../../live/allocation.ts';
 import { useIsLargeCluster, useLive, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type NodeRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { fieldHeight, useNearView } from '../../ui/browser/near-view.ts';
+import { gridHeight, useNearViewport } from '../../ui/browser/near-view.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
 import { useBytesText } from '../../ui/format/quantity.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
@@ -36,7 +36,7 @@ export const NodeCard = memo(function NodeCard({ node, use, lens }: NodeCardProp
   const t = useTranslations('map');
   const { store } = useLive();
   const tasks = useTasksOf('node', node.id);
-  const { ref, isNear, width } = useNearView<HTMLLIElement>(useIsLargeCluster());
+  const { ref, isNear, width } = useNearViewport<HTMLLIElement>(useIsLargeCluster());
   const all = useMemo(() => (isNear ? tilesOf(tasks, node, lens) : []), [isNear, tasks, node, lens]);
   const ready = { ...node, status: { ...node.status, state: 'ready' as const } };
   const fill = clusterAllocation([ready], tasks, (task) => {
@@ -86,7 +86,7 @@ export const NodeCard = memo(function NodeCard({ node, use, lens }: NodeCardProp
         foot={
           placeholderCount > 0 ? (
             <div
-              style={{ height: fieldHeight(placeholderCount, { width: width - PADDING_PX, tile: TILE_PX }) }}
+              style={{ height: gridHeight(placeholderCount, { width: width - PADDING_PX, tile: TILE_PX }) }}
             />
           ) : hiddenCount > 0 ? (
             <Link

@@ -10,7 +10,7 @@ import { useIsLargeCluster, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { routes } from '../../navigation/routes.ts';
-import { fieldHeight, useNearView } from '../../ui/browser/near-view.ts';
+import { gridHeight, useNearViewport } from '../../ui/browser/near-view.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { FAMILY_FILL } from '../../ui/status/state-glyph.tsx';
@@ -26,7 +26,7 @@ const NodeTile = memo(function NodeTile({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('overview');
   const stateOf = useTaskState();
   const tasks = useTasksOf('node', node.id).filter((task) => occupiesNode(task));
-  const { ref, isNear, width } = useNearView<HTMLLIElement>(useIsLargeCluster());
+  const { ref, isNear, width } = useNearViewport<HTMLLIElement>(useIsLargeCluster());
   const placeholderCount = isNear ? 0 : Math.min(TILES_MAX, tasks.length);
   const families = (isNear ? tasks : [])
     .toSorted((a, b) =>
@@ -48,7 +48,7 @@ const NodeTile = memo(function NodeTile({ node }: { readonly node: NodeRow }) {
       <div aria-hidden="true" className="mt-2 flex min-h-2.5 flex-wrap gap-0.5">
         {placeholderCount === 0 ? null : (
           <span
-            style={{ height: fieldHeight(placeholderCount, { width: width - PADDING_PX, tile: TILE_PX }) }}
+            style={{ height: gridHeight(placeholderCount, { width: width - PADDING_PX, tile: TILE_PX }) }}
           />
         )}
         {families.slice(0, TILES_MAX).map(({ id, family }) => (

@@ -13,7 +13,7 @@ import { useCluster } from '../../live/live.tsx';
 import { SIDEBAR_GROUPS } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';
 import { sidebarEntries, type EntryKey, type SidebarEntry } from '../../navigation/sidebar.ts';
-import { useHasRoom } from '../../ui/browser/media.ts';
+import { useIsWide } from '../../ui/browser/media.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { Tooltip } from '../../ui/popups/tooltip.tsx';
@@ -56,7 +56,7 @@ const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
   const pathname = usePathname();
   const entries = useEntries();
   const { navigation } = usePreferences();
-  const hasRoom = useHasRoom();
+  const hasRoom = useIsWide();
   const isRail = !hasRoom || navigation === 'rail';
   return (
     <nav

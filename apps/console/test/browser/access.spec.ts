@@ -24,17 +24,19 @@ test('an invited user sets a password, signs in, and loses access when disabled'
   await expect(page.getByRole('row', { name: /ada.*operator.*Invited/ })).toBeVisible();
 
   const context = await browser.newContext({ baseURL: manager.url, locale: 'en-GB' });
-  const hers = await context.newPage();
-  await hers.goto(link ?? '');
-  await expect(hers.getByText('Your username is ada')).toBeVisible();
-  expect(hers.url()).not.toContain('SKEPPWD');
-  await hers.getByLabel('Password', { exact: true }).fill(PASSWORD);
-  await hers.getByRole('button', { name: 'Save and sign in' }).click();
-  await expect(hers).toHaveURL(`${manager.url}/`);
-  await openLive(hers, '/access/users');
-  await expect(hers.getByRole('heading', { name: 'You do not have permission to view users' })).toBeVisible();
-  await expect(hers.getByText('Requires the permission user.read')).toBeVisible();
-  await expect(hers.getByRole('button', { name: 'Invite user' })).toHaveAttribute('aria-disabled', 'true');
+  const invitee = await context.newPage();
+  await invitee.goto(link ?? '');
+  await expect(invitee.getByText('Your username is ada')).toBeVisible();
+  expect(invitee.url()).not.toContain('SKEPPWD');
+  await invitee.getByLabel('Password', { exact: true }).fill(PASSWORD);
+  await invitee.getByRole('button', { name: 'Save and sign in' }).click();
+  await expect(invitee).toHaveURL(`${manager.url}/`);
+  await openLive(invitee, '/access/users');
+  await expect(
+    invitee.getByRole('heading', { name: 'You do not have permission to view users' }),
+  ).toBeVisible();
+  await expect(invitee.getByText('Requires the permission user.read')).toBeVisible();
+  await expect(invitee.getByRole('button', { name: 'Invite user' })).toHaveAttribute('aria-disabled', 'true');
 
   await page.reload();
   await expect(page.getByRole('row', { name: /ada.*operator.*Enabled/ })).toBeVisible();
@@ -95,10 +97,10 @@ test('edits cluster settings, confirms the autolock key, and rotates a join toke
   await dialog.getByRole('button', { name: 'Enable' }).click();
   const key = (await dialog.getByRole('group', { name: 'Unlock key' }).textContent()) ?? '';
   expect(key).toBe(manager.world.view.cluster()?.unlockKey);
-  const kept = dialog.getByRole('button', { name: 'I’ve saved it' });
-  await expect(kept).toHaveAttribute('aria-disabled', 'true');
+  const confirm = dialog.getByRole('button', { name: 'I’ve saved it' });
+  await expect(confirm).toHaveAttribute('aria-disabled', 'true');
   await dialog.getByLabel('Last 6 characters of the key').fill(key.slice(-6));
-  await kept.click();
+  await confirm.click();
   await expect(
     page
       .locator('section', { has: page.getByRole('heading', { name: 'Autolock' }) })

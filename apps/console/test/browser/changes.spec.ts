@@ -47,9 +47,9 @@ test('batches stepper clicks into one change, shows it optimistically, and undoe
 }) => {
   const before = manager.world.service('shop_worker')?.spec;
   const sent: unknown[] = [];
-  let letGo: () => void = () => undefined;
+  let release: () => void = () => undefined;
   const held = new Promise<void>((resolve) => {
-    letGo = resolve;
+    release = resolve;
   });
   await page.route('**/services/*/scale*', async (route) => {
     sent.push(route.request().postDataJSON());
@@ -63,7 +63,7 @@ test('batches stepper clicks into one change, shows it optimistically, and undoe
   await expect(page.getByRole('status').filter({ hasText: 'shop_worker: 6 replicas' })).toBeAttached();
   await expect.poll(() => sent).toEqual([{ replicas: 6 }]);
   expect(manager.world.service('shop_worker')?.spec).toEqual(before);
-  letGo();
+  release();
   await expect(page.getByText('shop_worker scaled from 4 to 6.')).toBeVisible();
   await expect(row).toContainText('6/6');
   expect(manager.world.service('shop_worker')?.spec).toEqual({
@@ -77,9 +77,9 @@ test('batches stepper clicks into one change, shows it optimistically, and undoe
 });
 
 test('disables the scale button until the plan for the current count arrives', async ({ page, manager }) => {
-  let letGo: () => void = () => undefined;
+  let release: () => void = () => undefined;
   const held = new Promise<void>((resolve) => {
-    letGo = resolve;
+    release = resolve;
   });
   await page.route('**/api/v1/plan', async (route) => {
     const { replicas } = route.request().postDataJSON() as { readonly replicas?: number };
@@ -92,13 +92,13 @@ test('disables the scale button until the plan for the current count arrives', a
   await rowOf(page, 'shop_worker').focus();
   await page.keyboard.press('s');
   const dialog = page.getByRole('dialog');
-  const more = dialog.getByRole('button', { name: 'Increase replicas' });
-  await more.click();
+  const increase = dialog.getByRole('button', { name: 'Increase replicas' });
+  await increase.click();
   await expect(dialog.getByText('1 task starts')).toBeVisible();
-  await more.click();
+  await increase.click();
   const apply = dialog.getByRole('button', { name: 'Scale to 6' });
   await expect(apply).toHaveAttribute('aria-disabled', 'true');
-  letGo();
+  release();
   await expect(dialog.getByText('2 tasks start')).toBeVisible();
   await apply.click();
   await expect
@@ -136,9 +136,9 @@ test('a disabled stepper explains why, and global services have none', async ({ 
   await expect(page.locator('tr[data-row]')).toHaveCount(services.length);
   await expect(page.getByRole('button', { name: /^Scale .* up by one$/ })).toHaveCount(scalable.length);
   manager.world.loseQuorum();
-  const more = rowOf(page, 'shop_worker').getByRole('button', { name: 'Scale shop_worker up by one' });
-  await expect(more).toHaveAttribute('aria-disabled', 'true');
-  await more.hover();
+  const increase = rowOf(page, 'shop_worker').getByRole('button', { name: 'Scale shop_worker up by one' });
+  await expect(increase).toHaveAttribute('aria-disabled', 'true');
+  await increase.hover();
   await expect(page.getByRole('tooltip')).toContainText('lost quorum');
 });
 

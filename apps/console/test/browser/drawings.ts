@@ -12,7 +12,7 @@ interface Fiber {
 }
 
 /** The renders since the previous call. */
-interface Drawings {
+interface Renders {
   readonly commits: number;
   /**
    * The table rows and map nodes that rendered, or `page` for other content. The layout around the page is excluded.
@@ -21,14 +21,14 @@ interface Drawings {
 }
 
 /** Runs in the page before any other script. */
-function watch(): void {
+function installRenderHook(): void {
   /** Fiber tags of function, class, `forwardRef` and `memo` components. */
   const components = new Set([0, 1, 11, 14, 15]);
-  const wasDrawn = 1;
+  const performedWork = 1;
   const places = new Set<string>();
   let commits = 0;
 
-  const note = (fiber: Fiber) => {
+  const record = (fiber: Fiber) => {
     let above = fiber.return;
     while (above !== null && !(above.stateNode instanceof Element)) {
       above = above.return;
@@ -40,8 +40,8 @@ function watch(): void {
     }
   };
   const visit = (fiber: Fiber) => {
-    if (components.has(fiber.tag) && (fiber.flags & wasDrawn) !== 0) {
-      note(fiber);
+    if (components.has(fiber.tag) && (fiber.flags & performedWork) !== 0) {
+      record(fiber);
     }
     // React skipped a subtree whose child fiber is unchanged.
     if (fiber.child !== fiber.alternate?.child) {
@@ -51,8 +51,8 @@ function watch(): void {
     }
   };
 
-  const repeat = setInterval;
-  const later = setTimeout;
+  const realSetInterval = setInterval;
+  const realSetTimeout = setTimeout;
   type Run = (...args: unknown[]) => void;
   Object.assign(window, {
     __REACT_DEVTOOLS_GLOBAL_HOOK__: {
@@ -63,29 +63,31 @@ function watch(): void {
         visit(root.current);
       },
     },
-    takeDrawings: (): Drawings => {
+    takeDrawings: (): Renders => {
       const taken = { commits, places: [...places] };
       commits = 0;
       places.clear();
       return taken;
     },
     // Disable the clock and polling, so that only stream messages cause renders.
-    setInterval: (run: Run, ms: number, ...args: unknown[]) => (ms === 1_000 ? 0 : repeat(run, ms, ...args)),
-    setTimeout: (run: Run, ms: number, ...args: unknown[]) => (ms >= 2_000 ? 0 : later(run, ms, ...args)),
+    setInterval: (run: Run, ms: number, ...args: unknown[]) =>
+      ms === 1_000 ? 0 : realSetInterval(run, ms, ...args),
+    setTimeout: (run: Run, ms: number, ...args: unknown[]) =>
+      ms >= 2_000 ? 0 : realSetTimeout(run, ms, ...args),
   });
 }
 
 /** Records React renders in the pages that are opened afterwards. */
-export async function watchDrawings(page: Page): Promise<void> {
-  await page.addInitScript(watch);
+export async function trackRenders(page: Page): Promise<void> {
+  await page.addInitScript(installRenderHook);
 }
 
 /** Returns and resets the renders recorded up to the next frame. */
-export function takeDrawings(page: Page): Promise<Drawings> {
+export function takeRenders(page: Page): Promise<Renders> {
   return page.evaluate(async () => {
     await new Promise((resolve) => {
       requestAnimationFrame(() => requestAnimationFrame(resolve));
     });
-    return (window as unknown as { readonly takeDrawings: () => Drawings }).takeDrawings();
+    return (window as unknown as { readonly takeDrawings: () => Renders }).takeDrawings();
   });
 }

@@ -117,11 +117,11 @@ export async function signIn(context: BrowserContext, manager: FakeManager): Pro
 
 /** Delays every script that contains `text` until the returned function is called. */
 export async function holdScript(page: Page, text: string): Promise<() => void> {
-  const { promise: isAwaited, resolve } = Promise.withResolvers<undefined>();
+  const { promise: released, resolve } = Promise.withResolvers<undefined>();
   await page.route('**/*.js', async (route) => {
     const script = await readFile(join(OUT, new URL(route.request().url()).pathname), 'utf8');
     if (script.includes(text)) {
-      await isAwaited;
+      await released;
     }
     // A page that closes cancels its requests.
     await route.continue().catch(() => undefined);
@@ -132,13 +132,13 @@ export async function holdScript(page: Page, text: string): Promise<() => void> 
 }
 
 /** Presses a key at the instant an element appears, to reproduce a race that occurs on a busy machine. */
-export async function pressOnSight(page: Page, selector: string, key: string): Promise<void> {
+export async function pressOnAppear(page: Page, selector: string, key: string): Promise<void> {
   await page.evaluate(
-    (wanted) => {
+    (target) => {
       const changes = new MutationObserver(() => {
-        if (document.querySelector(wanted.selector) !== null) {
+        if (document.querySelector(target.selector) !== null) {
           changes.disconnect();
-          const press = new KeyboardEvent('keydown', { key: wanted.key, bubbles: true, cancelable: true });
+          const press = new KeyboardEvent('keydown', { key: target.key, bubbles: true, cancelable: true });
           document.activeElement?.dispatchEvent(press);
         }
       });

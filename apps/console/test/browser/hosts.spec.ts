@@ -266,9 +266,9 @@ test('a network page lists attached standalone containers', async ({ page, manag
     }
   });
   await openLive(page, '/network?name=shop_default');
-  const here = page.getByRole('listitem').filter({ hasText: 'psql' });
-  await expect(here).toContainText('worker-1');
-  await expect(here).toContainText('10.20.0.77/24');
+  const attachment = page.getByRole('listitem').filter({ hasText: 'psql' });
+  await expect(attachment).toContainText('worker-1');
+  await expect(attachment).toContainText('10.20.0.77/24');
 });
 
 test.describe('with a node that is down', () => {
@@ -329,9 +329,9 @@ test('shows the progress of a joining node, and generates cloud-init user data',
       status: { state: 'unknown', addr },
     });
   });
-  const arriving = (name: string) =>
+  const joiningNode = (name: string) =>
     page.getByRole('listitem').filter({ has: page.getByRole('link', { name }) });
-  await expect(arriving(id.slice(0, 12))).toContainText('Connecting…');
+  await expect(joiningNode(id.slice(0, 12))).toContainText('Connecting…');
   manager.world.changeInBatches((tx) => {
     tx.patch('node', id, {
       description: {
@@ -343,7 +343,7 @@ test('shows the progress of a joining node, and generates cloud-init user data',
       status: { state: 'ready', addr },
     });
   });
-  await expect(arriving('late-1')).toContainText('Accepting tasks');
+  await expect(joiningNode('late-1')).toContainText('Accepting tasks');
   await page.getByRole('button', { name: 'cloud-init' }).click();
   await page.getByLabel('Package URL').fill('https://files.example.org/skep.deb');
   await expect(page.getByRole('group', { name: 'User data for the new host' })).toContainText(

@@ -418,7 +418,7 @@ test.describe('with failing services', () => {
     await expect(line).toContainText('Crash loop 0/1');
     await expect(line).toContainText(/Exited \d+ times since .*, most recently with code 0/);
     const seen = new Set<string>();
-    for (let turn = 0; turn < 20; turn += 1) {
+    for (let sample = 0; sample < 20; sample += 1) {
       seen.add((await line.textContent())?.includes('Crash loop 0/1') === true ? 'loop' : 'other');
       await page.waitForTimeout(400);
     }
@@ -555,14 +555,14 @@ test('the editor completes keys and fixes a misspelled key', async ({ page }) =>
 test('deploys a template after its required parameters are filled in', async ({ page, manager }) => {
   await openLive(page, '/stacks/new?way=template');
   await page.getByRole('link', { name: 'Select Gitea' }).click();
-  const question = page.getByLabel('Public hostname or IP address');
-  await expect(question).toBeFocused();
+  const parameter = page.getByLabel('Public hostname or IP address');
+  await expect(parameter).toBeFocused();
   await expect(page.getByText('Fill in the required parameters.')).toBeVisible();
   await expect(page.getByText('Required.')).toBeHidden();
   await page.getByRole('button', { name: 'Deploy stack' }).click();
   await expect(page.getByText('Required.')).toBeVisible();
-  await expect(question).toBeFocused();
-  await question.fill('git.example.com');
+  await expect(parameter).toBeFocused();
+  await parameter.fill('git.example.com');
   await expect(page.getByText('1 task starts')).toBeVisible();
   await page.getByRole('button', { name: 'Deploy stack' }).click();
   await expect(page).toHaveURL(/\/stack\?name=gitea/);

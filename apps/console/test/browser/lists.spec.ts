@@ -87,11 +87,11 @@ test('the chips fit in one row on a phone', async ({ page }) => {
   await openLive(page, '/containers');
   const chips = page.getByRole('group', { name: /^(State|Kind|Node)$/ }).getByRole('button');
   await expect(chips.first()).toBeVisible();
-  const places = await chips.evaluateAll((buttons) =>
+  const tops = await chips.evaluateAll((buttons) =>
     buttons.map((button) => Math.round(button.getBoundingClientRect().top)),
   );
-  expect(places.length).toBeGreaterThan(4);
-  expect(new Set(places).size).toBe(1);
+  expect(tops.length).toBeGreaterThan(4);
+  expect(new Set(tops).size).toBe(1);
   const width = await page.evaluate(() => document.documentElement.scrollWidth);
   expect(width).toBeLessThanOrEqual(390);
 });

@@ -3,7 +3,7 @@ import type { Page, WebSocket } from '@playwright/test';
 import type { Task } from '@skep/model';
 
 import type { FakeManager } from '../fake-manager/server.ts';
-import { takeDrawings, watchDrawings } from './drawings.ts';
+import { takeRenders, trackRenders } from './drawings.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
 
 /**
@@ -19,7 +19,7 @@ const BYTES_PER_CHANGE = 1_024;
 /** One commit for the message, and up to two for cascading state updates. */
 const COMMITS_PER_MESSAGE = 3;
 
-interface Second {
+interface Burst {
   readonly messages: readonly string[];
   /** Tasks that changed. */
   readonly tasks: readonly Task[];
@@ -28,8 +28,8 @@ interface Second {
 const isChange = (text: string | Buffer) => text.includes('"t":"delta"');
 
 /** Opens a page with render tracking and returns its stream socket. */
-async function openCounted(page: Page, path: string): Promise<WebSocket> {
-  await watchDrawings(page);
+async function openTracked(page: Page, path: string): Promise<WebSocket> {
+  await trackRenders(page);
   const opened = page.waitForEvent('websocket');
   await openLive(page, path);
   // Wait for one-time requests, such as usage, whose responses also cause renders.
@@ -38,30 +38,30 @@ async function openCounted(page: Page, path: string): Promise<WebSocket> {
 }
 
 /** Toggles the health of the matching tasks. Each message is sent after the previous one has arrived. */
-async function playSecond(
+async function sendBurst(
   manager: FakeManager,
   socket: WebSocket,
-  isWanted: (task: Task) => boolean,
-): Promise<Second> {
+  matches: (task: Task) => boolean,
+): Promise<Burst> {
   const messages: string[] = [];
-  const note = ({ payload }: { readonly payload: string | Buffer }) => {
+  const record = ({ payload }: { readonly payload: string | Buffer }) => {
     if (isChange(payload)) {
       messages.push(payload.toString());
     }
   };
-  socket.on('framereceived', note);
+  socket.on('framereceived', record);
   const ids = manager.world.view
     .list('task')
-    .filter((task) => task.status.state === 'running' && isWanted(task))
+    .filter((task) => task.status.state === 'running' && matches(task))
     .map(({ id }) => id);
   // Toggling a task twice in one message would cancel out.
   const count = Math.min(CHANGES_EACH, ids.length);
   const changed = new Set<string>();
-  for (let turn = 0; turn < MESSAGES; turn += 1) {
+  for (let round = 0; round < MESSAGES; round += 1) {
     const arrived = socket.waitForEvent('framereceived', ({ payload }) => isChange(payload));
     manager.world.changeInBatches((tx) => {
       for (let index = 0; index < count; index += 1) {
-        const id = ids[(turn * count + index) % ids.length] ?? '';
+        const id = ids[(round * count + index) % ids.length] ?? '';
         const status = tx.get('task', id)?.status;
         if (status !== undefined) {
           const health = status.container?.health === 'starting' ? 'healthy' : 'starting';
@@ -74,11 +74,11 @@ async function playSecond(
     });
     await arrived;
   }
-  socket.off('framereceived', note);
+  socket.off('framereceived', record);
   return { messages, tasks: manager.world.view.list('task').filter(({ id }) => changed.has(id)) };
 }
 
-function expectFew({ messages }: Second, commits: number): void {
+function expectWithinBudget({ messages }: Burst, commits: number): void {
   // Background activity can add a few messages.
   expect(messages.length).toBeLessThan(MESSAGES * 2);
   const bytes = messages.reduce((sum, text) => sum + text.length, 0);
@@ -94,50 +94,50 @@ test.beforeEach(async ({ context, manager }) => {
 });
 
 test('the service list rerenders only the rows whose tasks changed', async ({ page, manager }) => {
-  const socket = await openCounted(page, '/services');
+  const socket = await openTracked(page, '/services');
   await expect(page.locator('tr[data-row]')).toHaveCount(100);
-  const some = new Set(
+  const selected = new Set(
     manager.world.view
       .list('service')
       .slice(0, 20)
       .map(({ id }) => id),
   );
-  await takeDrawings(page);
-  const second = await playSecond(manager, socket, ({ serviceId }) => some.has(serviceId));
-  const { commits, places } = await takeDrawings(page);
-  expectFew(second, commits);
+  await takeRenders(page);
+  const burst = await sendBurst(manager, socket, ({ serviceId }) => selected.has(serviceId));
+  const { commits, places } = await takeRenders(page);
+  expectWithinBudget(burst, commits);
   expect(sorted(places.filter((place) => place !== 'page'))).toEqual(
-    sorted(second.tasks.map(({ serviceId }) => serviceId)),
+    sorted(burst.tasks.map(({ serviceId }) => serviceId)),
   );
 });
 
 test('the map rerenders only the nodes whose tasks changed', async ({ page, manager }) => {
-  const socket = await openCounted(page, '/map');
+  const socket = await openTracked(page, '/map');
   await expect(page.locator('a[data-task]')).toHaveCount(1_000);
   const nodes = manager.world.view.list('node');
-  const some = new Set(nodes.slice(0, 10).map(({ id }) => id));
-  await takeDrawings(page);
-  const second = await playSecond(manager, socket, ({ nodeId }) => some.has(nodeId ?? ''));
-  const { commits, places } = await takeDrawings(page);
-  expectFew(second, commits);
+  const selected = new Set(nodes.slice(0, 10).map(({ id }) => id));
+  await takeRenders(page);
+  const burst = await sendBurst(manager, socket, ({ nodeId }) => selected.has(nodeId ?? ''));
+  const { commits, places } = await takeRenders(page);
+  expectWithinBudget(burst, commits);
   const nameOf = (id: string | undefined) => nodes.find((node) => node.id === id)?.description?.hostname;
   expect(sorted(places.filter((place) => place !== 'page'))).toEqual(
-    sorted(second.tasks.map(({ nodeId }) => nameOf(nodeId))),
+    sorted(burst.tasks.map(({ nodeId }) => nameOf(nodeId))),
   );
 });
 
 test('a service page rerenders only for its own tasks', async ({ page, manager }) => {
   const [service] = manager.world.view.list('service');
-  const socket = await openCounted(page, `/service?name=${service?.spec.name ?? ''}`);
+  const socket = await openTracked(page, `/service?name=${service?.spec.name ?? ''}`);
   await expect(page.getByText('Tasks by slot')).toBeVisible();
-  await takeDrawings(page);
-  const others = await playSecond(manager, socket, ({ serviceId }) => serviceId !== service?.id);
-  const { commits, places } = await takeDrawings(page);
-  expectFew(others, commits);
+  await takeRenders(page);
+  const others = await sendBurst(manager, socket, ({ serviceId }) => serviceId !== service?.id);
+  const { commits, places } = await takeRenders(page);
+  expectWithinBudget(others, commits);
   expect(places).toEqual([]);
 
-  await playSecond(manager, socket, ({ serviceId }) => serviceId === service?.id);
-  expect((await takeDrawings(page)).places).toEqual(['page']);
+  await sendBurst(manager, socket, ({ serviceId }) => serviceId === service?.id);
+  expect((await takeRenders(page)).places).toEqual(['page']);
 });
 
 /** Apart from the initial snapshot, a page's cost must not grow with the cluster. */
@@ -179,13 +179,13 @@ test.describe('with 1,200 services and 4,000 tasks', () => {
       [`/services?q=${name}`, first?.id],
       ['/stacks', name.split('_')[0]],
     ] as const) {
-      const socket = await openCounted(page, path);
+      const socket = await openTracked(page, path);
       await expect(page.locator(`tr[data-row="${row ?? ''}"]`)).toBeVisible();
       expect(await page.locator('tr[data-row]').count()).toBeLessThan(100);
-      await takeDrawings(page);
-      const second = await playSecond(manager, socket, ({ serviceId }) => serviceId === first?.id);
-      const { commits, places } = await takeDrawings(page);
-      expect(commits).toBeLessThanOrEqual(second.messages.length * COMMITS_PER_MESSAGE);
+      await takeRenders(page);
+      const burst = await sendBurst(manager, socket, ({ serviceId }) => serviceId === first?.id);
+      const { commits, places } = await takeRenders(page);
+      expect(commits).toBeLessThanOrEqual(burst.messages.length * COMMITS_PER_MESSAGE);
       expect(places.filter((place) => place !== 'page')).toEqual([row]);
     }
   });

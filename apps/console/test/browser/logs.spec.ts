@@ -13,10 +13,10 @@ test('merges the logs of several services and keeps the view in the URL', async 
   await page.keyboard.press('g');
   await page.keyboard.press('l');
   await expect(page.getByText('Select log sources')).toBeVisible();
-  const adder = page.getByRole('combobox', { name: 'Add service, stack or node' });
-  await adder.fill('clock');
+  const sourceField = page.getByRole('combobox', { name: 'Add service, stack or node' });
+  await sourceField.fill('clock');
   await page.keyboard.press('Enter');
-  await adder.fill('mailer');
+  await sourceField.fill('mailer');
   await page.keyboard.press('Enter');
   const log = page.getByRole('log');
   await expect(log).toContainText('clock.1');

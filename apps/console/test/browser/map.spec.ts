@@ -80,13 +80,13 @@ test('a tile shows details, highlights its siblings, and opens by keyboard', asy
 test('the detail line stays at the bottom of a tall window', async ({ page }) => {
   await page.setViewportSize({ width: 1440, height: 1_600 });
   await openLive(page, '/map');
-  const footOf = async (place: Locator) => {
-    const { y, height } = (await place.boundingBox()) ?? { y: 0, height: 0 };
+  const bottomOf = async (locator: Locator) => {
+    const { y, height } = (await locator.boundingBox()) ?? { y: 0, height: 0 };
     return y + height;
   };
   const line = page.getByText('Hover over a task or use the arrow keys');
   await expect(line).toBeVisible();
-  expect((await footOf(page.locator('main'))) - (await footOf(line))).toBeLessThan(20);
+  expect((await bottomOf(page.locator('main'))) - (await bottomOf(line))).toBeLessThan(20);
 });
 
 test('shows the filtered tasks as a table', async ({ page }) => {
@@ -100,7 +100,7 @@ test.describe('with a thousand tasks', () => {
   test.use({ scenario: 'big' });
 
   /** Toggles the health of `count` running tasks, starting at index `from`. */
-  function change(manager: FakeManager, from: number, count: number): readonly string[] {
+  function toggleHealth(manager: FakeManager, from: number, count: number): readonly string[] {
     const tasks = manager.world.view
       .list('task')
       .filter(({ status }) => status.state === 'running')
@@ -136,8 +136,8 @@ test.describe('with a thousand tasks', () => {
     const changed: string[] = [];
     // Apply 500 changes while the filter has the focus.
     await page.getByRole('searchbox').focus();
-    for (let turn = 0; turn < 25; turn += 1) {
-      changed.push(...change(manager, turn * 20, 20));
+    for (let round = 0; round < 25; round += 1) {
+      changed.push(...toggleHealth(manager, round * 20, 20));
     }
     const last = changed.at(-1) ?? '';
     await expect(page.locator(`a[data-task="${last}"]`)).toHaveAccessibleName(/Checking/);

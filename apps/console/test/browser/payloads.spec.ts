@@ -75,9 +75,9 @@ test('never shows a stale config diff for a newly selected version', async ({ pa
   await dialog.getByRole('button', { name: 'Compare with…' }).click();
   const compared = dialog.getByRole('region', { name: 'Version comparison' });
   await expect(compared.getByText('second: 2')).toBeVisible();
-  let letGo: () => void = () => undefined;
+  let release: () => void = () => undefined;
   const held = new Promise<void>((resolve) => {
-    letGo = resolve;
+    release = resolve;
   });
   await page.route('**/api/v1/configs/*', async (route) => {
     await held;
@@ -85,6 +85,6 @@ test('never shows a stale config diff for a newly selected version', async ({ pa
   });
   await compared.getByLabel('Compare', { exact: true }).selectOption(name);
   await expect(compared.getByText('second: 2')).toHaveCount(0);
-  letGo();
+  release();
   await expect(compared.getByText('The values are identical.')).toBeVisible();
 });

@@ -43,10 +43,10 @@ test("an image's size and node count are on one line", async ({ page }) => {
 
 test('has a web app manifest and disables pull-to-refresh', async ({ page }) => {
   await openLive(page, '/services');
-  const address = await page.locator('link[rel=manifest]').getAttribute('href');
-  const answer = await page.request.get(address ?? '');
-  expect(answer.headers()['content-type']).toBe('application/manifest+json');
-  const { icons } = (await answer.json()) as { icons: { src: string }[] };
+  const href = await page.locator('link[rel=manifest]').getAttribute('href');
+  const response = await page.request.get(href ?? '');
+  expect(response.headers()['content-type']).toBe('application/manifest+json');
+  const { icons } = (await response.json()) as { icons: { src: string }[] };
   expect(icons).not.toEqual([]);
   for (const { src } of icons) {
     expect((await page.request.get(src)).status(), src).toBe(200);

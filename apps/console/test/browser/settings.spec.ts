@@ -100,7 +100,7 @@ test('previews an upgrade, stops at a failed node, and resumes to completion', a
   await expect(dialog.getByRole('listitem').last()).toContainText('manager-1');
   await dialog.getByRole('button', { name: 'Upgrade 7 nodes' }).click();
   // Speed up the simulated time.
-  const wings = setInterval(() => {
+  const fastForward = setInterval(() => {
     manager.world.pass(1_000);
   }, 20);
   const reason = page.getByRole('main').getByRole('alert');
@@ -109,7 +109,7 @@ test('previews an upgrade, stops at a failed node, and resumes to completion', a
   await expect(page.getByRole('row', { name: /^Upgraded worker-1 / })).toBeVisible();
   await page.getByRole('button', { name: 'Resume' }).click();
   await expect(page.getByRole('heading', { name: 'All 7 nodes run 0.2.0' })).toBeVisible();
-  clearInterval(wings);
+  clearInterval(fastForward);
   expect(faults).toEqual([]);
 });
 
@@ -120,7 +120,7 @@ test('a viewer sees all settings, with every action disabled', async ({ page, co
     data: { username: 'eve', password: PASSWORD },
     headers: { 'x-requested-with': 'console' },
   });
-  for (const [path, seen, verbs] of [
+  for (const [path, seen, actions] of [
     ['cluster', 'Task history limit', /^(edit|enable|show tokens)$/i],
     ['managers', '3 managers, 3 reachable', /^make leader/i],
     ['registries', 'docker-credential-ecr-login', /credentials/i],
@@ -129,7 +129,7 @@ test('a viewer sees all settings, with every action disabled', async ({ page, co
   ] as const) {
     await openLive(page, `/settings/${path}`);
     await expect(page.getByText(seen).first()).toBeVisible();
-    const buttons = page.getByRole('main').getByRole('button', { name: verbs });
+    const buttons = page.getByRole('main').getByRole('button', { name: actions });
     expect(await buttons.count()).toBeGreaterThan(0);
     for (const button of await buttons.all()) {
       await expect(button).toHaveAttribute('aria-disabled', 'true');

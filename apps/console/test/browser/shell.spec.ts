@@ -1,7 +1,7 @@
 import type { Page } from '@playwright/test';
 
 import { axeViolations } from './axe.ts';
-import { expect, holdScript, openLive, pressOnSight, signIn, test } from './fixture.ts';
+import { expect, holdScript, openLive, pressOnAppear, signIn, test } from './fixture.ts';
 import type { FakeManager } from '../fake-manager/server.ts';
 
 test.beforeEach(async ({ context, manager }) => {
@@ -83,26 +83,26 @@ test('a shortcut opens a shell in a task of the focused service', async ({ page 
 });
 
 test('input typed before the terminal loads goes to the shell and triggers no shortcut', async ({ page }) => {
-  const letTerminalCome = await holdScript(page, 'xterm-rows');
+  const releaseTerminal = await holdScript(page, 'xterm-rows');
   await openLive(page, '/service?name=shop_web&tab=tasks');
   await page.locator('tr[data-row]').first().focus();
   await page.keyboard.press('x');
   await expect(page.getByRole('tab', { name: /^shop_web\.1@/ })).toBeVisible();
   await page.keyboard.type('restart\n');
   await expect(page.getByRole('dialog')).toHaveCount(0);
-  letTerminalCome();
+  releaseTerminal();
   await expect(screenOf(page)).toContainText('restart: not found');
 });
 
 test('keeps a key that is pressed at the instant the dock appears', async ({ page }) => {
-  const letTerminalCome = await holdScript(page, 'xterm-rows');
+  const releaseTerminal = await holdScript(page, 'xterm-rows');
   await openLive(page, '/service?name=shop_web&tab=tasks');
   await page.locator('tr[data-row]').first().focus();
-  await pressOnSight(page, '[aria-label=Dock] [role=tab]', 'q');
+  await pressOnAppear(page, '[aria-label=Dock] [role=tab]', 'q');
   await page.keyboard.press('x');
   await expect(page.getByRole('tab', { name: /^shop_web\.1@/ })).toBeVisible();
   await page.keyboard.type('uit\n');
-  letTerminalCome();
+  releaseTerminal();
   await expect(screenOf(page)).toContainText('sh: quit: not found');
 });
 

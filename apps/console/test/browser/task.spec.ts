@@ -43,7 +43,7 @@ test('a task page shows its start time, configuration and health checks', async 
 });
 
 test('a service page shows drift from the compose file of its stack', async ({ page, manager, faults }) => {
-  const compared = page.waitForResponse((answer) => answer.url().endsWith('/stacks/shop/plan'));
+  const compared = page.waitForResponse((response) => response.url().endsWith('/stacks/shop/plan'));
   await openLive(page, '/service?name=shop_worker');
   await compared;
   const note = page.getByText('1 field has drifted from the Compose file (revision 1)');
@@ -61,13 +61,13 @@ test.describe('with failing services', () => {
   test.use({ scenario: 'trouble' });
 
   test('retries loading the last log lines after transient errors', async ({ page }) => {
-    let asked = 0;
+    let requestCount = 0;
     await page.route(/\/logs\?.*previous=true/, (route) => {
-      asked += 1;
+      requestCount += 1;
       const task = new URL(route.request().url()).searchParams.get('task');
-      return asked === 1
+      return requestCount === 1
         ? route.fulfill({ status: 503, json: { error: { code: 'unavailable', message: 'no leader' } } })
-        : asked === 2
+        : requestCount === 2
           ? route.fulfill({ json: { tasks: [{ id: task, problem: 'did not answer in time' }], lines: [] } })
           : route.fallback();
     });
@@ -76,7 +76,7 @@ test.describe('with failing services', () => {
     await line.getByRole('link', { name: 'Explain' }).click();
     await expect(page.getByText('Could not load recent logs: did not answer in time')).toBeVisible();
     await expect(page.getByRole('figure').first()).toContainText('unknown key "prot"');
-    expect(asked).toBe(3);
+    expect(requestCount).toBe(3);
   });
 
   test('a task that a crash loop removes while its page loads is shown, with links to newer attempts', async ({

@@ -2,7 +2,7 @@ import type { Locator, Page } from '@playwright/test';
 
 import { Prng } from '@skep/kernel';
 
-import { expect, holdScript, openLive, pressOnSight, signIn, test } from './fixture.ts';
+import { expect, holdScript, openLive, pressOnAppear, signIn, test } from './fixture.ts';
 
 test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
@@ -70,13 +70,13 @@ test('every field type of the deploy form keeps its input, and sections stay ope
 });
 
 test('the editor takes over the text and cursor typed before it loaded', async ({ page }) => {
-  const letEditorCome = await holdScript(page, 'cm-content');
+  const releaseEditor = await holdScript(page, 'cm-content');
   await openLive(page, '/stacks/new');
   const field = page.getByRole('textbox', { name: 'Compose file' });
   await field.fill('services:\n  web:\n    image: nginx\n');
   await field.press('Control+Home');
   await page.keyboard.type('# mi');
-  letEditorCome();
+  releaseEditor();
   await expect(page.locator('.cm-content')).toBeFocused();
   await page.keyboard.type('ne ');
   await expect(page.locator('.cm-line').first()).toHaveText('# mine services:');
@@ -84,14 +84,14 @@ test('the editor takes over the text and cursor typed before it loaded', async (
 
 test('the filter shortcut works as soon as the filter is visible', async ({ page }) => {
   await openLive(page, '/service?name=shop_web');
-  await pressOnSight(page, '[role=searchbox]', '/');
+  await pressOnAppear(page, '[role=searchbox]', '/');
   await page.keyboard.press('3');
   await expect(page.getByRole('searchbox')).toBeFocused();
 });
 
 test('page shortcuts work as soon as the page is visible', async ({ page }) => {
   await openLive(page, '/nodes');
-  await pressOnSight(page, 'tr[data-row] a[href^="/service?"]', 'n');
+  await pressOnAppear(page, 'tr[data-row] a[href^="/service?"]', 'n');
   await page.keyboard.type('gs');
   await expect(page).toHaveURL(/\/deploy/);
 });

@@ -15,9 +15,9 @@ const STEP_MS = 150;
 /** The run time of `brief…` images. */
 const BRIEF_MS = 2_000;
 /** The exit code for SIGKILL, which always means an OOM kill here. */
-const KILLED = 137;
+const OOM_EXIT_CODE = 137;
 
-interface Kept {
+interface LocalState {
   container: ObservedContainer;
   isStopping: boolean;
 }
@@ -34,15 +34,15 @@ interface Report {
  */
 export class Agents {
   readonly #world: World;
-  readonly #kept = new Map<string, Kept>();
-  readonly #due = new Set<string>();
+  readonly #states = new Map<string, LocalState>();
+  readonly #queue = new Set<string>();
   readonly #silent = new Set<string>();
-  #isAwaited = false;
+  #isScheduled = false;
 
   constructor(world: World) {
     this.#world = world;
     world.cluster.first.store.onApplied((applied) => {
-      this.#note(applied);
+      this.#onApplied(applied);
     });
   }
 
@@ -53,33 +53,33 @@ export class Agents {
 
   /** Simulates an OOM kill of a running task. */
   runOutOfMemory(task: Task): void {
-    this.#end(task, KILLED);
+    this.#exit(task, OOM_EXIT_CODE);
   }
 
-  #note({ events }: AppliedEntry): void {
+  #onApplied({ events }: AppliedEntry): void {
     for (const event of events) {
       if (event.kind === 'task' && event.new === undefined) {
-        this.#kept.delete(event.id);
+        this.#states.delete(event.id);
       } else if (event.kind === 'task' && event.new?.nodeId !== undefined) {
-        this.#wake(event.id);
+        this.#enqueue(event.id);
       }
     }
   }
 
-  #wake(taskId: string): void {
-    this.#due.add(taskId);
-    if (!this.#isAwaited) {
-      this.#isAwaited = true;
+  #enqueue(taskId: string): void {
+    this.#queue.add(taskId);
+    if (!this.#isScheduled) {
+      this.#isScheduled = true;
       this.#world.after(STEP_MS, () => {
-        this.#isAwaited = false;
-        this.#work();
+        this.#isScheduled = false;
+        this.#processQueue();
       });
     }
   }
 
-  #work(): void {
-    const due = [...this.#due];
-    this.#due.clear();
+  #processQueue(): void {
+    const due = [...this.#queue];
+    this.#queue.clear();
     const reports = due.flatMap((id) => {
       const task = this.#world.view.get('task', id);
       return task?.nodeId === undefined || this.#silent.has(task.nodeId) ? [] : this.#step(task);
@@ -92,17 +92,17 @@ export class Agents {
   }
 
   #step(task: Task): readonly Report[] {
-    const kept = this.#kept.get(task.id) ?? { container: { kind: 'none' }, isStopping: false };
-    this.#kept.set(task.id, kept);
-    const situation: TaskSnapshot = {
+    const local = this.#states.get(task.id) ?? { container: { kind: 'none' }, isStopping: false };
+    this.#states.set(task.id, local);
+    const snapshot: TaskSnapshot = {
       task,
       isWanted: true,
       status: task.status,
       postStart: 'done',
       nowMs: this.#world.nowMs,
-      ...kept,
+      ...local,
     };
-    const step = nextStep(situation);
+    const step = nextStep(snapshot);
     const { image } = task.spec.container;
     switch (step.kind) {
       case 'report':
@@ -110,11 +110,11 @@ export class Agents {
       case 'prepare': {
         if (image.startsWith('missing')) {
           const error = new SwarmError('not_found', `manifest for ${image} not found`);
-          return [{ taskId: task.id, status: failedStatus(situation, 'prepare', error) }];
+          return [{ taskId: task.id, status: failedStatus(snapshot, 'prepare', error) }];
         }
         const { registry, repository } = imageRepositoryOf(image);
-        const hasLogin = this.#world.view.list('login').some((login) => login.registry === registry);
-        if (repository.startsWith('private/') && !hasLogin) {
+        const hasCredentials = this.#world.view.list('login').some((login) => login.registry === registry);
+        if (repository.startsWith('private/') && !hasCredentials) {
           const params = {
             ref: image,
             registry,
@@ -123,40 +123,40 @@ export class Agents {
           const error = new SwarmError('unauthenticated', `${registry} requires credentials for ${image}`, {
             details: { reason: 'image.login', params },
           });
-          return [{ taskId: task.id, status: failedStatus(situation, 'prepare', error) }];
+          return [{ taskId: task.id, status: failedStatus(snapshot, 'prepare', error) }];
         }
-        kept.container = { kind: 'created', id: containerId(task) };
+        local.container = { kind: 'created', id: containerId(task) };
         break;
       }
       case 'start': {
         const health = task.spec.container.healthcheck === undefined ? 'none' : 'healthy';
-        kept.container = { kind: 'running', id: containerId(task), pid: 4711, health };
+        local.container = { kind: 'running', id: containerId(task), pid: 4711, health };
         if (image.startsWith('crash')) {
-          this.#end(task, 1);
+          this.#exit(task, 1);
         } else if (image.startsWith('brief')) {
           this.#world.after(BRIEF_MS, () => {
-            this.#end(task, 0);
+            this.#exit(task, 0);
           });
         }
         break;
       }
       case 'stop':
-        kept.isStopping = true;
-        this.#end(task, 0);
+        local.isStopping = true;
+        this.#exit(task, 0);
         break;
       default:
         return [];
     }
-    this.#wake(task.id);
+    this.#enqueue(task.id);
     return [];
   }
 
-  #end(task: Task, exitCode: number): void {
-    const kept = this.#kept.get(task.id);
-    if (kept?.container.kind === 'running') {
-      const isOomKilled = exitCode === KILLED;
-      kept.container = { kind: 'exited', id: kept.container.id, exitCode, isOomKilled, error: '' };
-      this.#wake(task.id);
+  #exit(task: Task, exitCode: number): void {
+    const local = this.#states.get(task.id);
+    if (local?.container.kind === 'running') {
+      const isOomKilled = exitCode === OOM_EXIT_CODE;
+      local.container = { kind: 'exited', id: local.container.id, exitCode, isOomKilled, error: '' };
+      this.#enqueue(task.id);
     }
   }
 }

@@ -3,19 +3,19 @@ import { recordBackup, setBackupPlan } from '@skep/orchestrator/control/backup';
 import { newId, type World } from './world.ts';
 
 const DAY_MS = 86_400_000;
-const PLACE = '/mnt/backups';
+const DESTINATION = '/mnt/backups';
 
 /**
  * Creates a backup schedule and the records of a few nightly backups, without files. The records are dated so that no
  * backup is due, which keeps the manager from writing one to disk.
  */
-export function planBackups(world: World): void {
+export function seedBackups(world: World): void {
   const { nodeId } = world.cluster.first;
   world.cluster.commit((tx) => {
     setBackupPlan(
       tx,
       {
-        place: { type: 'folder', path: PLACE },
+        place: { type: 'folder', path: DESTINATION },
         timing: { type: 'daily', at: '03:30', timeZone: 'Europe/Paris' },
         keep: { daily: 7, weekly: 4, monthly: 6 },
         passphrase: 'correct horse battery',
@@ -28,7 +28,7 @@ export function planBackups(world: World): void {
     world.cluster.commit((tx) => {
       const result = {
         name: nameAt(endedAtMs),
-        place: PLACE,
+        place: DESTINATION,
         nodeId,
         endedAtMs,
         dueAtMs: world.nowMs + 2 * DAY_MS,
@@ -43,14 +43,14 @@ export function planBackups(world: World): void {
 }
 
 /** Records three failed backups caused by a full destination. */
-export function failBackups(world: World): void {
-  const error = `${PLACE} is full: no space left on device`;
+export function seedFailedBackups(world: World): void {
+  const error = `${DESTINATION} is full: no space left on device`;
   for (let attempt = 0; attempt < 3; attempt += 1) {
     world.cluster.commit((tx) => {
       const endedAtMs = world.nowMs;
       const result = {
         name: nameAt(endedAtMs),
-        place: PLACE,
+        place: DESTINATION,
         nodeId: world.cluster.first.nodeId,
         endedAtMs,
         error,

@@ -12,21 +12,21 @@ type Row<T extends 'auditEntry' | 'clusterEvent' | 'serviceRevision' | 'stackRev
 >[number];
 type Fields = Readonly<Record<string, unknown>>;
 
-interface Wanted {
+interface FindArgs {
   readonly where?: Fields;
   readonly orderBy?: Fields | readonly Fields[];
   readonly take?: number;
 }
 
 /** A query for the hourly usage of one object. */
-export interface HoursWanted {
+export interface HourlyUsageQuery {
   readonly kind: UsageKind;
   readonly targetId: string;
   readonly from: Date;
   readonly until: Date;
 }
 
-interface Hour {
+interface HourlyUsage {
   readonly at: Date;
   readonly figures: Readonly<Record<string, readonly [number, number]>>;
 }
@@ -35,9 +35,9 @@ interface Hour {
  * An in-memory history database whose tables are derived from the store's records. Unlike PostgreSQL, it starts
  * instantly, and tests can make it unavailable.
  */
-export class History {
+export class FakeHistory {
   isDown = false;
-  hoursOfUse: (wanted: HoursWanted) => readonly Hour[] = () => [];
+  hoursOfUse: (wanted: HourlyUsageQuery) => readonly HourlyUsage[] = () => [];
   readonly #clusterId: string;
   readonly #read: () => readonly HistoryEntry[];
 
@@ -96,18 +96,18 @@ class Table {
     this.#rows = rows;
   }
 
-  findMany({ where = {}, orderBy = [], take }: Wanted): Promise<readonly Fields[]> {
+  findMany({ where = {}, orderBy = [], take }: FindArgs): Promise<readonly Fields[]> {
     const keys = [orderBy].flat().flatMap((part) => Object.keys(part));
     const found = this.#rows.filter((row) => matches(row, where));
     return Promise.resolve(found.toSorted((a, b) => newestFirst(a, b, keys)).slice(0, take));
   }
 
-  async count({ where = {} }: Wanted): Promise<number> {
+  async count({ where = {} }: FindArgs): Promise<number> {
     return (await this.findMany({ where })).length;
   }
 
   /** `where` has a single compound key, whose value holds the key's columns. */
-  async findUnique({ where = {} }: Wanted): Promise<Fields | null> {
+  async findUnique({ where = {} }: FindArgs): Promise<Fields | null> {
     return (await this.findMany({ where: Object.values(where)[0] as Fields }))[0] ?? null;
   }
 }
@@ -123,24 +123,24 @@ function newestFirst(a: Fields, b: Fields, keys: readonly string[]): number {
 }
 
 function matches(row: Fields, where: Fields): boolean {
-  return Object.entries(where).every(([key, wanted]) => {
+  return Object.entries(where).every(([key, condition]) => {
     if (key === 'AND' || key === 'OR') {
-      const parts = wanted as readonly Fields[];
+      const parts = condition as readonly Fields[];
       return key === 'AND'
         ? parts.every((part) => matches(row, part))
         : parts.some((part) => matches(row, part));
     }
-    if (typeof wanted !== 'object' || wanted === null) {
-      return row[key] === wanted;
+    if (typeof condition !== 'object' || condition === null) {
+      return row[key] === condition;
     }
-    const { path, ...bounds } = wanted as Fields;
+    const { path, ...bounds } = condition as Fields;
     const value =
       path === undefined ? row[key] : (row[key] as Fields | null)?.[(path as readonly string[]).join('.')];
-    return Object.entries(bounds).every(([operator, bound]) => holds(value, operator, bound));
+    return Object.entries(bounds).every(([operator, bound]) => evaluate(value, operator, bound));
   });
 }
 
-function holds(value: unknown, operator: string, bound: unknown): boolean {
+function evaluate(value: unknown, operator: string, bound: unknown): boolean {
   switch (operator) {
     case 'lt':
       return (value as bigint) < (bound as bigint);
@@ -169,34 +169,34 @@ interface Tables {
 function tablesOf(clusterId: string, history: readonly HistoryEntry[]): Tables {
   const tables: Tables = { auditEntry: [], clusterEvent: [], serviceRevision: [], stackRevision: [] };
   for (const { logIndex, seq, record } of history) {
-    const place = { clusterId, logIndex: BigInt(logIndex), at: new Date(record.atMs) };
+    const common = { clusterId, logIndex: BigInt(logIndex), at: new Date(record.atMs) };
     switch (record.type) {
       case 'audit': {
         const { action, outcome, requestId, detail = null } = record;
         const rest = { action, outcome, requestId, detail, seq };
-        tables.auditEntry.push({ ...place, ...rest, ...actorOf(record.actor), ...targetOf(record.target) });
+        tables.auditEntry.push({ ...common, ...rest, ...actorOf(record.actor), ...targetOf(record.target) });
         break;
       }
       case 'event': {
         const { action, severity, message, attributes = null } = record;
         const rest = { action, severity, message, attributes, seq };
-        tables.clusterEvent.push({ ...place, ...rest, ...targetOf(record.target) });
+        tables.clusterEvent.push({ ...common, ...rest, ...targetOf(record.target) });
         break;
       }
       case 'serviceRevision': {
         const { serviceId, spec, message = null } = record;
         const revision = BigInt(record.revision);
         const rest = { serviceId, serviceName: spec.name, revision, spec, message };
-        const former = tables.serviceRevision.findIndex(
+        const existing = tables.serviceRevision.findIndex(
           (row) => row.serviceId === serviceId && row.revision === revision,
         );
-        tables.serviceRevision.splice(former, former === -1 ? 0 : 1);
-        tables.serviceRevision.push({ ...place, ...rest, ...actorOf(record.actor) });
+        tables.serviceRevision.splice(existing, existing === -1 ? 0 : 1);
+        tables.serviceRevision.push({ ...common, ...rest, ...actorOf(record.actor) });
         break;
       }
       case 'stackRevision': {
         const { type: _type, atMs: _atMs, variables = null, message = null, ...rest } = record;
-        tables.stackRevision.push({ ...place, ...rest, variables, message });
+        tables.stackRevision.push({ ...common, ...rest, variables, message });
         break;
       }
     }

@@ -29,7 +29,7 @@ interface Host {
   readonly files: FileTree;
 }
 
-function plainContainer(
+function fakeContainer(
   name: string,
   part: Partial<HostContainer> & Pick<HostContainer, 'image' | 'createdAtMs'>,
 ): HostContainer {
@@ -56,7 +56,7 @@ function plainContainer(
 }
 
 /** Simulates the containers, images and volumes of all hosts: those of tasks, and a few standalone ones. */
-export class Hosts {
+export class FakeHosts {
   readonly #world: World;
   readonly #hosts = new Map<string, Host>();
 
@@ -108,14 +108,14 @@ export class Hosts {
     const data =
       open.kind === 'readFile'
         ? this.#host(nodeId).files.read(open.path, open.asTar)
-        : Buffer.from(JSON.stringify(this.#answer(nodeId, open.question)));
+        : Buffer.from(JSON.stringify(this.#handle(nodeId, open.question)));
     stream.emit({ type: 'output', channel: 'stdout', data });
     stream.end();
   }
 
-  #answer(nodeId: string, question: HostRequest): unknown {
+  #handle(nodeId: string, request: HostRequest): unknown {
     const host = this.#host(nodeId);
-    switch (question.ask) {
+    switch (request.ask) {
       case 'containers':
         return this.#containers(nodeId);
       case 'images':
@@ -123,35 +123,38 @@ export class Hosts {
       case 'volumes':
         return [...host.volumes.values(), ...this.#recordedVolumes(nodeId)].map((volume) => ({
           ...volume,
-          ...(question.measure ? { sizeBytes: 734 * MIB, measuredAtMs: this.#world.nowMs } : {}),
+          ...(request.measure ? { sizeBytes: 734 * MIB, measuredAtMs: this.#world.nowMs } : {}),
           usedBy: this.#usersOf(nodeId, ({ mounts }) => mounts.some(({ source }) => source === volume.name)),
         }));
       case 'files':
-        return { files: host.files.list(question.path), isCut: false };
+        return { files: host.files.list(request.path), isCut: false };
       case 'probes':
         return this.#probes();
       case 'startContainer':
       case 'restartContainer':
-        this.#change(nodeId, question.container, { state: 'running', startedAtMs: this.#world.nowMs });
+        this.#updateContainer(nodeId, request.container, {
+          state: 'running',
+          startedAtMs: this.#world.nowMs,
+        });
         return null;
       case 'stopContainer':
-        this.#change(nodeId, question.container, { state: 'exited', exitCode: 143 });
+        this.#updateContainer(nodeId, request.container, { state: 'exited', exitCode: 143 });
         return null;
       case 'removeContainer':
-        host.containers.delete(this.#plain(nodeId, question.container).id);
+        host.containers.delete(this.#findStandalone(nodeId, request.container).id);
         return null;
       case 'removeVolume':
-        host.volumes.delete(question.volume);
+        host.volumes.delete(request.volume);
         return null;
       case 'removeImage':
-        host.images.delete(question.image);
-        return { untagged: [question.image], deleted: [] };
+        host.images.delete(request.image);
+        return { untagged: [request.image], deleted: [] };
       case 'pullImage':
-        return this.#pull(host, question);
+        return this.#pull(host, request);
       case 'resolveImage':
         return { digest: `sha256:${'5e'.repeat(32)}` };
       default:
-        throw new SwarmError('unimplemented', `fake hosts do not serve ${question.ask}`);
+        throw new SwarmError('unimplemented', `fake hosts do not serve ${request.ask}`);
     }
   }
 
@@ -197,7 +200,7 @@ export class Hosts {
     return { isDone: false, status: 'Downloading', currentBytes: 12 * MIB, totalBytes: 48 * MIB };
   }
 
-  #plain(nodeId: string, ref: string): HostContainer {
+  #findStandalone(nodeId: string, ref: string): HostContainer {
     const found = this.#containers(nodeId).find(({ id, name }) => id === ref || name === ref);
     if (found === undefined) {
       throw new SwarmError('not_found', `there is no container ${ref}`);
@@ -208,8 +211,8 @@ export class Hosts {
     return found;
   }
 
-  #change(nodeId: string, ref: string, part: Partial<HostContainer>): void {
-    const container = this.#plain(nodeId, ref);
+  #updateContainer(nodeId: string, ref: string, part: Partial<HostContainer>): void {
+    const container = this.#findStandalone(nodeId, ref);
     this.#host(nodeId).containers.set(container.id, { ...container, ...part });
   }
 
@@ -217,7 +220,7 @@ export class Hosts {
     const tasks = this.#world.view
       .tasksByNode(nodeId)
       .filter(({ status }) => status.container?.containerId !== undefined && status.state === 'running');
-    return [...tasks.map(ofTask), ...this.#host(nodeId).containers.values()];
+    return [...tasks.map(taskContainer), ...this.#host(nodeId).containers.values()];
   }
 
   #images(nodeId: string): readonly HostImage[] {
@@ -253,28 +256,28 @@ export class Hosts {
   }
 
   #host(nodeId: string): Host {
-    const known = this.#hosts.get(nodeId);
-    if (known !== undefined) {
-      return known;
+    const existing = this.#hosts.get(nodeId);
+    if (existing !== undefined) {
+      return existing;
     }
-    const host = this.#furnish(this.#world.view.get('node', nodeId)?.description?.hostname);
+    const host = this.#seed(this.#world.view.get('node', nodeId)?.description?.hostname);
     this.#hosts.set(nodeId, host);
     return host;
   }
 
   /** Creates a host's initial objects. Only the first worker has standalone ones. */
-  #furnish(name: string | undefined): Host {
+  #seed(name: string | undefined): Host {
     const createdAtMs = this.#world.nowMs - 3 * 3_600_000;
-    const isFurnished = name === 'worker-1';
+    const hasStandalone = name === 'worker-1';
     const containers = [
-      plainContainer('pg', {
+      fakeContainer('pg', {
         image: 'postgres:17',
         createdAtMs,
         ports: [{ hostIp: '', publishedPort: 5432, targetPort: 5432, protocol: 'tcp' }],
         mounts: [{ type: 'volume', source: 'pgdata', target: '/var/lib/postgresql/data', isReadOnly: false }],
       }),
-      plainContainer('import', { image: 'busybox:1.36', createdAtMs, state: 'exited', exitCode: 1 }),
-      plainContainer('blog-app-1', {
+      fakeContainer('import', { image: 'busybox:1.36', createdAtMs, state: 'exited', exitCode: 1 }),
+      fakeContainer('blog-app-1', {
         image: 'ghost:6',
         createdAtMs,
         labels: { 'com.docker.compose.project': 'blog', 'com.docker.compose.service': 'app' },
@@ -286,9 +289,9 @@ export class Hosts {
       { ...volume, name: 'old-uploads', sizeBytes: 12 * MIB, measuredAtMs: createdAtMs },
     ];
     return {
-      containers: new Map(isFurnished ? containers.map((each) => [each.id, each]) : []),
-      volumes: new Map(isFurnished ? volumes.map((each) => [each.name, each]) : []),
-      images: new Set(isFurnished ? ['debian:12'] : []),
+      containers: new Map(hasStandalone ? containers.map((each) => [each.id, each]) : []),
+      volumes: new Map(hasStandalone ? volumes.map((each) => [each.name, each]) : []),
+      images: new Set(hasStandalone ? ['debian:12'] : []),
       built: new Map(),
       files: new FileTree(
         { '/PG_VERSION': '17\n', '/base/1/pg_filenode.map': 'map', '/notes.txt': 'kept' },
@@ -298,8 +301,8 @@ export class Hosts {
   }
 }
 
-function ofTask({ id, serviceId, serviceName, slot, spec, status, createdAtMs }: Task): HostContainer {
-  return plainContainer(`${serviceName}.${String(slot)}.${id}`, {
+function taskContainer({ id, serviceId, serviceName, slot, spec, status, createdAtMs }: Task): HostContainer {
+  return fakeContainer(`${serviceName}.${String(slot)}.${id}`, {
     id: status.container?.containerId ?? id,
     image: spec.container.image,
     createdAtMs,
@@ -313,19 +316,19 @@ function ofTask({ id, serviceId, serviceName, slot, spec, status, createdAtMs }:
 
 /** Collects an uploaded file until the end of input. */
 class Upload extends FakeStream {
-  readonly #onWhole: (content: Buffer) => void;
+  readonly #onComplete: (content: Buffer) => void;
   readonly #parts: Uint8Array[] = [];
 
-  constructor(onWhole: (content: Buffer) => void) {
+  constructor(onComplete: (content: Buffer) => void) {
     super();
-    this.#onWhole = onWhole;
+    this.#onComplete = onComplete;
   }
 
   override send(input: StreamInput): boolean {
     if (input.type === 'stdin') {
       this.#parts.push(input.data);
     } else if (input.type === 'stdinEnd') {
-      this.#onWhole(Buffer.concat(this.#parts));
+      this.#onComplete(Buffer.concat(this.#parts));
       this.end();
     }
     return true;

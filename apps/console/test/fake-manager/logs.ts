@@ -21,7 +21,7 @@ const MESSAGES: readonly string[] = [
 ];
 
 /** The final output of a task that has exited. */
-const LAST_WORDS: readonly string[] = [
+const EXIT_LINES: readonly string[] = [
   'reading /etc/app.conf',
   '[error] /etc/app.conf:3: unknown key "prot"',
 ];
@@ -44,15 +44,15 @@ export class LogStream extends FakeStream {
     const first = tasksNow();
     const tail = request.tail < 0 ? HISTORY_MAX : Math.min(request.tail, HISTORY_MAX);
     const { sinceMs = 0, untilMs = Date.now() } = request;
-    const isAsked = ({ tsNs }: Line) => Number(tsNs.slice(0, -6)) >= sinceMs;
+    const isInRange = ({ tsNs }: Line) => Number(tsNs.slice(0, -6)) >= sinceMs;
     // Spread the lines over a long range. A short range gets fewer lines.
-    const apartMs = Math.max(LINE_MS, sinceMs === 0 ? 0 : (untilMs - sinceMs) / HISTORY_MAX);
+    const spacingMs = Math.max(LINE_MS, sinceMs === 0 ? 0 : (untilMs - sinceMs) / HISTORY_MAX);
     for (const task of first) {
-      const said =
+      const lines =
         task.status.state === 'running'
-          ? Array.from({ length: tail }, (_, at) => this.#line(Math.round(untilMs - (tail - at) * apartMs)))
-          : LAST_WORDS.map((text) => lineOf(task.status.atMs, text)).slice(-tail);
-      this.#say(task, said.filter(isAsked));
+          ? Array.from({ length: tail }, (_, at) => this.#line(Math.round(untilMs - (tail - at) * spacingMs)))
+          : EXIT_LINES.map((text) => lineOf(task.status.atMs, text)).slice(-tail);
+      this.#emitLines(task, lines.filter(isInRange));
     }
     // A followed service stays open without tasks, because new ones can start.
     if (!request.follow || ('taskId' in request && first.length === 0)) {
@@ -61,10 +61,10 @@ export class LogStream extends FakeStream {
     }
     this.#timer = setInterval(() => {
       const count = (linesPerSecond() * TICK_MS) / 1000;
-      const whole = Math.floor(count) + (this.#prng.chance(count % 1) ? 1 : 0);
+      const lineCount = Math.floor(count) + (this.#prng.chance(count % 1) ? 1 : 0);
       const tasks = tasksNow();
-      for (let said = 0; said < whole && tasks.length > 0; said += 1) {
-        this.#say(this.#prng.pick(tasks), [this.#line(Date.now())]);
+      for (let lines = 0; lines < lineCount && tasks.length > 0; lines += 1) {
+        this.#emitLines(this.#prng.pick(tasks), [this.#line(Date.now())]);
       }
     }, TICK_MS);
   }
@@ -78,7 +78,7 @@ export class LogStream extends FakeStream {
     return lineOf(atMs, this.#prng.pick(MESSAGES));
   }
 
-  #say({ id, nodeId = '' }: Task, lines: readonly Line[]): void {
+  #emitLines({ id, nodeId = '' }: Task, lines: readonly Line[]): void {
     this.emit({ type: 'lines', taskId: id, nodeId, lines });
   }
 }

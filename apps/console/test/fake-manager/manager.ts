@@ -7,15 +7,15 @@ import { createSession } from '@skep/orchestrator/control/access';
 import { setSetupLink } from '@skep/orchestrator/control/cluster';
 
 import { TestEdge } from '../../../manager/test/test-edge.ts';
-import { History } from './history.ts';
-import { Hosts } from './hosts.ts';
+import { FakeHistory } from './history.ts';
+import { FakeHosts } from './hosts.ts';
 import { LogStream } from './logs.ts';
 import { PASSWORD } from './password.ts';
-import { PastUse } from './past-use.ts';
+import { FakeUsageHistory } from './past-use.ts';
 import { SCENARIOS } from './scenarios.ts';
 import { Shells } from './shell.ts';
 import { Upgrades } from './upgrades.ts';
-import { measuredUse } from './use.ts';
+import { fakeUsage } from './use.ts';
 import { Volumes } from './volumes.ts';
 import { World, newId } from './world.ts';
 
@@ -41,7 +41,7 @@ function sha256Of(text: string): string {
 /** Tracks the open connections to a port of this process. */
 class Connections {
   readonly #open = new Set<Socket>();
-  readonly #note = (message: unknown): void => {
+  readonly #onSocket = (message: unknown): void => {
     const { socket } = message as { readonly socket: Socket };
     if (socket.localPort === this.port()) {
       this.#open.add(socket);
@@ -52,7 +52,7 @@ class Connections {
 
   constructor(port: () => number) {
     this.port = port;
-    subscribe('net.server.socket', this.#note);
+    subscribe('net.server.socket', this.#onSocket);
   }
 
   cut(): void {
@@ -63,15 +63,15 @@ class Connections {
 
   stop(): void {
     this.cut();
-    unsubscribe('net.server.socket', this.#note);
+    unsubscribe('net.server.socket', this.#onSocket);
   }
 }
 
 /** A manager for console tests. It serves the real REST API, WebSockets and static files over an in-memory cluster. */
 export class FakeManager {
   readonly world: World;
-  readonly history: History;
-  readonly hosts: Hosts;
+  readonly history: FakeHistory;
+  readonly hosts: FakeHosts;
   readonly volumes: Volumes;
   readonly shells = new Shells();
   /** Set after the scenario has run. */
@@ -84,11 +84,11 @@ export class FakeManager {
   private constructor(world: World, options: FakeManagerOptions & { readonly hasPast: boolean }) {
     this.world = world;
     const manager = world.cluster.first;
-    this.history = new History(world.cluster.clusterId, () =>
+    this.history = new FakeHistory(world.cluster.clusterId, () =>
       manager.historyAfter(0, Number.POSITIVE_INFINITY),
     );
-    manager.measured = measuredUse(world);
-    this.hosts = new Hosts(world);
+    manager.measured = fakeUsage(world);
+    this.hosts = new FakeHosts(world);
     this.volumes = new Volumes(world);
     manager.streams = (request) => {
       if (request.kind === 'host') {
@@ -102,8 +102,8 @@ export class FakeManager {
         ? this.shells.open(request)
         : new LogStream(world, request, () => this.linesPerSecond);
     };
-    const past = options.hasPast ? new PastUse(world) : undefined;
-    this.history.hoursOfUse = (wanted) => past?.hours(wanted) ?? [];
+    const past = options.hasPast ? new FakeUsageHistory(world) : undefined;
+    this.history.hoursOfUse = (query) => past?.hours(query) ?? [];
     this.#edge = new TestEdge(manager, {
       database: this.history.asDatabase(),
       ...(past && { usageHistory: past }),
@@ -126,14 +126,14 @@ export class FakeManager {
       throw error;
     }
     if (options.isSetUp === false) {
-      manager.#printSetupLink();
+      manager.#createSetupLink();
     } else {
       await manager.#signIn();
       const viewer = manager.#edge.client(await manager.#edge.bearer('viewer'));
       await scenario.play({ world, admin: manager.admin, viewer });
     }
     manager.upgrades = new Upgrades(world, world.cluster.first.packages);
-    manager.#goOn(options.stepMs ?? 400);
+    manager.#startClock(options.stepMs ?? 400);
     return manager;
   }
 
@@ -157,7 +157,7 @@ export class FakeManager {
     await this.#edge.stop();
   }
 
-  #goOn(stepMs: number): void {
+  #startClock(stepMs: number): void {
     const catchUp = () => {
       this.world.pass(Math.max(0, Date.now() - this.world.nowMs));
     };
@@ -184,7 +184,7 @@ export class FakeManager {
     );
   }
 
-  #printSetupLink(): void {
+  #createSetupLink(): void {
     const link = { tokenSha256: sha256Of('SKEPSET-1'), expiresAtMs: Date.now() + DAY_MS };
     this.world.cluster.commit((tx) => setSetupLink(tx, link));
   }

@@ -1,8 +1,8 @@
 import type { UsageSteps } from '@skep/controlplane/usage-history';
 import { USAGE_METRICS, UsageHistory, UsageSample } from '@skep/controlplane/usage-history';
 
-import type { HoursWanted } from './history.ts';
-import { measuredUse, type Then } from './use.ts';
+import type { HourlyUsageQuery } from './history.ts';
+import { fakeUsage, type UsageMoment } from './use.ts';
 import type { World } from './world.ts';
 
 const MINUTE_MS = 60_000;
@@ -20,9 +20,9 @@ const GAPS = [
  * Generates a month of usage history: the last day as a manager holds it in memory, and earlier days as database rows.
  * The data is generated on first use.
  */
-export class PastUse extends UsageHistory {
+export class FakeUsageHistory extends UsageHistory {
   readonly #world: World;
-  #isMade = false;
+  #isGenerated = false;
 
   constructor(world: World) {
     super();
@@ -30,17 +30,17 @@ export class PastUse extends UsageHistory {
   }
 
   override record(...args: Parameters<UsageHistory['record']>): void {
-    this.#make();
+    this.#generate();
     super.record(...args);
   }
 
   override read(...args: Parameters<UsageHistory['read']>): UsageSteps | undefined {
-    this.#make();
+    this.#generate();
     return super.read(...args);
   }
 
   override trend(...args: Parameters<UsageHistory['trend']>): (number | null)[] | undefined {
-    this.#make();
+    this.#generate();
     return super.trend(...args);
   }
 
@@ -50,7 +50,7 @@ export class PastUse extends UsageHistory {
     targetId,
     from,
     until,
-  }: HoursWanted): { at: Date; figures: Record<string, [number, number]> }[] {
+  }: HourlyUsageQuery): { at: Date; figures: Record<string, [number, number]> }[] {
     const { nowMs } = this.#world;
     const day = this.read(kind, targetId, { fromMs: nowMs - DAY_MS, untilMs: nowMs, nowMs });
     if (day === undefined) {
@@ -68,28 +68,28 @@ export class PastUse extends UsageHistory {
       const share = at.getUTCDay() % 6 === 0 ? 0.6 : 1;
       const daysBefore = Math.max(0, Math.ceil((hourly.first * HOUR_MS - atMs) / DAY_MS));
       const step = (atMs + daysBefore * DAY_MS) / HOUR_MS - hourly.first;
-      const known = columns.flatMap(({ name, avg, max }): [string, [number, number]][] => {
+      const entries = columns.flatMap(({ name, avg, max }): [string, [number, number]][] => {
         const [average, peak] = [avg[step] ?? null, max[step] ?? null];
         return average === null || peak === null ? [] : [[name, [average * share, peak * share]]];
       });
-      rows.push({ at, figures: Object.fromEntries(known) });
+      rows.push({ at, figures: Object.fromEntries(entries) });
     }
     return rows;
   }
 
-  #make(): void {
-    if (this.#isMade) {
+  #generate(): void {
+    if (this.#isGenerated) {
       return;
     }
-    this.#isMade = true;
+    this.#isGenerated = true;
     const { nowMs, view } = this.#world;
     const nodes = view.list('node');
-    let then: Then | undefined;
-    const usage = measuredUse(this.#world, () => then);
-    for (const atMs of timesBefore(nowMs)) {
+    let moment: UsageMoment | undefined;
+    const usage = fakeUsage(this.#world, () => moment);
+    for (const atMs of sampleTimes(nowMs)) {
       // The load drops to half at night, which was twelve hours ago.
       const load = 1 - 0.5 * Math.sin((Math.PI * (nowMs - atMs)) / DAY_MS) ** 2;
-      then = { nowMs: atMs, load };
+      moment = { nowMs: atMs, load };
       const sample = new UsageSample(this, atMs);
       nodes.forEach((node) => {
         sample.add(view, usage, node);
@@ -100,7 +100,7 @@ export class PastUse extends UsageHistory {
 }
 
 /** Returns the sample times: every ten minutes, then every 30 seconds in the last hour. */
-function timesBefore(nowMs: number): number[] {
+function sampleTimes(nowMs: number): number[] {
   const times: number[] = [];
   for (let agoMs = 25 * HOUR_MS; agoMs > 0; agoMs -= agoMs > FINE_MS ? 10 * MINUTE_MS : MINUTE_MS / 2) {
     if (!GAPS.some(({ fromMs, untilMs }) => agoMs <= fromMs && agoMs > untilMs)) {

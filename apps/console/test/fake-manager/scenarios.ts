@@ -2,14 +2,14 @@ import type { Client } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
 import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
 
-import { planBackups, failBackups } from './backups.ts';
+import { seedBackups, seedFailedBackups } from './backups.ts';
 import type { World, WorldOptions } from './world.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
 /** The simulated cluster and the API clients that a scenario uses. */
-export interface Stage {
+export interface ScenarioContext {
   readonly world: World;
   readonly admin: Client;
   readonly viewer: Client;
@@ -20,7 +20,7 @@ export interface Scenario extends Pick<WorldOptions, 'managers' | 'workers'> {
   readonly ageMs: number;
   /** Whether the manager has a usage history. */
   readonly hasPast?: boolean;
-  readonly play: (stage: Stage) => Promise<void>;
+  readonly play: (context: ScenarioContext) => Promise<void>;
 }
 
 const COMMON = `x-common: &common
@@ -69,7 +69,7 @@ async function deploy(admin: Client, stack: string, source: string): Promise<voi
   await admin.call('deployStack', { params: { stack }, body: { source } });
 }
 
-async function run(
+async function createService(
   admin: Client,
   name: string,
   { image, replicas = 1, constraints }: { image: string; replicas?: number; constraints?: string[] },
@@ -85,7 +85,7 @@ async function run(
 }
 
 /** Expects a request to be denied, to create an audit log entry. */
-async function inVain(attempt: Promise<unknown>): Promise<void> {
+async function expectDenied(attempt: Promise<unknown>): Promise<void> {
   await attempt.then(
     () => {
       throw new Error('this was to be refused');
@@ -94,7 +94,7 @@ async function inVain(attempt: Promise<unknown>): Promise<void> {
   );
 }
 
-async function furnish({ world, admin, viewer }: Stage): Promise<void> {
+async function seedHealthyCluster({ world, admin, viewer }: ScenarioContext): Promise<void> {
   for (const name of ['shop_db_password', 'shop_stripe_key', 'tls_example_net']) {
     await admin.call('createSecret', { body: { name, data: btoa(name) } });
   }
@@ -106,24 +106,24 @@ async function furnish({ world, admin, viewer }: Stage): Promise<void> {
   await admin.call('createRegistryLogin', {
     body: { registry: '123456789012.dkr.ecr.eu-west-1.amazonaws.com', helper: 'ecr-login' },
   });
-  planBackups(world);
+  seedBackups(world);
   world.pass(2 * HOUR_MS);
   await deploy(admin, 'infra', INFRA);
   world.pass(HOUR_MS);
   await deploy(admin, 'shop', SHOP);
-  await run(admin, 'clock', { image: 'busybox:1.37' });
-  await run(admin, 'mailer', { image: 'registry.example.net/tools/mailer:1.0.14', replicas: 2 });
+  await createService(admin, 'clock', { image: 'busybox:1.37' });
+  await createService(admin, 'mailer', { image: 'registry.example.net/tools/mailer:1.0.14', replicas: 2 });
   world.pass(HOUR_MS);
-  await inVain(viewer.call('removeService', { params: { service: 'mailer' } }));
+  await expectDenied(viewer.call('removeService', { params: { service: 'mailer' } }));
 }
 
-async function getIntoTrouble({ world, admin }: Stage): Promise<void> {
-  await run(admin, 'shop_search', { image: 'crash/search:0.9', replicas: 3 });
-  await run(admin, 'tick', { image: 'brief/tick:1' });
-  await run(admin, 'reports', { image: 'missing/reports:2025', replicas: 2 });
-  await run(admin, 'ledger', { image: 'registry.example.org/private/ledger:3' });
-  failBackups(world);
-  await run(admin, 'gpu_trainer', {
+async function addFailures({ world, admin }: ScenarioContext): Promise<void> {
+  await createService(admin, 'shop_search', { image: 'crash/search:0.9', replicas: 3 });
+  await createService(admin, 'tick', { image: 'brief/tick:1' });
+  await createService(admin, 'reports', { image: 'missing/reports:2025', replicas: 2 });
+  await createService(admin, 'ledger', { image: 'registry.example.org/private/ledger:3' });
+  seedFailedBackups(world);
+  await createService(admin, 'gpu_trainer', {
     image: 'registry.example.net/ml/train:4',
     replicas: 2,
     constraints: ['node.labels.gpu==impossible'],
@@ -136,7 +136,7 @@ async function getIntoTrouble({ world, admin }: Stage): Promise<void> {
 }
 
 /** Adds a service with oversized reservations, which is restarted and then has an OOM kill. */
-async function waste({ world, admin }: Stage): Promise<void> {
+async function addOversizedService({ world, admin }: ScenarioContext): Promise<void> {
   const resources = {
     reservations: { nanoCpus: 1e9, memoryBytes: 1024 ** 3 },
     limits: { nanoCpus: 2e9 },
@@ -156,10 +156,10 @@ async function waste({ world, admin }: Stage): Promise<void> {
   world.agents.runOutOfMemory(running);
 }
 
-async function fill({ world, admin }: Stage): Promise<void> {
+async function seedManyServices({ world, admin }: ScenarioContext): Promise<void> {
   for (let index = 0; index < 100; index += 1) {
     const kind = ['web', 'api', 'worker', 'cron'][index % 4] ?? '';
-    await run(admin, `app${String(index + 1).padStart(3, '0')}_${kind}`, {
+    await createService(admin, `app${String(index + 1).padStart(3, '0')}_${kind}`, {
       image: `registry.example.net/team${String(index % 7)}/app:${String(1 + (index % 9))}.${String(index % 13)}`,
       replicas: 10,
     });
@@ -168,15 +168,15 @@ async function fill({ world, admin }: Stage): Promise<void> {
 }
 
 /** Creates stacks of four services each, with ten tasks per three services. */
-function crowd(services: number): Scenario['play'] {
+function seedManyStacks(services: number): Scenario['play'] {
   return ({ world }) => {
-    world.createServices(Array.from({ length: services }, (_, index) => memberOf(index)));
+    world.createServices(Array.from({ length: services }, (_, index) => stackServiceSpec(index)));
     world.pass(10_000);
     return Promise.resolve();
   };
 }
 
-function memberOf(index: number): ServiceSpec {
+function stackServiceSpec(index: number): ServiceSpec {
   const stack = `app${String(Math.floor(index / 4) + 1).padStart(4, '0')}`;
   const image = `registry.example.net/team${String(index % 7)}/app:${String(1 + (index % 9))}.${String(index % 13)}`;
   return {
@@ -189,15 +189,15 @@ function memberOf(index: number): ServiceSpec {
 
 /** The scenarios by name. */
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
-  calm: { managers: 3, workers: 4, ageMs: 5 * HOUR_MS, hasPast: true, play: furnish },
+  calm: { managers: 3, workers: 4, ageMs: 5 * HOUR_MS, hasPast: true, play: seedHealthyCluster },
   wasteful: {
     managers: 3,
     workers: 4,
     ageMs: 5 * HOUR_MS,
     hasPast: true,
-    play: async (stage) => {
-      await furnish(stage);
-      await waste(stage);
+    play: async (context) => {
+      await seedHealthyCluster(context);
+      await addOversizedService(context);
     },
   },
   empty: { managers: 1, workers: 0, ageMs: 0, play: () => Promise.resolve() },
@@ -206,13 +206,13 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     workers: 4,
     ageMs: 4 * HOUR_MS + MINUTE_MS,
     hasPast: true,
-    play: async (stage) => {
-      await furnish(stage);
-      await getIntoTrouble(stage);
+    play: async (context) => {
+      await seedHealthyCluster(context);
+      await addFailures(context);
     },
   },
-  big: { managers: 3, workers: 47, ageMs: MINUTE_MS, play: fill },
-  crowd: { managers: 3, workers: 97, ageMs: MINUTE_MS, play: crowd(1_200) },
+  big: { managers: 3, workers: 47, ageMs: MINUTE_MS, play: seedManyServices },
+  crowd: { managers: 3, workers: 97, ageMs: MINUTE_MS, play: seedManyStacks(1_200) },
   /** The largest supported cluster, for benchmarks. It takes ten seconds to start. */
-  huge: { managers: 3, workers: 97, ageMs: MINUTE_MS, play: crowd(6_000) },
+  huge: { managers: 3, workers: 97, ageMs: MINUTE_MS, play: seedManyStacks(6_000) },
 };

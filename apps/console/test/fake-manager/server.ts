@@ -45,17 +45,17 @@ async function bundle(): Promise<string> {
   mkdirSync(OUT, { recursive: true });
   for (const { path, contents } of outputFiles) {
     // Write atomically, because another process may be reading or writing the same file.
-    const draft = join(OUT, `${String(process.pid)}-${basename(path)}`);
-    writeFileSync(draft, contents);
-    renameSync(draft, path);
+    const temporary = join(OUT, `${String(process.pid)}-${basename(path)}`);
+    writeFileSync(temporary, contents);
+    renameSync(temporary, path);
   }
   return pathToFileURL(join(OUT, 'manager.mjs')).href;
 }
 
-let parts: Promise<typeof Parts> | undefined;
+let managerModule: Promise<typeof Parts> | undefined;
 
 /** Starts a manager with an in-memory cluster on loopback. */
 export async function startFakeManager(options: FakeManagerOptions): Promise<FakeManager> {
-  parts ??= bundle().then((url) => import(url) as Promise<typeof Parts>);
-  return (await parts).FakeManager.start(options);
+  managerModule ??= bundle().then((url) => import(url) as Promise<typeof Parts>);
+  return (await managerModule).FakeManager.start(options);
 }

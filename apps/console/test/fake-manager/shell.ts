@@ -6,7 +6,7 @@ import { FakeStream } from '../../../manager/test/fake-cluster.ts';
 const PROMPT = '/ # ';
 
 /** A command in a task or a standalone container. */
-interface Request {
+interface ExecRequest {
   readonly taskId?: string;
   readonly command: readonly string[];
   readonly cols?: number | undefined;
@@ -23,16 +23,16 @@ export class Shells {
   readonly #shells = new Map<string, Shell>();
 
   /** Opens or resumes a session. As on a real node, a failure is a stream that ends with the error. */
-  open(request: Request): FakeStream {
+  open(request: ExecRequest): FakeStream {
     const resume = request.shell?.resume;
-    const known = this.#shells.get(resume?.id ?? '');
-    const refusal = known === undefined ? this.#refusalOf(request) : undefined;
-    if (refusal !== undefined) {
+    const existing = this.#shells.get(resume?.id ?? '');
+    const error = existing === undefined ? this.#errorFor(request) : undefined;
+    if (error !== undefined) {
       const stream = new FakeStream();
-      stream.end(refusal);
+      stream.end(error);
       return stream;
     }
-    const shell = known ?? new Shell(request);
+    const shell = existing ?? new Shell(request);
     const id = resume?.id ?? `s${String(this.#shells.size + 1)}`;
     this.#shells.set(id, shell);
     const stream = new ShellStream(shell);
@@ -41,7 +41,7 @@ export class Shells {
   }
 
   /** Returns the error for a request, if any. The program `missing` never exists. */
-  #refusalOf({ taskId, command, shell }: Request): SwarmError | undefined {
+  #errorFor({ taskId, command, shell }: ExecRequest): SwarmError | undefined {
     if (shell?.resume !== undefined) {
       return new SwarmError('unavailable', 'this shell has ended', { details: { code: 'not_found' } });
     }
@@ -74,22 +74,22 @@ class Shell {
   #size: { readonly cols: number; readonly rows: number };
   #output = '';
   #typedBytes = 0;
-  #viewer: FakeStream | undefined;
+  #client: FakeStream | undefined;
 
-  constructor({ cols = 80, rows = 24 }: Request) {
+  constructor({ cols = 80, rows = 24 }: ExecRequest) {
     this.#size = { cols, rows };
     this.#print(PROMPT);
   }
 
   show(stream: FakeStream, from: { readonly id: string; readonly seen: number } | undefined): void {
-    this.#viewer?.end();
-    this.#viewer = stream;
+    this.#client?.end();
+    this.#client = stream;
     if (from !== undefined) {
       const { id, seen } = from;
       const place = { id, from: seen, to: this.#output.length, typed: this.#typedBytes };
       stream.emit({ type: 'shell', place });
     }
-    this.#say(this.#output.slice(from?.seen ?? 0));
+    this.#emit(this.#output.slice(from?.seen ?? 0));
   }
 
   take(input: StreamInput): void {
@@ -119,9 +119,9 @@ class Shell {
   #run(command: string): void {
     const [program = '', argument = '0'] = command.trim().split(' ');
     if (program === 'exit') {
-      this.#viewer?.emit({ type: 'exit', exitCode: Number(argument) });
-      this.#viewer?.end();
-      this.#viewer = undefined;
+      this.#client?.emit({ type: 'exit', exitCode: Number(argument) });
+      this.#client?.end();
+      this.#client = undefined;
       return;
     }
     if (program === 'size') {
@@ -141,12 +141,12 @@ class Shell {
   #print(text: string): void {
     const printed = text.replaceAll('\n', '\r\n');
     this.#output += printed;
-    this.#say(printed);
+    this.#emit(printed);
   }
 
-  #say(text: string): void {
+  #emit(text: string): void {
     if (text !== '') {
-      this.#viewer?.emit({ type: 'output', channel: 'stdout', data: Buffer.from(text) });
+      this.#client?.emit({ type: 'output', channel: 'stdout', data: Buffer.from(text) });
     }
   }
 }

@@ -6,7 +6,7 @@ import { replaceUpgrade, latestUpgrade } from '@skep/orchestrator/control/upgrad
 
 import { newId, type World } from './world.ts';
 
-const LOOK_MS = 1_000;
+const RECONCILE_INTERVAL_MS = 1_000;
 
 /**
  * Runs the leader's real upgrade logic against fake nodes, which fetch and install packages instantly. The next
@@ -21,33 +21,33 @@ export class Upgrades {
   constructor(world: World, packages: PackageStore) {
     this.#world = world;
     this.#packages = packages;
-    every(world, LOOK_MS, () => {
-      this.#look();
+    every(world, RECONCILE_INTERVAL_MS, () => {
+      this.#reconcile();
     });
   }
 
-  #look(): void {
+  #reconcile(): void {
     const { nowMs, cluster } = this.#world;
     const upgrade = latestUpgrade(this.#world.view);
     if (upgrade?.state !== 'running') {
       return;
     }
     for (const { nodeId } of upgrade.nodes) {
-      this.#obey(nodeId, orderFor(upgrade, nodeId));
+      this.#execute(nodeId, orderFor(upgrade, nodeId));
     }
-    const seen = observeCluster(this.#world.view, {
+    const observed = observeCluster(this.#world.view, {
       nowMs,
       reportOf: (nodeId) => this.#reports.get(nodeId),
       holds: (digest) => this.#packages.find(digest) !== undefined,
       isBehind: () => false,
     });
-    const next = advanceUpgrade(upgrade, seen, nowMs);
+    const next = advanceUpgrade(upgrade, observed, nowMs);
     if (next !== upgrade) {
       cluster.commit((tx) => replaceUpgrade(tx, next, { newId }));
     }
   }
 
-  #obey(nodeId: string, order: UpgradeOrder): void {
+  #execute(nodeId: string, order: UpgradeOrder): void {
     const last = this.#reports.get(nodeId);
     const report = { holds: [], ...last, atMs: this.#world.nowMs };
     const isNew = ({ run, attempt }: { readonly run: string; readonly attempt: number }) =>
@@ -56,8 +56,8 @@ export class Upgrades {
       this.#reports.set(nodeId, { ...report, holds: [order.package.digest] });
     } else if (order.do === 'install' && isNew(order)) {
       const { run, attempt } = order;
-      const words = this.#install(nodeId, order.package.version);
-      const installation = { run, attempt, exitCode: words === '' ? 0 : 1, words };
+      const output = this.#install(nodeId, order.package.version);
+      const installation = { run, attempt, exitCode: output === '' ? 0 : 1, words: output };
       this.#reports.set(nodeId, { ...report, installation });
     }
   }

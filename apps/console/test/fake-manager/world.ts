@@ -39,8 +39,8 @@ function clusterAt(nowMs: () => number, managers: number): FakeCluster {
   return new (class extends FakeCluster {
     override commit<T>(fn: (tx: WriteTx) => T, requestId?: string): { value: T; rev: number } {
       const planned = (this.leader ?? this.first).store.plan(fn, { nowMs: nowMs() });
-      const about = requestId === undefined ? {} : { requestId };
-      this.apply(toEntry(planned, { newId, ...about }));
+      const request = requestId === undefined ? {} : { requestId };
+      this.apply(toEntry(planned, { newId, ...request }));
       return { value: planned.value, rev: this.logIndex };
     }
   })(managers);
@@ -125,9 +125,9 @@ export class World implements Timers {
     const { managers, leader } = this.cluster;
     this.changeInBatches((tx) => {
       for (const [index, manager] of managers.entries()) {
-        const { addr, ...facts } = factsOf(manager.name, index);
+        const { addr, ...fields } = nodeFields(manager.name, index);
         tx.patch('node', manager.nodeId, {
-          ...facts,
+          ...fields,
           certificate: certificateOf(manager.name, this.nowMs),
           status: { state: 'ready', addr, sinceMs: this.nowMs },
           manager: {
@@ -142,11 +142,11 @@ export class World implements Timers {
       }
       for (let index = 0; index < workers; index += 1) {
         const name = `worker-${String(index + 1)}`;
-        const { addr, ...facts } = factsOf(name, managers.length + index);
+        const { addr, ...fields } = nodeFields(name, managers.length + index);
         tx.create('node', {
           id: newId(),
-          ...facts,
-          spec: { ...facts.spec, role: 'worker' },
+          ...fields,
+          spec: { ...fields.spec, role: 'worker' },
           certificate: certificateOf(name, this.nowMs),
           status: { state: 'ready', addr, sinceMs: this.nowMs },
         });
@@ -197,7 +197,7 @@ export class World implements Timers {
       timers: this,
       log: LOG as never,
       newId,
-      view: (fn) => manager.view((tx) => fn(withoutOthers(tx, lost))),
+      view: (fn) => manager.view((tx) => fn(viewWithOnly(tx, lost))),
       update: (context, fn) => manager.update(context, fn),
       updateInBatches: (context, fn) => manager.update(context, fn),
       managers: () => [],
@@ -214,7 +214,7 @@ export class World implements Timers {
 }
 
 /** Returns a view whose lists contain only this node. */
-function withoutOthers(tx: ReadTx, only: Node): ReadTx {
+function viewWithOnly(tx: ReadTx, only: Node): ReadTx {
   return new Proxy(tx, {
     get: (_, name) => {
       if (name === 'list') {
@@ -234,7 +234,7 @@ function certificateOf(name: string, nowMs: number) {
   return { issuedAtMs, expiresAtMs: issuedAtMs + 90 * DAY_MS, fingerprint };
 }
 
-function factsOf(name: string, index: number) {
+function nodeFields(name: string, index: number) {
   const isManager = name.startsWith('manager');
   return {
     addr: `10.88.0.${String(index + 1)}`,

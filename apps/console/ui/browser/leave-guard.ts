@@ -1,9 +1,9 @@
 import { useEffect } from 'react';
 
 /** Makes the browser ask for confirmation before it closes or reloads the page. */
-export function useLeaveGuard(isOn: boolean): void {
+export function useLeaveGuard(isEnabled: boolean): void {
   useEffect(() => {
-    if (!isOn) {
+    if (!isEnabled) {
       return undefined;
     }
     const guard = (event: BeforeUnloadEvent) => {
@@ -13,5 +13,5 @@ export function useLeaveGuard(isOn: boolean): void {
     return () => {
       window.removeEventListener('beforeunload', guard);
     };
-  }, [isOn]);
+  }, [isEnabled]);
 }

@@ -26,6 +26,6 @@ export function useIsPhone(): boolean {
 }
 
 /** Returns true from 1,280 px, where the sidebar shows labels next to its icons. */
-export function useHasRoom(): boolean {
+export function useIsWide(): boolean {
   return useMedia('(min-width: 1280px)');
 }

@@ -2,7 +2,7 @@
 
 import { useEffect, useRef, useState, type RefObject } from 'react';
 
-interface NearView<E extends HTMLElement> {
+interface NearViewport<E extends HTMLElement> {
   readonly ref: RefObject<E | null>;
   /** Within half a viewport height of the visible area. */
   readonly isNear: boolean;
@@ -11,16 +11,16 @@ interface NearView<E extends HTMLElement> {
 }
 
 /** The assumed width until the element is measured. */
-const WIDTH_PX = 260;
+const DEFAULT_WIDTH_PX = 260;
 
 /**
  * Calls `onChange` when an element comes within `margin` of the viewport or leaves that area. Returns a function that
  * stops observing.
  */
-export function watchView(
+export function observeViewport(
   element: Element,
   margin: string,
-  onChange: (place: IntersectionObserverEntry) => void,
+  onChange: (entry: IntersectionObserverEntry) => void,
 ): () => void {
   const observer = new IntersectionObserver(
     (entries) => {
@@ -41,25 +41,25 @@ export function watchView(
  * Returns whether an element is near the viewport and should render in full. Rendering 20,000 tiles takes seconds, and
  * only a few hundred are visible. Always true if disabled.
  */
-export function useNearView<E extends HTMLElement>(isOn: boolean): NearView<E> {
+export function useNearViewport<E extends HTMLElement>(isEnabled: boolean): NearViewport<E> {
   const ref = useRef<E>(null);
-  const [seen, setSeen] = useState({ isNear: false, width: WIDTH_PX });
+  const [state, setState] = useState({ isNear: false, width: DEFAULT_WIDTH_PX });
   useEffect(() => {
     const element = ref.current;
-    if (!isOn || element === null) {
+    if (!isEnabled || element === null) {
       return undefined;
     }
-    return watchView(element, '50%', ({ isIntersecting, boundingClientRect }) => {
+    return observeViewport(element, '50%', ({ isIntersecting, boundingClientRect }) => {
       // A focused element stays rendered, so that it keeps the focus.
       const isNear = isIntersecting || element.contains(document.activeElement);
-      setSeen({ isNear, width: boundingClientRect.width });
+      setState({ isNear, width: boundingClientRect.width });
     });
-  }, [isOn]);
-  return { ref, isNear: !isOn || seen.isNear, width: seen.width };
+  }, [isEnabled]);
+  return { ref, isNear: !isEnabled || state.isNear, width: state.width };
 }
 
 /** Returns the height of a grid of tiles that wrap at a width. */
-export function fieldHeight(
+export function gridHeight(
   count: number,
   { width, tile }: { readonly width: number; readonly tile: number },
 ): number {

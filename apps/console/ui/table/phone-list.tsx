@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState, type ReactNode, type RefObject } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { watchView } from '../browser/near-view.ts';
+import { observeViewport } from '../browser/near-view.ts';
 import { Button } from '../controls/button.tsx';
 import { toggled, type Selection } from './selection.ts';
 
@@ -31,7 +31,7 @@ function useGrowing(total: number): {
     if (!hasMore || element === null) {
       return undefined;
     }
-    return watchView(element, '100%', ({ isIntersecting }) => {
+    return observeViewport(element, '100%', ({ isIntersecting }) => {
       if (isIntersecting) {
         setCount(count + CARDS);
       }
