@@ -12,7 +12,7 @@ import { clusterAllocation, type Allocation } from '../../live/allocation.ts';
 import { useIsLargeCluster, useLive, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type NodeRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { gridHeight, useNearViewport } from '../../ui/browser/near-view.ts';
+import { gridHeight, useNearViewport } from '../../ui/browser/near-viewport.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
 import { useBytesText } from '../../ui/format/quantity.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';

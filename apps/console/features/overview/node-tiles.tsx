@@ -10,7 +10,7 @@ import { useIsLargeCluster, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { routes } from '../../navigation/routes.ts';
-import { gridHeight, useNearViewport } from '../../ui/browser/near-view.ts';
+import { gridHeight, useNearViewport } from '../../ui/browser/near-viewport.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { FAMILY_FILL } from '../../ui/status/state-glyph.tsx';

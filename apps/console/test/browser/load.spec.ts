@@ -3,7 +3,7 @@ import type { Page, WebSocket } from '@playwright/test';
 import type { Task } from '@skep/model';
 
 import type { FakeManager } from '../fake-manager/server.ts';
-import { takeRenders, trackRenders } from './drawings.ts';
+import { takeRenders, trackRenders } from './render-tracker.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
 
 /**

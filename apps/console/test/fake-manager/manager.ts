@@ -11,11 +11,11 @@ import { FakeHistory } from './history.ts';
 import { FakeHosts } from './hosts.ts';
 import { LogStream } from './logs.ts';
 import { PASSWORD } from './password.ts';
-import { FakeUsageHistory } from './past-use.ts';
+import { FakeUsageHistory } from './usage-history.ts';
 import { SCENARIOS } from './scenarios.ts';
 import { Shells } from './shell.ts';
 import { Upgrades } from './upgrades.ts';
-import { fakeUsage } from './use.ts';
+import { fakeUsage } from './usage.ts';
 import { Volumes } from './volumes.ts';
 import { World, newId } from './world.ts';
 

@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState, type ReactNode, type RefObject } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { observeViewport } from '../browser/near-view.ts';
+import { observeViewport } from '../browser/near-viewport.ts';
 import { Button } from '../controls/button.tsx';
 import { toggled, type Selection } from './selection.ts';
 

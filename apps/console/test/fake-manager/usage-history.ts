@@ -2,7 +2,7 @@ import type { UsageSteps } from '@skep/controlplane/usage-history';
 import { USAGE_METRICS, UsageHistory, UsageSample } from '@skep/controlplane/usage-history';
 
 import type { HourlyUsageQuery } from './history.ts';
-import { fakeUsage, type UsageMoment } from './use.ts';
+import { fakeUsage, type UsageMoment } from './usage.ts';
 import type { World } from './world.ts';
 
 const MINUTE_MS = 60_000;
