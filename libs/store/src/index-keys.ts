@@ -9,7 +9,7 @@ import {
   type Task,
 } from '@skep/model';
 
-import type { Kind, ObjectOf } from './objects.ts';
+import { isNamed, titleOf, type Kind, type ObjectOf } from './objects.ts';
 
 /** Non-unique indexes. */
 export type BucketName = 'service' | 'node' | 'slot';
@@ -72,12 +72,6 @@ export function claimsOf(kind: Kind, object: ObjectOf[Kind]): readonly string[] 
       return serviceClaims(object as Service);
     case 'network':
       return networkClaims(object as Network);
-    case 'secret':
-    case 'config':
-      return [nameClaim(kind, (object as ObjectOf['secret']).spec.name)];
-    case 'stack':
-    case 'user':
-      return [nameClaim(kind, (object as ObjectOf['stack']).name)];
     case 'apiToken': {
       const token = object as ObjectOf['apiToken'];
       return [sha256Claim(kind, token.tokenSha256), nameClaim(kind, `${token.ownerId}/${token.name}`)];
@@ -89,7 +83,7 @@ export function claimsOf(kind: Kind, object: ObjectOf[Kind]): readonly string[] 
     case 'cluster':
       return ['cluster'];
     default:
-      return NO_CLAIMS;
+      return isNamed(kind) ? [nameClaim(kind, titleOf<Kind>(kind, object))] : NO_CLAIMS;
   }
 }
 

@@ -93,7 +93,19 @@ export function isKind(text: string): text is Kind {
 }
 
 /** Kinds whose names are unique in the cluster. Names are case-insensitive, as in Swarm. */
-export type NamedKind = 'service' | 'network' | 'secret' | 'config' | 'stack' | 'user';
+const NAMED_KINDS = [
+  'service',
+  'network',
+  'secret',
+  'config',
+  'stack',
+  'user',
+] as const satisfies readonly Kind[];
+export type NamedKind = (typeof NAMED_KINDS)[number];
+
+export function isNamed(kind: Kind): kind is NamedKind {
+  return NAMED_KINDS.some((named) => named === kind);
+}
 
 /** The display name of each kind, for messages. */
 export const KIND_TITLES: Readonly<Record<Kind, string>> = {

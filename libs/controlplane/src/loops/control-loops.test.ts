@@ -5,35 +5,16 @@ import { crashLoopOf, type ServiceSpec, type UpdateConfig } from '@skep/model';
 import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
 import { removeNode } from '@skep/orchestrator/control/node';
 import {
-  createService,
   removeService,
   restartService,
   scaleService,
   updateService,
 } from '@skep/orchestrator/control/service';
 
-import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
+import { deploy, nodesOf, setUp } from './testing/cluster-helpers.ts';
+import { aSpec, type MiniCluster } from './testing/mini-cluster.ts';
 
 const SECOND = 1e9;
-
-function setUp(nodeCount = 3): MiniCluster {
-  const cluster = new MiniCluster();
-  for (let i = 1; i <= nodeCount; i += 1) {
-    cluster.addNode(`n${String(i)}`);
-  }
-  return cluster;
-}
-
-function deploy(cluster: MiniCluster, spec: ServiceSpec): string {
-  return cluster.run((tx) => createService(tx, spec, cluster)).id;
-}
-
-function nodesOf(cluster: MiniCluster, id: string): string[] {
-  return cluster
-    .running(id)
-    .map((task) => task.nodeId ?? '')
-    .sort();
-}
 
 function update(cluster: MiniCluster, id: string, image: string, config: UpdateConfig = {}): void {
   cluster.run((tx) => {
