@@ -1,117 +1,27 @@
-import type { Actor, AuditRecord, EventRecord, HistoryEntry } from '@skep/model';
+import type { HistoryEntry } from '@skep/model';
 import type { Subscription, WatchOptions } from '@skep/store';
 
 import type { ClusterBackups } from '../backups/cluster-backups.ts';
-import type { DiskState } from '../driver/storage/disk-health.ts';
+import type { Backup } from '../backups/create-backup.ts';
+import type {
+  ForwardedRequest,
+  ForwardedResponse,
+  ForwardedRequestHandler,
+} from '../broker/channel-messages.ts';
 import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
 import type { ImageResolver } from '../images/image-resolver.ts';
 import type { DutyRole, LeaderDuty } from '../leadership/leadership.ts';
 import type { NodeVolumes } from '../broker/node-volumes.ts';
-import type { ChangesState } from '../state/state-access.ts';
+import type { ControlPlaneStatus } from '../membership/manager-list.ts';
+import type { ChangesState, UpdateContext, UpdateResult } from '../state/state-access.ts';
 import type { StreamChannel, StreamRequest } from '../broker/stream-api.ts';
 import type { PackageStore } from '../upgrades/package-store.ts';
-
-/** An {@link AuditRecord} without the fields that the update fills in. */
-export interface AuditDraft extends Omit<AuditRecord, 'type' | 'atMs' | 'actor' | 'requestId' | 'outcome'> {
-  /** Defaults to `ok`. */
-  readonly outcome?: AuditRecord['outcome'];
-}
-
-/** An event. It gets the timestamp of the update. */
-export type EventDraft = Omit<EventRecord, 'type' | 'atMs'>;
-
-/** The actor of an update, and the history records that are committed in the same Raft entry. */
-export interface UpdateContext<T> {
-  readonly actor: Actor;
-  readonly requestId: string;
-  /** The function form receives the update's return value, such as the ID of a created object. */
-  readonly audit?: AuditDraft | ((value: T) => AuditDraft);
-  readonly events?: readonly EventDraft[] | ((value: T) => readonly EventDraft[]);
-  /** How long to wait for a quorum. Defaults to 10 s. */
-  readonly timeoutMs?: number;
-}
-
-export interface UpdateResult<T> {
-  readonly value: T;
-  /** The Raft index of the change. It is visible on every manager that has applied this index. */
-  readonly rev: number;
-}
-
-export interface ManagerInfo {
-  readonly nodeId: string;
-  readonly raftId: number;
-  /** host:port of the manager port. */
-  readonly addr: string;
-  readonly apiUrl?: string;
-  /** The highest replicated log index. Only the leader knows it. */
-  readonly matchIndex?: number;
-  /** A learner is still catching up and does not count toward the quorum. */
-  readonly isLearner?: boolean;
-}
-
-/** The state of this manager's local Raft log. */
-export interface LogStatus {
-  /** Entries since the last snapshot. */
-  readonly entries: number;
-  /** The highest latency of the last 100 writes. Absent before the first write. */
-  readonly slowestWriteMs?: number;
-}
-
-export interface ControlPlaneStatus {
-  readonly nodeId: string;
-  readonly clusterId: string;
-  readonly raftId: number;
-  readonly role: 'leader' | 'follower' | 'candidate' | 'learner';
-  readonly term: number;
-  readonly isLeader: boolean;
-  /** True on a leader whose loops and dispatcher run, and on a follower that knows a leader. */
-  readonly isReady: boolean;
-  readonly leader?: ManagerInfo;
-  readonly managers: readonly ManagerInfo[];
-  readonly appliedRev: number;
-  readonly commitRev: number;
-  /** The health of the WAL disk. A manager with a slow or full disk transfers leadership if it can. */
-  readonly disk: DiskState;
-  readonly log: LogStatus;
-  /** This manager was removed from the Raft group. It accepts no changes, and its state is stale. */
-  readonly isLeftBehind?: boolean;
-}
-
-/** A REST request that a follower forwards to the leader. */
-export interface ForwardedRequest {
-  readonly method: string;
-  /** Includes the query string. */
-  readonly path: string;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body?: Uint8Array;
-  /** The caller, as authenticated by the follower. A JSON value whose form the edge defines. */
-  readonly principal?: unknown;
-}
-
-export interface ForwardedResponse {
-  readonly status: number;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body: Uint8Array;
-}
-
-/** `fromNodeId` comes from the certificate of the forwarding follower. */
-export type ForwardedRequestHandler = (
-  request: ForwardedRequest,
-  fromNodeId: string,
-) => Promise<ForwardedResponse>;
 
 /** The TLS certificate and key of this node, for the HTTPS port. */
 export interface ServerCertificate {
   readonly certificatePem: string;
   readonly keyPem: string;
   readonly caPem: string;
-}
-
-/** An encrypted copy of the cluster state. */
-export interface Backup {
-  /** The log index of the state. */
-  readonly rev: number;
-  readonly file: Uint8Array;
 }
 
 /** The interface of a manager's control plane to its edge (REST, WebSocket, history). */

@@ -1,21 +1,10 @@
 import type { Clock } from '@skep/kernel';
-import type { AppliedEntry } from '@skep/store';
-import { type BootstrapSettings, type ManagerAddress } from '@skep/wire';
+import type { BootstrapSettings } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import type { RaftOrigin } from '../driver/raft-handle.ts';
 import type { LeaderDuty } from '../leadership/leadership.ts';
-import type { ChangesStateInBatches } from '../state/state-access.ts';
-
-/** The dependencies of the control loops. */
-export interface LoopPorts extends ChangesStateInBatches {
-  readonly log: Logger;
-  readonly clock: Clock;
-  readonly newId: () => string;
-  /** Returns a function that unsubscribes. */
-  onApplied(callback: (applied: AppliedEntry) => void): () => void;
-  onRestored(callback: () => void): () => void;
-}
+import type { LoopPorts } from '../loops/leader-loops.ts';
 
 export interface ControlPlaneOptions {
   /** `<data root>/node`: the node's key, certificate and root CA. Read-only for the control plane. */
@@ -49,13 +38,4 @@ export interface ControlPlaneOptions {
   readonly digestEveryEntries?: number;
   /** The Raft tick interval, for tests. Defaults to 50 ms. */
   readonly raftTickMs?: number;
-}
-
-/** The dependencies that all control plane components share. */
-export interface ComponentPorts extends ChangesStateInBatches {
-  readonly clock: Clock;
-  readonly newId: () => string;
-  managers(): readonly ManagerAddress[];
-  leaderAddr(): string | undefined;
-  isLeader(): boolean;
 }

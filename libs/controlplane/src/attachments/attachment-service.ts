@@ -10,9 +10,9 @@ import {
   type WireNetwork,
 } from '@skep/wire';
 
-import type { ComponentPorts } from '../api/control-plane-options.ts';
 import { systemContext } from '../dispatcher/nodes/node-status.ts';
 import { toWireNetwork } from '../dispatcher/wire-objects.ts';
+import type { ComponentPorts } from '../state/state-access.ts';
 import type { RpcContext } from '../transport/rpc-server.ts';
 
 export type AttachmentPorts = Pick<ComponentPorts, 'newId' | 'view' | 'update'>;

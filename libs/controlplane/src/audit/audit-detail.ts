@@ -2,7 +2,7 @@ import type { AuditDetailPart, AuditRecord } from '@skep/model';
 import { storedDetail, type DetailCode } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 
-import type { AuditDraft, EventDraft } from '../api/control-plane-api.ts';
+import type { AuditDraft, EventDraft } from '../state/state-access.ts';
 
 const CHARS_MAX = 2000;
 /** A deploy has one part for each object that it changes. */

@@ -2,7 +2,7 @@ import { defined } from '@skep/kernel';
 import type { Actor, Service } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import type { EventDraft } from '../api/control-plane-api.ts';
+import type { EventDraft } from '../state/state-access.ts';
 import { revisionOf } from './revision.ts';
 
 export type ServiceChange = 'created' | 'updated' | 'removed';

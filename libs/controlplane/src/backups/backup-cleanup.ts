@@ -10,8 +10,7 @@ import {
 import { BACKUP_RECORDS_MAX, backupResultOf, updateBackupRecords } from '@skep/orchestrator/control/backup';
 import type { ReadTx } from '@skep/store';
 
-import type { UpdateContext } from '../api/control-plane-api.ts';
-import { leaderContext } from '../state/leader-context.ts';
+import { type UpdateContext, leaderContext } from '../state/state-access.ts';
 import type { DestinationContents, PruneRequest } from './backup-destination.ts';
 import { isRecovering, recordsIn, type BackupOperation } from './backup-ports.ts';
 

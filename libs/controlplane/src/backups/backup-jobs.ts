@@ -11,8 +11,7 @@ import {
 import { backupResultOf, recordBackup } from '@skep/orchestrator/control/backup';
 import type { ReadTx } from '@skep/store';
 
-import type { EventDraft } from '../api/control-plane-api.ts';
-import { leaderContext } from '../state/leader-context.ts';
+import { type EventDraft, leaderContext } from '../state/state-access.ts';
 import type { ImageToSave } from './backup-destination.ts';
 import { backupEvent, type BackupLoopPorts, type BackupOperation } from './backup-ports.ts';
 

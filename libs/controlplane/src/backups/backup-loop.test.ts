@@ -8,7 +8,7 @@ import type { StoredVolumeCopy } from '@skep/orchestrator';
 import { createCluster } from '@skep/orchestrator/control/cluster';
 import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
 
-import type { UpdateContext } from '../api/control-plane-api.ts';
+import type { UpdateContext } from '../state/state-access.ts';
 import type { BackupDestination } from './backup-destination.ts';
 import { BackupLoop } from './backup-loop.ts';
 

@@ -2,9 +2,8 @@ import type { Clock, Timers } from '@skep/kernel';
 import type { BackupPlan, BackupRecord } from '@skep/model';
 import type { AppliedEntry, ReadTx } from '@skep/store';
 
-import type { EventDraft } from '../api/control-plane-api.ts';
-import type { LoopLog } from '../loops/control-loops.ts';
-import type { ChangesState } from '../state/state-access.ts';
+import type { LoopLog } from '../leadership/controller.ts';
+import type { ChangesState, EventDraft } from '../state/state-access.ts';
 import type { BackupDestination, DestinationAccess, ImageToSave } from './backup-destination.ts';
 
 /** The dependencies of the backup loop. */

@@ -1,10 +1,16 @@
 import type { Clock } from '@skep/kernel';
 
 import { catchUp } from '../state/catch-up.ts';
-import type { Backup } from '../api/control-plane-api.ts';
 import type { RaftHandle } from '../driver/raft-handle.ts';
 import type { Replica } from '../state/replica.ts';
 import { encryptBackup } from './format/backup-file.ts';
+
+/** An encrypted copy of the cluster state. */
+export interface Backup {
+  /** The log index of the state. */
+  readonly rev: number;
+  readonly file: Uint8Array;
+}
 
 /** Creates an encrypted backup of the state. With a quorum, it first waits for all acknowledged changes. */
 export async function createBackup(

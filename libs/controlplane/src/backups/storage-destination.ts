@@ -4,7 +4,7 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { BackupDestinationSpec, BackupVolumes, SavedHistory, SavedImage } from '@skep/model';
 import { backupNamePrefix, isOwnBackup, type BackupDamage } from '@skep/orchestrator';
 
-import type { Backup } from '../api/control-plane-api.ts';
+import type { Backup } from './create-backup.ts';
 import { inspectBackup } from './format/inspect-backup.ts';
 import type { NodeVolumes } from '../broker/node-volumes.ts';
 import type { ReadsState } from '../state/state-access.ts';

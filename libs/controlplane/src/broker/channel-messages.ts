@@ -4,6 +4,29 @@ import { ErrorRecordSchema } from '@skep/wire';
 
 import { Bytes, StreamInputMessage, StreamItem, StreamRequest } from './stream-api.ts';
 
+/** A REST request that a follower forwards to the leader. */
+export interface ForwardedRequest {
+  readonly method: string;
+  /** Includes the query string. */
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: Uint8Array;
+  /** The caller, as authenticated by the follower. A JSON value whose form the edge defines. */
+  readonly principal?: unknown;
+}
+
+export interface ForwardedResponse {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Uint8Array;
+}
+
+/** `fromNodeId` comes from the certificate of the forwarding follower. */
+export type ForwardedRequestHandler = (
+  request: ForwardedRequest,
+  fromNodeId: string,
+) => Promise<ForwardedResponse>;
+
 /** The maximum body size of a forwarded request or its response. */
 export const FORWARD_BODY_BYTES_MAX = 10 * 1024 * 1024;
 

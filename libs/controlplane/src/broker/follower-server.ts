@@ -2,16 +2,18 @@ import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import { decodeFrame, encodeFrame, toWireError } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import type {
-  ForwardedResponse,
-  ForwardedRequest,
-  ForwardedRequestHandler,
-} from '../api/control-plane-api.ts';
+import { staleTermError } from '../leadership/leader-errors.ts';
 import type { StreamChannel, StreamRequest } from './stream-api.ts';
-import { staleTermError } from '../leadership/election-since.ts';
 import type { Announcement } from '../membership/membership-controller.ts';
 import type { Channel } from '../transport/channel.ts';
-import { FORWARD_BODY_BYTES_MAX, FollowerMessage, type LeaderMessage } from './channel-messages.ts';
+import {
+  FORWARD_BODY_BYTES_MAX,
+  FollowerMessage,
+  type LeaderMessage,
+  type ForwardedResponse,
+  type ForwardedRequest,
+  type ForwardedRequestHandler,
+} from './channel-messages.ts';
 import { serveStream } from './stream-relay.ts';
 
 export interface FollowerServerPorts {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
 
-import type { ForwardedRequest } from '../api/control-plane-api.ts';
+import type { ForwardedRequest } from './channel-messages.ts';
 import { OUTCOME_TIMEOUT_MS, Forwarder } from './forwarder.ts';
 import { RequestOutcomes } from './request-outcomes.ts';
 

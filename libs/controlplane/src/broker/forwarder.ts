@@ -1,7 +1,7 @@
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, isSwarmError, type Timers } from '@skep/kernel';
 
-import type { ForwardedResponse, ForwardedRequest } from '../api/control-plane-api.ts';
+import type { ForwardedResponse, ForwardedRequest } from './channel-messages.ts';
 import type { LeaderLink } from './leader-link.ts';
 import type { RequestOutcome, RequestOutcomes, WatchedRequest } from './request-outcomes.ts';
 

@@ -2,19 +2,20 @@ import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import { decodeFrame, encodeFrame, fromWireError } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import type { ForwardedResponse, ForwardedRequest } from '../api/control-plane-api.ts';
+import type { LeaderAddress } from '../membership/manager-list.ts';
 import type { Channel } from '../transport/channel.ts';
-import { FORWARD_BODY_BYTES_MAX, LeaderMessage, type FollowerMessage } from './channel-messages.ts';
+import {
+  FORWARD_BODY_BYTES_MAX,
+  LeaderMessage,
+  type FollowerMessage,
+  type ForwardedResponse,
+  type ForwardedRequest,
+} from './channel-messages.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000;
 /** The maximum number of forwarded requests in flight. */
 const REQUESTS_MAX = 2_000;
 const RETRY_MS = 250;
-
-export interface LeaderAddress {
-  readonly nodeId: string;
-  readonly addr: string;
-}
 
 export interface LeaderLinkPorts {
   readonly log: Logger;

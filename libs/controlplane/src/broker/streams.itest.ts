@@ -2,7 +2,8 @@ import { afterEach, describe, expect, test } from 'vitest';
 
 import type { Task } from '@skep/model';
 
-import type { ControlPlane, UpdateContext } from '../api/control-plane-api.ts';
+import type { ControlPlane } from '../api/control-plane-api.ts';
+import type { UpdateContext } from '../state/state-access.ts';
 import type { StreamChannel, StreamItem } from './stream-api.ts';
 import { FakeAgent } from '../testing/fake-agent.ts';
 import { TestCluster, eventually } from '../testing/test-cluster.ts';

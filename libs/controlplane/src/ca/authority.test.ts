@@ -6,8 +6,13 @@ import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import { newJoinToken } from '@skep/wire';
 import { describe, expect, test } from 'vitest';
 
-import { createRootCa, issueNodeCertificate, mayRenewExpired, readIdentity } from './authority.ts';
-import { roleOfToken } from './role-of-token.ts';
+import {
+  createRootCa,
+  issueNodeCertificate,
+  mayRenewExpired,
+  readIdentity,
+  roleOfToken,
+} from './authority.ts';
 
 const NOW = Date.UTC(2030, 0, 1);
 const DAY = 86_400_000;

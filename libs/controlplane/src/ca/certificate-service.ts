@@ -7,8 +7,7 @@ import { effectiveRole } from '../dispatcher/nodes/registration.ts';
 import { notLeader } from '../leadership/leader-errors.ts';
 import type { ChangesState } from '../state/state-access.ts';
 import type { Channel } from '../transport/channel.ts';
-import { issueNodeCertificate, mayRenewExpired, type IssuedCertificate } from './authority.ts';
-import { roleOfToken } from './role-of-token.ts';
+import { issueNodeCertificate, mayRenewExpired, type IssuedCertificate, roleOfToken } from './authority.ts';
 
 const NS_PER_MS = 1_000_000;
 

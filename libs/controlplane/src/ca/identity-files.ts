@@ -5,7 +5,7 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import { BootstrapIdentity, BootstrapSettings, NODE_FILE, RAFT_FILE } from '@skep/wire';
 import type { z } from 'zod';
 
-import type { TlsMaterial } from '../driver/raft-handle.ts';
+import type { TlsMaterial } from '../transport/tls-options.ts';
 import { readIdentity } from './authority.ts';
 
 /** The IDs and TLS material of this node. */

@@ -5,8 +5,8 @@ import { SESSION_PROTOCOL_VERSION, encodeFrame, type AgentMessage, type ManagerM
 import { pino } from 'pino';
 import { describe, expect, test } from 'vitest';
 
-import type { UpdateContext, UpdateResult } from '../api/control-plane-api.ts';
 import { MiniCluster } from '../loops/testing/mini-cluster.ts';
+import type { UpdateContext, UpdateResult } from '../state/state-access.ts';
 import type { Channel } from '../transport/channel.ts';
 import { Dispatcher } from './dispatcher.ts';
 

@@ -5,7 +5,8 @@ import { errorMessage, isSwarmError } from '@skep/kernel';
 import { Store } from '@skep/store';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
-import type { ControlPlane, UpdateContext } from '../api/control-plane-api.ts';
+import type { ControlPlane } from '../api/control-plane-api.ts';
+import type { UpdateContext } from '../state/state-access.ts';
 import { TestCluster, eventually } from '../testing/test-cluster.ts';
 import { findDiverged } from './verdict.ts';
 

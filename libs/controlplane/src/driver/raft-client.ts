@@ -6,6 +6,7 @@ import type { Logger } from 'pino';
 import { SwarmError, defined, errorMessage, fromErrorRecord, present, type ErrorRecord } from '@skep/kernel';
 
 import { BridgedChannels } from '../transport/bridge/bridged-channel.ts';
+import type { TlsMaterial } from '../transport/tls-options.ts';
 import type {
   CommittedBatch,
   MembershipRequest,
@@ -14,7 +15,6 @@ import type {
   RaftStartOptions,
   RaftStatus,
   SnapshotPolicy,
-  TlsMaterial,
 } from './raft-handle.ts';
 import {
   packItems,

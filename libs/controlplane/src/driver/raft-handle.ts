@@ -1,14 +1,10 @@
 import type { MembershipChange, Member, Role } from '@skep/raft';
 
 import type { ChannelServer } from '../transport/channel.ts';
-import type { DiskState } from './storage/disk-health.ts';
+import type { TlsMaterial } from '../transport/tls-options.ts';
 
-/** The certificate, key and root CA, in PEM format. */
-export interface TlsMaterial {
-  readonly caPem: string;
-  readonly certificatePem: string;
-  readonly keyPem: string;
-}
+/** `slow`: a current or recent write took longer than an election. `full`: there is no space to write. */
+export type DiskState = 'ok' | 'slow' | 'full';
 
 /** How a member starts with an empty data directory. Existing state is always resumed. */
 export type RaftOrigin =

@@ -3,13 +3,13 @@ import type { MessagePort } from 'node:worker_threads';
 import type { ErrorRecord } from '@skep/kernel';
 import { ByteReader, ByteWriter } from '@skep/raft';
 
+import type { TlsMaterial } from '../transport/tls-options.ts';
 import type {
   CommittedEntry,
   MembershipRequest,
   RaftStartOptions,
   RaftStatus,
   SnapshotPolicy,
-  TlsMaterial,
 } from './raft-handle.ts';
 
 /** The `workerData` of the Raft thread. */

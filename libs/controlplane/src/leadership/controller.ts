@@ -1,7 +1,12 @@
 import { SwarmError, errorMessage, type Clock, type Timers } from '@skep/kernel';
 
 import type { LeaderDuty } from './leadership.ts';
-import type { LoopLog } from '../loops/control-loops.ts';
+
+export interface LoopLog {
+  debug(fields: object, message: string): void;
+  info(fields: object, message: string): void;
+  warn(fields: object, message: string): void;
+}
 
 /**
  * A background job of the control plane. A pass reads the state, calls a pure function to decide, and acts through

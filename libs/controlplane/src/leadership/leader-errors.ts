@@ -6,3 +6,8 @@ export function notLeader(leaderAddr: string | undefined): SwarmError {
     details: leaderAddr === undefined ? {} : { leaderAddr },
   });
 }
+
+/** Returns the error for a request that was sent in an earlier term, even if the same manager was reelected. */
+export function staleTermError(): SwarmError {
+  return new SwarmError('not_leader', 'a leader election took place after this request was sent; try again');
+}

@@ -3,16 +3,11 @@ import { AddressAllocator, ORPHAN_AFTER_MS } from '@skep/orchestrator';
 import { removeExpiredSessions } from '@skep/orchestrator/control/access';
 import type { AppliedEntry, WriteTx } from '@skep/store';
 
+import type { LoopLog } from '../leadership/controller.ts';
 import type { ReadsState } from '../state/state-access.ts';
 import { runPass, type PassResult } from './reconcile-pass.ts';
 import { WakeTimes } from './wake-times.ts';
 import { WorkQueue } from './work-queue.ts';
-
-export interface LoopLog {
-  debug(fields: object, message: string): void;
-  info(fields: object, message: string): void;
-  warn(fields: object, message: string): void;
-}
 
 /** The dependencies of the control loops. */
 export interface ControlLoopPorts extends ReadsState {

@@ -2,7 +2,7 @@ import { afterEach, test } from 'vitest';
 
 import { createService } from '@skep/orchestrator/control/service';
 
-import type { UpdateContext } from '../api/control-plane-api.ts';
+import type { UpdateContext } from '../state/state-access.ts';
 import { FakeAgent } from '../testing/fake-agent.ts';
 import { TestCluster, eventually } from '../testing/test-cluster.ts';
 import { leaderLoops } from './leader-loops.ts';

@@ -1,10 +1,22 @@
 import { processTimers } from '@skep/io/timers';
-import { errorMessage, isSwarmError, type Timers } from '@skep/kernel';
+import { errorMessage, isSwarmError, type Timers, type Clock } from '@skep/kernel';
 import type { Actor } from '@skep/model';
+import type { AppliedEntry } from '@skep/store';
+import type { Logger } from 'pino';
 
-import type { LoopPorts } from '../api/control-plane-options.ts';
 import type { LeaderDuty } from '../leadership/leadership.ts';
+import type { ChangesStateInBatches } from '../state/state-access.ts';
 import { ControlLoops } from './control-loops.ts';
+
+/** The dependencies of the control loops. */
+export interface LoopPorts extends ChangesStateInBatches {
+  readonly log: Logger;
+  readonly clock: Clock;
+  readonly newId: () => string;
+  /** Returns a function that unsubscribes. */
+  onApplied(callback: (applied: AppliedEntry) => void): () => void;
+  onRestored(callback: () => void): () => void;
+}
 
 const ACTOR: Actor = { name: 'system', from: 'leader', via: 'system' };
 

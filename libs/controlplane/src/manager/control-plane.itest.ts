@@ -13,7 +13,8 @@ import {
   type AgentMessage,
 } from '@skep/wire';
 
-import type { ControlPlane, UpdateContext } from '../api/control-plane-api.ts';
+import type { ControlPlane } from '../api/control-plane-api.ts';
+import type { UpdateContext } from '../state/state-access.ts';
 import { dialChannel } from '../transport/dial-channel.ts';
 import { FakeAgent } from '../testing/fake-agent.ts';
 import {

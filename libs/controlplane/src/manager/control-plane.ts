@@ -3,24 +3,21 @@ import { SwarmError, defined, errorMessage, formatHostPort, hostOf, withPort } f
 import type { HistoryEntry, NodeRole } from '@skep/model';
 import type { ReadTx, Subscription, WatchOptions, WriteTx } from '@skep/store';
 
+import type {
+  ForwardedResponse,
+  ForwardedRequest,
+  ForwardedRequestHandler,
+} from '../broker/channel-messages.ts';
+import { finishForcedStart } from '../startup/forced-start.ts';
+import type { UpdateContext, UpdateResult } from '../state/state-access.ts';
 import { watchAddress } from './address-watch.ts';
 import type { ClusterBackups } from '../backups/cluster-backups.ts';
-import { readOrCreateIdentity, type Bootstrap } from '../startup/bootstrap.ts';
+import { readOrCreateIdentity, type Bootstrap, finishBootstrap } from '../startup/bootstrap.ts';
 import { openRemoteStream } from '../broker/stream-relay.ts';
 import type { NodeIdentity } from '../ca/identity-files.ts';
 import { catchUp } from '../state/catch-up.ts';
 import { watchCertificate } from './certificate-watch.ts';
-import type {
-  Backup,
-  ControlPlane,
-  ControlPlaneStatus,
-  ForwardedResponse,
-  ForwardedRequest,
-  ForwardedRequestHandler,
-  ServerCertificate,
-  UpdateContext,
-  UpdateResult,
-} from '../api/control-plane-api.ts';
+import type { ControlPlane, ServerCertificate } from '../api/control-plane-api.ts';
 import type { ControlPlaneOptions } from '../api/control-plane-options.ts';
 import { assertNotDiverged } from '../divergence/diagnostics.ts';
 import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
@@ -28,12 +25,11 @@ import type { RaftStatus } from '../driver/raft-handle.ts';
 import type { ImageResolver } from '../images/image-resolver.ts';
 import type { DutyRole, LeaderDuty } from '../leadership/leadership.ts';
 import { Listeners } from '../listeners.ts';
-import { remoteLeader, notLeaderError } from '../membership/manager-list.ts';
+import { remoteLeader, notLeaderError, type ControlPlaneStatus } from '../membership/manager-list.ts';
 import { ManagerComponents, type ManagerConfig } from './manager-components.ts';
 import { NodeAdmin, rotateToken } from '../membership/node-admin.ts';
 import { objectIds } from '../state/object-ids.ts';
-import { finishStart } from '../startup/finish-start.ts';
-import { createBackup } from '../backups/create-backup.ts';
+import { createBackup, type Backup } from '../backups/create-backup.ts';
 import { nodeVolumes, type NodeVolumes } from '../broker/node-volumes.ts';
 import { serveChannels } from './serve-channels.ts';
 import type { StreamChannel, StreamRequest } from '../broker/stream-api.ts';
@@ -296,5 +292,22 @@ class Manager implements ControlPlane {
     await this.#components.raft.setTls(identity.tls);
     this.#config.options.log.info({ expiresAtMs: identity.expiresAtMs }, 'loaded the renewed certificate');
     this.#onCertificate.tell(identity.tls);
+  }
+}
+
+/** Completes a bootstrap, restore or forced new cluster after Raft has started. */
+async function finishStart(
+  manager: Pick<ControlPlane, 'nodeId' | 'status' | 'view' | 'update'>,
+  options: Pick<ControlPlaneOptions, 'origin' | 'advertiseAddr' | 'raftDir' | 'log'> & {
+    readonly bootstrap: Bootstrap | undefined;
+    readonly newId: () => string;
+  },
+): Promise<void> {
+  const { origin, bootstrap } = options;
+  if (origin.kind === 'forceNewCluster') {
+    await finishForcedStart(manager, options);
+  }
+  if (bootstrap !== undefined && (origin.kind === 'bootstrap' || origin.kind === 'restore')) {
+    await finishBootstrap(manager, { ...options, ...bootstrap });
   }
 }

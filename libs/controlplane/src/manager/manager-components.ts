@@ -10,21 +10,16 @@ import { RPC_TABLE, type RpcStreamName } from '@skep/wire';
 
 import { AttachmentService } from '../attachments/attachment-service.ts';
 import { ClusterBackups } from '../backups/cluster-backups.ts';
+import type { ForwardedRequestHandler } from '../broker/channel-messages.ts';
 import { FollowerServer } from '../broker/follower-server.ts';
-import { LeaderLink, type LeaderAddress } from '../broker/leader-link.ts';
+import { LeaderLink } from '../broker/leader-link.ts';
 import { LeaderStreams } from '../broker/leader-streams.ts';
 import { Forwarder } from '../broker/forwarder.ts';
 import { RequestOutcomes } from '../broker/request-outcomes.ts';
 import { CertificateService } from '../ca/certificate-service.ts';
 import type { NodeIdentity } from '../ca/identity-files.ts';
 import { catchUp } from '../state/catch-up.ts';
-import type {
-  ControlPlaneStatus,
-  ForwardedRequestHandler,
-  ManagerInfo,
-  UpdateContext,
-} from '../api/control-plane-api.ts';
-import type { ControlPlaneOptions, ComponentPorts } from '../api/control-plane-options.ts';
+import type { ControlPlaneOptions } from '../api/control-plane-options.ts';
 import type { ControllerLoop } from '../leadership/controller.ts';
 import { StateGuard } from '../divergence/state-guard.ts';
 import { Dispatcher } from '../dispatcher/dispatcher.ts';
@@ -41,6 +36,9 @@ import {
   managersOf,
   toControlPlaneStatus,
   toManagerAddress,
+  type LeaderAddress,
+  type ControlPlaneStatus,
+  type ManagerInfo,
 } from '../membership/manager-list.ts';
 import { ImageResolver } from '../images/image-resolver.ts';
 import { ImageService } from '../images/image-service.ts';
@@ -51,6 +49,7 @@ import { Autolock } from '../autolock/autolock.ts';
 import { createBackup } from '../backups/create-backup.ts';
 import { nodeVolumes } from '../broker/node-volumes.ts';
 import { Replica } from '../state/replica.ts';
+import type { UpdateContext, ComponentPorts } from '../state/state-access.ts';
 import type { Channel } from '../transport/channel.ts';
 import { dialChannel, peerClient } from '../transport/dial-channel.ts';
 import { PackageCopier } from '../upgrades/package-copier.ts';

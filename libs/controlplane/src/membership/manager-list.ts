@@ -2,9 +2,52 @@ import { SwarmError, defined } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
 import type { ManagerAddress } from '@skep/wire';
 
-import type { LeaderAddress } from '../broker/leader-link.ts';
-import type { ControlPlaneStatus, LogStatus, ManagerInfo } from '../api/control-plane-api.ts';
-import type { RaftStatus } from '../driver/raft-handle.ts';
+import type { RaftStatus, DiskState } from '../driver/raft-handle.ts';
+
+export interface ManagerInfo {
+  readonly nodeId: string;
+  readonly raftId: number;
+  /** host:port of the manager port. */
+  readonly addr: string;
+  readonly apiUrl?: string;
+  /** The highest replicated log index. Only the leader knows it. */
+  readonly matchIndex?: number;
+  /** A learner is still catching up and does not count toward the quorum. */
+  readonly isLearner?: boolean;
+}
+
+/** The state of this manager's local Raft log. */
+export interface LogStatus {
+  /** Entries since the last snapshot. */
+  readonly entries: number;
+  /** The highest latency of the last 100 writes. Absent before the first write. */
+  readonly slowestWriteMs?: number;
+}
+
+export interface ControlPlaneStatus {
+  readonly nodeId: string;
+  readonly clusterId: string;
+  readonly raftId: number;
+  readonly role: 'leader' | 'follower' | 'candidate' | 'learner';
+  readonly term: number;
+  readonly isLeader: boolean;
+  /** True on a leader whose loops and dispatcher run, and on a follower that knows a leader. */
+  readonly isReady: boolean;
+  readonly leader?: ManagerInfo;
+  readonly managers: readonly ManagerInfo[];
+  readonly appliedRev: number;
+  readonly commitRev: number;
+  /** The health of the WAL disk. A manager with a slow or full disk transfers leadership if it can. */
+  readonly disk: DiskState;
+  readonly log: LogStatus;
+  /** This manager was removed from the Raft group. It accepts no changes, and its state is stale. */
+  readonly isLeftBehind?: boolean;
+}
+
+export interface LeaderAddress {
+  readonly nodeId: string;
+  readonly addr: string;
+}
 
 /** Returns the Raft members, with the API URLs that they have announced. */
 export function managersOf(

@@ -6,20 +6,20 @@ import { resolveNode } from '@skep/orchestrator/control/resolve';
 import type { WriteTx } from '@skep/store';
 import { newJoinToken } from '@skep/wire';
 
-import type { ControlPlane, UpdateContext, UpdateResult } from '../api/control-plane-api.ts';
 import type { RaftHandle } from '../driver/raft-handle.ts';
+import type { UpdateContext, UpdateResult, ChangesState } from '../state/state-access.ts';
 import { assertRemovable } from './membership-controller.ts';
 
 /** Node operations that involve both the Raft group and the store. */
 export class NodeAdmin {
   readonly #nodeId: string;
   readonly #raft: Pick<RaftHandle, 'status' | 'changeMembership'>;
-  readonly #cluster: Pick<ControlPlane, 'view' | 'update'>;
+  readonly #cluster: ChangesState;
 
   constructor(parts: {
     readonly nodeId: string;
     readonly raft: Pick<RaftHandle, 'status' | 'changeMembership'>;
-    readonly cluster: Pick<ControlPlane, 'view' | 'update'>;
+    readonly cluster: ChangesState;
   }) {
     this.#nodeId = parts.nodeId;
     this.#raft = parts.raft;

@@ -2,10 +2,11 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { NotificationChannel, NotificationState } from '@skep/model';
 import { setNotified } from '@skep/orchestrator/control/notification';
 
-import type { ControlPlane, EventDraft } from '../api/control-plane-api.ts';
+import type { ControlPlane } from '../api/control-plane-api.ts';
 import { ControllerLoop, type Controller, type ControllerPorts } from '../leadership/controller.ts';
 import type { CredentialUse } from '../credentials/credential-audit.ts';
 import type { DutySet } from '../leadership/leadership.ts';
+import type { EventDraft } from '../state/state-access.ts';
 import { readerFor } from './utc-reader.ts';
 import { decryptCredentials, type ChannelCredentials } from './channel-credentials.ts';
 import { clusterFacts } from './cluster-facts.ts';

@@ -6,7 +6,7 @@ import type { WriteTx } from '@skep/store';
 
 import { coded, type AuditDetail } from '../audit/audit-detail.ts';
 import { changeEvent, recordRevision, type ServiceChange } from '../audit/service-change.ts';
-import type { EventDraft } from '../api/control-plane-api.ts';
+import type { EventDraft } from '../state/state-access.ts';
 import type { Requester } from './stack-ports.ts';
 
 /** Services that a deploy keeps have nothing to tell. */

@@ -16,7 +16,7 @@ import {
 import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
 import type { WriteTx } from '@skep/store';
 
-import type { UpdateResult } from '../api/control-plane-api.ts';
+import type { UpdateResult } from '../state/state-access.ts';
 import { composeError } from './parse-compose.ts';
 import { toPlan, toPlanAction, type PlannedObject } from './plan-builder.ts';
 import { dryRunWithReview } from './dry-run.ts';

@@ -4,8 +4,7 @@ import type { Actor, Service, ServiceSpec } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { Change } from '../audit/audit-detail.ts';
-import type { UpdateResult } from '../api/control-plane-api.ts';
-import type { ChangesState } from '../state/state-access.ts';
+import type { ChangesState, UpdateResult } from '../state/state-access.ts';
 import type { ComposeReader } from './compose-reader.ts';
 import type { ServiceUpdate, VolumeProblems } from './volume-problems.ts';
 

@@ -27,8 +27,8 @@ import {
 } from '../ca/identity-files.ts';
 import type { ControlPlane } from '../api/control-plane-api.ts';
 import type { ControlPlaneOptions } from '../api/control-plane-options.ts';
+import { demoteLostManagers } from './forced-start.ts';
 import { readSavedCluster } from './saved-cluster.ts';
-import { demoteLostManagers } from './lost-managers.ts';
 import { waitForLeadership } from './until-leading.ts';
 
 const bytes = (count: number): Uint8Array => randomBytes(count);

@@ -1,7 +1,8 @@
+import type { Node } from '@skep/model';
+import type { WriteTx } from '@skep/store';
 import type { Logger } from 'pino';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
-import { demoteLostManagers } from './lost-managers.ts';
 import { waitForLeadership } from './until-leading.ts';
 
 /** Completes a forced new cluster once Raft has a single member: demotes the lost managers to workers. Idempotent. */
@@ -35,4 +36,16 @@ export async function finishForcedStart(
     { givenUp: value },
     'forced a new cluster with this manager only; removed the other managers',
   );
+}
+
+/**
+ * Demotes all other managers, which are no longer Raft members. Their hosts become workers when they reconnect, and can
+ * then be promoted again.
+ */
+export function demoteLostManagers(tx: WriteTx, survivorId: string): readonly Node[] {
+  const lost = tx.list('node').filter(({ id, spec }) => id !== survivorId && spec.role === 'manager');
+  for (const { id, spec } of lost) {
+    tx.patch('node', id, { manager: undefined, spec: { ...spec, role: 'worker' } });
+  }
+  return lost;
 }

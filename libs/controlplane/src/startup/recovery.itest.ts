@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { updateCluster, requireCluster } from '@skep/orchestrator/control/cluster';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
-import type { ControlPlane, UpdateContext } from '../api/control-plane-api.ts';
+import type { ControlPlane } from '../api/control-plane-api.ts';
+import type { UpdateContext } from '../state/state-access.ts';
 import { TestCluster, eventually } from '../testing/test-cluster.ts';
 import { openBackup } from '../backups/format/backup-file.ts';
 import { isLocked, unlockFolder } from '../autolock/locked-folder.ts';

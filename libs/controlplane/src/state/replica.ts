@@ -15,8 +15,8 @@ import {
 import type { Logger } from 'pino';
 
 import { ApplyQueue } from './apply-queue.ts';
-import type { UpdateContext, UpdateResult } from '../api/control-plane-api.ts';
 import type { CommittedEntry, RaftHandle } from '../driver/raft-handle.ts';
+import type { UpdateContext, UpdateResult } from './state-access.ts';
 
 /** Maximum attempts of a change that conflicts with concurrent changes. */
 const ATTEMPTS_MAX = 12;

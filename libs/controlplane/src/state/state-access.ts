@@ -1,6 +1,33 @@
+import type { Clock } from '@skep/kernel';
+import type { Actor, AuditRecord, EventRecord } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
+import type { ManagerAddress } from '@skep/wire';
 
-import type { UpdateContext, UpdateResult } from '../api/control-plane-api.ts';
+/** An {@link AuditRecord} without the fields that the update fills in. */
+export interface AuditDraft extends Omit<AuditRecord, 'type' | 'atMs' | 'actor' | 'requestId' | 'outcome'> {
+  /** Defaults to `ok`. */
+  readonly outcome?: AuditRecord['outcome'];
+}
+
+/** An event. It gets the timestamp of the update. */
+export type EventDraft = Omit<EventRecord, 'type' | 'atMs'>;
+
+/** The actor of an update, and the history records that are committed in the same Raft entry. */
+export interface UpdateContext<T> {
+  readonly actor: Actor;
+  readonly requestId: string;
+  /** The function form receives the update's return value, such as the ID of a created object. */
+  readonly audit?: AuditDraft | ((value: T) => AuditDraft);
+  readonly events?: readonly EventDraft[] | ((value: T) => readonly EventDraft[]);
+  /** How long to wait for a quorum. Defaults to 10 s. */
+  readonly timeoutMs?: number;
+}
+
+export interface UpdateResult<T> {
+  readonly value: T;
+  /** The Raft index of the change. It is visible on every manager that has applied this index. */
+  readonly rev: number;
+}
 
 export interface ReadsState {
   /** Reads this manager's applied state. `fn` is synchronous and must not retain `tx`. */
@@ -21,4 +48,21 @@ export interface ChangesState extends ReadsState {
 export interface ChangesStateInBatches extends ChangesState {
   /** Like `update`, but uses as many entries as needed and drops those that conflict. */
   updateInBatches<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>>;
+}
+
+/** The dependencies that all control plane components share. */
+export interface ComponentPorts extends ChangesStateInBatches {
+  readonly clock: Clock;
+  readonly newId: () => string;
+  managers(): readonly ManagerAddress[];
+  leaderAddr(): string | undefined;
+  isLeader(): boolean;
+}
+
+/** The context of a change that the leader makes without a request. */
+export function leaderContext<T>(
+  { newId }: { readonly newId: () => string },
+  events: NonNullable<UpdateContext<T>['events']> = [],
+): UpdateContext<T> {
+  return { actor: { name: 'system', from: 'leader', via: 'system' }, requestId: newId(), events };
 }

@@ -16,7 +16,7 @@ import { encodeFrame, decodeFrame, ErrorRecordSchema, RPC_TABLE, type RpcRequest
 import type { ControlPlane } from '../api/control-plane-api.ts';
 import type { ControlPlaneOptions } from '../api/control-plane-options.ts';
 import { createControlPlane } from '../manager/control-plane.ts';
-import type { TlsMaterial } from '../driver/raft-handle.ts';
+import type { TlsMaterial } from '../transport/tls-options.ts';
 
 export const silentLog = pino({ level: process.env['SKEP_TEST_LOG'] ?? 'silent' });
 

@@ -8,8 +8,7 @@ import { RPC_ENDPOINTS } from '@skep/wire';
 import { TestAuthority, TestGroup, type TestMember } from '../testing/test-group.ts';
 import { HIGH_WATER_BYTES, type Channel } from './channel.ts';
 import { dialChannel } from './dial-channel.ts';
-import { contextOptions } from './tls-options.ts';
-import type { TlsMaterial } from '../driver/raft-handle.ts';
+import { contextOptions, type TlsMaterial } from './tls-options.ts';
 
 let group: TestGroup | undefined;
 afterEach(async () => {

@@ -6,7 +6,6 @@ import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { CHANNEL_FRAME_BYTES_MAX, RpcClient, type RpcClientPorts, type RpcEndpoint } from '@skep/wire';
 
-import type { TlsMaterial } from '../driver/raft-handle.ts';
 import {
   CLOSE_NORMAL,
   CLOSE_OVERLOADED,
@@ -20,7 +19,7 @@ import { FrameInbox } from './frame-inbox.ts';
 import { startKeepalive } from './keepalive.ts';
 import type { AcceptedSocket } from './manager-server.ts';
 import { identityOf } from './peer-identity.ts';
-import { clientOptions, type ExpectedManager } from './tls-options.ts';
+import { clientOptions, type ExpectedManager, type TlsMaterial } from './tls-options.ts';
 
 /** The caller's certificate, and the manager that it expects to reach. */
 interface DialIdentity extends ExpectedManager {

@@ -10,10 +10,9 @@ import { WebSocketServer, type WebSocket } from 'ws';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { RpcEndpoint } from '@skep/wire';
 
-import type { TlsMaterial } from '../driver/raft-handle.ts';
 import type { ChannelPeer, PeerRole } from './channel.ts';
 import { peerOf } from './peer-identity.ts';
-import { contextOptions } from './tls-options.ts';
+import { contextOptions, type TlsMaterial } from './tls-options.ts';
 
 /** A connection that passed all checks of its path. */
 export interface AcceptedSocket {

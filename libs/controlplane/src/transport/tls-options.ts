@@ -9,8 +9,14 @@ import {
 
 import { SwarmError } from '@skep/kernel';
 
-import type { TlsMaterial } from '../driver/raft-handle.ts';
 import { isValidButExpired, identityOf } from './peer-identity.ts';
+
+/** The certificate, key and root CA, in PEM format. */
+export interface TlsMaterial {
+  readonly caPem: string;
+  readonly certificatePem: string;
+  readonly keyPem: string;
+}
 
 /** The identity that the server must present. */
 export interface ExpectedManager {

@@ -5,7 +5,7 @@ import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
 import { pino } from 'pino';
 import { beforeEach, expect, test } from 'vitest';
 
-import type { EventDraft } from '../api/control-plane-api.ts';
+import type { EventDraft } from '../state/state-access.ts';
 import { UpgradeService } from './upgrade-service.ts';
 
 const DEB: UpgradePackage = {

@@ -11,10 +11,8 @@ import {
 import { replaceUpgrade, latestUpgrade } from '@skep/orchestrator/control/upgrade';
 import type { ReadTx } from '@skep/store';
 
-import type { EventDraft } from '../api/control-plane-api.ts';
-import type { Controller } from '../leadership/controller.ts';
-import type { LoopLog } from '../loops/control-loops.ts';
-import type { ChangesState } from '../state/state-access.ts';
+import type { Controller, LoopLog } from '../leadership/controller.ts';
+import type { ChangesState, EventDraft } from '../state/state-access.ts';
 import type { PackageStore } from './package-store.ts';
 
 const INTERVAL_MS = 1_000;

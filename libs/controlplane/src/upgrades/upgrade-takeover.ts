@@ -1,8 +1,7 @@
 import { errorMessage } from '@skep/kernel';
 import { isUnknownToLeader } from '@skep/orchestrator/control/upgrade';
 
-import type { Controller } from '../leadership/controller.ts';
-import type { LoopLog } from '../loops/control-loops.ts';
+import type { Controller, LoopLog } from '../leadership/controller.ts';
 import type { ReadsState } from '../state/state-access.ts';
 
 const INTERVAL_MS = 3_000;

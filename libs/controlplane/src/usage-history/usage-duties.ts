@@ -1,8 +1,7 @@
 import { errorMessage, isSwarmError } from '@skep/kernel';
 
-import { ControllerLoop, type Controller, type Term } from '../leadership/controller.ts';
+import { ControllerLoop, type Controller, type Term, type LoopLog } from '../leadership/controller.ts';
 import type { DutySet, LeaderDuty } from '../leadership/leadership.ts';
-import type { LoopLog } from '../loops/control-loops.ts';
 import { UsageArchiver, type ArchiverPorts } from './usage-archiver.ts';
 import type { UsageReplica } from './usage-replica.ts';
 import { UsageReplicator, type UsageLeaderClient } from './usage-replicator.ts';

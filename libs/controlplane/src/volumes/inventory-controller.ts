@@ -17,7 +17,7 @@ import type { StoreEvent, WriteTx } from '@skep/store';
 import { VOLUME_REPORT_MAX } from '@skep/wire';
 
 import type { Controller, Term } from '../leadership/controller.ts';
-import { leaderContext } from '../state/leader-context.ts';
+import { leaderContext } from '../state/state-access.ts';
 import type { VolumePorts } from './volume-ports.ts';
 
 const RETRY_MS = 1_000;

@@ -10,7 +10,7 @@ import {
 } from '@skep/orchestrator';
 
 import type { Controller, Term } from '../leadership/controller.ts';
-import { leaderContext } from '../state/leader-context.ts';
+import { leaderContext } from '../state/state-access.ts';
 import { TransferWork, type TransferPorts } from './transfer-work.ts';
 
 const SWEEP_MS = 10_000;

@@ -1,7 +1,7 @@
 import type { Timers } from '@skep/kernel';
 import type { HostResponse, VolumeRequest } from '@skep/wire';
 
-import type { LoopPorts } from '../api/control-plane-options.ts';
+import type { LoopPorts } from '../loops/leader-loops.ts';
 import type { VolumeReports } from './volume-reports.ts';
 
 /**

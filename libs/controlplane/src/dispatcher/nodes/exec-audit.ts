@@ -1,7 +1,7 @@
 import type { Task } from '@skep/model';
 import type { ExecEnded } from '@skep/wire';
 
-import type { AuditDraft } from '../../api/control-plane-api.ts';
+import type { AuditDraft } from '../../state/state-access.ts';
 
 /** The reporting node, and the task in its report, if any. */
 interface Reporter {

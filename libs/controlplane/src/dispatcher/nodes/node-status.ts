@@ -3,8 +3,7 @@ import type { EventRecord, TaskStatus } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 import type { Logger } from 'pino';
 
-import type { UpdateContext } from '../../api/control-plane-api.ts';
-import type { ChangesState } from '../../state/state-access.ts';
+import type { ChangesState, UpdateContext } from '../../state/state-access.ts';
 import { heartbeatTimeoutMs, type SilentNode } from './node-liveness.ts';
 import type { PendingReport } from './status-batcher.ts';
 

@@ -4,7 +4,7 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { RpcResponse } from '@skep/wire';
 
 import { peerClient } from '../../transport/dial-channel.ts';
-import type { TlsMaterial } from '../raft-handle.ts';
+import type { TlsMaterial } from '../../transport/tls-options.ts';
 
 export interface JoinGroupOptions {
   readonly peers: readonly string[];

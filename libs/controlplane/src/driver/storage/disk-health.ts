@@ -1,5 +1,4 @@
-/** `slow`: a current or recent write took longer than an election. `full`: there is no space to write. */
-export type DiskState = 'ok' | 'slow' | 'full';
+import type { DiskState } from '../raft-handle.ts';
 
 /** A write that takes this long has stalled: another manager could have been elected in that time. */
 export const STALLED_WRITE_MS = 1_500;

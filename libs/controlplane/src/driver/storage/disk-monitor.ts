@@ -2,7 +2,8 @@ import type { Logger } from 'pino';
 
 import type { RaftNode } from '@skep/raft';
 
-import type { DiskHealth, DiskState } from './disk-health.ts';
+import type { DiskState } from '../raft-handle.ts';
+import type { DiskHealth } from './disk-health.ts';
 
 export interface DiskMonitorOptions {
   readonly node: RaftNode;

@@ -3,12 +3,13 @@ import type { Logger } from 'pino';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 import type { Entry, Membership, Message, RaftNode, Ready } from '@skep/raft';
 
+import { staleTermError } from '../../leadership/leader-errors.ts';
 import type { RaftTransport } from '../../transport/raft/raft-transport.ts';
 import type { SnapshotStore } from '../../wal/snapshot-file.ts';
 import type { Wal } from '../../wal/wal.ts';
+import type { DiskState } from '../raft-handle.ts';
 import { ApplyWindow } from './apply-window.ts';
-import { DiskHealth, type DiskState } from '../storage/disk-health.ts';
-import { staleTermError } from '../../leadership/election-since.ts';
+import { DiskHealth } from '../storage/disk-health.ts';
 import { DiskMonitor } from '../storage/disk-monitor.ts';
 import { CommitBatcher } from './commit-batcher.ts';
 import { LogWriter } from '../storage/log-writer.ts';

@@ -1,7 +1,6 @@
 import { isJoint, type Membership, type RaftNodeStatus } from '@skep/raft';
 
-import type { DiskState } from '../storage/disk-health.ts';
-import type { RaftMemberStatus, RaftStatus } from '../raft-handle.ts';
+import type { RaftMemberStatus, RaftStatus, DiskState } from '../raft-handle.ts';
 
 export interface StatusInput {
   readonly node: RaftNodeStatus;

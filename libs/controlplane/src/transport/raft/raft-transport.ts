@@ -3,9 +3,9 @@ import type { Logger } from 'pino';
 import { errorMessage } from '@skep/kernel';
 import type { Member, Message, MessageOf, SnapshotMeta } from '@skep/raft';
 
-import type { TlsMaterial } from '../../driver/raft-handle.ts';
 import { startKeepalive } from '../keepalive.ts';
 import type { AcceptedSocket } from '../manager-server.ts';
+import type { TlsMaterial } from '../tls-options.ts';
 import { CLOSE_CLONED, CLOSE_REMOVED, REMOVED_REASON, admit, type Admission } from './admission.ts';
 import { firstAlive, conflictingSockets } from './clone-probe.ts';
 import { PeerLink } from './peer-link.ts';
