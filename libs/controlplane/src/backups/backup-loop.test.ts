@@ -58,8 +58,12 @@ class World {
   async schedule(last: number): Promise<void> {
     this.commit((tx) =>
       tx.create('backupPlan', {
-        ...{ id: 'plan', place: { type: 'folder', path: '/b' }, timing: { type: 'interval', everyMs: HOUR } },
-        ...{ keep: { last }, passphrase: 'a long passphrase', volumes: 'all' },
+        id: 'plan',
+        place: { type: 'folder', path: '/b' },
+        timing: { type: 'interval', everyMs: HOUR },
+        keep: { last },
+        passphrase: 'a long passphrase',
+        volumes: 'all',
       }),
     );
     await this.pass(0);
@@ -290,7 +294,10 @@ test('a restore that starts during a prune keeps its backup', async () => {
     world.onPrune = () => undefined;
     world.commit((tx) =>
       tx.create('volumeTransfer', {
-        ...{ id: 't', volumes: [], toNodeId: 'n1', backup: { name, node: 'a' } },
+        id: 't',
+        volumes: [],
+        toNodeId: 'n1',
+        backup: { name, node: 'a' },
         phase: 'copying',
       }),
     );

@@ -43,18 +43,18 @@ export class HostClient {
       `no response within ${String(Math.round(timeoutMs / 1000))} seconds`,
     );
     let response: Readable | undefined;
-    const given = { isUp: false };
+    const state = { isTimedOut: false };
     let timer: NodeJS.Timeout | undefined;
     const timeout = new Promise<never>((_resolve, reject) => {
       timer = setTimeout(() => {
-        given.isUp = true;
+        state.isTimedOut = true;
         reject(timeoutError);
         response?.destroy(timeoutError);
       }, timeoutMs);
     });
     const body = (async () => {
       response = await this.read(nodeId, { kind: 'host', question });
-      if (given.isUp) {
+      if (state.isTimedOut) {
         response.destroy();
         throw timeoutError;
       }

@@ -14,7 +14,10 @@ type Reply = (part: Partial<StreamPart>) => void;
 /** Returns a node with the given session level. `agent` handles each message to it. */
 function newNode(level: string, agent: (message: ManagerMessage, reply: Reply) => void) {
   const node: Node = {
-    ...{ id: 'n1', version: 1, createdAtMs: 0, updatedAtMs: 0 },
+    id: 'n1',
+    version: 1,
+    createdAtMs: 0,
+    updatedAtMs: 0,
     spec: { name: 'worker-1', role: 'worker', availability: 'active' },
     status: { state: 'ready', addr: '10.0.0.1' },
     description: {

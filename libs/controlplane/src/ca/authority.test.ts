@@ -94,16 +94,31 @@ describe('an expired certificate', () => {
   const newest = { issuedAtMs: atMs, expiresAtMs: atMs + 90 * DAY, fingerprint: 'sha256:00' };
 
   test.each([
-    ['is good for its renewal while it is the newest', NOW, { state: 'ready', sinceMs: NOW }, true],
-    ['is no longer once the node is there with a newer one', atMs, { state: 'ready', sinceMs: NOW }, false],
+    ['is renewable while it is the newest', NOW, { state: 'ready', sinceMs: NOW }, true],
     [
-      'is no longer when the node was there with a newer one',
+      'is not renewable while the node is ready with a newer one',
+      atMs,
+      { state: 'ready', sinceMs: NOW },
+      false,
+    ],
+    [
+      'is not renewable after the node was ready with a newer one',
       atMs,
       { state: 'down', sinceMs: atMs + DAY },
       false,
     ],
-    ['is when the newer one never reached the node', atMs, { state: 'down', sinceMs: NOW + DAY }, true],
-    ['is when the node went down as it was renewed', atMs, { state: 'down', sinceMs: atMs + 9_000 }, true],
+    [
+      'is renewable if the newer one never reached the node',
+      atMs,
+      { state: 'down', sinceMs: NOW + DAY },
+      true,
+    ],
+    [
+      'is renewable if the node went down during the renewal',
+      atMs,
+      { state: 'down', sinceMs: atMs + 9_000 },
+      true,
+    ],
   ] as const)('%s', async (_what, issuedAtMs, status, isRenewable) => {
     const root = await createRootCa(NOW);
     const csrPem = await newRequest();

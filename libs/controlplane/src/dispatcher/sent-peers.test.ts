@@ -6,7 +6,10 @@ import { SentPeers, peerList, type PeerList } from './sent-peers.ts';
 
 function nodeOf(index: number, addr = `10.0.0.${String(index)}:7946`): Node {
   return {
-    ...{ id: `n${String(index)}`, version: 1, createdAtMs: 0, updatedAtMs: 0 },
+    id: `n${String(index)}`,
+    version: 1,
+    createdAtMs: 0,
+    updatedAtMs: 0,
     spec: { role: 'worker', availability: 'active' },
     status: { state: 'ready', addr },
   };

@@ -8,8 +8,16 @@ const NODE = { id: 'n1', description: { hostname: 'h1' } } as Node;
 
 function taskWith(container: Partial<ContainerSpec>, more: Partial<Task> = {}): Task {
   return {
-    ...{ id: 't1', version: 1, createdAtMs: 0, updatedAtMs: 0, specVersion: 1 },
-    ...{ serviceId: 's1', serviceName: 'zk', slot: 2, nodeId: 'n1', desiredState: 'running' },
+    id: 't1',
+    version: 1,
+    createdAtMs: 0,
+    updatedAtMs: 0,
+    specVersion: 1,
+    serviceId: 's1',
+    serviceName: 'zk',
+    slot: 2,
+    nodeId: 'n1',
+    desiredState: 'running',
     spec: { container: { image: 'zk', ...container }, networks: [{ target: 'front' }] },
     status: { state: 'starting', atMs: 0, message: '', container: { containerId: 'c'.repeat(64) } },
     networks: ['front', 'ingress'].map((networkId) => ({ networkId, addresses: ['10.0.1.5/24'] })),

@@ -48,15 +48,19 @@ const pulled = [aCopy('n1', 'a', PULLED), aCopy('n2', 'b', PULLED)];
 
 describe('an image', () => {
   test.each<[string, Parameters<typeof find>[0], unknown]>([
-    ['that nobody has is asked for at its registry by one node', {}, PULL],
+    ['that no node has is pulled by one node', {}, PULL],
     ['while others wait', { turn: lease('asking') }, WAIT],
-    ['and nobody does after that has failed', { turn: lease('failed') }, PULL_WITHOUT_LEASE],
-    ['that no registry has either is given up', { hasRegistryFailed: true }, { do: 'giveUp' }],
-    ['but not while another node asks', { hasRegistryFailed: true, turn: lease('asking') }, WAIT],
-    ['nor before all nodes have told', { hasRegistryFailed: true, isComplete: false }, WAIT],
-    ['that may be on a node that has not told yet is waited for', { isComplete: false }, WAIT],
+    ['is pulled without a lease after a failed pull', { turn: lease('failed') }, PULL_WITHOUT_LEASE],
+    ['fails if the registry does not have it either', { hasRegistryFailed: true }, { do: 'giveUp' }],
+    [
+      'does not fail while another node holds the lease',
+      { hasRegistryFailed: true, turn: lease('asking') },
+      WAIT,
+    ],
+    ['does not fail before all nodes have reported', { hasRegistryFailed: true, isComplete: false }, WAIT],
+    ['by tag waits for pending reports', { isComplete: false }, WAIT],
     ['that only nodes have comes from them', { copies: [aCopy('n1', 'a')] }, from('a', 'n1')],
-    ['that only this node has is as it was', { copies: [aCopy('n0', 'a')] }, PULL],
+    ['that only this node has is checked at the registry', { copies: [aCopy('n0', 'a')] }, PULL],
     [
       'also when the registry has failed',
       { copies: [aCopy('n0', 'a')], hasRegistryFailed: true },
@@ -67,11 +71,7 @@ describe('an image', () => {
       { image: 'app@sha256:m-a', copies: [aCopy('n2', 'a')] },
       from('a', 'n2'),
     ],
-    [
-      'by its digest may be on a node that has not told yet',
-      { image: 'app@sha256:x', isComplete: false },
-      WAIT,
-    ],
+    ['by digest waits for pending reports', { image: 'app@sha256:x', isComplete: false }, WAIT],
   ])('%s', (_what, search, expected) => {
     expect(find(search)).toEqual(expected);
   });
@@ -87,11 +87,11 @@ describe('a tag that a registry has', () => {
       from('b', 'n2'),
     ],
     [
-      'comes from whoever has it when the registry fails',
+      'is fetched from a peer if the registry fails',
       { copies: pulled, hasRegistryFailed: true },
       from('a', 'n1'),
     ],
-    ['does not wait for nodes that have yet to tell', { copies: pulled, isComplete: false }, PULL],
+    ['does not wait for pending reports', { copies: pulled, isComplete: false }, PULL],
   ])('%s', (_what, search, expected) => {
     expect(find(search)).toEqual(expected);
   });

@@ -33,7 +33,8 @@ function slowQueue(failsAt = 0): { queue: ApplyQueue; done: string[]; later: (()
 
 function batchOf(first: number, last: number, term: number): CommittedBatch {
   const entries = Array.from({ length: last - first + 1 }, (_, index) => ({
-    ...{ logIndex: first + index, term },
+    logIndex: first + index,
+    term,
     data: new Uint8Array(),
   }));
   return { entries };

@@ -4,16 +4,16 @@ import { crc32c } from './crc32c.ts';
 import type { DataKeys, Allocator } from './data-key.ts';
 
 /**
- * A frame, as logs and snapshots are made of (little endian):
+ * The frame format of WAL segments and snapshots (little endian):
  *
  *   0  magic    4  bytes "SKF1"
- *   4  length   u32, of the sealed payload
+ *   4  length   u32, of the encrypted payload
  *   8  sequence u64, one more than the frame before
- *  16  keyId    u32, which data key sealed it
+ *  16  keyId    u32, the data key that encrypted it
  *  20  crc      u32, CRC-32C of bytes 4 to 20 and the payload
- *  24  payload  sealed (AES-256-GCM) together with the kind of file and the sequence
+ *  24  payload  AES-256-GCM ciphertext, with the file kind and the sequence as AAD
  *
- * The checksum tells damage from a wrong key; the sequence shows a hole; the seal keeps frames from being moved.
+ * The checksum distinguishes corruption from a wrong key, the sequence detects gaps, and the AAD prevents reordering.
  */
 export const FRAME_HEADER_BYTES = 24;
 const MAGIC = Buffer.from('SKF1');

@@ -6,14 +6,16 @@ import { splitWrites } from './write-parts.ts';
 
 const entriesOf = (from: number, to: number): readonly Entry[] =>
   Array.from({ length: to - from + 1 }, (_value, i) => ({
-    ...{ logIndex: from + i, term: 2 },
+    logIndex: from + i,
+    term: 2,
     kind: 'normal',
     data: new Uint8Array(76),
   }));
 
 const record = (from: number, to: number, commit?: number): WalRecord => ({
   kind: 'append',
-  ...{ position: undefined, entries: entriesOf(from, to) },
+  position: undefined,
+  entries: entriesOf(from, to),
   hardState: commit === undefined ? undefined : { term: 2, vote: 1, commit },
 });
 

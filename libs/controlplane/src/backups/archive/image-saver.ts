@@ -11,8 +11,17 @@ import type { ArchivePorts } from './volume-saver.ts';
 import { supportsSnapshots } from './volume-selection.ts';
 
 const ROOT: TreeEntry = {
-  ...{ path: '', mode: 0o040700, uid: 0, gid: 0, mtimeNs: 0n, size: 0, device: 0 },
-  ...{ linkTarget: '', hardLinkTo: '', isSparse: false, xattrs: [] },
+  path: '',
+  mode: 0o040700,
+  uid: 0,
+  gid: 0,
+  mtimeNs: 0n,
+  size: 0,
+  device: 0,
+  linkTarget: '',
+  hardLinkTo: '',
+  isSparse: false,
+  xattrs: [],
 };
 const ARCHIVE: TreeEntry = { ...ROOT, path: 'image.tar', mode: 0o100600 };
 

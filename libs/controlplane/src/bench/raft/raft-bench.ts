@@ -153,7 +153,10 @@ async function soak(folder: string, seconds: number): Promise<void> {
   const command: LoadCommand = {
     system: 'skep',
     kind: 'write',
-    ...{ port: leader.clientPort, clients: 1000, valueBytes: VALUE_BYTES, seconds },
+    port: leader.clientPort,
+    clients: 1000,
+    valueBytes: VALUE_BYTES,
+    seconds,
   };
   const { perSecond, errors } = await callChild<LoadResult>(client, command);
   client.kill();

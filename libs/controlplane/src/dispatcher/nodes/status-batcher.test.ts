@@ -54,9 +54,9 @@ async function commitsOf(arrivalsMs: readonly number[], updates = 1, commitMs = 
 }
 
 test.each([
-  ['one after another, with time between them: each at once', [0, 100, 200], [1, 1, 1]],
-  ['many within a moment: the first few at once, the others together', [0, 10, 20, 30, 40, 50], [1, 1, 1, 3]],
-  ['all at the same time: together', [0, 0, 0], [3]],
+  ['far apart are committed individually', [0, 100, 200], [1, 1, 1]],
+  ['in a burst are batched after the first few', [0, 10, 20, 30, 40, 50], [1, 1, 1, 3]],
+  ['simultaneously share a commit', [0, 0, 0], [3]],
 ])('reports that arrive %s', async (_how, arrivalsMs, commits) => {
   expect(await commitsOf(arrivalsMs)).toEqual(commits);
 });

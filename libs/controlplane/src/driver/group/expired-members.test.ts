@@ -5,18 +5,14 @@ import { acceptsExpiredMembers } from './expired-members.ts';
 const DAY_MS = 86_400_000;
 
 test.each([
-  ['a cluster at work', { hasQuorum: true, wasExpired: false, upMs: 1_000 }, false],
+  ['rejects them in a healthy cluster', { hasQuorum: true, wasExpired: false, upMs: 1_000 }, false],
+  ['accepts them without a quorum', { hasQuorum: false, wasExpired: false, upMs: DAY_MS }, true],
   [
-    'nobody leads: the others may have been off for long',
-    { hasQuorum: false, wasExpired: false, upMs: DAY_MS },
-    true,
-  ],
-  [
-    'the first of them lead, the rest is still to renew',
+    'accepts them shortly after starting with an expired certificate',
     { hasQuorum: true, wasExpired: true, upMs: 1_000 },
     true,
   ],
-  ['long after such a return', { hasQuorum: true, wasExpired: true, upMs: DAY_MS }, false],
+  ['rejects them after the grace period', { hasQuorum: true, wasExpired: true, upMs: DAY_MS }, false],
 ])('%s', (_what, facts, isAccepted) => {
   expect(acceptsExpiredMembers(facts)).toBe(isAccepted);
 });

@@ -30,16 +30,11 @@ describe('a membership request', () => {
     ['removes a reachable member', { kind: 'remove', nodeId: 'n2' }, [1, 2, 3], '["remove"]'],
     ['removes an unreachable member', { kind: 'remove', nodeId: 'n2' }, [1, 3], '["remove"]'],
     ['keeps the last reachable follower', { kind: 'remove', nodeId: 'n2' }, [1, 2], 'with 1 reachable'],
-    [
-      'does not take out the leader',
-      { kind: 'remove', nodeId: 'n1' },
-      [1, 2, 3],
-      'transfer leadership first',
-    ],
+    ['does not remove the leader', { kind: 'remove', nodeId: 'n1' }, [1, 2, 3], 'transfer leadership first'],
     ['does not demote the leader', { kind: 'demote', nodeId: 'n1' }, [1, 2, 3], 'transfer leadership first'],
     ['names an unknown node', { kind: 'remove', nodeId: 'n9' }, [1, 2, 3], 'node n9 is not a manager'],
     [
-      'changes an address whoever is away',
+      'changes an address regardless of reachability',
       { kind: 'updateAddress', nodeId: 'n2', addr: 'b:1' },
       [1],
       '["update"]',

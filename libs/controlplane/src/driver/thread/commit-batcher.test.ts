@@ -4,7 +4,8 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { CommitBatcher } from './commit-batcher.ts';
 
 const entry = (logIndex: number, sizeBytes = 10): Entry => ({
-  ...{ logIndex, term: 1 },
+  logIndex,
+  term: 1,
   kind: 'normal',
   data: new Uint8Array(sizeBytes),
 });

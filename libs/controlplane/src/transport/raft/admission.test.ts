@@ -24,19 +24,29 @@ const local: LocalMember = {
 
 test.each<[string, Partial<PeerHello>, Partial<LocalMember>, number | 'welcome' | 'newer']>([
   ['a member', {}, {}, 'welcome'],
-  ['one that joined while this one was away', { from: 3, nodeId: 'n3' }, {}, 'welcome'],
-  ['one that was removed', { from: 9 }, {}, CLOSE_REMOVED],
-  ['one that only the group of before knows', { from: 3 }, { begunMs: 5 }, CLOSE_REMOVED],
-  ['the same, for whoever was here before', { from: 3, to: 7 }, { begunMs: 5 }, CLOSE_REMOVED],
-  ['a member that has not heard of the new beginning', {}, { begunMs: 5 }, 'welcome'],
-  ['one that has just joined', { from: 3, begunMs: undefined }, { begunMs: 5 }, 'welcome'],
-  ['one of a group that was begun anew with this member', { begunMs: 5 }, {}, 'newer'],
-  ['the first that speaks to a new member', { begunMs: 5 }, { begunMs: undefined, members: [] }, 'newer'],
-  ['the first that speaks to one of a group of old', {}, { begunMs: undefined, members: [] }, 'newer'],
-  ['one that looks for somebody else', { to: 7 }, {}, CLOSE_POLICY],
-  ['one with the certificate of another', { nodeId: 'n3' }, {}, CLOSE_POLICY],
-  ['one of another version', { version: '0' }, {}, CLOSE_POLICY],
-  ['anybody while this one stops', {}, { isClosed: true }, CLOSE_POLICY],
+  ['a member that joined while this one was offline', { from: 3, nodeId: 'n3' }, {}, 'welcome'],
+  ['a removed member', { from: 9 }, {}, CLOSE_REMOVED],
+  ['an unknown member of an older epoch', { from: 3 }, { begunMs: 5 }, CLOSE_REMOVED],
+  [
+    'an unknown member of an older epoch that addresses another ID',
+    { from: 3, to: 7 },
+    { begunMs: 5 },
+    CLOSE_REMOVED,
+  ],
+  ['a known member with an older epoch', {}, { begunMs: 5 }, 'welcome'],
+  ['a new member without an epoch', { from: 3, begunMs: undefined }, { begunMs: 5 }, 'welcome'],
+  ['a member with a newer epoch', { begunMs: 5 }, {}, 'newer'],
+  [
+    'the first peer of a new member, with an epoch',
+    { begunMs: 5 },
+    { begunMs: undefined, members: [] },
+    'newer',
+  ],
+  ['the first peer of a new member, with epoch 0', {}, { begunMs: undefined, members: [] }, 'newer'],
+  ['a peer that addresses another member', { to: 7 }, {}, CLOSE_POLICY],
+  ['a peer with the certificate of another node', { nodeId: 'n3' }, {}, CLOSE_POLICY],
+  ['a peer with another protocol version', { version: '0' }, {}, CLOSE_POLICY],
+  ['any peer during shutdown', {}, { isClosed: true }, CLOSE_POLICY],
 ])('%s', (_who, changes, changed, expected) => {
   const admission = admit({ ...peer, ...changes }, { ...local, ...changed });
   const outcome = admission.isWelcome

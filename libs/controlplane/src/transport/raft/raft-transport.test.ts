@@ -154,8 +154,14 @@ describe('two managers', { timeout: 60_000 }, () => {
     await two.server.close();
     await until('the link is down', () => !one.transport.isConnected(2));
     const append: Message = {
-      ...{ type: 'append', from: 1, to: 2, term: 1 },
-      ...{ prevLogIndex: 0, prevLogTerm: 0, entries: [], commit: 0 },
+      type: 'append',
+      from: 1,
+      to: 2,
+      term: 1,
+      prevLogIndex: 0,
+      prevLogTerm: 0,
+      entries: [],
+      commit: 0,
     };
     one.transport.send([append, snapshot]);
     await until('the snapshot is given up', () => one.snapshotsSent.length > 0);
@@ -166,7 +172,10 @@ describe('two managers', { timeout: 60_000 }, () => {
     const [one] = await startPair({ secondHears: false });
     const data = new Uint8Array(1024 * 1024);
     const append: Message = {
-      ...{ type: 'append', from: 1, to: 2, term: 1 },
+      type: 'append',
+      from: 1,
+      to: 2,
+      term: 1,
       ...{
         prevLogIndex: 0,
         prevLogTerm: 0,

@@ -22,8 +22,18 @@ export type FakeTree = Map<string, FakeFile>;
 
 export function entryOf(path: string, fields: Partial<TreeEntry> = {}): TreeEntry {
   return {
-    ...{ path, mode: 0o100644, uid: 70, gid: 71, mtimeNs: 1_700_000_000_123_456_789n, size: 0, device: 0 },
-    ...{ linkTarget: '', hardLinkTo: '', isSparse: false, xattrs: [], ...fields },
+    path,
+    mode: 0o100644,
+    uid: 70,
+    gid: 71,
+    mtimeNs: 1_700_000_000_123_456_789n,
+    size: 0,
+    device: 0,
+    linkTarget: '',
+    hardLinkTo: '',
+    isSparse: false,
+    xattrs: [],
+    ...fields,
   };
 }
 
@@ -125,9 +135,24 @@ export class FakeNode {
 
   addContainer(id: string, volumes: readonly string[], fields: Partial<HostContainer> = {}): void {
     const container: HostContainer = {
-      ...{ id, name: id, image: '', imageId: '', command: [], createdAtMs: 0, state: 'running', exitCode: 0 },
-      ...{ isOomKilled: false, error: '', startedAtMs: 0, finishedAtMs: 0, health: 'none', labels: {} },
-      ...{ networks: [], ports: [], mounts: [], ...fields },
+      id,
+      name: id,
+      image: '',
+      imageId: '',
+      command: [],
+      createdAtMs: 0,
+      state: 'running',
+      exitCode: 0,
+      isOomKilled: false,
+      error: '',
+      startedAtMs: 0,
+      finishedAtMs: 0,
+      health: 'none',
+      labels: {},
+      networks: [],
+      ports: [],
+      mounts: [],
+      ...fields,
     };
     this.containers.push(container);
     const user = {
@@ -194,7 +219,13 @@ export class FakeNode {
 
   #hostVolumes(): HostVolume[] {
     return [...this.volumes.keys()].map((name) => ({
-      ...{ name, driver: 'local', createdAtMs: 0, labels: {}, isAnonymous: false, usedBy: [], dataId: 'd1' },
+      name,
+      driver: 'local',
+      createdAtMs: 0,
+      labels: {},
+      isAnonymous: false,
+      usedBy: [],
+      dataId: 'd1',
       ...this.details.get(name),
     }));
   }
