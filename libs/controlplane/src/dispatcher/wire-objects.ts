@@ -17,20 +17,20 @@ import {
 } from '@skep/model';
 import type { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
 
-/** `10.0.1.2/24` without its prefix length. */
+/** Strips the prefix length from an address such as `10.0.1.2/24`. */
 export function plainAddress(cidr: string): string {
   const slash = cidr.indexOf('/');
   return slash < 0 ? cidr : cidr.slice(0, slash);
 }
 
-/** Whether agents know a task: from its assignment until its object is removed. */
+/** Whether a task is sent to its agent: from its assignment until it is removed. */
 export function isAssigned(task: Task): boolean {
   return task.nodeId !== undefined && compareTaskStates(task.status.state, 'assigned') >= 0;
 }
 
 /**
- * Whether a task still needs its networks, secrets and configs: until its container has ended, whatever is wanted of
- * it. One that is told to go has its grace period to say goodbye to others.
+ * Whether a task still needs its networks, secrets and configs. It does until its container has ended, regardless of
+ * its desired state, so that it can shut down gracefully.
  */
 export function isLive(task: Task): boolean {
   return isAssigned(task) && !isTerminalState(task.status.state);
@@ -76,10 +76,12 @@ function ingressPortsOf(service: Service): PortConfig[] {
   return ports.filter((port) => port.publishMode === 'ingress' && (port.publishedPort ?? 0) > 0);
 }
 
-/** Stands among networks for the ports of the routing mesh, which are open on each node. */
+/** A pseudo network ID for routing mesh ports, which are open on every node. */
 export const EVERYWHERE = '*';
 
-/** Networks on which a service can be reached, and {@link EVERYWHERE}; elsewhere nodes do not know of it. */
+/**
+ * Returns the networks on which a service is reachable, including {@link EVERYWHERE}. Other nodes do not receive it.
+ */
 export function reachOf(service: Service): string[] {
   const networkIds = [
     ...(service.spec.task.networks ?? []).map(({ target }) => target),
@@ -89,10 +91,7 @@ export function reachOf(service: Service): string[] {
   return [...new Set(networkIds)];
 }
 
-/**
- * A service as seen from a node on `networkIds` whose agent is of this session level; undefined when nothing of it can be
- * reached there.
- */
+/** Converts a service for a node on `networkIds` with the given session level. Undefined if it is unreachable there. */
 export function toWireService(
   service: Service,
   { networkIds, sessionLevel }: { readonly networkIds: ReadonlySet<string>; readonly sessionLevel: number },
@@ -123,7 +122,7 @@ export function toWireService(
   };
 }
 
-/** A task as its node is to run it, in the words that an agent of this session level knows, and to end it as the service says now. */
+/** Converts a task for an agent with the given session level, with the service's current stop settings. */
 export function toWireTask(
   { loop: _ofManagers, generation: _generation, ...task }: Task,
   { service, sessionLevel }: { readonly service: Service | undefined; readonly sessionLevel: number },
@@ -170,7 +169,7 @@ export function toWireEndpoint(task: Task, networkId: string): WireEndpoint | un
   };
 }
 
-/** As {@link toWireEndpoint}, for a container that is no task. It is found by its names while it runs. */
+/** Like {@link toWireEndpoint}, for a standalone container. Its names resolve while it runs. */
 export function toAttachedEndpoint(
   { id, name, nodeId, isRunning, containerId, networks }: Attachment,
   { networkId, sessionLevel }: { readonly networkId: string; readonly sessionLevel: number },

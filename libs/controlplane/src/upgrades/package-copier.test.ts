@@ -21,7 +21,7 @@ let wanted: UpgradePackage;
 let data: Uint8Array<ArrayBuffer>;
 let packages: PackageStore;
 let step: 'fetching' | 'ready';
-/** What each manager does when it is asked. */
+/** The response of each manager. */
 let managers: Record<string, (offset: number) => RpcResponse<'readPackage'> | 'gone'>;
 let asked: string[];
 

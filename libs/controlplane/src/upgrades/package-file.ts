@@ -7,20 +7,20 @@ import { spawn } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { UpgradePackage } from '@skep/model';
 
-/** What a package says of itself. */
+/** The metadata in a package file. */
 export type PackageFacts = Pick<UpgradePackage, 'kind' | 'architecture' | 'version'>;
 
 const AR_MAGIC = '!<arch>\n';
 const AR_HEADER_BYTES = 60;
 const TAR_BLOCK_BYTES = 512;
-/** Of a .deb's control files; the list of checksums is the largest. */
+/** The size limit of the control files in a .deb. The checksum list is the largest. */
 const CONTROL_BYTES_MAX = 4 * 1024 * 1024;
 
-/** A tarball holds one folder, whose name says what is in it. */
+/** A tarball has one top-level directory, whose name contains the version and architecture. */
 const TARBALL_FOLDER = /^skep-(\d[^/]*)-linux-(x64|arm64)\//;
 const ARCHITECTURES = { x64: 'amd64', arm64: 'arm64' } as const;
 
-/** Bytes `start` to `end` of a file, the last one included. */
+/** An inclusive byte range of a file. */
 interface Part {
   readonly path: string;
   readonly start: number;
@@ -28,8 +28,8 @@ interface Part {
 }
 
 /**
- * Looks into a package file for its kind, version and architecture.
- * @throws SwarmError `invalid_argument` when it is no package of Skep.
+ * Reads the kind, version and architecture of a package file.
+ * @throws SwarmError `invalid_argument` if it is not a Skep package.
  */
 export async function inspectPackage(path: string): Promise<PackageFacts> {
   const head = await readAt(path, 0, AR_MAGIC.length);
@@ -49,7 +49,7 @@ async function inspectDeb(path: string): Promise<PackageFacts> {
       const part = { path, start, end: start + size - 1 };
       return controlFacts(await unpack(part, CONTROL_BYTES_MAX));
     }
-    // Members begin at even places.
+    // Members of an ar archive start at even offsets.
     offset = start + size + (size % 2);
   }
 }
@@ -85,7 +85,7 @@ function nameAt(archive: Buffer, offset: number): string {
   return archive.toString('utf8', offset, offset + 100).replace(/\0.*$/s, '');
 }
 
-/** Text of a file at the top of an unpacked archive; empty when it is not there. */
+/** Returns the text of a top-level file in a tar archive, or an empty string if it is missing. */
 function fileIn(archive: Buffer, wanted: string): string {
   for (let offset = 0; offset + TAR_BLOCK_BYTES <= archive.length;) {
     const size = Number.parseInt(archive.toString('latin1', offset + 124, offset + 136), 8) || 0;
@@ -108,7 +108,7 @@ async function readAt(path: string, offset: number, length: number): Promise<Buf
   }
 }
 
-/** The first bytes of what a part of a file holds, whatever it is compressed with. */
+/** Decompresses the first `bytesMax` bytes of a range, in any supported format. */
 async function unpack(part: Part, bytesMax: number): Promise<Buffer> {
   const magic = (await readAt(part.path, part.start, 6)).toString('hex');
   const packed = createReadStream(part.path, part);
@@ -133,7 +133,7 @@ function unpacker(packed: Readable, magic: string): Readable {
   return packed.pipe(unpacked);
 }
 
-/** Node has no xz; the hosts that packages are made for do. */
+/** Node has no xz decoder, but the supported distributions do. */
 function unpackXz(packed: Readable): Readable {
   const xz = spawn('xz', ['--decompress', '--stdout'], { cwd: '/', stdio: ['pipe', 'pipe', 'ignore'] });
   xz.on('error', () => {
@@ -144,7 +144,7 @@ function unpackXz(packed: Readable): Readable {
       ),
     );
   });
-  // It is ended as soon as enough was read.
+  // The process is killed as soon as enough was read.
   xz.stdin.on('error', () => undefined);
   xz.stdout.on('close', () => xz.kill('SIGKILL'));
   packed.pipe(xz.stdin);

@@ -16,7 +16,7 @@ function run(...[program = '', ...args]: readonly string[]): void {
   expect([status, stderr]).toEqual([0, '']);
 }
 
-/** A package as dpkg makes it, with more files than fit into one block. */
+/** Builds a package with dpkg-deb. Its files take more than one tar block. */
 function makeDeb(path: string, fields: Readonly<Record<string, string>>, compression: string): void {
   const tree = mkdtempSync(join(folder, 'tree-'));
   mkdirSync(join(tree, 'DEBIAN'));

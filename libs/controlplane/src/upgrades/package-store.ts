@@ -20,27 +20,27 @@ import { UpgradePackage } from '@skep/model';
 
 import { inspectPackage } from './package-file.ts';
 
-/** What nobody has used for so long was left behind by an upload that was given up. */
+/** Files of this age are leftovers of abandoned uploads. */
 const LEFTOVER_MS = 24 * 3600_000;
-/** Room that the manager's log needs beside a package. */
+/** The free space that is reserved for the Raft log. */
 const SPARE_BYTES = 256 * 1024 * 1024;
 
 export interface PackagePart {
   readonly digest: string;
-  /** Of the whole file. */
+  /** The size of the complete file. */
   readonly sizeBytes: number;
   readonly offset: number;
   readonly data: Uint8Array;
 }
 
 export interface PackageState {
-  /** Where the next part begins. */
+  /** The offset of the next part. */
   readonly heldBytes: number;
-  /** There once the file is whole and checked. */
+  /** Set once the file is complete and verified. */
   readonly package?: UpgradePackage;
 }
 
-/** Packages that this manager was given for an upgrade of the cluster, as files. */
+/** Stores the upgrade packages that were uploaded to this manager. */
 export class PackageStore {
   readonly #folder: string;
 
@@ -49,9 +49,9 @@ export class PackageStore {
   }
 
   /**
-   * Takes the next part of a file; one that does not follow on changes nothing, and the answer says where to go on.
-   * @throws SwarmError `invalid_argument` when the file is no package or another one than its digest says,
-   *   `resource_exhausted` without room for it.
+   * Appends the next part of a file. A part at another offset is ignored, and the result has the offset to resume from.
+   * @throws SwarmError `invalid_argument` if the file is not a package or its digest does not match,
+   * `resource_exhausted` if the disk is too full.
    */
   async write(part: PackagePart): Promise<PackageState> {
     const { digest, sizeBytes, offset, data } = part;
@@ -71,14 +71,14 @@ export class PackageStore {
     if (heldBytes === 0) {
       this.#makeRoom(sizeBytes);
     }
-    // Nothing is awaited between the look at the size and this, so that parts of two uploads cannot mix.
+    // There is no await between the size check and the append, so concurrent uploads cannot interleave.
     appendFileSync(path, data);
     return heldBytes + data.byteLength < sizeBytes
       ? { heldBytes: heldBytes + data.byteLength }
       : { heldBytes: sizeBytes, package: await this.#finish(path, part) };
   }
 
-  /** A package that is whole. */
+  /** Returns a complete package. */
   find(digest: string): UpgradePackage | undefined {
     const path = this.#path(digest, 'json');
     return existsSync(path)
@@ -86,7 +86,7 @@ export class PackageStore {
       : undefined;
   }
 
-  /** Bytes of a package from `offset` on, none at its end. */
+  /** Reads a package from `offset`. The result is empty at the end of the file. */
   async read(digest: string, offset: number, bytesMax: number): Promise<Uint8Array<ArrayBuffer>> {
     const file = await open(this.#path(digest, 'package'));
     try {
