@@ -6,7 +6,7 @@ import { toWireService, toWireTask } from './wire-objects.ts';
 const meta = { id: 'a', version: 1, createdAtMs: 0, updatedAtMs: 0 };
 const ports = [{ protocol: 'tcp', targetPort: 80, publishedPort: 8080, publishMode: 'ingress' } as const];
 
-test('agents of the first version hear nothing that they would refuse', () => {
+test('omits the fields that older agents would reject', () => {
   const service: Service = {
     ...meta,
     spec: {

@@ -80,7 +80,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-test('a package comes from the first manager that has it, and once', async () => {
+test('copies a package once, from the first manager that has it', async () => {
   const empty = (): never => {
     throw new SwarmError('unavailable', 'not here');
   };
@@ -93,7 +93,7 @@ test('a package comes from the first manager that has it, and once', async () =>
   expect(asked).toEqual([]);
 });
 
-test('where a connection was lost it goes on, with another manager as well', async () => {
+test('resumes an interrupted copy from another manager', async () => {
   managers = { breaks: (offset) => (offset < PART_BYTES ? part(offset) : 'gone') };
   await copier().look();
   expect(packages.find(wanted.digest)).toBeUndefined();
@@ -104,7 +104,7 @@ test('where a connection was lost it goes on, with another manager as well', asy
   expect(asked.slice(0, 2)).toEqual(['full 0', `full ${String(PART_BYTES)}`]);
 });
 
-test('once all nodes have their packages nothing is copied', async () => {
+test('copies nothing once all nodes have their packages', async () => {
   managers = { full: part };
   step = 'ready';
   await copier().look();

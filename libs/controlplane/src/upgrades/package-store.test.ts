@@ -42,7 +42,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-describe('a package tells what it is', () => {
+describe('inspectPackage', () => {
   test.each(['gzip', 'xz', 'zstd', 'none'])('a .deb packed with %s', async (compression) => {
     const path = join(folder, `${compression}.deb`);
     makeDeb(path, { Architecture: 'arm64' }, compression);
@@ -56,7 +56,7 @@ describe('a package tells what it is', () => {
     expect(await inspectPackage(path)).toEqual({ kind: 'tar', architecture: 'amd64', version });
   });
 
-  test('others are refused with what they are', async () => {
+  test('rejects other files with the reason', async () => {
     const path = join(folder, 'other');
     const refusal = async (): Promise<string> => inspectPackage(path).then(String, String);
     makeDeb(path, { Package: 'nginx' }, 'gzip');
@@ -72,7 +72,7 @@ describe('a package tells what it is', () => {
   });
 });
 
-describe('the shelf', () => {
+describe('PackageStore', () => {
   let shelf: PackageStore;
   const file = (): Buffer => readFileSync(join(folder, 'skep.deb'));
   const digestOf = (data: Buffer): string => createHash('sha256').update(data).digest('hex');
@@ -83,7 +83,7 @@ describe('the shelf', () => {
     shelf = new PackageStore(mkdtempSync(join(folder, 'shelf-')));
   });
 
-  test('takes a file in parts, goes on where one was lost, and gives it out again', async () => {
+  test('accepts a file in parts, resumes after a lost part, and serves it', async () => {
     const data = file();
     expect(await write(data, 0, 100)).toEqual({ heldBytes: 100 });
     expect(await write(data, 0, 100)).toEqual({ heldBytes: 100 });
@@ -100,7 +100,7 @@ describe('the shelf', () => {
     expect(shelf.find(digestOf(data))).toBeUndefined();
   });
 
-  test('keeps nothing of what is not the file that was said, or no package', async () => {
+  test('discards a file with the wrong digest or size, or that is not a package', async () => {
     const data = file();
     await expect(write(data, 0, data.length, 'f'.repeat(64))).rejects.toThrow(
       'digest of the uploaded file does not match',
@@ -113,7 +113,7 @@ describe('the shelf', () => {
     expect(await write(data, 0, data.length)).toHaveProperty('package');
   });
 
-  test('says when there is no room', async () => {
+  test('reports insufficient disk space', async () => {
     const part = { digest: 'a'.repeat(64), sizeBytes: 1e15, offset: 0, data: Buffer.from('x') };
     await expect(shelf.write(part)).rejects.toMatchObject({ code: 'resource_exhausted' });
     expect(readdirSync(folder)).not.toContain(`${part.digest}.part`);

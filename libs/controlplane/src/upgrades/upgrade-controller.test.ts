@@ -103,7 +103,7 @@ beforeEach(() => {
 
 const report = (more: object = {}) => ({ report: { holds: [], ...more } });
 
-test('a node is called, fetches, installs, and is told of as upgraded; another leader goes on', async () => {
+test('notifies a node, serves its package, and completes its upgrade across a failover', async () => {
   const service = newLeader();
   await reconcile(service);
   expect(called).toEqual(['n1']);
@@ -139,7 +139,7 @@ test('a new leader waits one interval before it acts', async () => {
   expect([called, store.logIndex]).toEqual([['n1'], logIndex + 1]);
 });
 
-test('a node reads only what it was told to fetch, and a follower names the leader', async () => {
+test('serves a node only its ordered package, and redirects to the leader on a follower', async () => {
   const read = { digest: DEB.digest, offset: 0 };
   await expect(newLeader().server.readPackage(read, 'n1')).rejects.toThrow('no pending upgrade');
   await expect(
@@ -168,7 +168,7 @@ test('managers read any package of the upgrade, from any manager that has it', a
   await expect(newLeader().server.readPackage(read, 'm2')).rejects.toMatchObject({ code: 'unavailable' });
 });
 
-test('a node that says nothing is called again and again, and told of when the time is over', async () => {
+test('notifies a silent node repeatedly, and reports it after the timeout', async () => {
   const service = newLeader();
   for (let index = 0; index < 70; index += 1) {
     await reconcile(service);
@@ -178,7 +178,7 @@ test('a node that says nothing is called again and again, and told of when the t
   expect(events).toEqual([expect.stringContaining('Upgrade stopped at host-n1: the node stopped reporting')]);
 });
 
-test('a node whose agent was restarted is called at once', async () => {
+test('notifies a restarted agent immediately', async () => {
   const service = newLeader();
   await reconcile(service);
   service.server.report(report(), 'n1');
@@ -190,7 +190,7 @@ test('a node whose agent was restarted is called at once', async () => {
   expect(called).toEqual(['n1', 'n1']);
 });
 
-test('packages go on every manager when the upgrade is over', () => {
+test('deletes the packages on every manager when the upgrade ends', () => {
   const service = newService();
   const change = [{ kind: 'upgrade' }] as never;
   service.onApplied({ events: change } as never);
