@@ -17,19 +17,19 @@ import { PackageStore, sha256Of } from './package-store.ts';
 const folder = mkdtempSync(join(tmpdir(), 'skep-copier-'));
 const PART_BYTES = 100;
 
-let wanted: UpgradePackage;
+let expected: UpgradePackage;
 let data: Uint8Array<ArrayBuffer>;
 let packages: PackageStore;
 let step: 'fetching' | 'ready';
 /** The response of each manager. */
 let managers: Record<string, (offset: number) => RpcResponse<'readPackage'> | 'gone'>;
-let asked: string[];
+let requests: string[];
 
 /** The manager `off` is unreachable. */
 function clientOf(nodeId: string): RpcClient {
   const loopback: RpcLoopback = new RpcLoopback({
     readPackage: ({ offset }) => {
-      asked.push(`${nodeId} ${String(offset)}`);
+      requests.push(`${nodeId} ${String(offset)}`);
       const response = managers[nodeId]?.(offset) ?? 'gone';
       if (response !== 'gone') {
         return response;
@@ -49,7 +49,7 @@ const copier = (): PackageCopier =>
     managers: () => ['self', ...Object.keys(managers)].map((nodeId) => ({ nodeId, addr: nodeId })),
     clientOf: ({ nodeId }) => clientOf(nodeId),
     view: (fn) => {
-      const upgrade = { state: 'running', packages: [wanted], nodes: [{ step }] } as unknown as Upgrade;
+      const upgrade = { state: 'running', packages: [expected], nodes: [{ step }] } as unknown as Upgrade;
       return fn({ list: () => [upgrade] } as unknown as ReadTx);
     },
   });
@@ -67,13 +67,13 @@ beforeAll(async () => {
   expect(spawnSync('tar', ['-czf', path, '-C', folder, name]).status).toBe(0);
   data = Uint8Array.from(readFileSync(path));
   const digest = await sha256Of(path);
-  wanted = { digest, sizeBytes: data.length, kind: 'tar', architecture: 'amd64', version: '0.2.0' };
+  expected = { digest, sizeBytes: data.length, kind: 'tar', architecture: 'amd64', version: '0.2.0' };
 });
 
 beforeEach(() => {
   packages = new PackageStore(mkdtempSync(join(folder, 'packages-')));
   step = 'fetching';
-  asked = [];
+  requests = [];
 });
 
 afterAll(() => {
@@ -86,27 +86,27 @@ test('copies a package once, from the first manager that has it', async () => {
   };
   managers = { off: part, empty, full: part, other: part };
   await copier().look();
-  expect(packages.find(wanted.digest)).toEqual(wanted);
-  expect(asked.slice(0, 2)).toEqual(['empty 0', 'full 0']);
-  asked = [];
+  expect(packages.find(expected.digest)).toEqual(expected);
+  expect(requests.slice(0, 2)).toEqual(['empty 0', 'full 0']);
+  requests = [];
   await copier().look();
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
 });
 
 test('resumes an interrupted copy from another manager', async () => {
   managers = { breaks: (offset) => (offset < PART_BYTES ? part(offset) : 'gone') };
   await copier().look();
-  expect(packages.find(wanted.digest)).toBeUndefined();
+  expect(packages.find(expected.digest)).toBeUndefined();
   managers = { full: part };
-  asked = [];
+  requests = [];
   await copier().look();
-  expect(packages.find(wanted.digest)).toEqual(wanted);
-  expect(asked.slice(0, 2)).toEqual(['full 0', `full ${String(PART_BYTES)}`]);
+  expect(packages.find(expected.digest)).toEqual(expected);
+  expect(requests.slice(0, 2)).toEqual(['full 0', `full ${String(PART_BYTES)}`]);
 });
 
 test('copies nothing once all nodes have their packages', async () => {
   managers = { full: part };
   step = 'ready';
   await copier().look();
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
 });

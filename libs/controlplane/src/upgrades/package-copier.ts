@@ -35,8 +35,8 @@ export class PackageCopier {
     }
     this.#isBusy = true;
     try {
-      for (const wanted of this.#missing()) {
-        await this.#copyFromAny(wanted);
+      for (const missing of this.#missing()) {
+        await this.#copyFromAny(missing);
       }
     } finally {
       this.#isBusy = false;
@@ -46,16 +46,16 @@ export class PackageCopier {
   /** Returns no packages once every node has downloaded its own. */
   #missing(): readonly UpgradePackage[] {
     const upgrade = this.#ports.view(latestUpgrade);
-    return upgrade === undefined || !isHandingOut(upgrade)
+    return upgrade === undefined || !isDistributing(upgrade)
       ? []
       : upgrade.packages.filter(({ digest }) => this.#ports.packages.find(digest) === undefined);
   }
 
-  async #copyFromAny(wanted: UpgradePackage): Promise<void> {
+  async #copyFromAny(missing: UpgradePackage): Promise<void> {
     const { log, nodeId } = this.#ports;
     for (const manager of this.#ports.managers().filter((each) => each.nodeId !== nodeId)) {
       try {
-        await this.#copy(wanted, manager);
+        await this.#copy(missing, manager);
         return;
       } catch (error) {
         log.debug(
@@ -72,13 +72,13 @@ export class PackageCopier {
     try {
       let offset = 0;
       // The store ignores a part with the wrong offset, and returns the offset to continue from.
-      for (let isWhole = false; !isWhole;) {
+      for (let isComplete = false; !isComplete;) {
         const { data } = await connection.call('readPackage', { digest, offset });
         if (data.byteLength === 0) {
           throw new SwarmError('data_loss', "the manager's copy of the package is incomplete");
         }
         const state = await this.#ports.packages.write({ digest, sizeBytes, offset, data });
-        isWhole = state.package !== undefined;
+        isComplete = state.package !== undefined;
         offset = state.heldBytes;
       }
     } finally {
@@ -87,5 +87,5 @@ export class PackageCopier {
   }
 }
 
-const isHandingOut = (upgrade: Upgrade): boolean =>
+const isDistributing = (upgrade: Upgrade): boolean =>
   isActive(upgrade) && upgrade.nodes.some(({ step }) => step === 'waiting' || step === 'fetching');

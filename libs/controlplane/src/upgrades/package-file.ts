@@ -42,7 +42,7 @@ async function inspectDeb(path: string): Promise<PackageFacts> {
     const size = Number.parseInt(header.slice(48, 58), 10);
     const name = header.slice(0, 16).replace(/\/?\s*$/, '');
     if (header.length < AR_HEADER_BYTES || !Number.isSafeInteger(size)) {
-      throw notOurs('it has no control files');
+      throw invalidPackage('it has no control files');
     }
     const start = offset + AR_HEADER_BYTES;
     if (name.startsWith('control.tar')) {
@@ -60,10 +60,10 @@ function controlFacts(archive: Buffer): PackageFacts {
     new RegExp(`^${name}:[ \\t]*(.*)$`, 'm').exec(control)?.[1]?.trim() ?? '';
   const architecture = field('Architecture');
   if (field('Package') !== 'skep') {
-    throw notOurs(`the package name is ${JSON.stringify(field('Package'))}`);
+    throw invalidPackage(`the package name is ${JSON.stringify(field('Package'))}`);
   }
   if (architecture !== 'amd64' && architecture !== 'arm64') {
-    throw notOurs(`its architecture is ${JSON.stringify(architecture)}`);
+    throw invalidPackage(`its architecture is ${JSON.stringify(architecture)}`);
   }
   return { kind: 'deb', architecture, version: field('Version') };
 }
@@ -72,12 +72,12 @@ async function inspectTarball(path: string): Promise<PackageFacts> {
   const folder = nameAt(await unpack({ path, start: 0 }, TAR_BLOCK_BYTES), 0);
   const [, version, machine] = TARBALL_FOLDER.exec(folder) ?? [];
   if (version === undefined || (machine !== 'x64' && machine !== 'arm64')) {
-    throw notOurs('it is neither a .deb nor a Skep tarball');
+    throw invalidPackage('it is neither a .deb nor a Skep tarball');
   }
   return { kind: 'tar', architecture: ARCHITECTURES[machine], version };
 }
 
-function notOurs(why: string): SwarmError {
+function invalidPackage(why: string): SwarmError {
   return new SwarmError('invalid_argument', `the file is not a Skep package: ${why}`);
 }
 
@@ -86,11 +86,11 @@ function nameAt(archive: Buffer, offset: number): string {
 }
 
 /** Returns the text of a top-level file in a tar archive, or an empty string if it is missing. */
-function fileIn(archive: Buffer, wanted: string): string {
+function fileIn(archive: Buffer, fileName: string): string {
   for (let offset = 0; offset + TAR_BLOCK_BYTES <= archive.length;) {
     const size = Number.parseInt(archive.toString('latin1', offset + 124, offset + 136), 8) || 0;
     const start = offset + TAR_BLOCK_BYTES;
-    if (nameAt(archive, offset).replace(/^\.\//, '') === wanted) {
+    if (nameAt(archive, offset).replace(/^\.\//, '') === fileName) {
       return archive.toString('utf8', start, start + size);
     }
     offset = start + Math.ceil(size / TAR_BLOCK_BYTES) * TAR_BLOCK_BYTES;
@@ -115,7 +115,7 @@ async function unpack(part: Part, bytesMax: number): Promise<Buffer> {
   try {
     return await firstBytes(unpacker(packed, magic), bytesMax);
   } catch (error) {
-    throw error instanceof SwarmError ? error : notOurs(errorMessage(error));
+    throw error instanceof SwarmError ? error : invalidPackage(errorMessage(error));
   } finally {
     packed.destroy();
   }

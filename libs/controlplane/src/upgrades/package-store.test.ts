@@ -73,14 +73,14 @@ describe('inspectPackage', () => {
 });
 
 describe('PackageStore', () => {
-  let shelf: PackageStore;
+  let store: PackageStore;
   const file = (): Buffer => readFileSync(join(folder, 'skep.deb'));
   const digestOf = (data: Buffer): string => createHash('sha256').update(data).digest('hex');
   const write = (data: Buffer, offset: number, end: number, digest = digestOf(data)): Promise<PackageState> =>
-    shelf.write({ digest, sizeBytes: data.length, offset, data: data.subarray(offset, end) });
+    store.write({ digest, sizeBytes: data.length, offset, data: data.subarray(offset, end) });
 
   beforeEach(() => {
-    shelf = new PackageStore(mkdtempSync(join(folder, 'shelf-')));
+    store = new PackageStore(mkdtempSync(join(folder, 'shelf-')));
   });
 
   test('accepts a file in parts, resumes after a lost part, and serves it', async () => {
@@ -88,16 +88,16 @@ describe('PackageStore', () => {
     expect(await write(data, 0, 100)).toEqual({ heldBytes: 100 });
     expect(await write(data, 0, 100)).toEqual({ heldBytes: 100 });
     expect(await write(data, 300, 400)).toEqual({ heldBytes: 100 });
-    expect(shelf.find(digestOf(data))).toBeUndefined();
-    const whole = await write(data, 100, data.length);
-    expect(whole.package).toMatchObject({ version: '0.2.0~rc.1', sizeBytes: data.length });
-    expect(shelf.find(digestOf(data))).toEqual(whole.package);
-    expect(await write(data, 0, 100)).toEqual(whole);
-    const parts = [await shelf.read(digestOf(data), 0, 200), await shelf.read(digestOf(data), 200, 1e6)];
+    expect(store.find(digestOf(data))).toBeUndefined();
+    const complete = await write(data, 100, data.length);
+    expect(complete.package).toMatchObject({ version: '0.2.0~rc.1', sizeBytes: data.length });
+    expect(store.find(digestOf(data))).toEqual(complete.package);
+    expect(await write(data, 0, 100)).toEqual(complete);
+    const parts = [await store.read(digestOf(data), 0, 200), await store.read(digestOf(data), 200, 1e6)];
     expect(Buffer.concat(parts).equals(data)).toBe(true);
-    expect(await shelf.read(digestOf(data), data.length, 200)).toHaveLength(0);
-    shelf.clear();
-    expect(shelf.find(digestOf(data))).toBeUndefined();
+    expect(await store.read(digestOf(data), data.length, 200)).toHaveLength(0);
+    store.clear();
+    expect(store.find(digestOf(data))).toBeUndefined();
   });
 
   test('discards a file with the wrong digest or size, or that is not a package', async () => {
@@ -107,7 +107,7 @@ describe('PackageStore', () => {
     );
     await expect(write(Buffer.from('text'), 0, 4)).rejects.toThrow('not a Skep package');
     const digest = digestOf(data);
-    await expect(shelf.write({ digest, sizeBytes: 10, offset: 0, data })).rejects.toThrow(
+    await expect(store.write({ digest, sizeBytes: 10, offset: 0, data })).rejects.toThrow(
       'larger than its declared size',
     );
     expect(await write(data, 0, data.length)).toHaveProperty('package');
@@ -115,7 +115,7 @@ describe('PackageStore', () => {
 
   test('reports insufficient disk space', async () => {
     const part = { digest: 'a'.repeat(64), sizeBytes: 1e15, offset: 0, data: Buffer.from('x') };
-    await expect(shelf.write(part)).rejects.toMatchObject({ code: 'resource_exhausted' });
+    await expect(store.write(part)).rejects.toMatchObject({ code: 'resource_exhausted' });
     expect(readdirSync(folder)).not.toContain(`${part.digest}.part`);
   });
 });

@@ -55,9 +55,9 @@ export class PackageStore {
    */
   async write(part: PackagePart): Promise<PackageState> {
     const { digest, sizeBytes, offset, data } = part;
-    const known = this.find(digest);
-    if (known !== undefined) {
-      return { heldBytes: known.sizeBytes, package: known };
+    const existing = this.find(digest);
+    if (existing !== undefined) {
+      return { heldBytes: existing.sizeBytes, package: existing };
     }
     const path = this.#path(digest, 'part');
     const heldBytes = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
@@ -69,7 +69,7 @@ export class PackageStore {
       throw new SwarmError('invalid_argument', 'the file is larger than its declared size; upload it again');
     }
     if (heldBytes === 0) {
-      this.#makeRoom(sizeBytes);
+      this.#ensureSpace(sizeBytes);
     }
     // There is no await between the size check and the append, so concurrent uploads cannot interleave.
     appendFileSync(path, data);
@@ -119,7 +119,7 @@ export class PackageStore {
     }
   }
 
-  #makeRoom(sizeBytes: number): void {
+  #ensureSpace(sizeBytes: number): void {
     mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
     for (const name of readdirSync(this.#folder)) {
       const path = join(this.#folder, name);

@@ -18,7 +18,7 @@ const DEB: UpgradePackage = {
 
 let store: Store;
 let clock: ManualClock;
-let called: string[];
+let notified: string[];
 let events: string[];
 let hasPackage: boolean;
 let ids = 0;
@@ -49,13 +49,13 @@ function newService(): UpgradeService {
     view: (fn) => fn(store.view()),
     update: (context, fn) => {
       const value = run(fn);
-      const told = typeof context.events === 'function' ? context.events(value) : [];
-      events.push(...told.map(({ message }: EventDraft) => message));
+      const drafts = typeof context.events === 'function' ? context.events(value) : [];
+      events.push(...drafts.map(({ message }: EventDraft) => message));
       return Promise.resolve({ value, rev: store.logIndex });
     },
     leaderAddr: () => '10.0.0.1:2377',
     isBehind: () => false,
-    notify: (nodeId) => called.push(nodeId),
+    notify: (nodeId) => notified.push(nodeId),
     copyPackages: () => Promise.resolve(),
   });
 }
@@ -86,7 +86,7 @@ function version(nodeId: string, shown: string): void {
 beforeEach(() => {
   store = new Store();
   clock = new ManualClock(1_000_000);
-  called = [];
+  notified = [];
   events = [];
   hasPackage = true;
   run((tx) =>
@@ -106,7 +106,7 @@ const report = (more: object = {}) => ({ report: { holds: [], ...more } });
 test('notifies a node, serves its package, and completes its upgrade across a failover', async () => {
   const service = newLeader();
   await reconcile(service);
-  expect(called).toEqual(['n1']);
+  expect(notified).toEqual(['n1']);
   expect(service.server.report(report(), 'n1')).toMatchObject({ order: { do: 'fetch', package: DEB } });
   expect(await service.server.readPackage({ digest: DEB.digest, offset: 2 }, 'n1')).toEqual({
     t: 'part',
@@ -134,9 +134,9 @@ test('a new leader waits one interval before it acts', async () => {
   service.loop.start();
   const { logIndex } = store;
   expect(await reconcile(service)).toBe(1_000);
-  expect([called, store.logIndex]).toEqual([[], logIndex]);
+  expect([notified, store.logIndex]).toEqual([[], logIndex]);
   await reconcile(service);
-  expect([called, store.logIndex]).toEqual([['n1'], logIndex + 1]);
+  expect([notified, store.logIndex]).toEqual([['n1'], logIndex + 1]);
 });
 
 test('serves a node only its ordered package, and redirects to the leader on a follower', async () => {
@@ -174,7 +174,7 @@ test('notifies a silent node repeatedly, and reports it after the timeout', asyn
     await reconcile(service);
     clock.advance(1_000);
   }
-  expect(called.length).toBeGreaterThan(5);
+  expect(notified.length).toBeGreaterThan(5);
   expect(events).toEqual([expect.stringContaining('Upgrade stopped at host-n1: the node stopped reporting')]);
 });
 
@@ -183,11 +183,11 @@ test('notifies a restarted agent immediately', async () => {
   await reconcile(service);
   service.server.report(report(), 'n1');
   await reconcile(service);
-  expect(called).toEqual(['n1']);
+  expect(notified).toEqual(['n1']);
   service.loop.current?.onSession('n1');
   await reconcile(service);
   await reconcile(service);
-  expect(called).toEqual(['n1', 'n1']);
+  expect(notified).toEqual(['n1', 'n1']);
 });
 
 test('deletes the packages on every manager when the upgrade ends', () => {
