@@ -11,7 +11,7 @@ import {
 } from '@skep/wire';
 
 import { systemContext } from '../dispatcher/nodes/node-status.ts';
-import { toWireNetwork } from '../dispatcher/wire-objects.ts';
+import { toWireNetwork } from '../dispatcher/assignments/wire-objects.ts';
 import type { ComponentPorts } from '../state/state-access.ts';
 import type { RpcContext } from '../transport/rpc-server.ts';
 

@@ -3,11 +3,11 @@ import type { ReadTx, StoreEvent } from '@skep/store';
 
 import type { ReadsState } from '../state/state-access.ts';
 import type { AgentSession } from './session/agent-session.ts';
-import type { ChangedObject } from './assignment-view.ts';
-import { SubscriberIndex } from './subscriber-index.ts';
-import { NetworkIndex, assignmentView } from './network-index.ts';
-import { ChangeCache } from './change-cache.ts';
-import { reachOf, networkIdsOf } from './wire-objects.ts';
+import type { ChangedObject } from './assignments/assignment-view.ts';
+import { SubscriberIndex } from './assignments/subscriber-index.ts';
+import { NetworkIndex, assignmentView } from './assignments/network-index.ts';
+import { ChangeCache } from './assignments/change-cache.ts';
+import { reachOf, networkIdsOf } from './assignments/wire-objects.ts';
 
 /** The minimum interval between flushes under load. */
 const FLUSH_INTERVAL_MS = 8;

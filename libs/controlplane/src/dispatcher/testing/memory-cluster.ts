@@ -2,10 +2,10 @@ import { defined } from '@skep/kernel';
 import type { Attachment, Config, Network, Node, Secret, Service, Task, TaskState } from '@skep/model';
 import type { StoreEvent } from '@skep/store';
 
-import type { ChangedObject, AssignmentView } from '../assignment-view.ts';
-import { ChangeCache } from '../change-cache.ts';
-import { peerList } from '../sent-peers.ts';
-import { networkIdsOf, reachOf } from '../wire-objects.ts';
+import type { ChangedObject, AssignmentView } from '../assignments/assignment-view.ts';
+import { ChangeCache } from '../assignments/change-cache.ts';
+import { peerList } from '../assignments/sent-peers.ts';
+import { networkIdsOf, reachOf } from '../assignments/wire-objects.ts';
 
 const meta = (id: string, version: number) => ({ id, version, createdAtMs: 0, updatedAtMs: 0 });
 export const NODES = ['n1', 'n2', 'n3'];
