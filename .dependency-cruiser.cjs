@@ -11,7 +11,7 @@ const pure = [
   'templates',
 ];
 
-/** A package may import only the packages named beside it (and npm packages). */
+/** A package may import only the listed packages (and npm packages). */
 const mayImport = {
   'libs/kernel': [],
   'libs/io': ['kernel'],
@@ -21,7 +21,7 @@ const mayImport = {
   'libs/orchestrator': ['kernel', 'model', 'store'],
   'libs/compose': ['kernel', 'model'],
   'libs/reasons': ['model'],
-  // Its tests read every text.
+  // Its tests parse every template.
   'libs/templates': ['compose'],
   'libs/contract': ['kernel', 'model'],
   'libs/docker-api': ['kernel', 'model'],
@@ -62,10 +62,10 @@ const mayImport = {
 };
 
 /**
- * Folders of a large part, the lowest first: a room may import those named before it, and never a file that lies
- * beside them, where the whole is put together.
+ * The layers inside a directory, lowest first. A folder may import the folders before it, but not the files next to it, which
+ * compose the layers. A folder that is not listed is in the top layer, so no other folder may import it.
  */
-const rooms = {
+const folderLayers = {
   'apps/console': [
     'messages',
     'styles',
@@ -174,6 +174,17 @@ const rooms = {
     'exec',
     'build',
   ],
+  'agent/src/engine/container': [
+    'config',
+    'logs',
+    'network',
+    'rootfs',
+    'mounts',
+    'process',
+    'monitor',
+    'lifecycle',
+  ],
+  'agent/src/engine/build': ['files', 'cache', 'session', 'sources', 'run', 'solver'],
   'agent/src/worker': ['state', 'session', 'stream', 'exec', 'pull', 'task', 'report'],
   'agent/src/supervise': ['heap', 'host', 'address', 'systemd', 'manager', 'membership'],
   'libs/oci/src/io': ['confined', 'archive', 'store', 'registry', 'transfer'],
@@ -217,14 +228,17 @@ const layerRules = Object.entries(mayImport).map(([from, names]) => {
   };
 });
 
-const TESTS = '\\.(test|itest)\\.ts$|/(testing|bench)/';
-const roomRules = Object.entries(rooms).flatMap(([whole, names]) =>
-  names.map((name, index) => ({
-    name: `room-${whole.split('/').at(-1)}-${name}`,
-    comment: `${whole}/${name} may import ${index === 0 ? 'no other room' : names.slice(0, index).join(', ')}.`,
+const TESTS = '\\.(test|itest)\\.ts$|/(test|testing|bench)/';
+const folderRules = Object.entries(folderLayers).flatMap(([parent, names]) =>
+  [...names, `(?!(?:${names.join('|')})/)[^/]+`].map((pattern, index) => ({
+    name: `layer-${parent.replaceAll('/', '-')}-${names[index] ?? 'unlisted'}`,
+    comment: `The folder may import ${index === 0 ? 'no other folder' : names.slice(0, index).join(', ')}.`,
     severity: 'error',
-    from: { path: `^${whole}/${name}/`, pathNot: TESTS },
-    to: { path: `^${whole}/`, pathNot: names.slice(0, index + 1).map((below) => `^${whole}/${below}/`) },
+    from: { path: `^${parent}/(${pattern})/`, pathNot: TESTS },
+    to: {
+      path: `^${parent}/`,
+      pathNot: ['$1', ...names.slice(0, index)].map((name) => `^${parent}/${name}/`),
+    },
   })),
 );
 
@@ -248,17 +262,11 @@ module.exports = {
   forbidden: [
     ...layerRules,
     ...wrapperRules,
-    ...roomRules,
+    ...folderRules,
     {
       name: 'no-cycles',
       severity: 'error',
       from: {},
-      to: { circular: true, viaOnly: { dependencyTypesNot: ['type-only'] } },
-    },
-    {
-      name: 'no-type-cycles',
-      severity: 'error',
-      from: { path: '^apps/(console|manager)/', pathNot: '/test/' },
       to: { circular: true },
     },
     {
@@ -268,7 +276,7 @@ module.exports = {
       from: { path: '^apps/console/ui/' },
       to: {
         path: '^apps/console/(live|api|logs|terminal|edit)/',
-        pathNot: '^apps/console/(live/clock|api/http|api/use-call)\\.ts$',
+        pathNot: '^apps/console/(live/clock|api/http|api/use-request)\\.ts$',
       },
     },
     {
@@ -298,7 +306,8 @@ module.exports = {
     },
     {
       name: 'sim-imports-the-worker-only',
-      comment: 'Of the agent a simulation may see the worker, which asks others for everything outside.',
+      comment:
+        'The simulator may import only the task worker of the agent, which does all I/O through ports.',
       severity: 'error',
       from: { path: '^libs/sim/' },
       to: { path: '^agent/src/', pathNot: '^agent/src/worker/index\\.ts$' },

@@ -24,6 +24,8 @@ const FILES: Readonly<Record<string, string>> = {
   'agent/package.json': '{"name":"@skep/agent","version":"0.1.0","type":"module"}',
   'agent/src/engine/api/words.ts': "export { stop } from '../container/stop.ts';\n",
   'agent/src/engine/container/stop.ts': "export { start as stop } from '../engine.ts';\n",
+  'agent/src/engine/one/one.ts': "export { two as one } from '../two/two.ts';\n",
+  'agent/src/engine/two/two.ts': 'export const two = 2;\n',
   'agent/src/engine/engine.ts': 'export const start = 1;\n',
 };
 
@@ -73,8 +75,9 @@ test('an import against the layers is refused, and named', async () => {
 
 test('an import up from a room is refused, and named', async () => {
   const { output } = await run('depcruise', ['--config', '.dependency-cruiser.cjs', 'agent']);
-  expect(output).toMatch(/room-engine-api: \S+api\/words\.ts → \S+container\/stop\.ts/);
-  expect(output).toMatch(/room-engine-container: \S+stop\.ts → \S+engine\.ts/);
+  expect(output).toMatch(/layer-agent-src-engine-api: \S+api\/words\.ts → \S+container\/stop\.ts/);
+  expect(output).toMatch(/layer-agent-src-engine-container: \S+stop\.ts → \S+engine\.ts/);
+  expect(output).toMatch(/layer-agent-src-engine-unlisted: \S+one\.ts → \S+two\.ts/);
 });
 
 test('an export that nobody uses is refused', async () => {
