@@ -21,7 +21,7 @@ import {
   typeInto,
 } from './swarm-lab.ts';
 
-/** One story on a real three-manager swarm: from the set-up link to a manager that dies. */
+/** One serial scenario on a real three-manager swarm, from the setup link to a manager failure. */
 test.describe.configure({ mode: 'serial' });
 
 let context: BrowserContext;
@@ -115,7 +115,7 @@ test.describe('what people come for', () => {
   testJobs(() => page);
 });
 
-/** The line below a service in the list, which says why it is not well. */
+/** The row below a service in the list, which explains why it is unhealthy. */
 const causeOf = (name: string) => rowOf(page, name).locator('xpath=following-sibling::tr[1]');
 
 test.describe('services that do not do well', () => {
@@ -241,7 +241,7 @@ test('axe finds nothing on the screens of a real cluster', async () => {
   };
   const builder = createRequire(import.meta.url).resolve('@axe-core/playwright');
   const tab = await context.newPage();
-  // The builder would hand the half megabyte of axe over twice for each screen.
+  // The builder would transfer the 500 KB of axe twice for each screen.
   await tab.addInitScript({ path: createRequire(builder).resolve('axe-core/axe.min.js') });
   const found: string[] = [];
   for (const screen of SCREENS) {
@@ -249,7 +249,8 @@ test('axe finds nothing on the screens of a real cluster', async () => {
     await tab.goto(`${consoleUrl('h1')}${path}`);
     await expect(tab.getByRole('heading', { level: 1 })).toBeVisible();
     await expect(tab.getByRole('status').filter({ hasText: /^Live$/ })).toBeVisible();
-    // No frames here: without the second page that axe opens for them, a pass takes half as long.
+    // The console has no iframes. Legacy mode skips the second page that axe opens for them, which halves the scan
+    // time.
     const { violations } = await new AxeBuilder({ page: tab, axeSource: 'void 0' })
       .options({ resultTypes: ['violations'] })
       .setLegacyMode(true)
@@ -313,7 +314,7 @@ test('when its manager dies, the page says so and another one continues', async 
     await page.getByLabel('Username').fill('admin');
     await page.getByLabel('Password', { exact: true }).fill(PASSWORD);
     await page.getByRole('button', { name: 'Sign in' }).click();
-    // The change waits for the next leader; leaving the page before would take it back.
+    // Sign-in waits for the next leader, and navigating earlier would cancel it.
     await expect(page.getByRole('navigation', { name: 'Main navigation' })).toBeVisible();
     await page.goto(`${consoleUrl('h2')}/services`);
     await expect(page.getByRole('link', { name: 'hello', exact: true })).toBeVisible();

@@ -8,7 +8,7 @@ interface Told {
   readonly objects: readonly { readonly name: string }[];
 }
 
-/** A webhook beside the browser, in the lab's own network: the managers reach it as they reach the registry. */
+/** A webhook receiver in the lab's client network, which the managers can reach. */
 export class Inbox {
   readonly messages: Told[] = [];
   readonly #server: Server;
@@ -37,7 +37,7 @@ export class Inbox {
     return `http://${this.#address}:${String((this.#server.address() as AddressInfo).port)}/`;
   }
 
-  /** Names of what was told to be in trouble. */
+  /** The names of the objects in firing alerts. */
   get troubles(): readonly string[] {
     return this.messages
       .filter(({ status }) => status === 'firing')

@@ -10,15 +10,15 @@ const WEB = `${REGISTRY}/skep/web`;
 const SOON = { timeout: 40_000 };
 
 /**
- * What people come to a console for, each from its home to the click that does it. The counts are exact: whoever needs
- * one more has made the job longer, and whoever needs less says so here. The shell is in the story's end, which kills
- * its manager.
+ * Tests the common user workflows, starting from the overview page. The click and field counts are exact, so a change
+ * in either direction must update them. The shell workflow is at the end of console.spec.ts, because it kills a
+ * manager.
  */
 export function testJobs(pageOf: () => Page): void {
   let inbox: Inbox;
   let page: Page;
 
-  /** Somebody at the home of the console. */
+  /** Opens the overview page and starts counting. */
   const atHome = async (): Promise<Person> => {
     await page.goto(consoleUrl('h1'));
     await expect(page.getByRole('heading', { level: 1 })).toContainText(/on \d nodes|down|degraded/);
@@ -59,7 +59,7 @@ export function testJobs(pageOf: () => Page): void {
     await person.click(page.getByRole('link', { name: 'Add node' }));
     const copy = page.getByRole('button', { name: 'Run as root on the new host' });
     await copy.waitFor();
-    // Browsers without a screen may have no clipboard.
+    // A headless browser may have no clipboard.
     await page.evaluate(
       'void (navigator.clipboard.writeText = async (text) => { document.body.dataset.copied = text; })',
     );
@@ -89,7 +89,7 @@ export function testJobs(pageOf: () => Page): void {
     await person.type(page.getByLabel('Stack name'), 'blog');
     const source = `services: {front: {image: "${IMAGE}", command: [sleep, "1000"], stop_grace_period: 1s}}\n`;
     await person.paste(page.locator('.cm-content'), source);
-    // The plan comes before anybody decides.
+    // The plan appears before the user confirms.
     await expect(page.getByText('1 task starts').first()).toBeVisible();
     await person.click(page.getByRole('button', { name: 'Deploy stack' }));
     expect(person.effort).toEqual({ clicks: 3, fields: 2 });
@@ -122,7 +122,7 @@ export function testJobs(pageOf: () => Page): void {
     const person = await atHome();
     await person.goTo('Services');
     await person.click(page.getByRole('button', { name: 'Scale hello up by one' }));
-    // The first is the way to the list.
+    // The first click opens the list.
     expect(person.effort).toEqual({ clicks: 2, fields: 0 });
     await expect(rowOf(page, 'hello')).toContainText('4/4', SOON);
   });

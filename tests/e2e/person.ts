@@ -5,7 +5,7 @@ interface Effort {
   readonly fields: number;
 }
 
-/** Someone with a job to do. What it costs them is counted: a console gets worse one click at a time. */
+/** A simulated user who counts clicks and filled fields, to catch workflows that grow longer. */
 export class Person {
   readonly page: Page;
   #clicks = 0;
@@ -24,20 +24,20 @@ export class Person {
     await target.click();
   }
 
-  /** Goes to a page by the navigation, and waits for it: what is found on the page before it is not meant. */
+  /** Navigates through the sidebar and waits for the new page, so that later locators cannot match the old one. */
   async goTo(name: string): Promise<void> {
     const navigation = this.page.getByRole('navigation', { name: 'Main navigation' });
     await this.click(navigation.getByText(name, { exact: true }));
     await this.page.getByRole('heading', { level: 1, name, exact: true }).waitFor();
   }
 
-  /** One field, with the way to it. */
+  /** Counts as one field, including focusing it. */
   async type(field: Locator, text: string): Promise<void> {
     this.#fields += 1;
     await field.fill(text);
   }
 
-  /** Takes the place of all the text in an editor, as a paste does. */
+  /** Replaces all text in an editor, like a paste. */
   async paste(editor: Locator, text: string): Promise<void> {
     this.#fields += 1;
     await editor.click();

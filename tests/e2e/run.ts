@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { Lab, REGISTRY, pushSample } from '@skep/lab';
 
 /**
- * npm run e2e: a real lab swarm, and Playwright with its browser inside the lab's client namespace. Arguments go to
- * `playwright test`. SKEP_E2E_KEEP=1 keeps the lab for a look.
+ * `npm run e2e` starts a lab swarm and runs Playwright in the lab's client namespace. Arguments go to `playwright
+ * test`. SKEP_E2E_KEEP=1 keeps the lab for debugging.
  */
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const LAB = process.env['SKEP_LAB'] ?? 'e2e';
@@ -35,7 +35,7 @@ try {
   process.exitCode = await new Promise<number>((resolve) => child.on('close', (code) => resolve(code ?? 1)));
 } finally {
   if (process.env['SKEP_E2E_KEEP'] !== '1') {
-    // Opened anew: the tests have switched hosts off and on, and those are other processes now.
+    // Reopen the lab, because the tests restart hosts, which changes their processes.
     await Lab.open(LAB).down();
   }
 }

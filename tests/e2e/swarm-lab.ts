@@ -5,7 +5,7 @@ import { expect, type Locator, type Page } from '@playwright/test';
 
 import { Lab, mustCall, run } from '@skep/lab';
 
-/** The lab that e2e/run.ts brought up; the tests run inside its client namespace and reach its hosts by address. */
+/** The lab that run.ts started. The tests run in its client namespace and reach its hosts by address. */
 export const lab = Lab.open(process.env['SKEP_LAB'] ?? 'e2e');
 
 export const IMAGE = '10.88.0.250:5000/skep/sample:latest';
@@ -15,7 +15,7 @@ export function consoleUrl(host: string): string {
   return `https://${lab.host(host).paths.address}:8377`;
 }
 
-/** A new one-time link, as the command line of a manager prints it. */
+/** Creates a one-time setup link, like the one that the CLI prints on a manager. */
 export async function setupUrl(host: string): Promise<string> {
   const answer = (await mustCall(lab.host(host).paths.apiSocket, {
     method: 'POST',
@@ -34,13 +34,13 @@ export async function docker(host: string, ...args: readonly string[]): Promise<
   return result.stdout.trim();
 }
 
-/** A service of the sample image, or another; `rest` are options of docker's, the image, and its command. */
+/** Creates a service. `rest` holds the Docker options, the image and the command. */
 export function createService(name: string, ...rest: readonly string[]): Promise<string> {
   const how = ['--detach', '--quiet', '--no-resolve-image', '--name', name];
   return docker('h1', 'service', 'create', ...how, ...rest);
 }
 
-/** The tasks that a service should have now, and where. */
+/** Returns the name and host of each task of a service whose desired state is running. */
 export async function tasksOf(
   service: string,
 ): Promise<readonly { readonly name: string; readonly host: string }[]> {
@@ -52,7 +52,7 @@ export async function tasksOf(
   });
 }
 
-/** Runs the swarm command on a host, by the words after its name. */
+/** Runs the `swarm` CLI against a host. */
 export async function swarm(host: string, ...args: readonly string[]): Promise<string> {
   const program = fileURLToPath(new URL('../../apps/cli/dist/swarm.mjs', import.meta.url));
   const socket = `unix://${lab.host(host).paths.apiSocket}`;
@@ -60,18 +60,18 @@ export async function swarm(host: string, ...args: readonly string[]): Promise<s
     timeoutMs: 60_000,
   });
   if (result.exitCode !== 0) {
-    // Not its arguments: a token may be among them.
+    // Omit the arguments, which can contain a token.
     throw new Error(`swarm ${args[0] ?? ''}: ${result.stderr}`);
   }
   return result.stdout.trim();
 }
 
-/** The row of something in a list. */
+/** Returns the table row with this name. */
 export function rowOf(page: Page, name: string): Locator {
   return page.locator('tr[data-row]', { has: page.getByText(name, { exact: true }) });
 }
 
-/** Types as a person does, key by key and 70 to 200 ms apart, to whatever has the focus by then. */
+/** Types into a field key by key, 70 to 200 ms apart, and checks that it keeps the focus and the text. */
 export async function typeInto(field: Locator, text: string): Promise<void> {
   await field.click();
   for (let index = 0; index < text.length; index += 1) {

@@ -9,7 +9,7 @@ export type Density = 'compact' | 'comfortable';
 export type LocaleChoice = 'system' | 'en' | 'fr';
 export type TimeStyle = 'relative' | 'local' | 'utc';
 
-/** What one person chose on this browser. */
+/** The user's preferences in this browser. */
 export interface Preferences {
   readonly theme: ThemeChoice;
   readonly density: Density;
@@ -17,9 +17,9 @@ export interface Preferences {
   readonly time: TimeStyle;
   readonly singleKeys: boolean;
   readonly navigation: 'wide' | 'rail';
-  /** Log index of the newest happening that was looked at; 0 before the first time. */
+  /** The log index of the newest event seen in the activity feed. 0 until the feed is first opened. */
   readonly seenIndex: number;
-  /** The browser tells of one's own rollouts while the page is hidden. */
+  /** Sends browser notifications for the user's rollouts while the page is hidden. */
   readonly tellRollouts: boolean;
 }
 
@@ -56,7 +56,7 @@ export function setPreferences(change: Partial<Preferences>): void {
   try {
     localStorage.setItem(PREFERENCES_KEY, JSON.stringify(current));
   } catch {
-    // A browser that stores nothing still honours the choice until the tab closes.
+    // Without storage, the preference still applies until the tab closes.
   }
   paintPreferences();
   for (const listener of listeners) {
@@ -64,7 +64,7 @@ export function setPreferences(change: Partial<Preferences>): void {
   }
 }
 
-/** Marks the document so that the style sheets follow the choices. The inline script does the same before paint. */
+/** Sets the document's theme and density attributes. The inline script does the same before the first paint. */
 export function paintPreferences(): void {
   const { theme, density } = preferences();
   const isLight =
@@ -89,7 +89,7 @@ export function usePreferences(): Preferences {
 
 export type Locale = 'en' | 'fr';
 
-/** The locale in force: the person's choice, else the first of the browser's languages that exists, else English. */
+/** Returns the user's chosen locale, else the first supported browser language, else English. */
 export function resolveLocale(choice: LocaleChoice, languages: readonly string[]): Locale {
   if (choice !== 'system') {
     return choice;

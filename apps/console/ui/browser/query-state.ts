@@ -3,10 +3,10 @@
 import { useSearchParams } from 'next/navigation';
 import { useCallback, useEffect, useRef, useState } from 'react';
 
-/** Longer than any address takes to come back from the router, even on a busy machine. */
+/** An upper bound for the router's delay in reporting a URL change, even on a busy machine. */
 const ECHO_MS = 5_000;
 
-/** Changes parameters of the address without a new entry in the history; empty ones leave it. */
+/** Updates query parameters without adding a history entry. Empty values are removed. */
 export function replaceQuery(changes: Readonly<Record<string, string>>): void {
   const params = new URLSearchParams(window.location.search);
   for (const [key, value] of Object.entries(changes)) {
@@ -21,10 +21,11 @@ export function replaceQuery(changes: Readonly<Record<string, string>>): void {
 }
 
 /**
- * One parameter of the address. Setting it replaces the entry, so that Back leaves the page and not the keystroke.
+ * State that is synchronized with one query parameter. Updates replace the history entry, so that Back leaves the page
+ * instead of undoing a keystroke.
  *
- * The value is state of its own, because the router tells a new address later than the next key may come: an input
- * bound to the address would lose letters. What the address says is taken over only when it is not our own echo.
+ * The value is local state, because the router can report a URL after the next keystroke, and an input bound to it
+ * would lose characters. URL changes are adopted only if this hook did not cause them.
  */
 export function useQueryState(key: string, initial = ''): readonly [string, (value: string) => void] {
   const told = useSearchParams().get(key) ?? initial;

@@ -8,8 +8,8 @@ interface Known<T> {
 }
 
 /**
- * What a page is about, also when it is gone since: people read on, and are told so. Only until the address names another
- * thing, whose namesake it may be.
+ * Returns `current`, or its last value after the object was removed, so that the page stays readable. A different
+ * `address` discards the last value, which could belong to another object with the same name.
  */
 export function useLastKnown<T>(found: T | undefined, address: string): T | undefined {
   const [last, setLast] = useState<Known<T>>();

@@ -8,28 +8,28 @@ import { highestOf, lonelySteps, shownBounds, topOf } from './chart-model.ts';
 import type { ChartData } from './chart-model.ts';
 import { seriesStyle } from './series.tsx';
 
-/** Room for the numbers beside the scale. */
+/** The width of the y-axis labels. */
 const AXIS_PX = 64;
 const CHART_PX = 150;
 const FONT = '11px ui-sans-serif, system-ui, sans-serif';
-/** All charts of the page show the same time under the pointer. */
+/** The sync key that gives all charts of a page the same crosshair. */
 const CROSSHAIR = 'page';
 
-/** Outside of the picture, in pixels. */
+/** A position outside the plot, in pixels. */
 const NO_CROSSHAIR = { left: -10, top: -10 };
 
 interface ChartCanvasProps {
   readonly data: ChartData;
   readonly formatValue: (value: number) => string;
   readonly formatTime: (atMs: number) => string;
-  /** The step under the pointer, here or in another chart. */
+  /** Reports the step under the crosshair, which another chart can also move. */
   readonly onStep: (step: number | undefined) => void;
 }
 
-/** The lines themselves. Everything that they say is in words beside them, so this is hidden from readers. */
+/** Draws the lines with uPlot. It is hidden from screen readers, because the caption has the same information. */
 export function ChartCanvas({ data, formatValue, formatTime, onStep }: ChartCanvasProps) {
   const box = useRef<HTMLDivElement>(null);
-  /** The crosshair stays where it is when new figures come. */
+  /** Preserves the crosshair position when the data changes. */
   const crosshair = useRef(NO_CROSSHAIR);
   const latest = useRef({ formatValue, formatTime, onStep });
   useEffect(() => {
@@ -68,7 +68,7 @@ export function ChartCanvas({ data, formatValue, formatTime, onStep }: ChartCanv
       plot?.setSize({ width: host.clientWidth, height: CHART_PX });
     });
     resized.observe(host);
-    // A canvas keeps its colours when the theme changes.
+    // A canvas must be redrawn when the theme changes.
     const themed = new MutationObserver(draw);
     themed.observe(document.documentElement, { attributeFilter: ['data-theme'] });
     return () => {

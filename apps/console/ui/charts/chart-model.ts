@@ -1,16 +1,16 @@
-/** What a chart shows, and all that is decided about it without a browser. */
+/** The data model of charts, and the layout logic that needs no browser. */
 export type ChartUnit = 'cpus' | 'bytes' | 'bytesPerSecond';
 type Values = readonly (number | null)[];
 
 export interface ChartLine {
   readonly key: string;
   readonly label: string;
-  /** One value a step; null where nothing is known. */
+  /** One value per step. Null is a gap. */
   readonly avg: Values;
   readonly max: Values;
 }
 
-/** A dashed line across: what is reserved, or allowed. */
+/** A dashed horizontal line, such as a reservation or limit. */
 interface ChartBound {
   readonly label: string;
   readonly value: number;
@@ -21,7 +21,7 @@ export interface ChartMark {
   readonly glyph: string;
   readonly tone: 'go' | 'warn' | 'bad';
   readonly text: string;
-  /** The page with more about it. */
+  /** The URL of a page with details. */
   readonly href?: string | undefined;
 }
 
@@ -33,24 +33,24 @@ export interface ChartData {
   readonly bounds: readonly ChartBound[];
 }
 
-/** A bound that is further away would press the lines to the floor: it is told in words alone. */
+/** A bound above this multiple of the maximum would flatten the lines, so only the caption shows it. */
 const BOUND_REACH = 4;
 const ROUND = [1, 2, 4, 5, 10] as const;
-/** Of the marks at one place. */
+/** The maximum number of marks in one tooltip. */
 const SAID_MAX = 5;
 
-/** 0 where nothing is known. */
+/** Returns the largest value, or 0 if there is none. */
 export function highestOf(lines: readonly Values[]): number {
   return lines.flat().reduce<number>((highest, value) => Math.max(highest, value ?? 0), 0);
 }
 
-/** The bounds that have their place in the picture. */
+/** Returns the bounds that are drawn in the plot. */
 export function shownBounds({ lines, bounds }: Pick<ChartData, 'lines' | 'bounds'>): readonly ChartBound[] {
   const highest = highestOf(lines.map(({ max }) => max));
   return bounds.filter(({ value }) => value <= highest * BOUND_REACH);
 }
 
-/** Where the scale ends: a number that people read at an axis. Of bytes that is a power of two, and so is its half. */
+/** Returns a round maximum for the y-axis. For bytes it is a power of two, so that the middle tick is one too. */
 export function topOf(highest: number, unit: ChartUnit): number {
   if (highest <= 0) {
     return 1;
@@ -72,7 +72,7 @@ interface Summary {
   readonly peakAtMs: number;
 }
 
-/** Undefined when nothing is known. */
+/** Returns the average and peak of a line, or `undefined` if it has no values. */
 export function summaryOf(
   { avg, max }: Pick<ChartLine, 'avg' | 'max'>,
   { fromMs, stepMs }: Pick<ChartData, 'fromMs' | 'stepMs'>,
@@ -89,7 +89,7 @@ export function summaryOf(
   };
 }
 
-/** Steps between two gaps: a line has no length there, so they need a point. */
+/** Returns the steps between two gaps. They need a point, because no line segment reaches them. */
 export function lonelySteps(values: Values): number[] {
   return values.flatMap((value, at) =>
     value !== null && (values[at - 1] ?? null) === null && (values[at + 1] ?? null) === null ? [at] : [],
@@ -97,13 +97,13 @@ export function lonelySteps(values: Values): number[] {
 }
 
 interface PlacedMark {
-  /** From 0 at the left end to 1 at the right. */
+  /** From 0 (left) to 1 (right). */
   readonly place: number;
-  /** What happened there, the oldest first. */
+  /** Oldest first. */
   readonly marks: readonly ChartMark[];
 }
 
-/** Marks that would cover one another stand together, at the place of the first. */
+/** Positions marks on the time axis. Overlapping marks are grouped at the position of the first. */
 export function placeMarks(
   marks: readonly ChartMark[],
   { fromMs, untilMs }: { readonly fromMs: number; readonly untilMs: number },
@@ -122,14 +122,14 @@ export function placeMarks(
   return placed;
 }
 
-/** Marks that stand together in one line: the last of them, and how many there were before. */
+/** Formats a group of marks: the count of omitted ones, then the latest. */
 export function textOf(marks: readonly ChartMark[], timeText: (atMs: number) => string): string {
   const said = marks.slice(-SAID_MAX).map(({ atMs, text }) => `${timeText(atMs)} ${text}`);
   const rest = marks.length - said.length;
   return [...(rest > 0 ? [`+${String(rest)}`] : []), ...said].join(' · ');
 }
 
-/** The same figures as a text for spreadsheets: time, then average and peak of each line. */
+/** Formats the data as CSV: the time, then the average and peak of each line. */
 export function toCsv({ fromMs, stepMs, lines }: ChartData): string {
   const quoted = (text: string): string => `"${text.replaceAll('"', '""')}"`;
   const head = ['time', ...lines.flatMap(({ key }) => [`${key}.avg`, `${key}.max`])].map(quoted);

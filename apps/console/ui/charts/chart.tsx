@@ -21,13 +21,13 @@ import {
 } from './chart-model.ts';
 import { seriesStyle } from './series.tsx';
 
-/** uPlot comes with the first chart, never with the page. */
+/** uPlot is loaded lazily with the first chart. */
 const ChartCanvas = lazy(() =>
   import('./chart-canvas.tsx').then((module) => ({ default: module.ChartCanvas })),
 );
 
 const DAY_MS = 86_400_000;
-/** Of the width of a chart: as much as a mark takes that a finger can hit, on a phone. */
+/** The width of a mark's touch target, as a share of the chart's width on a phone. */
 const MARK_SHARE = 0.08;
 const MARK_TONES = { go: 'text-go', warn: 'text-warn', bad: 'text-bad' } as const;
 
@@ -44,7 +44,7 @@ function useValueText(unit: ChartUnit): (value: number) => string {
   };
 }
 
-/** The hour, and the day too where the chart has more than one. */
+/** Returns a time formatter that includes the date for charts longer than two days. */
 function useTimeText({ lines, stepMs }: ChartData): (atMs: number) => string {
   const format = useFormatter();
   const isLong = (lines[0]?.avg.length ?? 0) * stepMs > 2 * DAY_MS;
@@ -57,15 +57,15 @@ function useTimeText({ lines, stepMs }: ChartData): (atMs: number) => string {
 
 interface ChartProps {
   readonly title: string;
-  /** Must stay the same object until there are new figures. */
+  /** Must keep its identity until the data changes. */
   readonly data: ChartData;
-  /** What happened meanwhile. */
+  /** Events to annotate. */
   readonly marks: readonly ChartMark[];
-  /** Name of the file with the figures. */
+  /** The base name of the CSV download. */
   readonly file: string;
 }
 
-/** Lines over time, with the same figures in words, as a table and as a file. */
+/** Shows a time series chart with a text summary, a table view and a CSV download. */
 export function Chart({ title, data, marks, file }: ChartProps) {
   const t = useTranslations('usage');
   const [isTable, setTable] = useState(false);
@@ -159,12 +159,12 @@ function Picture({ title, data, marks }: Omit<ChartProps, 'file'>) {
   );
 }
 
-/** What happened, above the time when it did. */
+/** Shows event annotations above the plot. */
 function Marks({ data, marks, untilMs }: Pick<ChartProps, 'data' | 'marks'> & { readonly untilMs: number }) {
   const timeText = useTimeText(data);
   const placed = placeMarks(marks, { fromMs: data.fromMs, untilMs }, MARK_SHARE);
   return placed.length === 0 ? null : (
-    // As far from the left as the lines begin: beside the numbers of the scale.
+    // The margin matches the width of the y-axis labels.
     <div className="relative ml-16 h-6">
       {placed.map(({ place, marks: here }) => {
         const text = textOf(here, timeText);

@@ -6,20 +6,20 @@ import type { ReactNode } from 'react';
 import { Bytes } from '../format/quantity.tsx';
 
 interface ShareBarProps {
-  /** How much of it is taken; undefined where nobody knows. */
+  /** The filled fraction. Undefined without a measurement. */
   readonly share: number | undefined;
-  /** Where the reservations end. */
+  /** The reserved fraction. */
   readonly mark?: number | undefined;
-  /** The same in words. */
+  /** The accessible label. */
   readonly label: string;
-  /** A way that ends at 100 %, where nothing is full. */
+  /** A progress bar, which shows no warning colours as it fills. */
   readonly isProgress?: boolean;
   readonly className?: string;
 }
 
 const percent = (share: number) => `${String(Math.min(100, Math.max(share > 0 ? 1 : 0, share * 100)))}%`;
 
-/** How full something is, with a notch where the reservations end. */
+/** Shows a utilization bar with a marker for the reservation. */
 export function ShareBar({ share, mark = 0, label, isProgress = false, className }: ShareBarProps) {
   return (
     <span role="img" aria-label={label} className={clsx('relative block', className ?? 'h-2.5')}>
@@ -44,7 +44,7 @@ export function ShareBar({ share, mark = 0, label, isProgress = false, className
   );
 }
 
-/** A strip of figures, two beside each other where it is narrow. */
+/** Shows a row of gauges, in two columns on narrow screens. */
 export function Gauges({ children }: { readonly children: ReactNode }) {
   return (
     <dl className="grid grid-cols-2 gap-px overflow-hidden rounded-md border border-line bg-line lg:grid-cols-4">
@@ -61,7 +61,7 @@ interface GaugeProps {
   readonly size?: 'small' | 'large';
 }
 
-/** One figure with its bar and what it is measured against. */
+/** Shows a value with its bar and a note on its scale. */
 export function Gauge({ name, value, bar, note, size = 'small' }: GaugeProps) {
   return (
     <div className="min-w-0 bg-surface px-4 py-3">
@@ -87,7 +87,7 @@ interface Flow {
   readonly bytesPerSecond: number | undefined;
 }
 
-/** What goes in and out: there is nothing that it could fill. */
+/** Shows inbound and outbound throughput. It has no bar, because there is no capacity. */
 export function FlowGauge({ name, flows }: { readonly name: string; readonly flows: readonly Flow[] }) {
   return (
     <div className="min-w-0 bg-surface px-4 py-3">

@@ -1,14 +1,14 @@
 type Values = readonly (number | null)[];
 
 /**
- * How high a small line can go. One that is part of a whole tells how full that is; any other tells only how it moves,
- * and keeps room above its highest value: else all that is steady lies on the upper edge.
+ * Returns the top of a sparkline's scale: `max` if given, otherwise 1.5 times the largest value, so that a steady line
+ * is not at the upper edge.
  */
 export function sparkTop(values: Values, whole: number | undefined): number {
   return whole ?? Math.max(0, ...values.map((value) => value ?? 0)) * 1.5;
 }
 
-/** The way of a small line through a box that is one step wide for each value and 1 high; null is a gap. */
+/** Returns the SVG path of a sparkline in a box that is one unit wide per value and one unit high. Null is a gap. */
 export function sparkPath(values: Values, top: number): string {
   let isDown = false;
   return values
@@ -16,7 +16,7 @@ export function sparkPath(values: Values, top: number): string {
       const wasDown = isDown;
       isDown = value !== null;
       const place = `${String(at)} ${(1 - Math.min(1, (value ?? 0) / (top || 1))).toFixed(2)}`;
-      // A line of no length is a point, for a value between two gaps.
+      // A zero-length segment draws a value between two gaps as a dot.
       return value === null ? '' : wasDown ? `L${place}` : `M${place}h0`;
     })
     .join('');

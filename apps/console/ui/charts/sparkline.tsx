@@ -3,14 +3,14 @@ import clsx from 'clsx';
 import { sparkPath, sparkTop } from './spark-path.ts';
 
 interface SparklineProps {
-  /** One for each time, the newest last; null is a gap. */
+  /** Oldest first. Null is a gap. */
   readonly values: readonly (number | null)[] | undefined;
-  /** What is as high as the line can go: what it is a part of, or the highest of those beside it. */
+  /** The top of the scale, such as the capacity or the maximum of neighbouring sparklines. */
   readonly top?: number | undefined;
   readonly className?: string;
 }
 
-/** The last hour as a line without numbers, beside the figure that says what it is: readers hear only that. */
+/** Shows the last hour as a small line without axes. Screen readers get only the adjacent value. */
 export function Sparkline({ values = [], top, className }: SparklineProps) {
   return (
     <svg

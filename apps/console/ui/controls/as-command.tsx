@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import { CopyField } from './copy.tsx';
 
-/** The command that does the same as the form or dialog it stands in: folded, for those who want it. */
+/** Shows the CLI equivalent of a form or dialog, collapsed by default. */
 export function AsCommand({ command }: { readonly command: string }) {
   const t = useTranslations('plan');
   return (

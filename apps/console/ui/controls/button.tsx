@@ -23,7 +23,7 @@ const BASE =
 
 interface ButtonProps extends Omit<ButtonHTMLAttributes<HTMLButtonElement>, 'disabled' | 'title'> {
   readonly tone?: ButtonTone;
-  /** Why the control cannot be used now. It stays focusable and says so. */
+  /** Disables the button with this reason. The button stays focusable and shows the reason as a tooltip. */
   readonly blocked?: string | undefined;
   readonly busy?: boolean;
   readonly icon?: ReactNode;
@@ -44,7 +44,7 @@ export function Button({
   const button = (
     <button
       {...rest}
-      // The kind is one of button and submit, never left to the browser.
+      // Always set the type, because the browser's default is submit.
       type={blocked === undefined ? type : 'button'}
       data-control=""
       aria-disabled={blocked !== undefined || busy ? true : rest['aria-disabled']}
@@ -66,7 +66,7 @@ export function Button({
 }
 
 interface IconButtonProps extends ButtonProps {
-  /** What the button does: its name and its tooltip. */
+  /** The accessible name and the tooltip. */
   readonly label: string;
 }
 

@@ -14,7 +14,7 @@ interface ChoiceProps<T extends string> {
   readonly className?: string;
 }
 
-/** One of a few values, with its label: what the browser tells as text comes back as the value it is. */
+/** Shows a labelled select whose `onChange` receives a typed value. */
 export function Choice<T extends string>(props: ChoiceProps<T>) {
   const { label, hint, value, values, name, onChange, className } = props;
   return (

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 
 import { IconButton } from './button.tsx';
 
-/** The clipboard API needs a secure context; a selection and `execCommand` work without one. */
+/** Copies text. The clipboard API requires a secure context, so this falls back to `execCommand`. */
 async function writeClipboard(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text);
@@ -66,20 +66,20 @@ export function CopyButton({ text, label, className }: CopyButtonProps) {
 
 interface CopyFieldProps {
   readonly label: string;
-  /** What is copied. */
+  /** The text to copy. */
   readonly text: string;
-  /** What is shown, when it differs: a masked secret. */
+  /** The text to display if it differs, such as a masked secret. */
   readonly shown?: string;
-  /** Whether the label stands above it, where nothing else says what it is. */
+  /** Shows the label above the field. */
   readonly isNamed?: boolean;
 }
 
-/** A command or value on one block that is copied whole. */
+/** Shows a command or value with a copy button. */
 export function CopyField({ label, text, shown, isNamed = false }: CopyFieldProps) {
   const field = (
     <div className="flex items-start gap-1 rounded-sm border border-line bg-bg py-1 pr-1 pl-3">
       <code
-        // A long command scrolls sideways, so the keyboard must reach it.
+        // A long command scrolls horizontally, so it must be focusable.
         tabIndex={0}
         role="group"
         aria-label={label}

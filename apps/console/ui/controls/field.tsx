@@ -23,7 +23,7 @@ interface FieldProps {
   readonly hint?: ReactNode;
   readonly error?: ReactNode;
   readonly className?: string;
-  /** Right of the label: a counter, a revert button. */
+  /** Shown to the right of the label, such as a counter or a revert button. */
   readonly aside?: ReactNode;
   readonly isDirty?: boolean;
   readonly children: (control: {
@@ -33,7 +33,7 @@ interface FieldProps {
   }) => ReactNode;
 }
 
-/** A label that is always visible, a hint, and an error that belongs to the control. */
+/** Shows a control with a visible label, a hint and an error, linked by ARIA attributes. */
 export function Field({ label, hint, error, className, aside, isDirty = false, children }: FieldProps) {
   const id = useId();
   const describedBy = [hint === undefined ? '' : `${id}-hint`, error === undefined ? '' : `${id}-error`]
@@ -70,7 +70,7 @@ export function Field({ label, hint, error, className, aside, isDirty = false, c
 }
 
 interface Exemplified {
-  /** A value as it could be: shown in the empty field, and said to be an example. */
+  /** A sample value. The placeholder shows it, marked as an example. */
   readonly example?: string | undefined;
 }
 
@@ -187,7 +187,7 @@ interface StepperProps {
   readonly moreLabel: string;
 }
 
-/** A number with a step down and a step up. */
+/** Shows a number input with decrement and increment buttons. */
 export function Stepper({
   id,
   label,
@@ -200,7 +200,7 @@ export function Stepper({
 }: StepperProps) {
   const clamp = (wanted: number) =>
     Math.min(max, Math.max(min, Number.isFinite(wanted) ? Math.trunc(wanted) : min));
-  // While it is typed, the text is the person's: an emptied field stays empty until the next digit.
+  // Keep the raw text while the user types, so that a cleared field stays empty.
   const [typed, setTyped] = useState<string>();
   const step = 'flex w-8 items-center justify-center text-muted hover:bg-raised hover:text-text';
   return (

@@ -9,7 +9,7 @@ import { MASK, Masked } from './masked.tsx';
 
 const SECRET_LIKE = /pass|secret|token|key|credential|private/i;
 
-/** A value whose name sounds secret is shown only when asked for. */
+/** Shows a value. If its name suggests a secret, it is masked until the user reveals it. */
 export function MaskedValue({ name, value }: { readonly name: string; readonly value: string }) {
   const t = useTranslations('common');
   const [isShown, setShown] = useState(false);

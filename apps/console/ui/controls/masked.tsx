@@ -8,7 +8,7 @@ import type { MASKED_VALUE } from '@skep/contract';
 /** Repeated here so that the console imports only types from the contract. */
 export const MASK: typeof MASKED_VALUE = '<skep:masked>';
 
-/** Stands in for a value that the manager withholds from the role of the user. */
+/** Shows a placeholder for a value that the manager withholds from the user's role. */
 export function Masked() {
   const t = useTranslations('common');
   return (

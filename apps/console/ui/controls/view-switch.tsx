@@ -9,7 +9,7 @@ interface ViewSwitchProps<T extends string> {
   readonly onChange: (value: T) => void;
 }
 
-/** Two or three views of the same thing, of which one is shown. */
+/** Shows a segmented control that switches between a few views. */
 export function ViewSwitch<T extends string>({ label, value, options, onChange }: ViewSwitchProps<T>) {
   return (
     <div

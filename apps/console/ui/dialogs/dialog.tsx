@@ -18,11 +18,11 @@ export interface DialogProps {
   readonly children: ReactNode;
   readonly footer?: ReactNode;
   readonly width?: 'narrow' | 'wide';
-  /** A dialog that must be answered has no close button and does not close by itself. */
+  /** The dialog has no close button, and neither Escape nor an outside click dismisses it. */
   readonly isModal?: boolean;
 }
 
-/** Traps focus, returns it, and on a phone fills the screen with its actions at the bottom. */
+/** Shows a dialog that traps and restores the focus. On a phone it fills the screen, with its actions at the bottom. */
 export function Dialog(props: DialogProps) {
   const t = useTranslations('common');
   const returnFocus = useReturnFocus();

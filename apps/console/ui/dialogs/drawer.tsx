@@ -16,7 +16,7 @@ interface DrawerProps {
   readonly footer?: ReactNode;
 }
 
-/** Something to look at beside the page: traps focus, returns it, and fills a phone's screen. */
+/** Shows a side panel that traps and restores the focus. On a phone it fills the screen. */
 export function Drawer({ title, onClose, children, footer }: DrawerProps) {
   const t = useTranslations('common');
   const returnFocus = useReturnFocus();

@@ -25,7 +25,7 @@ export function scaleBytes(bytes: number): {
   return { value, unit: BYTE_UNITS[at] ?? 'B', digits: value < 10 && at > 0 && value % 1 !== 0 ? 1 : 0 };
 }
 
-/** A number of bytes in words, where no element can stand: in labels and sentences. */
+/** Returns a function that formats bytes as a string, for labels and messages. */
 export function useBytesText(): (bytes: number) => string {
   const format = useFormatter();
   return (bytes) => {
@@ -62,7 +62,7 @@ export function Cpus({ nanos }: { readonly nanos: number }) {
   );
 }
 
-/** `1 h 12 min`: the two largest units that matter. */
+/** Returns a function that formats a duration with at most two units, such as `1 h 12 min`. */
 export function useDuration(): (milliseconds: number) => string {
   const t = useTranslations('common.duration');
   return (milliseconds) => {
@@ -93,7 +93,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const CLOCK = { hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' } as const;
 
-/** The hour to the second, with the day before it unless that is today. */
+/** Returns a function that formats a time with seconds, and with the date unless it is today. */
 export function useClock(): (atMs: number) => string {
   const format = useFormatter();
   const isUtc = usePreferences().time === 'utc';
@@ -103,7 +103,7 @@ export function useClock(): (atMs: number) => string {
 
 interface ClockProps {
   readonly atMs: number;
-  /** The day stands above it. */
+  /** Omits the date, for lists that have date headings. */
   readonly isHourOnly?: boolean;
 }
 
@@ -117,7 +117,7 @@ export function Clock({ atMs, isHourOnly = false }: ClockProps) {
   );
 }
 
-/** Day and hour. */
+/** Shows a date and time. */
 export function Moment({ atMs }: { readonly atMs: number }) {
   const format = useFormatter();
   return (
@@ -127,7 +127,7 @@ export function Moment({ atMs }: { readonly atMs: number }) {
   );
 }
 
-/** Ages need one unit only: seconds below a minute, then minutes, then hours. */
+/** Rounds an age down to its largest unit: seconds, minutes or hours. */
 function wholeUnits(ageMs: number): number {
   if (ageMs < MINUTE_MS) {
     return ageMs;
@@ -135,7 +135,7 @@ function wholeUnits(ageMs: number): number {
   return ageMs < HOUR_MS ? ageMs - (ageMs % MINUTE_MS) : ageMs - (ageMs % HOUR_MS);
 }
 
-/** When something was: an age that grows, or a date, as the reader prefers; the whole date is in the tooltip. */
+/** Shows a relative or absolute time, according to the user's preference. The tooltip has the full date. */
 export function RelTime({ atMs }: { readonly atMs: number }) {
   const format = useFormatter();
   const { time } = usePreferences();

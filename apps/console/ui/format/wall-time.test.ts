@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { dayParts, fromWallTime, wallTime } from './wall-time.ts';
 
 const NOW_MS = Date.UTC(2026, 6, 1, 0, 30, 15);
-// Where the machine is in UTC, local time would prove nothing.
+// Use a zone other than UTC, so that local time differs.
 process.env['TZ'] = 'Asia/Kathmandu';
 
 test('a time goes into a field and comes back, in UTC and where the browser is', () => {
@@ -11,7 +11,7 @@ test('a time goes into a field and comes back, in UTC and where the browser is',
   for (const isUtc of [true, false]) {
     expect(fromWallTime(wallTime(NOW_MS, isUtc).slice(0, 19), isUtc)).toBe(NOW_MS);
   }
-  // Fields leave out seconds that are zero.
+  // Time fields omit zero seconds.
   expect(fromWallTime('2026-07-01T00:30', true)).toBe(NOW_MS - 15_000);
   expect(fromWallTime('', true)).toBeNaN();
 });
@@ -19,7 +19,7 @@ test('a time goes into a field and comes back, in UTC and where the browser is',
 test('an hour of another day has its day, and of another year its year', () => {
   const day = { month: 'short', day: 'numeric' };
   expect(dayParts(NOW_MS - 20 * 60_000, NOW_MS, true)).toEqual({});
-  // Less than an hour ago, and yesterday.
+  // Less than an hour ago, but on the previous day.
   expect(dayParts(NOW_MS - 40 * 60_000, NOW_MS, true)).toEqual(day);
   expect(dayParts(NOW_MS + 86_400_000, NOW_MS, true)).toEqual(day);
   expect(dayParts(NOW_MS - 365 * 86_400_000, NOW_MS, true)).toEqual({ ...day, year: 'numeric' });

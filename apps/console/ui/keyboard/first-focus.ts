@@ -1,8 +1,8 @@
 const FIELD = 'input:not([type=hidden]), select, textarea';
 
 /**
- * For `onOpenAutoFocus`: to the first field, else to the dialog itself, whose title is read then. The button that closes it
- * comes first in it: that would show its tip at once, which takes the first Escape.
+ * An `onOpenAutoFocus` handler that focuses the first field, or else the dialog, so that its title is announced. The
+ * default would focus the close button, whose tooltip would then consume the first Escape.
  */
 export function focusContent(event: Event): void {
   event.preventDefault();

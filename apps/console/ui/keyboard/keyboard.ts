@@ -4,13 +4,13 @@ import { useLayoutEffect, useRef } from 'react';
 
 import { preferences } from '../browser/preferences.ts';
 
-/** A pause between two keys after which the second no longer continues the text of the first. */
+/** After this pause, a key no longer counts as continued typing. */
 const TEXT_PAUSE_MS = 5_000;
 
-/** When a character last went into a text field that has not been left by intent since. */
+/** When a character was last typed into a text field that the user has not deliberately left. */
 let textAtMs = Number.NEGATIVE_INFINITY;
 
-/** A click elsewhere, like Tab, Enter or Escape in the field, ends the text. */
+/** A click ends typing, as do Tab, Enter and Escape in the field. */
 function endText(): void {
   textAtMs = Number.NEGATIVE_INFINITY;
 }
@@ -23,8 +23,8 @@ function isText(target: HTMLElement): boolean {
 }
 
 /**
- * Whether a key press belongs to a text field, an editor or an open dialog, and so must not be taken as a command.
- * It still does when the field vanished under the typing person, and the keys fall to the page.
+ * Returns whether a key press belongs to a text field, an editor or a dialog, and so is not a shortcut. This includes
+ * keys that reach the page because the field disappeared while the user was typing.
  */
 export function isTyping(event: KeyboardEvent): boolean {
   if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented || event.isComposing) {
@@ -46,21 +46,24 @@ export function isTyping(event: KeyboardEvent): boolean {
 }
 
 const SEQUENCE_MS = 900;
-/** When `g` was pressed, while the key after it is awaited. */
+/** When `g` was pressed, while the second key is pending. */
 let sequenceAtMs = Number.NEGATIVE_INFINITY;
 
-/** Whether a key press is the second of a sequence: `g l` goes to all logs, from a row that has an `l` of its own too. */
+/**
+ * Returns whether a key press completes a sequence. `g l` must open the logs page even on a row with its own `l`
+ * shortcut.
+ */
 export function isInSequence({ timeStamp }: { readonly timeStamp: number }): boolean {
   return timeStamp - sequenceAtMs < SEQUENCE_MS;
 }
 
 /**
- * Single keys and two-key sequences such as `g s`. They are off inside text and when the person turned them off in
- * their settings (WCAG 2.1.4).
+ * Registers single-key shortcuts and two-key sequences such as `g s`. They are inactive in text fields, and users can
+ * turn them off (WCAG 2.1.4).
  */
 export function useKeys(bindings: Readonly<Record<string, () => void>>): void {
   const current = useRef(bindings);
-  // Keys work as soon as their page is seen.
+  // Layout effects make the shortcuts work as soon as the page is visible.
   useLayoutEffect(() => {
     current.current = bindings;
   });
@@ -91,7 +94,7 @@ export function useKeys(bindings: Readonly<Record<string, () => void>>): void {
   }, []);
 }
 
-/** A key of the console, the browser or the system: signs that are typed with AltGr or Option are none. */
+/** Returns whether a key press is a Ctrl or Cmd shortcut. Characters typed with AltGr or Option are not. */
 export function isShortcut(event: KeyboardEvent): boolean {
   return (event.ctrlKey || event.metaKey) && event.key.length === 1 && !event.getModifierState('AltGraph');
 }

@@ -2,16 +2,16 @@
 
 import { useState } from 'react';
 
-/** Where the focus was in the page when something opened above it; of a dialog that follows a dialog too. */
+/** The page element that had the focus before an overlay opened. It persists across consecutive dialogs. */
 let inPage: Element | null = null;
 
-/** An entry of a menu is gone when what it opened closes: the button of the menu stands for it. */
+/** Returns a stable focus target: the menu's button for a menu item, which unmounts, or else the element. */
 export function lastingPlace(element: Element | null): Element | null {
   const trigger = element?.closest('[role=menu]')?.getAttribute('aria-labelledby');
   return typeof trigger === 'string' ? document.getElementById(trigger) : element;
 }
 
-/** Gives the focus to the first of them that is still on the page. */
+/** Focuses the first element that is still in the document. */
 export function focusFirst(places: readonly (Element | null)[]): void {
   const place = places.find((each) => each?.isConnected === true && each !== document.body);
   if (place instanceof HTMLElement) {
@@ -19,7 +19,7 @@ export function focusFirst(places: readonly (Element | null)[]): void {
   }
 }
 
-/** What has the focus. */
+/** Returns the element that has the focus as an overlay opens. */
 function opener(): Element | null {
   const found = lastingPlace(document.activeElement);
   if (found?.closest('[role=dialog]') === null) {
@@ -29,14 +29,14 @@ function opener(): Element | null {
 }
 
 /**
- * For `onCloseAutoFocus` of what is mounted when it opens. Radix gives the focus back to a trigger, and dialogs that are
- * opened by rows, menus and keys have none: the focus would fall to the top of the page.
+ * Returns an `onCloseAutoFocus` handler for an overlay that mounts when it opens. Radix restores the focus to a
+ * trigger, but dialogs opened by rows, menus and shortcuts have none.
  */
 export function useReturnFocus(): (event: Event) => void {
   const [from] = useState(opener);
   return (event) => {
     event.preventDefault();
-    // Something else has taken it already: a new page, a terminal, the next dialog.
+    // A new page, a terminal or the next dialog may already have taken the focus.
     if (document.activeElement === document.body) {
       focusFirst([from, inPage, document.querySelector('h1')]);
     }

@@ -13,18 +13,18 @@ export interface Crumb {
 
 interface PageProps {
   readonly title: string;
-  /** Shown as the heading when it is more than the plain title. */
+  /** Replaces the plain title in the heading. */
   readonly heading?: ReactNode;
   readonly crumbs?: readonly Crumb[];
   readonly aside?: ReactNode;
   readonly actions?: ReactNode;
   readonly tabs?: ReactNode;
   readonly children: ReactNode;
-  /** Forms and details keep a readable width, lists and logs take it all. */
+  /** `reading` limits the width for forms and details. `full` suits lists and logs. */
   readonly width?: 'full' | 'reading';
 }
 
-/** The head of a page: where it is, what it is, what can be done. Takes the focus when it opens and names the tab. */
+/** Shows a page with its breadcrumbs, title and actions. Focuses the heading on mount and sets the document title. */
 export function Page(props: PageProps) {
   const { title, heading, crumbs = [], aside, actions, tabs, children, width = 'full' } = props;
   const t = useTranslations('shell');
@@ -77,8 +77,8 @@ export function Page(props: PageProps) {
 }
 
 /**
- * All that the head of a page leaves of the window, for what scrolls in itself: logs and shells. It follows the dock,
- * the bars above the page and a toolbar that wraps; what is in it never makes the page longer.
+ * Fills the space below the page header, for content that scrolls internally, such as logs and shells. It adapts to the
+ * dock, banners and wrapped toolbars, and its content never lengthens the page.
  */
 export function PageRest({ children }: { readonly children: ReactNode }) {
   return (
@@ -95,7 +95,7 @@ export interface Tab {
   readonly count?: number;
 }
 
-/** Parts of a detail page. Each has an address, so they are links. */
+/** Shows the tabs of a detail page. They are links, because each has a URL. */
 export function Tabs({
   tabs,
   current,
@@ -108,7 +108,7 @@ export function Tabs({
   const nav = useRef<HTMLElement>(null);
   useEffect(() => {
     const tab = nav.current?.querySelector<HTMLElement>('[aria-current]');
-    // Not by scrollIntoView, which moves the page as well.
+    // `scrollIntoView` would also scroll the page.
     if (nav.current !== null && tab !== null && tab !== undefined) {
       nav.current.scrollLeft = tab.offsetLeft - (nav.current.clientWidth - tab.offsetWidth) / 2;
     }
@@ -142,7 +142,7 @@ export function Tabs({
   );
 }
 
-/** Names in running text and cells: links that keep the mono type of code. */
+/** Shows a link to an object, in text or in a table cell. */
 export function EntityLink({
   href,
   children,

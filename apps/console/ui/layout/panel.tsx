@@ -13,7 +13,7 @@ interface PanelProps {
   readonly isFlush?: boolean;
 }
 
-/** A bordered part of a page with its heading. */
+/** Shows a bordered section with a heading. */
 export function Panel({ title, actions, children, className, isFlush = false }: PanelProps) {
   return (
     <section className={clsx('min-w-0 rounded-md border border-line bg-surface', className)}>
@@ -23,7 +23,7 @@ export function Panel({ title, actions, children, className, isFlush = false }: 
           {actions}
         </header>
       )}
-      {/* What fills the panel to its edges, as tables do, begins where the title does. */}
+      {/* `--edge` aligns flush content, such as tables, with the title. */}
       <div className={clsx('[--edge:1rem]', !isFlush && 'px-4 py-3')}>{children}</div>
     </section>
   );
@@ -69,7 +69,7 @@ export function Banner({ tone, children, actions, role }: BannerProps) {
   );
 }
 
-/** Pairs of a name and a value, aligned. */
+/** Shows a description list of names and values. */
 export function Facts({ children }: { readonly children: ReactNode }) {
   return <dl className="grid grid-cols-[minmax(96px,auto)_1fr] gap-x-6 gap-y-1.5">{children}</dl>;
 }

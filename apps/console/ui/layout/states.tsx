@@ -13,11 +13,11 @@ interface EmptyProps {
   readonly title: string;
   readonly children?: ReactNode;
   readonly action?: ReactNode;
-  /** The same thing as a command. */
+  /** The CLI equivalent of the action. */
   readonly command?: string;
 }
 
-/** Nothing here yet: one sentence, one action, one command. */
+/** Shows an empty state with an explanation, an action and a command. */
 export function Empty({ title, children, action, command }: EmptyProps) {
   const t = useTranslations('common');
   return (
@@ -60,7 +60,7 @@ interface ErrorStateProps {
   readonly onRetry: () => void;
 }
 
-/** What failed, why, what still works, and the way to try again. Stays where it happened. */
+/** Shows an error in place, with its request ID and a retry button. */
 export function ErrorState({ error, title, onRetry }: ErrorStateProps) {
   const problem = toProblem(error);
   const t = useTranslations('common');
@@ -88,7 +88,7 @@ export function ErrorState({ error, title, onRetry }: ErrorStateProps) {
 const SLOW_MS = 3_000;
 const WIDTHS = ['w-40', 'w-56', 'w-32', 'w-48', 'w-36', 'w-52', 'w-44', 'w-28'];
 
-/** Rows of grey while the first snapshot is on its way; after three seconds it says for whom it waits. */
+/** Shows skeleton rows while loading. After three seconds it names the host that it is waiting for. */
 export function Loading({ rows = 8 }: { readonly rows?: number | undefined }) {
   const t = useTranslations('common');
   const [isSlow, setSlow] = useState(false);
@@ -125,7 +125,7 @@ interface PendingProps {
   readonly rows?: number | undefined;
 }
 
-/** Stands in for data that has not arrived: a skeleton, or the error with a retry button. */
+/** Shows a skeleton while data loads, or the error with a retry button. */
 export function Pending({ query: { error, reload }, errorTitle, rows }: PendingProps) {
   return error === undefined ? (
     <Loading rows={rows} />
@@ -141,7 +141,7 @@ interface QueryFrameProps extends PendingProps {
   readonly children: ReactNode;
 }
 
-/** The frame of a list that a request loads: pending, empty or filled. Loaded data stays visible if a reload fails. */
+/** Shows a query's pending state, empty state or content. Loaded data stays visible if a reload fails. */
 export function QueryFrame({ isEmpty, empty, children, ...pending }: QueryFrameProps) {
   if (pending.query.data === undefined) {
     return <Pending {...pending} />;

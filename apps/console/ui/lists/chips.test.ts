@@ -10,7 +10,7 @@ test.each([
   ['', 'state', 'attention', 'state:attention'],
   ['state:attention', 'state', 'attention', ''],
   ['web', 'state', 'attention', 'state:attention web'],
-  // What is half typed stays half typed, at the end.
+  // Partial input stays unchanged at the end.
   ['"shop w', 'state', 'attention', 'state:attention "shop w'],
   ['state:attention "shop w', 'state', 'attention', '"shop w'],
   ['web  state:attention  api', 'state', 'attention', 'web api'],
@@ -21,7 +21,7 @@ test.each([
   ['-node:worker-1', 'node', 'worker-1', ''],
   ['-node:worker-1,worker-2', 'node', 'worker-1', '-node:worker-2'],
   ['-node:worker-1', 'node', 'worker-2', 'node:worker-2 -node:worker-1'],
-  // A part of a name was the way to it.
+  // The complete name replaces a partial one.
   ['node:wor', 'node', 'worker-2', 'node:worker-2'],
   ['node:worker-1', 'node', 'worker-2', 'node:worker-1,worker-2'],
 ])('%j, and a click on %s:%s: %j', (text, key, value, next) => {

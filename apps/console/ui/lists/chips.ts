@@ -1,20 +1,20 @@
 import { PLAIN, parseFilter, valuesOf, type Counted, type Counts, type Facts, type Term } from './filter.ts';
 
-/** What can be chosen by a click: a term of the filter, and how many rows it means. */
+/** A clickable filter term and the number of rows that it matches. */
 export interface Chip {
   readonly key: string;
   readonly value: string;
   readonly count: number;
-  /** What the filter says of it now: only these, or all but these. */
+  /** Whether the filter currently includes or excludes this value. */
   readonly choice: 'only' | 'not' | undefined;
-  /** The filter after a click. */
+  /** The filter text after a click. */
   readonly next: string;
 }
 
-/** Of a hundred stacks or nodes, those with the most rows; the filter suggests the others. */
+/** Chips per key, for the most frequent values. The other values are available as suggestions. */
 const NAMES_MAX = 6;
 const STATES: readonly string[] = ['healthy', 'progressing', 'attention'];
-/** Families of states are names even while no row is in them. */
+/** State families are valid values even if no row has them. */
 const FAMILIES: readonly string[] = [...STATES, 'waiting', 'warning', 'inactive'];
 
 function countValues(all: readonly Facts[], key: string): ReadonlyMap<string, Counted> {
@@ -24,7 +24,7 @@ function countValues(all: readonly Facts[], key: string): ReadonlyMap<string, Co
     const names = valuesOf(facts, key).map((value) => value.toLowerCase());
     valuesOf(facts, key).forEach((value, at) => {
       const name = names[at] ?? '';
-      // A row may say the same twice, in capitals and without.
+      // A row can have the same value twice in different case.
       if (names.lastIndexOf(name) === at) {
         const counted = counts.get(name) ?? { value, count: 0 };
         counts.set(name, Object.assign(counted, { value, count: counted.count + 1 }));
@@ -34,12 +34,12 @@ function countValues(all: readonly Facts[], key: string): ReadonlyMap<string, Co
   return counts;
 }
 
-/** How many rows have which values of the keys that people choose by. */
+/** Counts the rows per value of each key. */
 export function countFacts(all: readonly Facts[], keys: readonly string[]): Counts {
   return new Map(keys.map((key) => [key, countValues(all, key)]));
 }
 
-/** The text with the values of one term changed; without any the term goes. */
+/** Replaces the values of one term in the text. Without values, it removes the term. */
 function withValues(text: string, term: Term, values: readonly string[]): string {
   const { key = '', isNegated, from, to } = term;
   const own = values.length === 0 ? '' : `${isNegated ? '-' : ''}${key}:${values.join(',')}`;
@@ -49,8 +49,8 @@ function withValues(text: string, term: Term, values: readonly string[]): string
 }
 
 /**
- * The filter with one value more of its key, or with nothing said of it any more. Names stay beside each other, while a
- * part of one (`node:wor`) was the way to it and goes. What else was typed stays as it is, with the cursor at its end.
+ * Adds a value to the filter text, or removes it if present. Complete values of the key are kept, and a partial one
+ * (`node:wor`) is replaced. Other input stays unchanged at the end, where the cursor is.
  */
 export function toggleValue(
   text: string,
@@ -61,7 +61,7 @@ export function toggleValue(
   const own = parseFilter(text).filter((term) => term.key === key);
   const saying = own.filter(({ values }) => values.includes(wanted));
   if (saying.length > 0) {
-    // The last first: the places of those before it stay right.
+    // Edit from the end, so that earlier offsets stay valid.
     return saying.toReversed().reduce((rest, term) => {
       const others = term.values.filter((each) => each !== wanted);
       return withValues(rest, term, others);
@@ -73,7 +73,10 @@ export function toggleValue(
     : withValues(text, open, [...open.values.filter(isName), value]);
 }
 
-/** Those with the most rows and those the filter speaks of, by name: counts change, places should not. */
+/**
+ * Returns the most frequent values and the selected ones. They are sorted by name, so that chips do not move as counts
+ * change.
+ */
 function offered(values: ReadonlyMap<string, Counted>, spoken: ReadonlySet<string>): readonly string[] {
   const names = [...values.keys()].filter((name) => PLAIN.test(name));
   const most = names
@@ -102,18 +105,18 @@ function chipsOfKey(
     const next = toggleValue(text, { key, value }, isName);
     return count === 0 && choice === undefined ? [] : [{ key, value, count, choice, next }];
   });
-  // One name that all rows have is no choice.
+  // A value that all rows share is useless as a filter.
   const isChoice =
     key === 'state' || chips.some(({ count, choice }) => count < total || choice !== undefined);
   return isChoice ? chips : [];
 }
 
-/** What to offer beside a filter that says `text`, over `total` rows. */
+/** Returns the chips for the filter `text` over `total` rows. */
 export function chipsOf(counts: Counts, text: string, total: number): readonly Chip[] {
   return [...counts].flatMap(([key, values]) => chipsOfKey(key, values, { text, total }));
 }
 
-/** Whether they look and act the same: rows change many times a second, and chips seldom. */
+/** Compares chips by value. Rows change many times a second, but chips rarely do. */
 export function areSameChips(some: readonly Chip[], others: readonly Chip[]): boolean {
   return (
     some.length === others.length &&

@@ -9,12 +9,12 @@ import type { Filtered } from './use-filtered.ts';
 
 export interface FilterBarProps {
   readonly list: Filtered<unknown>;
-  /** Accessible name of the filter, and what can be typed into it. */
+  /** The accessible name of the filter field. */
   readonly label: string;
   readonly example?: string | undefined;
 }
 
-/** Above a list: its filter, how many rows it leaves, and what one chooses most. */
+/** Shows a list's filter field, match count and chips. */
 export function FilterBar({ list, label, example }: FilterBarProps) {
   const { total, shown, filter, setFilter, chips, facts } = list;
   const t = useTranslations('common');

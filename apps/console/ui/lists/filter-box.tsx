@@ -10,7 +10,7 @@ import { isTyping } from '../keyboard/keyboard.ts';
 import type { FilterSuggestions as Suggestions } from './filter-suggestions.tsx';
 import type { Facts } from './filter.ts';
 
-/** A help, and no more: without them, after an upgrade for one, typing goes on. */
+/** Suggestions are optional. If their chunk fails to load, such as after an upgrade, the filter still works. */
 const FilterSuggestions = lazy<typeof Suggestions>(() =>
   import('./filter-suggestions.tsx').then(
     (module) => ({ default: module.FilterSuggestions }),
@@ -23,22 +23,22 @@ interface FilterBoxProps {
   readonly onChange: (value: string) => void;
   readonly label: string;
   readonly placeholder?: string;
-  /** What could be typed; said to be an example. */
+  /** A sample filter for the placeholder. */
   readonly example?: string | undefined;
-  /** What can be said of the rows: makes suggestions while somebody types. */
+  /** The filterable fields of the rows. Enables suggestions. */
   readonly facts?: readonly Facts[] | undefined;
-  /** Beside the page, in the dock: `/` belongs to the filter of the page. */
+  /** The field is in the dock, so `/` goes to the page's filter instead. */
   readonly isAside?: boolean;
 }
 
-/** Always visible; `/` goes to it, Escape empties it, and the arrow down shows what can be typed. */
+/** Shows a filter field. `/` focuses it, Escape clears it, and the down arrow opens the suggestions. */
 export function FilterBox(props: FilterBoxProps) {
   const { value, onChange, label, placeholder, example, facts, isAside = false } = props;
   const t = useTranslations('common');
   const input = useRef<HTMLInputElement>(null);
-  /** The field, while suggestions are wanted below it. */
+  /** The input element, while suggestions are open. */
   const [asking, setAsking] = useState<HTMLInputElement>();
-  // The key works as soon as the field is seen.
+  // A layout effect makes the shortcut work as soon as the field is visible.
   useLayoutEffect(() => {
     if (isAside) {
       return undefined;
@@ -74,7 +74,7 @@ export function FilterBox(props: FilterBoxProps) {
         data-control=""
         onChange={({ target }) => {
           onChange(target.value);
-          // They are about the last word: not for who mends one before it, nor between two.
+          // Suggestions complete the last word, so show them only while the cursor is at its end.
           const isAtEnd = target.selectionEnd === target.value.length && /[^\s"]$/u.test(target.value);
           setAsking(isAtEnd ? target : undefined);
         }}
@@ -100,7 +100,7 @@ export function FilterBox(props: FilterBoxProps) {
             facts={facts}
             onPick={(next) => {
               onChange(next);
-              // A key wants a value.
+              // After a key, keep the suggestions open for its value.
               setAsking(next.endsWith(':') ? asking : undefined);
             }}
             onClose={() => {

@@ -6,7 +6,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import { areSameChips, type Chip } from './chips.ts';
 
-/** The filter has the same words in all languages; here is what they mean, where they are not names. */
+/** Returns a function that translates a filter value for display. The filter syntax is the same in all languages. */
 export function useValueName(): (key: string, value: string) => string {
   const t = useTranslations('filters');
   return useCallback(
@@ -29,7 +29,7 @@ function Chips({ chips, onFilter }: FilterChipsProps) {
   const nameOf = useValueName();
   const keys = [...new Set(chips.map(({ key }) => key))];
   return keys.length === 0 ? null : (
-    // On a phone one row that scrolls sideways.
+    // On a phone, the chips form one horizontally scrolling row.
     <div className="no-scrollbar flex min-w-0 grow basis-0 items-center gap-x-4 gap-y-1 max-sm:overflow-x-auto sm:basis-96 sm:flex-wrap">
       {keys.map((key) => {
         const keyName = t(`keys.${key as 'state'}`);
@@ -77,7 +77,7 @@ function Chips({ chips, onFilter }: FilterChipsProps) {
   );
 }
 
-/** What one chooses most, with how many there are. A click writes it into the filter, or takes it out. */
+/** Shows common filter values with their counts. A click toggles the value in the filter. */
 export const FilterChips = memo(
   Chips,
   (last, now) => last.onFilter === now.onFilter && areSameChips(last.chips, now.chips),

@@ -9,7 +9,7 @@ import type { Facts } from './filter.ts';
 import { suggest } from './suggest.ts';
 
 interface FilterSuggestionsProps {
-  /** Where somebody types; it keeps the focus, and the keys that are not for the list. */
+  /** The filter input. It keeps the focus and handles the keys that the list does not use. */
   readonly field: HTMLInputElement;
   readonly text: string;
   readonly facts: readonly Facts[];
@@ -20,8 +20,8 @@ interface FilterSuggestionsProps {
 const STEPS: Readonly<Record<string, number>> = { ArrowDown: 1, ArrowUp: -1 };
 
 /**
- * How the filter could go on, below its field. Nothing is chosen until an arrow key says so: Enter and Tab do what they
- * always do for those who type on.
+ * Shows completions below the filter field. Nothing is active until an arrow key is pressed, so Enter and Tab keep
+ * their usual behaviour.
  */
 export function FilterSuggestions({ field, text, facts, onPick, onClose }: FilterSuggestionsProps) {
   const t = useTranslations('filters');
@@ -29,7 +29,7 @@ export function FilterSuggestions({ field, text, facts, onPick, onClose }: Filte
   const nameOf = useValueName();
   const found = useMemo(() => suggest(text, facts), [text, facts]);
   const [active, setActive] = useState<{ readonly text: string; readonly next: string | undefined }>();
-  // By what it says, not by its place: rows come and go meanwhile.
+  // Track the active suggestion by value, because indexes shift as rows change.
   const at = active?.text === text ? found.findIndex(({ next }) => next === active.next) : -1;
   const isShown = found.length > 0;
   const listId = `${id}-list`;
@@ -53,7 +53,7 @@ export function FilterSuggestions({ field, text, facts, onPick, onClose }: Filte
       field.removeAttribute('aria-activedescendant');
     };
   }, [field, activeId]);
-  // Together with the list: a key may follow as soon as it is seen.
+  // A layout effect makes the keys work as soon as the list is visible.
   useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       const step = STEPS[event.key];
@@ -63,7 +63,7 @@ export function FilterSuggestions({ field, text, facts, onPick, onClose }: Filte
         return;
       }
       if (step !== undefined) {
-        // Between the last and the first is the field itself.
+        // The cycle includes the field itself, between the last and the first suggestion.
         const places = found.length + 1;
         const next = found[((at + 1 + step + places) % places) - 1];
         setActive({ text, next: next?.next });
@@ -75,7 +75,7 @@ export function FilterSuggestions({ field, text, facts, onPick, onClose }: Filte
         return;
       }
       event.preventDefault();
-      // The field would take Escape for its own, and be emptied.
+      // Otherwise the field would also handle Escape and clear itself.
       event.stopPropagation();
     };
     field.addEventListener('keydown', onKey);
@@ -106,7 +106,7 @@ export function FilterSuggestions({ field, text, facts, onPick, onClose }: Filte
               aria-selected={index === at}
               data-control=""
               onPointerDown={(event) => {
-                // The field keeps the focus.
+                // Keep the focus in the field.
                 event.preventDefault();
                 onPick(next);
               }}

@@ -1,28 +1,28 @@
-/** One condition of the filter language: free text, or `key:value` and `key=value`; a leading `-` turns it round. */
+/** One filter term: free text, `key:value` or `key=value`. A leading `-` negates it. */
 export interface Term {
   readonly key: string | undefined;
-  /** Any of them will do: `state:progressing,attention`. */
+  /** Alternatives, as in `state:progressing,attention`. */
   readonly values: readonly string[];
   readonly isNegated: boolean;
-  /** Where it stands in the text. */
+  /** The term's range in the text. */
   readonly from: number;
   readonly to: number;
 }
 
-/** What a row can be asked about; several values of a key mean any of them. */
+/** The filterable fields of a row. A field with several values matches if any of them does. */
 export type Facts = Readonly<Record<string, string | readonly string[] | undefined>>;
 
-/** How many rows have a value, and how it is spelt. */
+/** A value in its original case, and the number of rows that have it. */
 export interface Counted {
   readonly value: string;
   readonly count: number;
 }
 
-/** By key, then by value in small letters. */
+/** Counts by key, then by lower-case value. */
 export type Counts = ReadonlyMap<string, ReadonlyMap<string, Counted>>;
 
 const TERM = /(-)?(?:([\w.]+|label\.[\w./-]+)[:=])?(?:"([^"]*)"?|(\S+))/gu;
-/** A key whose value is yet to come asks for nothing: the list stays while somebody types. */
+/** A key without a value is ignored, so that the list does not change while the user types. */
 const OPEN_KEY = /^(?:[\w.]+|label\.[\w./-]+)[:=]$/u;
 const LABEL = 'label.';
 
@@ -37,10 +37,10 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ['kind:plain', 'standalone'],
 ]);
 
-/** What can stand in a filter without quotes, and beside other values. */
+/** Matches values that need no quotes. */
 export const PLAIN = /^[^\s",]+$/u;
 
-/** Parses what was typed. Quotes keep spaces and commas together; anything is a valid filter. */
+/** Parses filter text. Quotes protect spaces and commas. Any input is valid. */
 export function parseFilter(text: string): readonly Term[] {
   const terms: Term[] = [];
   for (const match of text.matchAll(TERM)) {
@@ -57,7 +57,7 @@ export function parseFilter(text: string): readonly Term[] {
   return terms;
 }
 
-/** What a row says to a key. `label.tier` asks for the value of one label: labels are told as `tier=web`. */
+/** Returns a row's values for a key. `label.tier` selects the value of one label, which is stored as `tier=web`. */
 export function valuesOf(facts: Facts, key: string): readonly string[] {
   const value = facts[key.startsWith(LABEL) ? 'label' : key];
   const values = value === undefined ? [] : typeof value === 'string' ? [value] : value;
@@ -84,8 +84,8 @@ function holds({ key, values }: Term, facts: Facts, names: Counts | undefined): 
 }
 
 /**
- * Whether a row meets every term: by a part of what it has, or by all of it where the value is one of `names`, so that
- * `node:worker-1` does not mean worker-10.
+ * Returns whether a row matches every term. Values match as substrings, except that those in `names` must match
+ * exactly, so that `node:worker-1` does not match worker-10.
  */
 export function matchesFilter(terms: readonly Term[], facts: Facts, names?: Counts): boolean {
   return terms.every((term) => holds(term, facts, names) !== term.isNegated);

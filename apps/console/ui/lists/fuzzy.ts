@@ -1,6 +1,6 @@
 /**
- * How well `query` fits `text`: higher is better, `undefined` when its letters do not occur in order. Beginnings of
- * words and unbroken runs count more, as people type initials.
+ * Scores how well `query` matches `text`, or returns `undefined` if it is not a subsequence. Word starts and
+ * consecutive characters score higher, because users type initials.
  */
 export function fuzzyScore(query: string, text: string): number | undefined {
   const wanted = query.toLowerCase().replaceAll(' ', '');
@@ -26,7 +26,7 @@ export function fuzzyScore(query: string, text: string): number | undefined {
   return score - given.length / 100;
 }
 
-/** The best of `items`, at most `limit`. Equal scores keep their order. */
+/** Returns up to `limit` items, best match first. The sort is stable. */
 export function fuzzyBest<T>(
   query: string,
   items: readonly T[],

@@ -7,14 +7,14 @@ import { FilterBar, type FilterBarProps } from './filter-bar.tsx';
 
 interface ListScreenProps extends FilterBarProps {
   readonly isLoaded?: boolean;
-  /** Instead of everything else, when there is nothing at all. */
+  /** Replaces everything else if the list has no rows. */
   readonly empty?: ReactNode;
-  /** Between the filter and the list. */
+  /** Shown between the filter and the list. */
   readonly note?: ReactNode;
   readonly children: ReactNode;
 }
 
-/** The frame of a list: it loads, has nothing, has nothing that matches, or is shown under its filter. */
+/** Shows a filterable list with its loading, empty and no-match states. */
 export function ListScreen({ isLoaded = true, empty, note, children, ...bar }: ListScreenProps) {
   const { total, shown, filter, setFilter } = bar.list;
   if (!isLoaded) {

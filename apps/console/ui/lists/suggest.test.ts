@@ -13,13 +13,13 @@ test.each([
   ['', ['name:', 'state:', 'stack:', 'label:']],
   ['st', ['state:', 'stack:']],
   ['web -ST', ['web -state:', 'web -stack:']],
-  // Free text is left alone, and so is what is in quotes.
+  // Free text and quoted text get no suggestions.
   ['shop', []],
   ['"st', []],
   ['"a" st', ['"a" state:', '"a" stack:']],
   ['stack:', ['stack:Infra', 'stack:shop']],
   ['web -stack:S', ['web -stack:shop']],
-  // Nothing is left to say.
+  // The value is already complete.
   ['stack:shop', []],
   ['stack:shop,', ['stack:shop,Infra']],
   ['state:', ['state:healthy', 'state:Ready', 'state:warning']],

@@ -1,11 +1,11 @@
 import { PLAIN, valuesOf, type Facts } from './filter.ts';
 
-/** A way to go on with a filter. */
+/** A completion of the filter text. */
 interface Suggestion {
-  /** The key it is a value of; without one it is a key itself. */
+  /** The key of a suggested value. Undefined if the suggestion is a key. */
   readonly key: string | undefined;
   readonly text: string;
-  /** The whole filter with it. */
+  /** The filter text after applying the suggestion. */
   readonly next: string;
 }
 
@@ -17,12 +17,12 @@ function keysFor(begun: string, all: readonly Facts[]): readonly string[] {
   );
 }
 
-/** Names that have the part in them, those that begin with it first; without those that are `taken`. */
+/** Returns the values that contain `part` and are not `taken`, prefix matches first. */
 function valuesFor(part: string, taken: ReadonlySet<string>, values: readonly string[]): readonly string[] {
   const found = new Map<string, string>();
   for (const value of values) {
     const name = value.toLowerCase();
-    // What needs quotes is a sentence rather than a name, often with counts that change.
+    // Values that need quotes are phrases, often with changing counts, and make poor suggestions.
     if (name.includes(part) && !taken.has(name) && PLAIN.test(value)) {
       found.set(name, value);
     }
@@ -33,7 +33,7 @@ function valuesFor(part: string, taken: ReadonlySet<string>, values: readonly st
   );
 }
 
-/** How the last word of a filter could go on: keys of the list, and after a colon the values that its rows have. */
+/** Completes the last word of a filter: field keys, or after a colon the values that the rows have. */
 export function suggest(text: string, all: readonly Facts[]): readonly Suggestion[] {
   const isQuoted = text.split('"').length % 2 === 0;
   if (isQuoted) {

@@ -17,7 +17,7 @@ export interface Filtered<T> {
   readonly facts?: readonly Facts[];
 }
 
-/** A row that is the same object as before has the same facts: a change costs what changed. */
+/** Memoizes by row identity, so that an update recomputes only the changed rows. */
 function remembering<T extends object>(factsOf: (row: T) => Facts): (row: T) => Facts {
   const known = new WeakMap<T, Facts>();
   return (row) => {
@@ -32,8 +32,8 @@ function remembering<T extends object>(factsOf: (row: T) => Facts): (row: T) => 
 }
 
 /**
- * Rows under the filter of the address, and what can be chosen among them by the keys of `chosenBy`. Both it and
- * `factsOf` stay the same from one drawing to the next.
+ * Filters rows by the `q` query parameter, with chips for `chipKeys`. `fieldsOf` and `chipKeys` must keep their
+ * identity across renders.
  */
 export function useFiltered<T extends object>(
   rows: readonly T[],
@@ -53,7 +53,10 @@ export function useFiltered<T extends object>(
   return { total, shown, filter, setFilter, chips, facts };
 }
 
-/** Filters rows by the `q` query parameter, without chips or suggestions. `factsOf` must keep its identity across renders. */
+/**
+ * Filters rows by the `q` query parameter, without chips or suggestions. `fieldsOf` must keep its identity across
+ * renders.
+ */
 export function useTextFilter<T>(rows: readonly T[], factsOf: (row: T) => Facts): Filtered<T> {
   const [filter, setFilter] = useQueryState('q');
   const shown = useMemo(() => {

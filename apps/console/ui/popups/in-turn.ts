@@ -1,4 +1,4 @@
-/** Runs a control's own handler, then one that is added to it, unless the first prevents what would follow. */
+/** Returns a handler that runs `original`, then `added` unless the default was prevented. */
 export function inTurn<E extends { readonly defaultPrevented: boolean }>(
   own: ((event: E) => void) | undefined,
   added: (event: E) => void,

@@ -15,32 +15,34 @@ export interface MenuEntry {
   readonly icon?: ReactNode;
   readonly shortcut?: string;
   readonly tone?: 'plain' | 'danger';
-  /** Why it cannot be chosen now; shown under the label. */
+  /** Disables the entry with this reason, which appears below the label. */
   readonly blocked?: string | undefined;
-  /** Leads to the page that is open. */
+  /** The entry links to the current page. */
   readonly isCurrent?: boolean;
 }
 
 interface MenuListProps {
   readonly id: string;
-  /** The button that it belongs to. */
+  /** The menu's button. */
   readonly element: HTMLElement;
   readonly isOpen: boolean;
-  /** Whether a key opened it last, and no pointer. */
+  /** Whether the menu was opened by keyboard. */
   readonly isByKey: boolean;
   readonly onOpenChange: (isOpen: boolean) => void;
   readonly entries: readonly (MenuEntry | 'line')[];
   readonly heading?: ReactNode;
 }
 
-/** Who opened the menu by a key is on its first entry. Radix does so only for keys that it was there to hear. */
+/**
+ * Focuses the first entry of a menu opened by keyboard. Radix does this only if it was mounted before the key press.
+ */
 function enterFirst({ target, currentTarget, relatedTarget }: FocusEvent<HTMLElement>): void {
   if (target === currentTarget && !currentTarget.contains(relatedTarget)) {
     currentTarget.querySelector<HTMLElement>('[role=menuitem]')?.focus({ preventScroll: true });
   }
 }
 
-/** What a {@link Menu} opens: a file of its own, because no page needs it to be read. */
+/** Shows the entries of a {@link Menu}. It is a separate module, so that pages load it lazily. */
 export function MenuList(props: MenuListProps) {
   const { id, element, isOpen, isByKey, onOpenChange, entries, heading } = props;
   return (

@@ -6,7 +6,7 @@ import { inTurn } from './in-turn.ts';
 import type { MenuEntry, MenuList } from './menu-list.tsx';
 
 const loadList = () => import('./menu-list.tsx');
-/** Early, so that the list is there when it is asked for. A failure is told by the click that needs it. */
+/** Preloads the list. A failure is ignored here and surfaces when the menu is opened. */
 const loadListEarly = () => void loadList().catch(() => undefined);
 
 interface Opened {
@@ -21,16 +21,16 @@ interface MenuProps {
   readonly heading?: ReactNode;
 }
 
-/** A button with a menu. The button is there from the start; the list loads when somebody comes near it. */
+/** Shows a button with a dropdown menu. The list loads lazily on hover or focus. */
 export function Menu({ trigger, entries, heading }: MenuProps) {
   const id = useId();
   const listId = `${id}-list`;
   const [isOpen, setOpen] = useState(false);
-  // Kept after closing: the list gives the focus back to the button.
+  // Kept after closing, so that the list can return the focus to the button.
   const [opened, setOpened] = useState<Opened>();
   const [failure, setFailure] = useState<Error>();
   if (failure !== undefined) {
-    // A list of a build that is gone: the page of the error loads the new one.
+    // The chunk belongs to a replaced build. The error page loads the new build.
     throw failure;
   }
   const open = (element: HTMLElement, isByKey: boolean) => {
@@ -54,7 +54,7 @@ export function Menu({ trigger, entries, heading }: MenuProps) {
       if (isOpen) {
         setOpen(false);
       } else {
-        // The focus goes to the list, not to the button.
+        // Keep the button from taking the focus from the list.
         event.preventDefault();
         open(event.currentTarget, false);
       }

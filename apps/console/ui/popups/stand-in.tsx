@@ -8,8 +8,8 @@ interface StandInProps {
 }
 
 /**
- * Stands for a Radix trigger whose element is on the page already: what is loaded later finds its place by it, and
- * gives the focus back to it.
+ * Acts as the Radix trigger for an element that is already rendered, so that a lazily loaded popup can anchor to it and
+ * return the focus to it.
  */
 export function StandIn({ element, ref }: StandInProps) {
   useImperativeHandle(ref, () => element, [element]);

@@ -1,11 +1,11 @@
-/** How long the pointer rests on a control before its tip shows. */
+/** The hover delay before a tooltip opens. */
 const REST_MS = 350;
-/** The same while another tip is open: as long as a pointer takes to cross a control on its way to that tip. */
+/** The delay while another tooltip is open. It lets the pointer cross a control on its way to that tooltip. */
 const SHORT_REST_MS = 100;
-/** For so long after one tip the next needs a short rest only. */
+/** The short delay also applies for this long after a tooltip closes. */
 const NEXT_MS = 200;
 
-/** Whose turn it is to show a tip: one at a time on a page, and almost without a wait when going from one to the next. */
+/** Keeps at most one tooltip open, and shortens the delay when moving from one to the next. */
 export class TipTurns {
   #close: (() => void) | undefined;
   #endedAtMs = Number.NEGATIVE_INFINITY;
@@ -14,7 +14,7 @@ export class TipTurns {
     return this.#close !== undefined || nowMs - this.#endedAtMs < NEXT_MS ? SHORT_REST_MS : REST_MS;
   }
 
-  /** Closes the tip that is open, if it is another one. */
+  /** Registers an opening tooltip and closes any other. */
   begin(close: () => void): void {
     const before = this.#close;
     this.#close = close;
@@ -23,7 +23,7 @@ export class TipTurns {
     }
   }
 
-  /** Does nothing when another tip has its turn by now. */
+  /** Does nothing if another tooltip has opened since. */
   end(close: () => void, nowMs: number): void {
     if (this.#close === close) {
       this.#close = undefined;

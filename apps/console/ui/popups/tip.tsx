@@ -10,15 +10,15 @@ export type TipSide = 'top' | 'right' | 'bottom' | 'left';
 
 interface TipProps {
   readonly id: string;
-  /** The control that it is about. */
+  /** The control that the tooltip describes. */
   readonly element: HTMLElement;
   readonly text: ReactNode;
   readonly side: TipSide;
-  /** The pointer has left both, or Escape was pressed, or the page scrolled. */
+  /** Called when the pointer leaves the control and the tooltip, on Escape, and on scroll. */
   readonly onClose: () => void;
 }
 
-/** What a `Tooltip` shows while it is open: a file of its own, because no page needs it to be read. */
+/** Shows an open `Tooltip`. It is a separate module, so that pages load it lazily. */
 export function Tip({ id, element, text, side, onClose }: TipProps) {
   useEffect(() => {
     // The pointer may have left while this was loading.

@@ -26,9 +26,9 @@ interface Shown {
 
 interface Opening {
   readonly shown: Shown | undefined;
-  /** At once, or when the pointer has rested there. */
+  /** Opens immediately or after the hover delay. */
   readonly open: (element: HTMLElement, isAtOnce: boolean) => void;
-  /** Forgets a tip that does not show yet. */
+  /** Cancels a pending open. */
   readonly forget: () => void;
   readonly close: () => void;
 }
@@ -54,7 +54,8 @@ function useOpening(): Opening {
     (element: HTMLElement, isAtOnce: boolean) => {
       forget();
       wanted.current = element;
-      // The part loads while the pointer rests. Where it is gone with an older build, the control still has its name.
+      // The chunk loads during the hover delay. If it belongs to a replaced build, the control still has its accessible
+      // name.
       const loading = loadTip().catch(() => undefined);
       timer.current = setTimeout(
         () => {
@@ -73,7 +74,7 @@ function useOpening(): Opening {
   return { shown, open, forget, close };
 }
 
-/** Where the pointer is and whether it is down; nothing that is drawn depends on it. */
+/** Tracks hover and press state, which never affects rendering. */
 class Pointer {
   #isOver = false;
   #isPressed = false;
@@ -82,7 +83,7 @@ class Pointer {
     return this.#isPressed;
   }
 
-  /** True when it was elsewhere. */
+  /** Returns true if the pointer was outside. */
   enter(): boolean {
     const isNew = !this.#isOver;
     this.#isOver = true;
@@ -93,7 +94,7 @@ class Pointer {
     this.#isOver = false;
   }
 
-  /** Until it is released, wherever that is. */
+  /** Sets the pressed state until the pointer is released anywhere. */
   press(): void {
     this.#isPressed = true;
     const release = (): void => {
@@ -109,7 +110,7 @@ interface TooltipProps {
   readonly side?: TipSide;
 }
 
-/** A short text beside a control; it stays while the pointer is on it, and Escape dismisses it. */
+/** Shows a tooltip for a control. It stays open while hovered, and Escape dismisses it. */
 export function Tooltip({ text, children, side = 'top' }: TooltipProps) {
   const id = useId();
   const { shown, open, forget, close } = useOpening();
@@ -118,7 +119,7 @@ export function Tooltip({ text, children, side = 'top' }: TooltipProps) {
   const described = props['aria-describedby'];
   const control = cloneElement(children, {
     'aria-describedby': shown === undefined ? described : `${described ?? ''} ${id}`.trim(),
-    // Not on entering: a page that moves under a resting pointer shows nothing.
+    // Use move instead of enter, so that content that shifts under a still pointer opens no tooltip.
     onPointerMove: inTurn(props.onPointerMove, ({ pointerType, currentTarget }) => {
       if (pointerType !== 'touch' && pointer.enter()) {
         open(currentTarget, false);
@@ -133,7 +134,7 @@ export function Tooltip({ text, children, side = 'top' }: TooltipProps) {
       close();
     }),
     onFocus: inTurn(props.onFocus, ({ currentTarget }) => {
-      // Not where a dialog that was closed by the pointer gives the focus back: it would lie over what is next.
+      // Ignore the focus that returns from a dialog closed by pointer, because the tooltip would cover nearby content.
       if (!pointer.isPressed && currentTarget.matches(':focus-visible')) {
         open(currentTarget, true);
       }

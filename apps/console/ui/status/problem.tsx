@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import { ApiError, type Problem } from '../../api/http.ts';
 import { StateGlyph } from './state-glyph.tsx';
 
-/** Anything thrown, as a problem. */
+/** Converts any thrown value to a problem. */
 export function toProblem(error: unknown): Problem {
   if (error instanceof ApiError) {
     return error.problem;
@@ -18,7 +18,7 @@ export function toProblem(error: unknown): Problem {
   };
 }
 
-/** Codes whose particulars only the manager knows: its sentence names the field, the reason and the remedy. */
+/** Codes for which the manager's detail is shown, because it names the field, the reason and the remedy. */
 const SERVER_SPEAKS = new Set([
   'invalid_argument',
   'name_conflict',
@@ -28,7 +28,7 @@ const SERVER_SPEAKS = new Set([
   'unimplemented',
 ]);
 
-/** One sentence for a refused request, in the reader's language where the code says it all. */
+/** Returns a function that formats an error. It translates the code unless the manager's detail is more specific. */
 export function useProblemText(): (problem: Problem) => string {
   const t = useTranslations('problems');
   return (problem) => {
@@ -42,11 +42,11 @@ export function useProblemText(): (problem: Problem) => string {
 
 interface InlineProblemProps {
   readonly error: unknown;
-  /** Sentences that fit here better than the general ones, by code. */
+  /** Messages by code that override the general ones. */
   readonly sentences?: Readonly<Record<string, string>>;
 }
 
-/** A refusal next to the control that asked. */
+/** Shows a request's error next to the control that sent it. */
 export function InlineProblem({ error, sentences = {} }: InlineProblemProps) {
   const text = useProblemText();
   if (error === undefined) {

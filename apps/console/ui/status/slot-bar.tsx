@@ -9,23 +9,20 @@ const FAMILIES: readonly Family[] = ['ok', 'go', 'wait', 'warn', 'bad', 'off'];
 
 interface SlotBarProps {
   readonly slots: readonly Family[];
-  /** What the bar says, for those who do not see it. */
+  /** The accessible label. */
   readonly label: string;
   readonly size?: 'small' | 'large';
   readonly className?: string;
 }
 
-/** Waiting slots are outlined, so that missing ones are seen without colour. */
+/** Waiting slots are outlined, so that they are distinguishable without colour. */
 function segment(family: Family): string {
   return family === 'wait'
     ? 'border border-wait bg-transparent'
     : clsx(FAMILY_FILL[family], family === 'go' && 'animate-pulse-soft');
 }
 
-/**
- * One segment per slot, in slot order; beyond 24 slots the segments become shares per state. The console's signature:
- * the same bar is the mark, the progress and the table cell.
- */
+/** Shows one segment per slot, in slot order. With more than 24 slots, it shows one proportional segment per state. */
 export function SlotBar({ slots, label, size = 'small', className }: SlotBarProps) {
   const height = size === 'large' ? 'h-3' : 'h-2.5';
   if (slots.length > SEGMENTS_MAX) {
@@ -49,7 +46,7 @@ export function SlotBar({ slots, label, size = 'small', className }: SlotBarProp
     <span role="img" aria-label={label} className={clsx('flex gap-0.5', height, className)}>
       {slots.map((family, index) => (
         <span
-          // Slots have no identity of their own but their place.
+          // A slot is identified only by its index.
           key={index}
           data-slot={family}
           className={clsx(
@@ -63,7 +60,7 @@ export function SlotBar({ slots, label, size = 'small', className }: SlotBarProp
   );
 }
 
-/** The mark: a woven hive out of slot bars. */
+/** Shows the logo: a hive made of slot bars. */
 export function Mark({ size = 20, worst }: { readonly size?: number; readonly worst?: Family }) {
   return (
     <svg

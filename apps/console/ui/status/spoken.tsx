@@ -8,7 +8,7 @@ const EVERY_MS = 5_000;
 
 interface SentenceProps {
   readonly text: string;
-  /** Another one lets a new text through. */
+  /** The text updates only when this value changes. */
   readonly turn: number;
 }
 
@@ -23,7 +23,7 @@ const Sentence = memo(
   (before, after) => before.turn === after.turn,
 );
 
-/** Words for screen readers alone: said anew every five seconds at most, however often what they tell of changes. */
+/** Announces text to screen readers in a live region, throttled to once every five seconds. */
 export function Spoken({ text }: { readonly text: string }) {
   const turn = useNow(EVERY_MS);
   return <Sentence text={text} turn={turn} />;

@@ -8,7 +8,7 @@ import type { ViewState } from '@skep/reasons';
 
 import { FAMILY_TEXT, StateGlyph } from './state-glyph.tsx';
 
-/** Lists ask for the words of thousands of states, which are the same few. */
+/** Memoizes labels without parameters, because lists translate the same few states thousands of times. */
 function remembering(toWord: (state: ViewState) => string): (state: ViewState) => string {
   const known = new Map<string, string>();
   return (state) => {
@@ -21,13 +21,13 @@ function remembering(toWord: (state: ViewState) => string): (state: ViewState) =
   };
 }
 
-/** The word of a state in the reader's language. */
+/** Returns a function that translates a state. */
 export function useStateLabel(): (state: ViewState) => string {
   const t = useTranslations('states');
   return useMemo(() => remembering(({ label, params }) => t(label as 'task.running', params ?? {})), [t]);
 }
 
-/** Glyph and word in the family colour on the plain ground. */
+/** Shows a state's icon and label in the colour of its family. */
 export function StateBadge({ state, className }: { readonly state: ViewState; readonly className?: string }) {
   const label = useStateLabel();
   return (

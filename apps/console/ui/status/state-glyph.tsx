@@ -24,7 +24,7 @@ export const FAMILY_FILL: Readonly<Record<Family, string>> = {
 const STROKE = { fill: 'none', stroke: 'currentColor', strokeWidth: 1.6, strokeLinecap: 'round' } as const;
 const RING = <circle cx="6" cy="6" r="4.2" {...STROKE} />;
 
-/** Twelve by twelve, drawn so that each is told from the others without its colour. */
+/** 12 by 12 icons that are distinguishable without colour. */
 const SHAPES: Readonly<Record<Glyph, ReactNode>> = {
   running: <circle cx="6" cy="6" r="4.6" fill="currentColor" />,
   starting: (
@@ -79,7 +79,7 @@ interface StateGlyphProps {
   readonly className?: string;
 }
 
-/** The sign of a state. Always beside its word: it is hidden from screen readers. */
+/** Shows a state's icon. It is hidden from screen readers, so it always needs a label next to it. */
 export function StateGlyph({ glyph, family, size = 12, className }: StateGlyphProps) {
   return (
     <svg

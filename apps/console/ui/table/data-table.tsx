@@ -20,9 +20,9 @@ export interface Column<T> {
   readonly cell: (row: T) => ReactNode;
   readonly sort?: (row: T) => string | number;
   readonly align?: 'start' | 'end';
-  /** A CSS width, kept however much a cell holds; columns without one share what is left, and never vanish. */
+  /** A fixed CSS width. Columns without one share the remaining space and have a minimum width. */
   readonly width?: string;
-  /** Columns of less weight leave where the table has little room. */
+  /** Hides the column when the table is narrower than this breakpoint. */
   readonly hideBelow?: keyof typeof HIDE;
 }
 
@@ -32,30 +32,30 @@ interface DataTableProps<T> {
   readonly rows: readonly T[];
   readonly rowKey: (row: T) => string;
   readonly rowHref?: (row: T) => string;
-  /** A second line across the row: why it is not well. */
+  /** A second line that spans the row, such as the reason for a failure. */
   readonly note?: (row: T) => ReactNode;
   readonly verbs?: (row: T) => ReactNode;
-  /** How the row looks on a phone. */
+  /** Renders the row on a phone. */
   readonly card: (row: T) => ReactNode;
-  /** Single keys that act on the row with the focus. */
+  /** Single-key shortcuts for the focused row. */
   readonly keys?: Readonly<Record<string, (row: T) => void>>;
   readonly initialSort?: string;
   readonly isDim?: (row: T) => boolean;
-  /** Rows can be selected: by Space, Shift with the arrows, or their boxes. */
+  /** Enables row selection with Space, Shift and the arrow keys, or checkboxes. */
   readonly selection?: Selection<T>;
 }
 
-/** By the room of the table itself: the navigation beside it may be wide or narrow. */
+/** Container queries, because the width of the sidebar varies. */
 const HIDE = {
   md: '@max-[712px]:hidden',
   lg: '@max-[968px]:hidden',
   xl: '@max-[1216px]:hidden',
   '2xl': '@max-[1400px]:hidden',
 } as const;
-/** The first and the last cell keep the distance of the heading above: that of the page, or of the panel around. */
+/** Aligns the first and last cells with the heading of the page or panel. */
 const START = 'pl-[var(--edge,1.5rem)]';
 const END = 'pr-[var(--edge,1.5rem)]';
-/** What a column without a width keeps at least, so that names can be read. */
+/** The minimum width of a flexible column, so that names stay readable. */
 const FREE_PX = 180;
 const ROW_PX = 32;
 const NOTE_PX = 24;
@@ -81,8 +81,8 @@ function sortRows<T>(rows: readonly T[], columns: readonly Column<T>[], sort: st
 }
 
 /**
- * A dense table that can be used by the keyboard alone. Rows do not jump while the pointer or the focus is on
- * them; beyond 150 rows only those in view are in the document.
+ * Shows a dense, keyboard-accessible table. Rows keep their order while the pointer is over the table. Above 150 rows,
+ * it renders only the visible ones.
  */
 export function DataTable<T>(props: DataTableProps<T>) {
   const { label, columns, rows, rowKey, card, selection, initialSort = '' } = props;
@@ -124,7 +124,7 @@ interface GridProps<T> extends DataTableProps<T> {
   readonly onSort: (sort: string) => void;
 }
 
-/** The row after or before one, past the notes between them. */
+/** Returns the next or previous data row, skipping note rows. */
 function rowBeside(row: Element, step: number): HTMLElement | undefined {
   const following = (element: Element) =>
     step > 0 ? element.nextElementSibling : element.previousElementSibling;
@@ -139,7 +139,7 @@ function rowBeside(row: Element, step: number): HTMLElement | undefined {
 function NoteRow({ span, children }: { readonly span: number; readonly children: ReactNode }) {
   return (
     <tr className="h-6 border-b border-line/60 align-top">
-      {/* A long note is cut: it must not make the table wider. */}
+      {/* A long note is truncated, so that it cannot widen the table. */}
       <td colSpan={span} className={clsx('max-w-0 pb-1.5 text-xs', START, END)}>
         {children}
       </td>
@@ -147,7 +147,7 @@ function NoteRow({ span, children }: { readonly span: number; readonly children:
   );
 }
 
-/** What the boxes for selecting share: a component in each row would be drawn again whenever any row changes. */
+/** Shared props instead of a component, which would rerender in every row whenever any row changes. */
 const SELECT_BOX = { type: 'checkbox', className: 'size-4 align-middle accent-accent' } as const;
 
 function Grid<T>(props: GridProps<T>) {
@@ -269,13 +269,13 @@ function Grid<T>(props: GridProps<T>) {
                     'group h-8 hover:bg-raised/70 focus-visible:outline-offset-[-2px] comfortable:h-10',
                     line === null && 'border-b border-line/60 last:border-b-0',
                     isDim?.(row) === true && 'text-muted',
-                    // The bar for what is selected stands over the last rows.
+                    // The selection toolbar covers the last rows.
                     selection !== undefined && 'scroll-mb-14',
                   )}
                 >
                   {selection === undefined ? null : (
                     <td className={clsx('w-8 py-0', START)}>
-                      {/* A row is selected by Space: its box is for the pointer, and no stop of the Tab key. */}
+                      {/* Space selects the row, so its checkbox is not a tab stop. */}
                       <input
                         {...SELECT_BOX}
                         tabIndex={-1}
@@ -308,7 +308,7 @@ function Grid<T>(props: GridProps<T>) {
 interface CellsProps<T> {
   readonly row: T;
   readonly columns: readonly Column<T>[];
-  /** Whether nothing stands before them. */
+  /** Whether no checkbox cell precedes them. */
   readonly isFirst: boolean;
 }
 
@@ -330,7 +330,7 @@ function CellsOf<T>({ row, columns, isFirst }: CellsProps<T>): ReactNode {
   ));
 }
 
-/** Lists change many times a second: a row that is the same object as before is not drawn again. */
+/** Memoized by row identity, because lists change many times a second. */
 const Cells = memo(CellsOf) as typeof CellsOf;
 
 interface HeaderCellProps<T> {
@@ -377,7 +377,7 @@ function HeaderCell<T>({ column, sort, onSort }: HeaderCellProps<T>) {
   );
 }
 
-/** The bar above a table: filter left, count, actions right. */
+/** Shows the bar above a table: the filter, the count and the actions. */
 export function Toolbar({ children }: { readonly children: ReactNode }) {
   return <div className="flex flex-wrap items-center gap-2 px-4 pb-3 sm:px-6">{children}</div>;
 }

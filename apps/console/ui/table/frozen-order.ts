@@ -4,20 +4,20 @@ import { useState } from 'react';
 
 interface FrozenOrder<T> {
   readonly ordered: readonly T[];
-  /** Whether the order on screen is no longer the sorted one. */
+  /** Whether the displayed order differs from the sorted order. */
   readonly isStale: boolean;
   readonly refresh: () => void;
 }
 
 interface FreezeOptions {
   readonly isFrozen: boolean;
-  /** What the person chose to sort by; a new choice always takes effect. */
+  /** The user's sort key. Changing it always reorders the rows. */
   readonly scope: string;
 }
 
 /**
- * Keeps rows where they are while someone points at them: known rows keep their order, new ones come last, gone ones
- * leave.
+ * Keeps the row order stable while frozen. Existing rows keep their order, new rows are appended, and removed rows
+ * disappear.
  */
 export function useFrozenOrder<T>(
   wanted: readonly T[],

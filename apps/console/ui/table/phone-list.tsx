@@ -15,10 +15,10 @@ interface PhoneListProps<T> {
   readonly selection?: Selection<T> | undefined;
 }
 
-/** Cards that are drawn at once. */
+/** The number of cards rendered per batch. */
 const CARDS = 60;
 
-/** How many cards are drawn: more of them as the end comes near. */
+/** Infinite scrolling: returns the number of cards to render, which grows as the end approaches. */
 function useGrowing(total: number): {
   readonly count: number;
   readonly end: RefObject<HTMLLIElement | null>;
@@ -40,7 +40,7 @@ function useGrowing(total: number): {
   return { count, end };
 }
 
-/** Rows as cards. Boxes would take room that a phone has not, so they come when somebody wants to select. */
+/** Shows rows as cards. To save space, checkboxes appear only in selection mode. */
 export function PhoneList<T>({ label, rows, rowKey, card, selection }: PhoneListProps<T>) {
   const [isWanted, setWanted] = useState(false);
   const { count, end } = useGrowing(rows.length);
@@ -61,7 +61,7 @@ export function PhoneList<T>({ label, rows, rowKey, card, selection }: PhoneList
           return (
             <li key={key} className="flex gap-1 px-4 py-2.5">
               {shown === undefined ? null : (
-                // The label makes the box as large as a finger.
+                // The label enlarges the touch target.
                 <label className="-my-2.5 -ml-4 flex w-11 shrink-0 justify-center pt-3.5">
                   <input
                     type="checkbox"

@@ -8,7 +8,7 @@ const OVERSCAN_PX = 600;
 interface RowWindow {
   readonly from: number;
   readonly to: number;
-  /** Height of the rows that are left out above and below, in pixels. */
+  /** The height of the omitted rows above and below, in pixels. */
   readonly before: number;
   readonly after: number;
 }
@@ -30,7 +30,7 @@ function windowOf(heights: readonly number[], top: number, bottom: number): RowW
   return { from, to, before, after: total - end };
 }
 
-/** Which rows of a long table are in view of its scrolling ancestor. Short tables are whole. */
+/** Returns the visible range of rows of a long table (virtualization). Short tables render all rows. */
 export function useRowWindow(table: RefObject<HTMLElement | null>, heights: readonly number[]): RowWindow {
   const [scroll, setScroll] = useState({ top: 0, height: 1_000 });
   const isLong = heights.length > WHOLE_UP_TO;

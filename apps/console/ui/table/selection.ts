@@ -6,7 +6,7 @@ export interface Selection<T> {
   readonly labelOfAll: string;
 }
 
-/** Adds a row to the selection, or takes it out. */
+/** Toggles a row in the selection. */
 export function toggled(selected: ReadonlySet<string>, key: string): ReadonlySet<string> {
   const next = new Set(selected);
   if (!next.delete(key)) {
@@ -15,7 +15,7 @@ export function toggled(selected: ReadonlySet<string>, key: string): ReadonlySet
   return next;
 }
 
-/** Adds all rows from one to another, in the order in which they are shown. */
+/** Adds a range of rows, in display order. */
 export function extended(
   selected: ReadonlySet<string>,
   keys: readonly string[],
