@@ -61,7 +61,7 @@ test('the one-time link creates the administrator and signs in', async () => {
   await other?.close();
 });
 
-test('signing out and in again; a wrong password is refused in place', async () => {
+test('rejects a wrong password, then signs in again', async () => {
   await context.clearCookies();
   await page.goto(`${consoleUrl('h1')}/login`);
   await page.getByLabel('Username').fill('admin');
@@ -73,14 +73,14 @@ test('signing out and in again; a wrong password is refused in place', async () 
   await expect(page.getByRole('navigation', { name: 'Main navigation' })).toBeVisible();
 });
 
-test('the nodes of the cluster are listed', async () => {
+test('lists the nodes of the cluster', async () => {
   await open('/nodes');
   for (const host of ['h1', 'h2', 'h3']) {
     await expect(page.getByRole('link', { name: host, exact: true })).toBeVisible();
   }
 });
 
-test('a service is deployed from an image, and its tasks come alive', async () => {
+test('deploys a service from an image, and its task becomes healthy', async () => {
   await open('/deploy');
   await page.getByLabel('Image', { exact: true }).fill(IMAGE);
   await page.getByLabel('Name', { exact: true }).fill('hello');
@@ -93,32 +93,32 @@ test('a service is deployed from an image, and its tasks come alive', async () =
   );
 });
 
-test('its logs are live', async () => {
+test('streams the logs of the service', async () => {
   await open('/service?name=hello&tab=logs');
   await expect(page.getByText(/tick from/).first()).toBeVisible({ timeout: 20_000 });
 });
 
-test('a change made elsewhere shows at once, without a reload', async () => {
+test('shows a change from another client without a reload', async () => {
   await open('/services');
   await expect(page.getByRole('link', { name: 'hello', exact: true })).toBeVisible();
   await docker('h3', 'service', 'scale', '--detach', 'hello=3');
   await expect(page.getByText('3/3').first()).toBeVisible({ timeout: 20_000 });
 });
 
-test('a task that cannot run says why where it is listed', async () => {
+test('explains an unschedulable task', async () => {
   await createService('stuck', '--constraint', 'node.labels.zone==nowhere', IMAGE, 'sleep', '1000');
   await open('/service?name=stuck');
   await expect(page.getByText(/No node satisfies|constraint/i).first()).toBeVisible({ timeout: 15_000 });
 });
 
-test.describe('what people come for', () => {
+test.describe('common user workflows', () => {
   testJobs(() => page);
 });
 
 /** The row below a service in the list, which explains why it is unhealthy. */
 const causeOf = (name: string) => rowOf(page, name).locator('xpath=following-sibling::tr[1]');
 
-test.describe('services that do not do well', () => {
+test.describe('unhealthy services', () => {
   const PORTS = [8101, 8102, 8103, 8104, 8105];
 
   test.beforeAll(async () => {
@@ -143,7 +143,7 @@ test.describe('services that do not do well', () => {
     await docker('h1', 'service', 'rm', 'comes_and_goes', 'lacks_program', 'lacks_image', 'many_ports');
   });
 
-  test('a program that ends with 0 again and again is a crash loop, and stays one', async () => {
+  test('repeated exits with code 0 are shown steadily as a crash loop', async () => {
     await open('/services');
     const row = rowOf(page, 'comes_and_goes');
     await expect(row).toContainText('Crash loop 0/1', { timeout: 30_000 });
@@ -161,7 +161,7 @@ test.describe('services that do not do well', () => {
     await expect(page.getByRole('figure').first()).toContainText('ERROR: cannot go on');
   });
 
-  test('a missing program and a missing image are named in a sentence', async () => {
+  test('explains a missing executable and a missing image', async () => {
     await open('/services');
     await expect(causeOf('lacks_program')).toContainText(
       'Executable nosuchprogram was not found in the image.',
@@ -171,7 +171,7 @@ test.describe('services that do not do well', () => {
     );
   });
 
-  test('the levels of lines are told, and can be hidden', async () => {
+  test('detects log levels and filters by them', async () => {
     await open('/service?name=comes_and_goes&tab=logs');
     const log = page.getByRole('log');
     await expect(log).toContainText('cannot go on');
@@ -181,7 +181,7 @@ test.describe('services that do not do well', () => {
     await expect(log).toContainText('cannot go on');
   });
 
-  test('the name of a service with many ports can be read, and every typed letter counts', async () => {
+  test('the name of a service with many ports is not truncated, and fields keep every keystroke', async () => {
     await open('/services');
     const name = page.getByRole('link', { name: 'many_ports', exact: true });
     await expect(name).toBeVisible();
@@ -215,7 +215,7 @@ const SCREENS = testSize({
   soak: allScreens.SCREENS,
 });
 
-test('axe finds nothing on the screens of a real cluster', async () => {
+test('axe reports no violations on the screens of a real cluster', async () => {
   test.setTimeout(480_000);
   const tasks = await docker(
     'h1',
@@ -261,7 +261,7 @@ test('axe finds nothing on the screens of a real cluster', async () => {
   expect(found).toEqual([]);
 });
 
-test('French is spoken where it is asked for', async ({ browser }) => {
+test('uses French for a French browser', async ({ browser }) => {
   const other = await browser.newContext({
     ignoreHTTPSErrors: true,
     locale: 'fr-FR',
@@ -273,7 +273,7 @@ test('French is spoken where it is asked for', async ({ browser }) => {
   await other.close();
 });
 
-test('a shell on another node goes on over other pages, and over the death of its manager', async () => {
+test('a shell on another node survives navigation and a manager restart', async () => {
   const { name = '' } = (await tasksOf('hello')).find(({ host }) => host !== 'h1') ?? {};
   await open('/');
   const person = new Person(page);
@@ -302,7 +302,7 @@ test('a shell on another node goes on over other pages, and over the death of it
   await expect(dock).toBeHidden();
 });
 
-test('when its manager dies, the page says so and another one continues', async () => {
+test('after a manager failure, the page links to another manager, which takes over', async () => {
   await open('/services');
   await expect(page.getByRole('link', { name: 'hello', exact: true })).toBeVisible();
   await lab.crash('h1');

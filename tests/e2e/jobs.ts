@@ -41,7 +41,7 @@ export function testJobs(pageOf: () => Page): void {
     await docker('h1', 'service', 'rm', 'broken', 'vault', 'web');
   });
 
-  test('a webhook is set, and a test message arrives there', async () => {
+  test('add a webhook and receive a test message', async () => {
     await page.goto(`${consoleUrl('h1')}/settings/notifications`);
     await page.getByRole('button', { name: 'Add channel' }).click();
     const dialog = page.getByRole('dialog');
@@ -54,7 +54,7 @@ export function testJobs(pageOf: () => Page): void {
     expect(inbox.messages.map((message) => message.test)).toContain(true);
   });
 
-  test('add a node: its command is copied, and it is seen to arrive', async () => {
+  test('add a node: copy the join command and see the node join', async () => {
     const person = await atHome();
     await person.click(page.getByRole('link', { name: 'Add node' }));
     const copy = page.getByRole('button', { name: 'Run as root on the new host' });
@@ -72,7 +72,7 @@ export function testJobs(pageOf: () => Page): void {
     await expect(arrived).toContainText('Ready', SOON);
   });
 
-  test('deploy a service from an image, and watch it come up', async () => {
+  test('deploy a service from an image and watch it start', async () => {
     const person = await atHome();
     await person.click(page.getByRole('link', { name: 'Deploy service' }));
     await person.type(page.getByLabel('Image', { exact: true }), `${WEB}:latest`);
@@ -97,7 +97,7 @@ export function testJobs(pageOf: () => Page): void {
     await expect(page.getByText('Healthy').first()).toBeVisible(SOON);
   });
 
-  test('see why a task fails: at home, and all of it one click away', async () => {
+  test('see why a task fails on the overview, with details one click away', async () => {
     const person = await atHome();
     const name = page.getByRole('link', { name: 'broken', exact: true });
     const problem = page.getByRole('listitem').filter({ has: name }).first();
@@ -179,7 +179,7 @@ export function testJobs(pageOf: () => Page): void {
     }
   });
 
-  test('what is down has been told to the webhook meanwhile', async () => {
+  test('the webhook has received an alert for the failing service', async () => {
     await expect.poll(() => inbox.troubles, { timeout: 80_000 }).toContain('broken');
   });
 }

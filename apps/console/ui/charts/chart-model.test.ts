@@ -16,7 +16,7 @@ import {
 const line: ChartLine = { key: 'cpusUsed', label: 'CPU', avg: [1, null, 3], max: [2, null, 8] };
 const mark = (atMs: number): ChartMark => ({ atMs, glyph: '▲', tone: 'go', text: String(atMs) });
 
-test('a scale ends at a number that people read', () => {
+test('rounds the axis maximum up to a round number', () => {
   expect([0, 0.07, 1, 3, 4.1, 7].map((highest) => topOf(highest, 'cpus'))).toEqual([1, 0.1, 1, 4, 5, 10]);
   expect([300, 512, 513, 1_500].map((highest) => topOf(highest * 2 ** 20, 'bytes') / 2 ** 20)).toEqual([
     512, 512, 1_024, 2_048,
@@ -24,12 +24,12 @@ test('a scale ends at a number that people read', () => {
   expect([0.2, 1, 3].map((highest) => topOf(highest, 'bytesPerSecond'))).toEqual([2, 2, 4]);
 });
 
-test('the highest of lines with gaps, and of none', () => {
+test('finds the maximum of lines with gaps, and 0 without values', () => {
   expect(highestOf([[1, null, 3], [2]])).toBe(3);
   expect(highestOf([[null], []])).toBe(0);
 });
 
-test('a bound far above the lines has no place in the picture', () => {
+test('hides a bound far above the lines', () => {
   const near = { label: 'reserved', value: 32 };
   expect(shownBounds({ lines: [line], bounds: [near, { label: 'limit', value: 33 }] })).toEqual([near]);
 });
@@ -39,12 +39,12 @@ test('the summary has the average, and the peak with its time', () => {
   expect(summaryOf({ avg: [null], max: [null] }, { fromMs: 0, stepMs: 1 })).toBeUndefined();
 });
 
-test('a step between two gaps needs a point', () => {
+test('finds isolated values between gaps', () => {
   expect(lonelySteps([1, null, 2, 3, null, 4])).toEqual([0, 5]);
   expect(lonelySteps([1, 2, null])).toEqual([]);
 });
 
-test('marks that are close stand together, and those outside are left out', () => {
+test('groups nearby marks and omits marks outside the range', () => {
   const placed = placeMarks([mark(52), mark(50), mark(90), mark(-1)], { fromMs: 0, untilMs: 100 }, 0.05);
   expect(placed.map(({ place, marks }) => [place, marks.map(({ atMs }) => atMs)])).toEqual([
     [0.5, [50, 52]],
@@ -52,7 +52,7 @@ test('marks that are close stand together, and those outside are left out', () =
   ]);
 });
 
-test('of many marks at one place the last are told', () => {
+test('lists only the latest marks of a large group', () => {
   const marks = [1, 2, 3, 4, 5, 6, 7].map(mark);
   expect(textOf(marks, (atMs) => `0:0${String(atMs)}`)).toBe(
     '+2 · 0:03 3 · 0:04 4 · 0:05 5 · 0:06 6 · 0:07 7',
@@ -60,7 +60,7 @@ test('of many marks at one place the last are told', () => {
   expect(textOf(marks.slice(0, 1), String)).toBe('1 1');
 });
 
-test('gaps are empty cells', () => {
+test('exports gaps as empty CSV cells', () => {
   expect(toCsv({ fromMs: 0, stepMs: 1_000, unit: 'cpus', lines: [line], bounds: [] })).toBe(
     [
       '"time","cpusUsed.avg","cpusUsed.max"',

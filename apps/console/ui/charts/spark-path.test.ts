@@ -2,16 +2,16 @@ import { expect, test } from 'vitest';
 
 import { sparkPath, sparkTop } from './spark-path.ts';
 
-test('a small line ends at gaps, and goes on after them', () => {
+test('breaks the line at gaps', () => {
   expect(sparkPath([0, 1, null, 2, null], 2)).toBe('M0 1.00h0L1 0.50M3 0.00h0');
 });
 
-test('what never was more than nothing lies on the floor', () => {
+test('draws zero values on the baseline', () => {
   expect(sparkPath([0, 0], 0)).toBe('M0 1.00h0L1 1.00');
   expect(sparkPath([null], 0)).toBe('');
 });
 
-test('a part of a whole is measured by it, and what is steady stands in the middle of its room', () => {
+test('scales to the given maximum, or leaves headroom above the values', () => {
   const heightOf = (values: readonly (number | null)[], whole?: number) =>
     sparkPath(values, sparkTop(values, whole)).match(/[\d.]+(?=h0)/)?.[0];
   expect([heightOf([1], 8), heightOf([4], 8)]).toEqual(['0.88', '0.50']);

@@ -6,7 +6,7 @@ const NOW_MS = Date.UTC(2026, 6, 1, 0, 30, 15);
 // Use a zone other than UTC, so that local time differs.
 process.env['TZ'] = 'Asia/Kathmandu';
 
-test('a time goes into a field and comes back, in UTC and where the browser is', () => {
+test('round-trips a time through a field in UTC and in local time', () => {
   expect(wallTime(NOW_MS, true)).toBe('2026-07-01T00:30:15.000');
   for (const isUtc of [true, false]) {
     expect(fromWallTime(wallTime(NOW_MS, isUtc).slice(0, 19), isUtc)).toBe(NOW_MS);
@@ -16,7 +16,7 @@ test('a time goes into a field and comes back, in UTC and where the browser is',
   expect(fromWallTime('', true)).toBeNaN();
 });
 
-test('an hour of another day has its day, and of another year its year', () => {
+test('includes the day for another day, and the year for another year', () => {
   const day = { month: 'short', day: 'numeric' };
   expect(dayParts(NOW_MS - 20 * 60_000, NOW_MS, true)).toEqual({});
   // Less than an hour ago, but on the previous day.

@@ -24,7 +24,7 @@ test.each([
   // The complete name replaces a partial one.
   ['node:wor', 'node', 'worker-2', 'node:worker-2'],
   ['node:worker-1', 'node', 'worker-2', 'node:worker-1,worker-2'],
-])('%j, and a click on %s:%s: %j', (text, key, value, next) => {
+])('in %j, toggling %s:%s gives %j', (text, key, value, next) => {
   expect(toggleValue(text, { key, value }, isName)).toBe(next);
 });
 
@@ -40,12 +40,12 @@ const told = (text: string, all = rows) =>
     [`${key}:${value}`, count, choice].filter((part) => part !== undefined).join(' '),
   );
 
-test('chips count rows; what nothing has, and what all have, is not offered', () => {
+test('counts rows, and omits values that no row or every row has', () => {
   expect(told('')).toEqual(['state:healthy 1', 'state:attention 2', 'stack:Shop 2']);
   expect(told('', [])).toEqual([]);
 });
 
-test('chips tell what was typed, and stay while it is said though nothing is left of it', () => {
+test('reflects the filter text, and keeps a selected chip with a count of 0', () => {
   expect(told('state:ATTENTION,progressing -stack:shop web')).toEqual([
     'state:healthy 1',
     'state:progressing 0 only',
@@ -56,7 +56,7 @@ test('chips tell what was typed, and stay while it is said though nothing is lef
   expect(told('node:worker-1 attention')).toEqual(told(''));
 });
 
-test('of many names those with the most rows are offered, and those that are chosen', () => {
+test('offers the most frequent values and the selected ones', () => {
   const many = Array.from({ length: 12 }, (_, index) =>
     Array.from({ length: index + 1 }, (): Facts => ({ node: `n${String(index)}` })),
   ).flat();
@@ -65,7 +65,7 @@ test('of many names those with the most rows are offered, and those that are cho
   expect(told('node:n2', many)).toEqual(['node:n2 3 only', ...names]);
 });
 
-test('chips are the same until something about them changes', () => {
+test('compares chips by value', () => {
   expect(areSameChips(chips('web'), chips('web'))).toBe(true);
   expect(areSameChips(chips('web'), chips('api'))).toBe(false);
   expect(areSameChips(chips(''), chips('', rows.slice(1)))).toBe(false);

@@ -39,7 +39,7 @@ test.each([
   expect(matchesFilter(parseFilter(text), facts)).toBe(isMatch);
 });
 
-test('a whole name means nothing but itself, and a part of one all that have it', () => {
+test('a complete value matches exactly, and a partial one as a substring', () => {
   const names = countFacts([{ node: 'worker-1' }, { node: 'worker-10' }], ['node']);
   const matches = (text: string, node: string) => matchesFilter(parseFilter(text), { node }, names);
   expect(matches('node:worker-1', 'worker-1')).toBe(true);
@@ -59,6 +59,6 @@ test.each([
   expect(parseFilter(text)[0]?.values).toEqual(values);
 });
 
-test('any text is a filter', () => {
+test('parses any text', () => {
   expect(parseFilter('-- :: "" -"a b" k:')).toBeInstanceOf(Array);
 });

@@ -12,7 +12,7 @@ test.each([
   expect(fuzzyBest(query, NAMES, { textOf: (name) => name, limit: 3 })).toEqual(found);
 });
 
-test('nothing typed keeps everything in order', () => {
+test('an empty query keeps all items in order', () => {
   expect(fuzzyBest('', NAMES, { textOf: (name) => name, limit: 9 })).toEqual(NAMES);
   expect(fuzzyScore('', 'x')).toBe(0);
 });

@@ -25,11 +25,11 @@ test.each([
   ['state:', ['state:healthy', 'state:Ready', 'state:warning']],
   ['label.tier=', ['label.tier=web']],
   ['nothing:', []],
-])('%j goes on as %j', (text, next) => {
+])('completes %j as %j', (text, next) => {
   expect(nextOf(text)).toEqual(next);
 });
 
-test('names that begin with what was typed come first, and eight are enough', () => {
+test('lists prefix matches first, and at most eight values', () => {
   const many = Array.from({ length: 12 }, (_, index): Facts => ({ node: `n${String(index)}` }));
   expect(nextOf('node:', many)).toHaveLength(8);
   expect(nextOf('node:1', [...many, { node: '1st' }])).toEqual([
@@ -40,6 +40,6 @@ test('names that begin with what was typed come first, and eight are enough', ()
   ]);
 });
 
-test('without rows there is nothing to suggest', () => {
+test('suggests nothing without rows', () => {
   expect(suggest('st', [])).toEqual([]);
 });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { inTurn } from './in-turn.ts';
 
-test('the own handler of a control runs first, and may keep the added one from running', () => {
+test('runs the original handler first, and skips the added one if the default is prevented', () => {
   const ran: string[] = [];
   const event = { defaultPrevented: false };
   const added = () => ran.push('added');

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { TipTurns } from './tip-turns.ts';
 
-test('the first tip takes a rest of the pointer, the next one a short one, and one after a while takes it again', () => {
+test('uses the short delay while a tooltip is open and just after it closes', () => {
   const turns = new TipTurns();
   const close = () => undefined;
   expect(turns.delayMs(0)).toBe(350);
@@ -13,7 +13,7 @@ test('the first tip takes a rest of the pointer, the next one a short one, and o
   expect(turns.delayMs(1_200)).toBe(350);
 });
 
-test('a tip that begins closes the one before, whose end then changes nothing', () => {
+test('opening a tooltip closes the previous one, whose end is then ignored', () => {
   const turns = new TipTurns();
   const closed: string[] = [];
   const first = () => {

@@ -4,7 +4,7 @@ import { extended, toggled } from './selection.ts';
 
 const keys = ['a', 'b', 'c', 'd'];
 
-test('a row is selected, and selected no more', () => {
+test('toggles a row', () => {
   const one = toggled(new Set(), 'a');
   expect([...one]).toEqual(['a']);
   expect([...toggled(one, 'a')]).toEqual([]);
@@ -15,6 +15,6 @@ test.each([
   ['up', 'c', 'a', ['a', 'b', 'c']],
   ['from nowhere', undefined, 'c', ['c']],
   ['from a row that is gone', 'x', 'c', []],
-])('a selection is extended %s', (_how, from, to, wanted) => {
+])('extends a selection %s', (_how, from, to, wanted) => {
   expect([...extended(new Set(), keys, { from, to })].sort()).toEqual(wanted);
 });
