@@ -6,8 +6,8 @@ import { expect, test, type BrowserContext, type Page } from '@playwright/test';
 
 import { testSize } from '@skep/kernel/testing';
 
-import { testJobs } from './jobs.ts';
-import { Person } from './person.ts';
+import { testWorkflows } from './jobs.ts';
+import { CountingUser } from './person.ts';
 import {
   IMAGE,
   PASSWORD,
@@ -112,7 +112,7 @@ test('explains an unschedulable task', async () => {
 });
 
 test.describe('common user workflows', () => {
-  testJobs(() => page);
+  testWorkflows(() => page);
 });
 
 /** The row below a service in the list, which explains why it is unhealthy. */
@@ -122,11 +122,11 @@ test.describe('unhealthy services', () => {
   const PORTS = [8101, 8102, 8103, 8104, 8105];
 
   test.beforeAll(async () => {
-    const says = 'echo INFO: begins; echo WARNING: nearly full; echo ERROR: cannot go on; exit 0';
+    const script = 'echo INFO: begins; echo WARNING: nearly full; echo ERROR: cannot go on; exit 0';
     // A task's log is removed with it. At the default limit, that is five seconds after it has ended.
     await docker('h1', 'swarm', 'update', '--task-history-limit', '50');
     await Promise.all([
-      createService('comes_and_goes', '--restart-delay', '1s', IMAGE, 'sh', '-c', says),
+      createService('comes_and_goes', '--restart-delay', '1s', IMAGE, 'sh', '-c', script),
       createService('lacks_program', '--restart-delay', '1s', IMAGE, 'nosuchprogram'),
       createService('lacks_image', '--restart-delay', '1s', '10.88.0.250:5000/skep/nosuch:7'),
       createService(
@@ -151,7 +151,7 @@ test.describe('unhealthy services', () => {
       /Exited \d+ times since .*, most recently with code 0\./,
     );
     const seen = new Set<boolean>();
-    for (let look = 0; look < 30; look += 1) {
+    for (let sample = 0; sample < 30; sample += 1) {
       seen.add((await row.textContent())?.includes('Crash loop 0/1') === true);
       await page.waitForTimeout(150);
     }
@@ -186,8 +186,10 @@ test.describe('unhealthy services', () => {
     const name = page.getByRole('link', { name: 'many_ports', exact: true });
     await expect(name).toBeVisible();
     const cell = page.locator('td', { has: name });
-    const [text, room] = [await name.boundingBox(), await cell.boundingBox()];
-    expect((room?.x ?? 0) + (room?.width ?? 0)).toBeGreaterThanOrEqual((text?.x ?? 0) + (text?.width ?? 1e9));
+    const [text, cellBox] = [await name.boundingBox(), await cell.boundingBox()];
+    expect((cellBox?.x ?? 0) + (cellBox?.width ?? 0)).toBeGreaterThanOrEqual(
+      (text?.x ?? 0) + (text?.width ?? 1e9),
+    );
     await typeInto(page.getByRole('searchbox'), 'many_ports');
     await expect(page.locator('tr[data-row]')).toHaveCount(1);
     await open('/deploy');
@@ -276,17 +278,17 @@ test('uses French for a French browser', async ({ browser }) => {
 test('a shell on another node survives navigation and a manager restart', async () => {
   const { name = '' } = (await tasksOf('hello')).find(({ host }) => host !== 'h1') ?? {};
   await open('/');
-  const person = new Person(page);
-  await person.goTo('Services');
-  await person.click(page.getByRole('link', { name: 'hello', exact: true }));
-  await person.click(page.getByRole('button', { name: `Shell in ${name}`, exact: true }));
-  expect(person.effort).toEqual({ clicks: 3, fields: 0 });
+  const user = new CountingUser(page);
+  await user.goTo('Services');
+  await user.click(page.getByRole('link', { name: 'hello', exact: true }));
+  await user.click(page.getByRole('button', { name: `Shell in ${name}`, exact: true }));
+  expect(user.effort).toEqual({ clicks: 3, fields: 0 });
   const dock = page.getByRole('region', { name: 'Dock' });
   const screen = dock.locator('.xterm-rows');
   await expect(dock.getByRole('status').filter({ hasText: /^Connected on h[234]$/ })).toBeVisible();
   await page.keyboard.type('x=kept; echo $x-$x\n');
   await expect(screen).toContainText('kept-kept');
-  await person.goTo('Nodes');
+  await user.goTo('Nodes');
   await expect(screen).toContainText('kept-kept');
 
   await lab.host('h1').killManager();

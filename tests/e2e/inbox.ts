@@ -2,15 +2,15 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-interface Told {
+interface WebhookPayload {
   readonly status: string;
   readonly test: boolean;
   readonly objects: readonly { readonly name: string }[];
 }
 
 /** A webhook receiver in the lab's client network, which the managers can reach. */
-export class Inbox {
-  readonly messages: Told[] = [];
+export class WebhookReceiver {
+  readonly messages: WebhookPayload[] = [];
   readonly #server: Server;
   readonly #address: string;
 
@@ -20,17 +20,17 @@ export class Inbox {
       const chunks: Buffer[] = [];
       request.on('data', (chunk: Buffer) => chunks.push(chunk));
       request.on('end', () => {
-        this.messages.push(JSON.parse(Buffer.concat(chunks).toString()) as Told);
+        this.messages.push(JSON.parse(Buffer.concat(chunks).toString()) as WebhookPayload);
         response.end();
       });
     });
   }
 
-  static async open(address: string): Promise<Inbox> {
-    const inbox = new Inbox(address);
-    inbox.#server.listen(0, address);
-    await once(inbox.#server, 'listening');
-    return inbox;
+  static async open(address: string): Promise<WebhookReceiver> {
+    const receiver = new WebhookReceiver(address);
+    receiver.#server.listen(0, address);
+    await once(receiver.#server, 'listening');
+    return receiver;
   }
 
   get url(): string {

@@ -6,7 +6,7 @@ interface Effort {
 }
 
 /** A simulated user who counts clicks and filled fields, to catch workflows that grow longer. */
-export class Person {
+export class CountingUser {
   readonly page: Page;
   #clicks = 0;
   #fields = 0;

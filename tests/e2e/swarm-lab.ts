@@ -17,11 +17,11 @@ export function consoleUrl(host: string): string {
 
 /** Creates a one-time setup link, like the one that the CLI prints on a manager. */
 export async function setupUrl(host: string): Promise<string> {
-  const answer = (await mustCall(lab.host(host).paths.apiSocket, {
+  const response = (await mustCall(lab.host(host).paths.apiSocket, {
     method: 'POST',
     path: '/api/v1/bootstrap/setup-token',
   })) as { token: string };
-  return `${consoleUrl(host)}/setup#token=${answer.token}`;
+  return `${consoleUrl(host)}/setup#token=${response.token}`;
 }
 
 export async function docker(host: string, ...args: readonly string[]): Promise<string> {
@@ -36,16 +36,16 @@ export async function docker(host: string, ...args: readonly string[]): Promise<
 
 /** Creates a service. `rest` holds the Docker options, the image and the command. */
 export function createService(name: string, ...rest: readonly string[]): Promise<string> {
-  const how = ['--detach', '--quiet', '--no-resolve-image', '--name', name];
-  return docker('h1', 'service', 'create', ...how, ...rest);
+  const flags = ['--detach', '--quiet', '--no-resolve-image', '--name', name];
+  return docker('h1', 'service', 'create', ...flags, ...rest);
 }
 
 /** Returns the name and host of each task of a service whose desired state is running. */
 export async function tasksOf(
   service: string,
 ): Promise<readonly { readonly name: string; readonly host: string }[]> {
-  const how = ['--filter', 'desired-state=running', '--format', '{{.Name}} {{.Node}}'];
-  const lines = (await docker('h2', 'service', 'ps', ...how, service)).split('\n');
+  const flags = ['--filter', 'desired-state=running', '--format', '{{.Name}} {{.Node}}'];
+  const lines = (await docker('h2', 'service', 'ps', ...flags, service)).split('\n');
   return lines.map((line) => {
     const [name = '', host = ''] = line.split(' ');
     return { name, host };

@@ -7,7 +7,7 @@ import type { ServiceUsage } from '@skep/contract';
 import type { Allocation } from '../../live/allocation.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { usageBar } from '../../live/usage.ts';
-import { FlowGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
+import { ThroughputGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
 import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
 
@@ -168,14 +168,14 @@ export function ContainerGauges({ use, resources, tasks = 1 }: ContainerGaugesPr
         reserved={times(reservations?.memoryBytes)}
         limit={times(limits?.memoryBytes)}
       />
-      <FlowGauge
+      <ThroughputGauge
         name={t('network')}
         flows={[
           { name: t('received'), bytesPerSecond: use?.receivedBytesPerSecond },
           { name: t('sent'), bytesPerSecond: use?.sentBytesPerSecond },
         ]}
       />
-      <FlowGauge
+      <ThroughputGauge
         name={t('diskTraffic')}
         flows={[
           { name: t('read'), bytesPerSecond: use?.readBytesPerSecond },

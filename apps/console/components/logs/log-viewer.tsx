@@ -15,7 +15,7 @@ import { useLogs } from '../../logs/use-logs.ts';
 import { download } from '../../ui/browser/download.ts';
 import { useIsPhone } from '../../ui/browser/media.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
-import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { FilterBox } from '../../ui/lists/filter-box.tsx';
 import { sendDockRequest } from '../dock/dock-requests.ts';
 import { LogHistogram } from './log-histogram.tsx';
@@ -87,7 +87,7 @@ function Viewer(props: LogViewerProps) {
     [choice, onChoice],
   );
   // A pinned viewer stays mounted on every page, even when hidden, so only the page's viewer handles shortcuts.
-  useKeys(isPinned ? NO_KEYS : { f: () => setFollowing(true), w: () => setWrap(!isWrapped) });
+  useShortcuts(isPinned ? NO_KEYS : { f: () => setFollowing(true), w: () => setWrap(!isWrapped) });
   const save = () => {
     void logs.toText(names).then((text) => {
       download(`${name}_${new Date().toISOString().slice(0, 16).replaceAll(':', '-')}Z.log`, text);

@@ -1,7 +1,7 @@
 import type { ViewState } from '@skep/reasons';
 
 import { nodeName, stackOf, taskName, type NodeRow, type TaskRow } from '../../live/rows.ts';
-import type { Facts } from '../../ui/lists/filter.ts';
+import type { FilterFields } from '../../ui/lists/filter.ts';
 import { stateFilterValues } from '../cluster/state-filter.ts';
 
 /** Returns the filterable fields of a task, for lists and the map. `word` is the translated state. */
@@ -9,7 +9,7 @@ export function taskFilterFields(
   task: TaskRow,
   node: NodeRow | undefined,
   { state, word }: { readonly state: ViewState; readonly word: string },
-): Facts {
+): FilterFields {
   return {
     name: taskName(task, node),
     service: task.serviceName,

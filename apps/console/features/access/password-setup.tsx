@@ -4,7 +4,7 @@ import { useState, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { Choice } from '../../ui/controls/choice.tsx';
+import { SelectField } from '../../ui/controls/choice.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
@@ -32,7 +32,7 @@ export function usePasswordSetup(): PasswordSetup {
     missing: isTyped && typed.length < PASSWORD_LENGTH_MIN ? t('passwordShort') : undefined,
     fields: (
       <>
-        <Choice
+        <SelectField
           label={t('way')}
           hint={t(`wayText.${method}`)}
           value={method}

@@ -2,7 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { Choice } from '../../ui/controls/choice.tsx';
+import { SelectField } from '../../ui/controls/choice.tsx';
 import { USER_ROLES, type UserRole } from './permissions.ts';
 
 interface RoleFieldProps {
@@ -16,7 +16,7 @@ export function RoleField({ value, onChange }: RoleFieldProps) {
   const tokens = useTranslations('tokens');
   const shell = useTranslations('shell');
   return (
-    <Choice
+    <SelectField
       label={t('role')}
       hint={tokens(`roleText.${value}`)}
       value={value}

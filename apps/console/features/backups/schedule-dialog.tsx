@@ -8,7 +8,7 @@ import type { BackupScheduleView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { Choice } from '../../ui/controls/choice.tsx';
+import { SelectField } from '../../ui/controls/choice.tsx';
 import { Checkbox, Field, Select, TextArea, TextField } from '../../ui/controls/field.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -223,7 +223,7 @@ function ContentFields({ form, change }: SectionProps) {
     <Group title={t('include')}>
       <div className="space-y-4">
         <div className="grid gap-4 sm:grid-cols-[220px_1fr]">
-          <Choice
+          <SelectField
             label={t('volumes')}
             value={form.volumes}
             values={VOLUME_CHOICES}

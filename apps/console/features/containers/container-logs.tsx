@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import type { ContainerView } from '@skep/contract';
 
 import { LogViewer } from '../../components/logs/log-viewer.tsx';
-import { PageRest } from '../../ui/layout/page.tsx';
+import { PageFill } from '../../ui/layout/page.tsx';
 
 const EMPTY_SELECTOR = {};
 
@@ -17,7 +17,7 @@ export function ContainerLogs({ container }: { readonly container: ContainerView
   const t = useTranslations('containers');
   const { name, nodeId, startedAtMs } = container;
   return (
-    <PageRest>
+    <PageFill>
       <LogViewer
         // The stream ends when the container exits, so a restart remounts the viewer.
         key={startedAtMs}
@@ -26,6 +26,6 @@ export function ContainerLogs({ container }: { readonly container: ContainerView
         name={name}
         emptyHint={t('silent')}
       />
-    </PageRest>
+    </PageFill>
   );
 }

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import type { ContainerView } from '@skep/contract';
 
-import { PageRest } from '../../ui/layout/page.tsx';
+import { PageFill } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/states.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { TaskShell } from '../task/task-shell.tsx';
@@ -27,8 +27,8 @@ export function ContainerShell({ container }: { readonly container: ContainerVie
     return <Empty title={t('needsRunning')}>{t('needsRunningText')}</Empty>;
   }
   return (
-    <PageRest>
+    <PageFill>
       <TaskShell target={{ container: name, node: nodeId }} name={shellNameOf(container)} blocked={blocked} />
-    </PageRest>
+    </PageFill>
   );
 }

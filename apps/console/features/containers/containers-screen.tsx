@@ -14,7 +14,7 @@ import { routes } from '../../navigation/routes.ts';
 import { Bytes, MutedTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/states.tsx';
-import type { Facts } from '../../ui/lists/filter.ts';
+import type { FilterFields } from '../../ui/lists/filter.ts';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { stateOrder } from '../../ui/status/state-order.ts';
@@ -62,7 +62,7 @@ function Containers({ asked: query }: { readonly asked: PollingResult<ResponseOf
   const shell = useContainerShell();
   const containers = query.data?.items ?? NONE;
   const factsOf = useCallback(
-    (container: ContainerView): Facts => {
+    (container: ContainerView): FilterFields => {
       const state = containerState(container);
       return {
         name: container.name,

@@ -9,7 +9,7 @@ import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
-import { Spoken } from '../../ui/status/spoken.tsx';
+import { LiveRegion } from '../../ui/status/spoken.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 
 /** Panel that shows the progress of a newly created service. */
@@ -37,7 +37,7 @@ export function Rollout({ name, onAnother }: { readonly name: string; readonly o
         </div>
         <SlotBar slots={summary.bar} label={progress} size="large" />
         <p className="figures">{progress}</p>
-        <Spoken text={t('running', { healthy: summary.healthy, desired: summary.desired })} />
+        <LiveRegion text={t('running', { healthy: summary.healthy, desired: summary.desired })} />
         {summary.culprit === undefined ? null : (
           <Banner tone="bad" role="status">
             {cause(summary)}

@@ -3,7 +3,7 @@
 import { useEffect, useLayoutEffect, useRef, type RefObject } from 'react';
 
 import type { DockState } from '../../components/dock/dock-tabs.ts';
-import { focusFirst, lastingPlace } from '../../ui/keyboard/return-focus.ts';
+import { focusFirst, stableFocusTarget } from '../../ui/keyboard/return-focus.ts';
 
 /** Focuses the terminal when the dock opens, and returns the focus to the page when it closes. */
 export function useDockFocus(frame: RefObject<HTMLElement | null>, { isOpen, refused }: DockState): void {
@@ -18,7 +18,7 @@ export function useDockFocus(frame: RefObject<HTMLElement | null>, { isOpen, ref
       }
       // A dialog will be unmounted by the time the focus returns.
       if (from.closest('[role=dialog]') === null) {
-        returnTarget.current = lastingPlace(from);
+        returnTarget.current = stableFocusTarget(from);
       }
     };
     element?.addEventListener('focusin', remember);

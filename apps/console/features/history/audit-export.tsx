@@ -8,7 +8,7 @@ import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { download } from '../../ui/browser/download.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { Moment } from '../../ui/format/quantity.tsx';
+import { DateTime } from '../../ui/format/quantity.tsx';
 import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useAuditFormatter } from './audit-formatter.ts';
@@ -51,7 +51,7 @@ export function AuditExport() {
           <p role="status" className="min-w-0 text-muted">
             {t.rich('exportCut', {
               count: PAGES_MAX * PAGE_SIZE,
-              time: () => <Moment atMs={truncated.rest.reachedMs} />,
+              time: () => <DateTime atMs={truncated.rest.reachedMs} />,
             })}
           </p>
           <Button icon={icon} busy={action.isBusy} onClick={() => void action.run(truncated)}>

@@ -7,7 +7,7 @@ import { describeDetail } from '@skep/reasons';
 import { describeAction } from '@skep/reasons/actions';
 
 import { useReasonTexts } from '../../i18n/provider.tsx';
-import type { Facts } from '../../ui/lists/filter.ts';
+import type { FilterFields } from '../../ui/lists/filter.ts';
 import type { AuditEntry } from './revertible.ts';
 
 /** Formats audit entries in the current locale. */
@@ -15,7 +15,7 @@ export interface AuditFormatter {
   readonly action: (entry: AuditEntry) => string;
   readonly detail: (entry: AuditEntry) => string;
   /** Returns an entry's filterable fields: its codes and their display texts. */
-  readonly facts: (entry: AuditEntry) => Facts;
+  readonly facts: (entry: AuditEntry) => FilterFields;
 }
 
 export function useAuditFormatter(): AuditFormatter {

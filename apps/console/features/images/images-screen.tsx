@@ -13,7 +13,7 @@ import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { Bytes, MutedTime } from '../../ui/format/quantity.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/states.tsx';
-import type { Facts } from '../../ui/lists/filter.ts';
+import type { FilterFields } from '../../ui/lists/filter.ts';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { HostList, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
@@ -69,7 +69,7 @@ export function ImagesScreen() {
   const [removeTarget, setRemoveTarget] = useState<ImageView>();
   const images = query.data?.items ?? NONE;
   const factsOf = useCallback(
-    (image: ImageView): Facts => ({
+    (image: ImageView): FilterFields => ({
       name: [...image.tags, ...image.digests],
       id: image.id,
       node: image.nodes.map(({ node }) => node),

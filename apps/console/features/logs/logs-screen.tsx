@@ -10,7 +10,7 @@ import type { TimeRange } from '../../logs/histogram.ts';
 import { replaceQuery, useQueryState } from '../../ui/browser/query-state.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
-import { Page, PageRest } from '../../ui/layout/page.tsx';
+import { Page, PageFill } from '../../ui/layout/page.tsx';
 import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { SourcePicker } from './source-picker.tsx';
@@ -113,7 +113,7 @@ function Explorer() {
               {t('firstOnly', { count: NAMES_MAX })}
             </p>
           ) : null}
-          <PageRest>
+          <PageFill>
             <LogViewer
               select={select}
               chosen={key}
@@ -127,7 +127,7 @@ function Explorer() {
                 saveChoice(next, between);
               }}
             />
-          </PageRest>
+          </PageFill>
         </Suspense>
       )}
     </>

@@ -11,7 +11,7 @@ import type { NodeRow, TaskRow } from '../../live/rows.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Select } from '../../ui/controls/field.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
-import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { Page } from '../../ui/layout/page.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { FilterBox } from '../../ui/lists/filter-box.tsx';
@@ -72,7 +72,7 @@ function Tiles() {
   const groupings = useMemo(() => groupingsOf(nodes), [nodes]);
   const grouping = groupings.includes(group) ? group : 'role';
   const groups = useMemo(() => groupNodes(nodes, grouping), [nodes, grouping]);
-  useKeys({ v: () => setColour(COLOURS[(COLOURS.indexOf(by) + 1) % COLOURS.length] ?? 'state') });
+  useShortcuts({ v: () => setColour(COLOURS[(COLOURS.indexOf(by) + 1) % COLOURS.length] ?? 'state') });
   const nameOf = (key: string | undefined) =>
     key === undefined
       ? t('without', { label: grouping.replace('label.', '') })

@@ -12,7 +12,7 @@ import { useLive, useRow } from '../../live/live.tsx';
 import { nodeName, taskName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 
 /** Hover delay before a task's usage is fetched. */
@@ -49,7 +49,7 @@ export function TileInteractions({ onFilter, children }: TileInteractionsProps) 
       router.push(href);
     }
   };
-  useKeys({
+  useShortcuts({
     s: () => {
       const task = hovered === undefined ? undefined : store.get('tasks', hovered.task);
       if (task !== undefined) {

@@ -6,7 +6,7 @@ import { INDEXES } from '../../live/live.tsx';
 import { TOPICS, TOPIC_PERMISSIONS, type Op, type Row } from '../../live/protocol.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../live/rows.ts';
 import { LiveStore } from '../../live/store.ts';
-import { countFacts } from '../../ui/lists/chips.ts';
+import { countFieldValues } from '../../ui/lists/chips.ts';
 import { parseFilter } from '../../ui/lists/filter.ts';
 import { LEGEND, SCALES, isSameTile, stepOf, tilesOf, type MapView, type Tile } from './tiles.ts';
 
@@ -107,7 +107,7 @@ test.each([
 });
 
 test('an exact node name in the filter does not match nodes that share its prefix', () => {
-  const names = countFacts([{ node: 'worker-1' }, { node: 'worker-10' }], ['node']);
+  const names = countFieldValues([{ node: 'worker-1' }, { node: 'worker-10' }], ['node']);
   const isDim = (node: string, text: string): boolean | undefined =>
     tilesOf([row('a')], { spec: { name: node }, status: { state: 'ready' } } as unknown as NodeRow, {
       ...VIEW,

@@ -6,7 +6,7 @@ import { useAllTaskUsage } from '../../api/use-usage.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { useCrashLoopClock } from '../../live/task-state.ts';
-import { countFacts } from '../../ui/lists/chips.ts';
+import { countFieldValues } from '../../ui/lists/chips.ts';
 import { parseFilter } from '../../ui/lists/filter.ts';
 import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import type { ColourBy, MapView } from './tiles.ts';
@@ -46,7 +46,7 @@ export function useMapView(by: ColourBy, filter: string): MapView {
     .join(' ');
   const names = useMemo(
     () =>
-      countFacts(
+      countFieldValues(
         nodes.split(' ').map((node) => ({ node })),
         ['node'],
       ),

@@ -26,7 +26,7 @@ const PAGES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Extracts the keys that a source file passes to `useKeys` or to table rows. It relies on the formatter's indentation.
+ * Extracts the keys that a source file passes to `useShortcuts` or to table rows. It relies on the formatter's indentation.
  */
 function keysIn(source: string): readonly string[] {
   const lines = source.split('\n');

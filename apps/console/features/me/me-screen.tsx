@@ -9,12 +9,12 @@ import {
   setPreferences,
   usePreferences,
   type Density,
-  type LocaleChoice,
-  type ThemeChoice,
+  type LocalePreference,
+  type ThemePreference,
   type TimeStyle,
 } from '../../ui/browser/preferences.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { Choice } from '../../ui/controls/choice.tsx';
+import { SelectField } from '../../ui/controls/choice.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
@@ -24,8 +24,8 @@ import { useMe } from '../session/session.tsx';
 import { KEY_GROUPS } from './key-groups.ts';
 import { KeyList } from './key-list.tsx';
 
-const THEMES: readonly ThemeChoice[] = ['system', 'dark', 'light'];
-const LOCALES: readonly LocaleChoice[] = ['system', 'en', 'fr'];
+const THEMES: readonly ThemePreference[] = ['system', 'dark', 'light'];
+const LOCALES: readonly LocalePreference[] = ['system', 'en', 'fr'];
 const DENSITIES: readonly Density[] = ['compact', 'comfortable'];
 const TIMES: readonly TimeStyle[] = ['relative', 'local', 'utc'];
 
@@ -40,7 +40,7 @@ export function MeScreen() {
       <div className="grid items-start gap-4 px-4 sm:px-6 lg:grid-cols-2">
         <Panel title={t('look')}>
           <div className="space-y-4">
-            <Choice
+            <SelectField
               className="max-w-64"
               label={t('theme')}
               value={preferences.theme}
@@ -48,7 +48,7 @@ export function MeScreen() {
               name={(each) => shell(`themes.${each}`)}
               onChange={(theme) => setPreferences({ theme })}
             />
-            <Choice
+            <SelectField
               className="max-w-64"
               label={t('language')}
               value={preferences.locale}
@@ -62,7 +62,7 @@ export function MeScreen() {
                 }
               }}
             />
-            <Choice
+            <SelectField
               className="max-w-64"
               label={t('density')}
               value={preferences.density}
@@ -70,7 +70,7 @@ export function MeScreen() {
               name={(each) => t(`densities.${each}`)}
               onChange={(density) => setPreferences({ density })}
             />
-            <Choice
+            <SelectField
               className="max-w-64"
               label={t('time')}
               value={preferences.time}

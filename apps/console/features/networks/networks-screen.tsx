@@ -13,7 +13,7 @@ import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { MutedTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/states.tsx';
-import type { Facts } from '../../ui/lists/filter.ts';
+import type { FilterFields } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useTextFilter } from '../../ui/lists/use-filtered.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
@@ -29,7 +29,7 @@ interface NetworkItem {
   readonly users: readonly ServiceRow[];
 }
 
-function factsOf({ network, users }: NetworkItem): Facts {
+function factsOf({ network, users }: NetworkItem): FilterFields {
   return {
     name: network.spec.name,
     driver: network.spec.driver ?? 'overlay',

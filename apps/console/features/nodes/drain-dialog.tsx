@@ -10,7 +10,7 @@ import { usePlacements } from '../../api/use-volumes.ts';
 import { useRows, useWaitForRevision } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { AsCommand } from '../../ui/controls/as-command.tsx';
+import { CliEquivalent } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
@@ -101,7 +101,7 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
           </>
         ) : null}
         <InlineProblem error={moveMutation.error ?? drainMutation.error ?? error} />
-        <AsCommand
+        <CliEquivalent
           command={
             canMove
               ? withFlags(`swarm node drain ${ref} --move-volumes`, { to })

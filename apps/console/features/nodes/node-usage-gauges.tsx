@@ -7,7 +7,7 @@ import { CapacityGauge } from '../../components/cluster/usage-gauges.tsx';
 import { clusterAllocation } from '../../live/allocation.ts';
 import { useLive, useTasksOf } from '../../live/live.tsx';
 import type { NodeRow, ServiceRow } from '../../live/rows.ts';
-import { FlowGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
+import { ThroughputGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 
 /** Shows gauges of a node's resource usage and reservations. */
@@ -37,7 +37,7 @@ export function NodeUsageGauges({ node }: { readonly node: NodeRow }) {
         isAsked={usage.isAsked}
       />
       <DiskGauge used={sample?.diskUsedBytes} capacity={sample?.diskBytes} />
-      <FlowGauge
+      <ThroughputGauge
         name={t('network')}
         flows={[
           { name: t('received'), bytesPerSecond: sample?.receivedBytesPerSecond },

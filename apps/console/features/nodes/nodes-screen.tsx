@@ -20,7 +20,7 @@ import { Sparkline } from '../../ui/charts/sparkline.tsx';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { MutedTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
-import type { Facts } from '../../ui/lists/filter.ts';
+import type { FilterFields } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
@@ -188,7 +188,7 @@ function Nodes() {
   const canJoin = useCan('joinToken.read');
   const columns = useColumns(useNodeUsage(), useTrends('nodes', useCan('cluster.read')));
   const factsOf = useCallback(
-    (node: NodeRow): Facts => ({
+    (node: NodeRow): FilterFields => ({
       name: nodeName(node),
       state: stateFilterValues(nodeState(node), label(nodeState(node))),
       role: node.spec.role,

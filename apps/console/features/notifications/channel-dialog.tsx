@@ -7,7 +7,7 @@ import type { NotificationChannelView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { Choice } from '../../ui/controls/choice.tsx';
+import { SelectField } from '../../ui/controls/choice.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import {
@@ -63,7 +63,7 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
         value={form.name}
         onChange={(text) => set({ name: text })}
       />
-      <Choice
+      <SelectField
         label={t('form')}
         value={form.form}
         values={CHANNEL_TYPES}
@@ -75,7 +75,7 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
       ) : (
         <WebhookFields form={form} channel={channel} onChange={setForm} />
       )}
-      <Choice
+      <SelectField
         label={t('least')}
         hint={t(`leastHints.${form.minSeverity}`)}
         value={form.minSeverity}
@@ -83,7 +83,7 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
         name={(each) => t(`leasts.${each}`)}
         onChange={(minSeverity) => set({ minSeverity })}
       />
-      <Choice
+      <SelectField
         label={t('language')}
         value={form.language}
         values={['en', 'fr']}

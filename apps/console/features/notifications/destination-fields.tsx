@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import type { NotificationChannelView } from '@skep/contract';
 
-import { Choice } from '../../ui/controls/choice.tsx';
+import { SelectField } from '../../ui/controls/choice.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
 import { SECURITY_MODES, withSecurity, type ChannelForm } from './channel-form.ts';
 
@@ -71,7 +71,7 @@ export function MailFields(props: DestinationProps) {
         <Field label={t('port')}>
           {(control) => <TextInput {...control} {...bindText(props, 'port')} mono inputMode="numeric" />}
         </Field>
-        <Choice
+        <SelectField
           label={t('security')}
           value={form.security}
           values={SECURITY_MODES}

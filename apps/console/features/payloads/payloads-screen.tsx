@@ -12,7 +12,7 @@ import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { Page, Tabs } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/states.tsx';
-import type { Facts } from '../../ui/lists/filter.ts';
+import type { FilterFields } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useTextFilter } from '../../ui/lists/use-filtered.ts';
 import { DataTable } from '../../ui/table/data-table.tsx';
@@ -40,7 +40,7 @@ const VersionsDialog = lazy(() =>
   import('./versions-dialog.tsx').then((module) => ({ default: module.VersionsDialog })),
 );
 
-function factsOf(line: VersionedPayload): Facts {
+function factsOf(line: VersionedPayload): FilterFields {
   const { name, labels } = line.payload.spec;
   return { name, stack: stackOf(labels), service: allUsers(line).map((service) => service.spec.name) };
 }

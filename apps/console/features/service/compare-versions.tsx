@@ -8,7 +8,7 @@ import type { ServiceRevisionView } from '@skep/contract';
 import { ChangeLine } from '../../components/changes/change-line.tsx';
 import { specChanges } from '../../edit/changes/patch.ts';
 import { splitImage } from '../../live/rows.ts';
-import { Choice } from '../../ui/controls/choice.tsx';
+import { SelectField } from '../../ui/controls/choice.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { revisionNumber } from './revision-number.ts';
 
@@ -41,7 +41,7 @@ export function CompareVersions({ name, revisions, from, to, onClose }: CompareV
     <Dialog open width="wide" onOpenChange={onClose} title={t('compareTitle', { name })}>
       <div className="space-y-4">
         <div className="grid gap-3 sm:grid-cols-2">
-          <Choice
+          <SelectField
             label={t('from')}
             value={pair.from}
             values={values}
@@ -50,7 +50,7 @@ export function CompareVersions({ name, revisions, from, to, onClose }: CompareV
               setPair({ ...pair, from: selected });
             }}
           />
-          <Choice
+          <SelectField
             label={t('to')}
             value={pair.to}
             values={values}

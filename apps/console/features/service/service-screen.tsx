@@ -24,8 +24,8 @@ import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { Button, IconButton, LinkButton } from '../../ui/controls/button.tsx';
-import { useKeys } from '../../ui/keyboard/keyboard.ts';
-import { Page, PageRest, Tabs } from '../../ui/layout/page.tsx';
+import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
+import { Page, PageFill, Tabs } from '../../ui/layout/page.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
@@ -126,7 +126,7 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
   useEffect(() => {
     tabRef.current = tab;
   });
-  useKeys({
+  useShortcuts({
     s: () => openDialog('scale', service),
     '+': () => openDialog('scale', service),
     '-': () => openDialog('scale', service),
@@ -184,9 +184,9 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
           {tab === 'overview' ? <ServiceOverview service={service} summary={summary} /> : null}
           {tab === 'tasks' ? <ServiceTasks service={service} /> : null}
           {tab === 'logs' ? (
-            <PageRest>
+            <PageFill>
               <LogViewer select={{ services: [service.id], previous: true }} name={name} />
-            </PageRest>
+            </PageFill>
           ) : null}
           {tab === 'metrics' ? (
             <div className="px-4 py-4 sm:px-6">

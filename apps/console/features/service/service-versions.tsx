@@ -17,7 +17,7 @@ import { specChanges } from '../../edit/changes/patch.ts';
 import { useConnection, useWaitForRevision } from '../../live/live.tsx';
 import { principalName } from '../../live/principal-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
-import { AsCommand } from '../../ui/controls/as-command.tsx';
+import { CliEquivalent } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
@@ -242,7 +242,7 @@ function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
           </div>
         )}
         <InlineProblem error={plan.error ?? action.error} />
-        <AsCommand
+        <CliEquivalent
           command={`swarm service rollback --revision ${String(revision.revision)} ${service.spec.name}`}
         />
       </div>

@@ -7,7 +7,7 @@ import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { useWaitForRevision } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { AsCommand } from '../../ui/controls/as-command.tsx';
+import { CliEquivalent } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -64,7 +64,7 @@ export function PullDialog({ service, onClose }: PullDialogProps) {
           )}
         </p>
         <InlineProblem error={action.error} />
-        <AsCommand command={`swarm service pull ${name}`} />
+        <CliEquivalent command={`swarm service pull ${name}`} />
       </div>
     </Dialog>
   );

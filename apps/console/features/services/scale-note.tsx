@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import type { ServiceRow } from '../../live/rows.ts';
-import { AsCommand } from '../../ui/controls/as-command.tsx';
+import { CliEquivalent } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -82,7 +82,7 @@ function ScaleConfirmation({ service: { id, spec }, wanted, onAgree, onClose }: 
         </Button>
         <Button onClick={onClose}>{c('cancel')}</Button>
       </div>
-      <AsCommand command={`swarm service scale ${spec.name}=${String(wanted)}`} />
+      <CliEquivalent command={`swarm service scale ${spec.name}=${String(wanted)}`} />
     </>
   );
 }

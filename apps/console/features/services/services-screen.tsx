@@ -19,10 +19,10 @@ import { routes } from '../../navigation/routes.ts';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
-import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/states.tsx';
-import type { Facts } from '../../ui/lists/filter.ts';
+import type { FilterFields } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useFiltered, type Filtered } from '../../ui/lists/use-filtered.ts';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
@@ -154,7 +154,7 @@ function useVisible(): Filtered<SummarisedService> {
   const all = useSummaries();
   const label = useStateLabel();
   const factsOf = useCallback(
-    ({ service, summary }: SummarisedService): Facts => ({
+    ({ service, summary }: SummarisedService): FilterFields => ({
       name: service.spec.name,
       image: service.spec.task.container.image,
       stack: summary.stack,
@@ -189,7 +189,7 @@ function Services() {
   const scaleBlocked = useBlocked('service.operate');
   const list = useVisible();
   const { shown } = list;
-  useKeys({ n: () => router.push(routes.deploy()) });
+  useShortcuts({ n: () => router.push(routes.deploy()) });
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [bulk, setBulk] = useState<{
     readonly verb: BulkAction;

@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { Button } from '../../ui/controls/button.tsx';
-import { Mark } from '../../ui/status/slot-bar.tsx';
+import { Logo } from '../../ui/status/slot-bar.tsx';
 import { ManagerLinks } from './manager-links.tsx';
 import { rememberedManagers } from './managers.ts';
 import { useSession } from './session.tsx';
@@ -15,7 +15,7 @@ export function Unreachable() {
   return (
     <main className="flex min-h-dvh items-center justify-center p-6">
       <div role="alert" className="max-w-md space-y-3">
-        <Mark size={28} />
+        <Logo size={28} />
         <h1 className="text-lg font-semibold">{t('unreachableTitle', { host: window.location.host })}</h1>
         <p className="text-muted">{t('unreachableText')}</p>
         <p>

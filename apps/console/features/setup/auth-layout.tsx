@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
 
-import { Mark } from '../../ui/status/slot-bar.tsx';
+import { Logo } from '../../ui/status/slot-bar.tsx';
 
 /** Layout of the pages before sign-in. */
 export function AuthLayout({ title, children }: { readonly title: string; readonly children: ReactNode }) {
@@ -8,7 +8,7 @@ export function AuthLayout({ title, children }: { readonly title: string; readon
     <main className="flex min-h-dvh items-start justify-center px-4 pt-[14vh] pb-8">
       <div className="w-full max-w-sm">
         <div className="mb-6 flex items-center gap-3">
-          <Mark size={32} />
+          <Logo size={32} />
           <span className="text-lg font-semibold tracking-[-0.01em]">Skep</span>
         </div>
         <h1 tabIndex={-1} className="mb-4 text-lg font-semibold tracking-[-0.01em]">

@@ -9,7 +9,7 @@ import { useEventRows } from '../../api/use-event-rows.ts';
 import { ACTIVITY_ACTIONS, unseenCount } from '../../live/activity.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
-import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { useRolloutNotifications } from './use-rollout-notifications.ts';
 
 const loadDrawer = () =>
@@ -42,7 +42,7 @@ export function ActivityBell({ barEntry }: ActivityBellProps) {
   const shown = count >= EVENTS_LIMIT ? `${String(EVENTS_LIMIT)}+` : String(count);
   const label = count === 0 ? t('bell') : t('bellUnread', { count: shown });
   const open = () => setOpenedAt(seenIndex);
-  useKeys({ a: open });
+  useShortcuts({ a: open });
   const triggerProps = {
     'aria-haspopup': 'dialog',
     onPointerEnter: () => void loadDrawer(),

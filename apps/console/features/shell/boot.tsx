@@ -1,4 +1,4 @@
-import { Mark } from '../../ui/status/slot-bar.tsx';
+import { Logo } from '../../ui/status/slot-bar.tsx';
 
 /**
  * Skeleton that the static page shows until the bundle has loaded. It has no text, because the locale is not known yet.
@@ -9,7 +9,7 @@ export function Boot() {
       <div className="hidden w-14 border-r border-line bg-surface sm:block xl:w-[216px]" />
       <div className="flex flex-1 items-center justify-center">
         <span className="skeleton bg-transparent!">
-          <Mark size={36} />
+          <Logo size={36} />
         </span>
       </div>
     </div>

@@ -9,7 +9,7 @@ import { useConnection } from '../../live/live.tsx';
 import { PAGE_LIST } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
-import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { TypeAheadBuffer } from '../dock/type-ahead-buffer.tsx';
 import { rememberManagers } from '../session/managers.ts';
 import { useSession } from '../session/session.tsx';
@@ -105,7 +105,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
     rememberManagers(managers);
   }, [managers]);
 
-  useKeys({
+  useShortcuts({
     ...Object.fromEntries(
       PAGE_LIST.flatMap(({ shortcut, path }) =>
         shortcut === undefined ? [] : [[shortcut, () => router.push(path)]],

@@ -14,7 +14,7 @@ import { Button } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { Overlays } from '../../ui/popups/overlays.tsx';
 import { Tooltip } from '../../ui/popups/tooltip.tsx';
-import { Mark } from '../../ui/status/slot-bar.tsx';
+import { Logo } from '../../ui/status/slot-bar.tsx';
 import { PaletteButton } from '../palette/palette-button.tsx';
 import { useMe, useSession } from '../session/session.tsx';
 import { ActivityBell } from './activity-bell.tsx';
@@ -60,7 +60,7 @@ export function Header() {
   return (
     <header className="flex h-12 shrink-0 items-center gap-3 border-b border-line bg-surface px-4 sm:px-6">
       <span className="sm:hidden">
-        <Mark size={20} />
+        <Logo size={20} />
       </span>
       <div className="min-w-0 flex-1 truncate text-muted">
         <span className="max-sm:hidden">{t('clusterLabel')} </span>

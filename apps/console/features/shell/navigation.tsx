@@ -17,7 +17,7 @@ import { useIsWide } from '../../ui/browser/media.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { Tooltip } from '../../ui/popups/tooltip.tsx';
-import { Mark } from '../../ui/status/slot-bar.tsx';
+import { Logo } from '../../ui/status/slot-bar.tsx';
 import { useMe } from '../session/session.tsx';
 
 export interface Badge {
@@ -74,7 +74,7 @@ const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
           isRail && 'justify-center px-0',
         )}
       >
-        <Mark size={22} />
+        <Logo size={22} />
         <span className={clsx('text-md font-semibold tracking-[-0.01em]', isRail && 'sr-only')}>Skep</span>
       </Link>
       <div className="flex-1 space-y-4 overflow-y-auto px-2 py-2">

@@ -9,7 +9,7 @@ import { INDEXES, LiveProvider, type Live } from '../../live/live.tsx';
 import { LiveStore } from '../../live/store.ts';
 import { StreamClient, type Socket, type SocketHandlers } from '../../live/stream-client.ts';
 import { useClickCapture } from '../../ui/browser/click-capture.ts';
-import { paintPreferences, preferences, resolveLocale } from '../../ui/browser/preferences.ts';
+import { applyPreferences, preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { Boot } from './boot.tsx';
 
 /** WebSocket close code for an expired session. It equals the one in `SOCKET_CLOSE` of the contract. */
@@ -124,7 +124,7 @@ export function Providers({ children }: { readonly children: ReactNode }) {
   useTabVisibility(live);
   useClickCapture();
   useEffect(() => {
-    paintPreferences();
+    applyPreferences();
     return live.client.subscribe(() => {
       setClockSkew(live.client.connection.skewMs);
     });

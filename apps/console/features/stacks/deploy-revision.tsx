@@ -9,7 +9,7 @@ import { call } from '../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../api/use-request.ts';
 import { PlanPanel, isDrifted } from '../../components/changes/plan-panel.tsx';
 import { useRows, useWaitForRevision } from '../../live/live.tsx';
-import { AsCommand } from '../../ui/controls/as-command.tsx';
+import { CliEquivalent } from '../../ui/controls/as-command.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
@@ -91,7 +91,7 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
           onChange={setMessage}
         />
         <InlineProblem error={plan.error ?? action.error} />
-        <AsCommand
+        <CliEquivalent
           command={`swarm stack rollback --revision ${String(revision)}${isReset ? ' --reset' : ''} ${name}`}
         />
       </div>

@@ -14,10 +14,10 @@ import type { StackRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/states.tsx';
-import type { Facts } from '../../ui/lists/filter.ts';
+import type { FilterFields } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
@@ -84,7 +84,7 @@ export function StacksScreen() {
   const columns = useColumns();
   const label = useStateLabel();
   const factsOf = useCallback(
-    ({ name, state, services }: StackSummary): Facts => ({
+    ({ name, state, services }: StackSummary): FilterFields => ({
       name,
       state: stateFilterValues(state, label(state)),
       service: services.map(({ service }) => service.spec.name),
@@ -92,7 +92,7 @@ export function StacksScreen() {
     [label],
   );
   const list = useFiltered(all, factsOf, FACETS);
-  useKeys({ n: () => router.push(routes.newStack()) });
+  useShortcuts({ n: () => router.push(routes.newStack()) });
   return (
     <Page
       title={t('title')}

@@ -15,8 +15,8 @@ import { useTaskState } from '../../live/task-state.ts';
 import { routes } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
-import { useKeys } from '../../ui/keyboard/keyboard.ts';
-import { Page, PageRest, Tabs } from '../../ui/layout/page.tsx';
+import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
+import { Page, PageFill, Tabs } from '../../ui/layout/page.tsx';
 import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -75,7 +75,7 @@ function TaskPage({ task, isGone, tab }: TaskPageProps) {
   const node = useRow('nodes', task.nodeId);
   const name = taskName(task, node);
   const stateOf = useTaskState();
-  useKeys({
+  useShortcuts({
     x: () => {
       if (task.status.state === 'running') {
         sendDockRequest({ kind: 'shell', taskId: task.id, name: shellName(task, node) });
@@ -118,11 +118,11 @@ function TaskPage({ task, isGone, tab }: TaskPageProps) {
         </div>
       ) : null}
       {tab === 'logs' ? (
-        <PageRest>
+        <PageFill>
           <Suspense fallback={<Loading />}>
             <LogViewer select={{ tasks: [task.id], previous: true }} name={name} />
           </Suspense>
-        </PageRest>
+        </PageFill>
       ) : null}
       {tab === 'metrics' ? (
         <div className="px-4 py-4 sm:px-6">
@@ -164,10 +164,10 @@ function ShellTab({ task, name }: { readonly task: TaskRow; readonly name: strin
     );
   }
   return (
-    <PageRest>
+    <PageFill>
       <Suspense fallback={<Loading />}>
         <TaskShell target={{ taskId: task.id }} name={name} blocked={blocked} />
       </Suspense>
-    </PageRest>
+    </PageFill>
   );
 }

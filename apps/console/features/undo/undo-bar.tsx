@@ -9,7 +9,7 @@ import { useMutation } from '../../api/use-request.ts';
 import { useRows, useWaitForRevision } from '../../live/live.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
-import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { inverseOf, type AppliedChange, type Inverse } from './inverse.ts';
 import { currentOffer, offerUndo, subscribeOffers, type UndoOffer } from './offer.ts';
@@ -90,7 +90,7 @@ function UndoToast({ offer }: { readonly offer: UndoOffer }) {
       void action.run();
     }
   };
-  useKeys({ u: undo });
+  useShortcuts({ u: undo });
   return (
     <div
       className="pointer-events-auto mx-4 flex max-w-full flex-wrap items-center gap-3 rounded-md border border-control bg-raised px-3 py-2 shadow-float"

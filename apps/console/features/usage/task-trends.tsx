@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { usePolling } from '../../api/use-polling.ts';
 import { routes } from '../../navigation/routes.ts';
-import { highestOf } from '../../ui/charts/chart-model.ts';
+import { maxValue } from '../../ui/charts/chart-model.ts';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
 import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
@@ -27,8 +27,8 @@ export function TaskTrends({ service }: { readonly service: string }) {
   if (items.length < 2) {
     return null;
   }
-  const cpusTop = highestOf(items.map(({ cpusUsed }) => cpusUsed));
-  const memoryTop = highestOf(items.map(({ memoryUsedBytes }) => memoryUsedBytes));
+  const cpusTop = maxValue(items.map(({ cpusUsed }) => cpusUsed));
+  const memoryTop = maxValue(items.map(({ memoryUsedBytes }) => memoryUsedBytes));
   return (
     <Panel title={t('sideBySide')}>
       <p className="mb-3 text-xs text-muted">{t('sideBySideText')}</p>

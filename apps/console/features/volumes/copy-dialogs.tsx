@@ -9,7 +9,7 @@ import { isNodeLocal } from '@skep/model/volume-storage';
 import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
-import { Choice } from '../../ui/controls/choice.tsx';
+import { SelectField } from '../../ui/controls/choice.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
@@ -127,7 +127,7 @@ function UseDialog(props: CopyDialogProps) {
       )}
       {placement?.hasData === false ? <Banner tone="warn">{t('emptyCopy')}</Banner> : null}
       {slots.size === 0 ? null : (
-        <Choice
+        <SelectField
           label={t('bind')}
           value={selected}
           values={['', ...slots.keys()]}
@@ -181,7 +181,7 @@ function RestoreDialog(props: CopyDialogProps) {
       ) : null}
       {point === undefined ? null : (
         <>
-          <Choice
+          <SelectField
             label={t('backup')}
             value={pointKey(point)}
             values={[...labels.keys()]}

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { routes } from '../../navigation/routes.ts';
-import { Bytes, Moment, RelTime } from '../../ui/format/quantity.tsx';
+import { Bytes, DateTime, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
@@ -70,7 +70,7 @@ export function VolumeBackupFacts({ volume }: { readonly volume: Parameters<type
     case 'next':
       return (
         <p>
-          {t('savedNext')} <Moment atMs={backup.atMs} /> · {toBackups}
+          {t('savedNext')} <DateTime atMs={backup.atMs} /> · {toBackups}
         </p>
       );
     case 'elsewhere':

@@ -14,7 +14,7 @@ import { routes } from '../../navigation/routes.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/states.tsx';
-import type { Facts } from '../../ui/lists/filter.ts';
+import type { FilterFields } from '../../ui/lists/filter.ts';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -34,7 +34,7 @@ const FACETS = ['node'];
 
 const hrefOf = ({ name, nodeId }: VolumeCopy) => routes.volume({ name, node: nodeId });
 
-function useFactsOf(): (copy: VolumeCopy) => Facts {
+function useFactsOf(): (copy: VolumeCopy) => FilterFields {
   const label = useStateLabel();
   return useCallback(
     (copy) => {

@@ -4,16 +4,16 @@ import { useSyncExternalStore } from 'react';
 
 import { PREFERENCES_KEY } from './before-paint.ts';
 
-export type ThemeChoice = 'system' | 'dark' | 'light';
+export type ThemePreference = 'system' | 'dark' | 'light';
 export type Density = 'compact' | 'comfortable';
-export type LocaleChoice = 'system' | 'en' | 'fr';
+export type LocalePreference = 'system' | 'en' | 'fr';
 export type TimeStyle = 'relative' | 'local' | 'utc';
 
 /** The user's preferences in this browser. */
 export interface Preferences {
-  readonly theme: ThemeChoice;
+  readonly theme: ThemePreference;
   readonly density: Density;
-  readonly locale: LocaleChoice;
+  readonly locale: LocalePreference;
   readonly time: TimeStyle;
   readonly singleKeys: boolean;
   readonly navigation: 'wide' | 'rail';
@@ -58,14 +58,14 @@ export function setPreferences(change: Partial<Preferences>): void {
   } catch {
     // Without storage, the preference still applies until the tab closes.
   }
-  paintPreferences();
+  applyPreferences();
   for (const listener of listeners) {
     listener();
   }
 }
 
 /** Sets the document's theme and density attributes. The inline script does the same before the first paint. */
-export function paintPreferences(): void {
+export function applyPreferences(): void {
   const { theme, density } = preferences();
   const isLight =
     theme === 'light' || (theme === 'system' && matchMedia('(prefers-color-scheme: light)').matches);
@@ -76,10 +76,10 @@ export function paintPreferences(): void {
 function subscribe(listener: () => void): () => void {
   const media = matchMedia('(prefers-color-scheme: light)');
   listeners.add(listener);
-  media.addEventListener('change', paintPreferences);
+  media.addEventListener('change', applyPreferences);
   return () => {
     listeners.delete(listener);
-    media.removeEventListener('change', paintPreferences);
+    media.removeEventListener('change', applyPreferences);
   };
 }
 
@@ -90,7 +90,7 @@ export function usePreferences(): Preferences {
 export type Locale = 'en' | 'fr';
 
 /** Returns the user's chosen locale, else the first supported browser language, else English. */
-export function resolveLocale(choice: LocaleChoice, languages: readonly string[]): Locale {
+export function resolveLocale(choice: LocalePreference, languages: readonly string[]): Locale {
   if (choice !== 'system') {
     return choice;
   }

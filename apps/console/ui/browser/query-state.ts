@@ -4,7 +4,7 @@ import { useSearchParams } from 'next/navigation';
 import { useCallback, useEffect, useRef, useState } from 'react';
 
 /** An upper bound for the router's delay in reporting a URL change, even on a busy machine. */
-const ECHO_MS = 5_000;
+const ECHO_TIMEOUT_MS = 5_000;
 
 /** Updates query parameters without adding a history entry. Empty values are removed. */
 export function replaceQuery(changes: Readonly<Record<string, string>>): void {
@@ -28,23 +28,23 @@ export function replaceQuery(changes: Readonly<Record<string, string>>): void {
  * would lose characters. URL changes are adopted only if this hook did not cause them.
  */
 export function useQueryState(key: string, initial = ''): readonly [string, (value: string) => void] {
-  const told = useSearchParams().get(key) ?? initial;
-  const [value, setValue] = useState(told);
-  const awaited = useRef<{ readonly value: string; readonly timer: ReturnType<typeof setTimeout> }>(
+  const urlValue = useSearchParams().get(key) ?? initial;
+  const [value, setValue] = useState(urlValue);
+  const pending = useRef<{ readonly value: string; readonly timer: ReturnType<typeof setTimeout> }>(
     undefined,
   );
 
   useEffect(() => {
-    if (awaited.current === undefined) {
-      setValue(told);
-    } else if (awaited.current.value === told) {
-      clearTimeout(awaited.current.timer);
-      awaited.current = undefined;
+    if (pending.current === undefined) {
+      setValue(urlValue);
+    } else if (pending.current.value === urlValue) {
+      clearTimeout(pending.current.timer);
+      pending.current = undefined;
     }
-  }, [told]);
+  }, [urlValue]);
   useEffect(
     () => () => {
-      clearTimeout(awaited.current?.timer);
+      clearTimeout(pending.current?.timer);
     },
     [],
   );
@@ -52,11 +52,11 @@ export function useQueryState(key: string, initial = ''): readonly [string, (val
   const set = useCallback(
     (next: string) => {
       setValue(next);
-      clearTimeout(awaited.current?.timer);
+      clearTimeout(pending.current?.timer);
       const timer = setTimeout(() => {
-        awaited.current = undefined;
-      }, ECHO_MS);
-      awaited.current = { value: next, timer };
+        pending.current = undefined;
+      }, ECHO_TIMEOUT_MS);
+      pending.current = { value: next, timer };
       replaceQuery({ [key]: next === initial ? '' : next });
     },
     [key, initial],

@@ -2,7 +2,7 @@
 
 import { useState } from 'react';
 
-interface Known<T> {
+interface LastKnown<T> {
   readonly thing: T;
   readonly address: string;
 }
@@ -11,10 +11,10 @@ interface Known<T> {
  * Returns `current`, or its last value after the object was removed, so that the page stays readable. A different
  * `address` discards the last value, which could belong to another object with the same name.
  */
-export function useLastKnown<T>(found: T | undefined, address: string): T | undefined {
-  const [last, setLast] = useState<Known<T>>();
-  if (found !== undefined && (last?.thing !== found || last.address !== address)) {
-    setLast({ thing: found, address });
+export function useLastKnown<T>(current: T | undefined, address: string): T | undefined {
+  const [last, setLast] = useState<LastKnown<T>>();
+  if (current !== undefined && (last?.thing !== current || last.address !== address)) {
+    setLast({ thing: current, address });
   }
-  return found ?? (last?.address === address ? last.thing : undefined);
+  return current ?? (last?.address === address ? last.thing : undefined);
 }

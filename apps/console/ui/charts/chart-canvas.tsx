@@ -4,7 +4,7 @@ import { useEffect, useRef } from 'react';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 
-import { highestOf, lonelySteps, shownBounds, topOf } from './chart-model.ts';
+import { maxValue, isolatedSteps, shownBounds, axisMax } from './chart-model.ts';
 import type { ChartData } from './chart-model.ts';
 import { seriesStyle } from './series.tsx';
 
@@ -13,7 +13,7 @@ const AXIS_PX = 64;
 const CHART_PX = 150;
 const FONT = '11px ui-sans-serif, system-ui, sans-serif';
 /** The sync key that gives all charts of a page the same crosshair. */
-const CROSSHAIR = 'page';
+const CURSOR_SYNC_KEY = 'page';
 
 /** A position outside the plot, in pixels. */
 const NO_CROSSHAIR = { left: -10, top: -10 };
@@ -41,7 +41,7 @@ export function ChartCanvas({ data, formatValue, formatTime, onStep }: ChartCanv
       return undefined;
     }
     let plot: uPlot | undefined;
-    const end = () => {
+    const destroy = () => {
       if (plot !== undefined) {
         const { left = NO_CROSSHAIR.left, top = NO_CROSSHAIR.top } = plot.cursor;
         crosshair.current = { left, top };
@@ -49,7 +49,7 @@ export function ChartCanvas({ data, formatValue, formatTime, onStep }: ChartCanv
       }
     };
     const draw = () => {
-      end();
+      destroy();
       plot = new uPlot(
         optionsOf(data, host, {
           crosshair: crosshair.current,
@@ -64,17 +64,17 @@ export function ChartCanvas({ data, formatValue, formatTime, onStep }: ChartCanv
       );
     };
     draw();
-    const resized = new ResizeObserver(() => {
+    const resizeObserver = new ResizeObserver(() => {
       plot?.setSize({ width: host.clientWidth, height: CHART_PX });
     });
-    resized.observe(host);
+    resizeObserver.observe(host);
     // A canvas must be redrawn when the theme changes.
-    const themed = new MutationObserver(draw);
-    themed.observe(document.documentElement, { attributeFilter: ['data-theme'] });
+    const themeObserver = new MutationObserver(draw);
+    themeObserver.observe(document.documentElement, { attributeFilter: ['data-theme'] });
     return () => {
-      resized.disconnect();
-      themed.disconnect();
-      end();
+      resizeObserver.disconnect();
+      themeObserver.disconnect();
+      destroy();
     };
   }, [data]);
   return (
@@ -98,21 +98,21 @@ function toColumns(data: ChartData): uPlot.AlignedData {
   ];
 }
 
-interface Drawing extends Omit<ChartCanvasProps, 'data'> {
+interface PlotOptions extends Omit<ChartCanvasProps, 'data'> {
   readonly crosshair: typeof NO_CROSSHAIR;
 }
 
 function optionsOf(
   data: ChartData,
   host: HTMLElement,
-  { crosshair, formatValue, formatTime, onStep }: Drawing,
+  { crosshair, formatValue, formatTime, onStep }: PlotOptions,
 ): uPlot.Options {
   const colours = [...host.querySelectorAll('[data-colour]')].map((probe) => getComputedStyle(probe).color);
   const muted = colours.at(-2) ?? '';
   const grid = colours.at(-1) ?? '';
   const bounds = shownBounds(data);
-  const top = topOf(
-    highestOf([...data.lines.map(({ max }) => max), bounds.map(({ value }) => value)]),
+  const top = axisMax(
+    maxValue([...data.lines.map(({ max }) => max), bounds.map(({ value }) => value)]),
     data.unit,
   );
   const axis = { stroke: muted, font: FONT, ticks: { show: false } } as const;
@@ -127,7 +127,7 @@ function optionsOf(
       y: false,
       points: { show: false },
       drag: { x: false, y: false, setScale: false },
-      sync: { key: CROSSHAIR, scales: ['x', null] },
+      sync: { key: CURSOR_SYNC_KEY, scales: ['x', null] },
     },
     scales: { x: { time: true }, y: { range: [0, top] } },
     axes: [
@@ -149,11 +149,11 @@ function optionsOf(
     series: [
       {},
       ...data.lines.map(({ avg }, index) => {
-        const lonely = lonelySteps(avg);
+        const isolated = isolatedSteps(avg);
         return {
           stroke: colours[index] ?? muted,
           width: 1.5,
-          points: { show: lonely.length > 0, filter: () => lonely, size: 3 },
+          points: { show: isolated.length > 0, filter: () => isolated, size: 3 },
         };
       }),
       ...bounds.map((_, index) => ({

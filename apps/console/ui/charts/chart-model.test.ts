@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 
 import {
-  highestOf,
-  lonelySteps,
+  maxValue,
+  isolatedSteps,
   placeMarks,
   shownBounds,
   summaryOf,
-  textOf,
+  formatMarks,
   toCsv,
-  topOf,
+  axisMax,
   type ChartLine,
   type ChartMark,
 } from './chart-model.ts';
@@ -17,16 +17,16 @@ const line: ChartLine = { key: 'cpusUsed', label: 'CPU', avg: [1, null, 3], max:
 const mark = (atMs: number): ChartMark => ({ atMs, glyph: '▲', tone: 'go', text: String(atMs) });
 
 test('rounds the axis maximum up to a round number', () => {
-  expect([0, 0.07, 1, 3, 4.1, 7].map((highest) => topOf(highest, 'cpus'))).toEqual([1, 0.1, 1, 4, 5, 10]);
-  expect([300, 512, 513, 1_500].map((highest) => topOf(highest * 2 ** 20, 'bytes') / 2 ** 20)).toEqual([
+  expect([0, 0.07, 1, 3, 4.1, 7].map((highest) => axisMax(highest, 'cpus'))).toEqual([1, 0.1, 1, 4, 5, 10]);
+  expect([300, 512, 513, 1_500].map((highest) => axisMax(highest * 2 ** 20, 'bytes') / 2 ** 20)).toEqual([
     512, 512, 1_024, 2_048,
   ]);
-  expect([0.2, 1, 3].map((highest) => topOf(highest, 'bytesPerSecond'))).toEqual([2, 2, 4]);
+  expect([0.2, 1, 3].map((highest) => axisMax(highest, 'bytesPerSecond'))).toEqual([2, 2, 4]);
 });
 
 test('finds the maximum of lines with gaps, and 0 without values', () => {
-  expect(highestOf([[1, null, 3], [2]])).toBe(3);
-  expect(highestOf([[null], []])).toBe(0);
+  expect(maxValue([[1, null, 3], [2]])).toBe(3);
+  expect(maxValue([[null], []])).toBe(0);
 });
 
 test('hides a bound far above the lines', () => {
@@ -40,8 +40,8 @@ test('the summary has the average, and the peak with its time', () => {
 });
 
 test('finds isolated values between gaps', () => {
-  expect(lonelySteps([1, null, 2, 3, null, 4])).toEqual([0, 5]);
-  expect(lonelySteps([1, 2, null])).toEqual([]);
+  expect(isolatedSteps([1, null, 2, 3, null, 4])).toEqual([0, 5]);
+  expect(isolatedSteps([1, 2, null])).toEqual([]);
 });
 
 test('groups nearby marks and omits marks outside the range', () => {
@@ -54,10 +54,10 @@ test('groups nearby marks and omits marks outside the range', () => {
 
 test('lists only the latest marks of a large group', () => {
   const marks = [1, 2, 3, 4, 5, 6, 7].map(mark);
-  expect(textOf(marks, (atMs) => `0:0${String(atMs)}`)).toBe(
+  expect(formatMarks(marks, (atMs) => `0:0${String(atMs)}`)).toBe(
     '+2 · 0:03 3 · 0:04 4 · 0:05 5 · 0:06 6 · 0:07 7',
   );
-  expect(textOf(marks.slice(0, 1), String)).toBe('1 1');
+  expect(formatMarks(marks.slice(0, 1), String)).toBe('1 1');
 });
 
 test('exports gaps as empty CSV cells', () => {

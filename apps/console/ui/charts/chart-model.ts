@@ -34,24 +34,24 @@ export interface ChartData {
 }
 
 /** A bound above this multiple of the maximum would flatten the lines, so only the caption shows it. */
-const BOUND_REACH = 4;
-const ROUND = [1, 2, 4, 5, 10] as const;
+const BOUND_RATIO_MAX = 4;
+const ROUND_FACTORS = [1, 2, 4, 5, 10] as const;
 /** The maximum number of marks in one tooltip. */
-const SAID_MAX = 5;
+const LISTED_MARKS_MAX = 5;
 
 /** Returns the largest value, or 0 if there is none. */
-export function highestOf(lines: readonly Values[]): number {
+export function maxValue(lines: readonly Values[]): number {
   return lines.flat().reduce<number>((highest, value) => Math.max(highest, value ?? 0), 0);
 }
 
 /** Returns the bounds that are drawn in the plot. */
 export function shownBounds({ lines, bounds }: Pick<ChartData, 'lines' | 'bounds'>): readonly ChartBound[] {
-  const highest = highestOf(lines.map(({ max }) => max));
-  return bounds.filter(({ value }) => value <= highest * BOUND_REACH);
+  const highest = maxValue(lines.map(({ max }) => max));
+  return bounds.filter(({ value }) => value <= highest * BOUND_RATIO_MAX);
 }
 
 /** Returns a round maximum for the y-axis. For bytes it is a power of two, so that the middle tick is one too. */
-export function topOf(highest: number, unit: ChartUnit): number {
+export function axisMax(highest: number, unit: ChartUnit): number {
   if (highest <= 0) {
     return 1;
   }
@@ -63,7 +63,7 @@ export function topOf(highest: number, unit: ChartUnit): number {
     return top;
   }
   const size = 10 ** Math.floor(Math.log10(highest));
-  return size * (ROUND.find((each) => each * size >= highest) ?? 10);
+  return size * (ROUND_FACTORS.find((each) => each * size >= highest) ?? 10);
 }
 
 interface Summary {
@@ -77,20 +77,20 @@ export function summaryOf(
   { avg, max }: Pick<ChartLine, 'avg' | 'max'>,
   { fromMs, stepMs }: Pick<ChartData, 'fromMs' | 'stepMs'>,
 ): Summary | undefined {
-  const known = avg.filter((value) => value !== null);
-  if (known.length === 0) {
+  const values = avg.filter((value) => value !== null);
+  if (values.length === 0) {
     return undefined;
   }
   const peak = Math.max(...max.map((value) => value ?? 0));
   return {
-    average: known.reduce((sum, value) => sum + value, 0) / known.length,
+    average: values.reduce((sum, value) => sum + value, 0) / values.length,
     peak,
     peakAtMs: fromMs + Math.max(0, max.indexOf(peak)) * stepMs,
   };
 }
 
 /** Returns the steps between two gaps. They need a point, because no line segment reaches them. */
-export function lonelySteps(values: Values): number[] {
+export function isolatedSteps(values: Values): number[] {
   return values.flatMap((value, at) =>
     value !== null && (values[at - 1] ?? null) === null && (values[at + 1] ?? null) === null ? [at] : [],
   );
@@ -107,26 +107,26 @@ interface PlacedMark {
 export function placeMarks(
   marks: readonly ChartMark[],
   { fromMs, untilMs }: { readonly fromMs: number; readonly untilMs: number },
-  leastApart: number,
+  minDistance: number,
 ): readonly PlacedMark[] {
   const placed: { place: number; marks: ChartMark[] }[] = [];
   for (const mark of [...marks].sort((a, b) => a.atMs - b.atMs)) {
-    const place = (mark.atMs - fromMs) / Math.max(1, untilMs - fromMs);
+    const position = (mark.atMs - fromMs) / Math.max(1, untilMs - fromMs);
     const last = placed.at(-1);
-    if (last !== undefined && place - last.place < leastApart) {
+    if (last !== undefined && position - last.place < minDistance) {
       last.marks.push(mark);
-    } else if (place >= 0 && place <= 1) {
-      placed.push({ place, marks: [mark] });
+    } else if (position >= 0 && position <= 1) {
+      placed.push({ place: position, marks: [mark] });
     }
   }
   return placed;
 }
 
 /** Formats a group of marks: the count of omitted ones, then the latest. */
-export function textOf(marks: readonly ChartMark[], timeText: (atMs: number) => string): string {
-  const said = marks.slice(-SAID_MAX).map(({ atMs, text }) => `${timeText(atMs)} ${text}`);
-  const rest = marks.length - said.length;
-  return [...(rest > 0 ? [`+${String(rest)}`] : []), ...said].join(' · ');
+export function formatMarks(marks: readonly ChartMark[], timeText: (atMs: number) => string): string {
+  const listed = marks.slice(-LISTED_MARKS_MAX).map(({ atMs, text }) => `${timeText(atMs)} ${text}`);
+  const rest = marks.length - listed.length;
+  return [...(rest > 0 ? [`+${String(rest)}`] : []), ...listed].join(' · ');
 }
 
 /** Formats the data as CSV: the time, then the average and peak of each line. */

@@ -13,7 +13,7 @@ import { Tooltip } from '../popups/tooltip.tsx';
 import {
   placeMarks,
   summaryOf,
-  textOf,
+  formatMarks,
   toCsv,
   type ChartData,
   type ChartMark,
@@ -96,21 +96,17 @@ export function Chart({ title, data, marks, file }: ChartProps) {
         </>
       }
     >
-      {isTable ? (
-        <FigureTable title={title} data={data} />
-      ) : (
-        <Picture title={title} data={data} marks={marks} />
-      )}
+      {isTable ? <ValueTable title={title} data={data} /> : <Plot title={title} data={data} marks={marks} />}
     </Panel>
   );
 }
 
-function Picture({ title, data, marks }: Omit<ChartProps, 'file'>) {
+function Plot({ title, data, marks }: Omit<ChartProps, 'file'>) {
   const t = useTranslations('usage');
   const valueText = useValueText(data.unit);
   const timeText = useTimeText(data);
   const [step, setStep] = useState<number>();
-  const said = data.lines.map((line) => {
+  const summaries = data.lines.map((line) => {
     const summary = summaryOf(line, data);
     return summary === undefined
       ? t('lineUnknown', { name: line.label })
@@ -123,7 +119,7 @@ function Picture({ title, data, marks }: Omit<ChartProps, 'file'>) {
   });
   const steps = data.lines[0]?.avg.length ?? 0;
   return (
-    <figure aria-label={[title, ...said].join('. ')} className="m-0">
+    <figure aria-label={[title, ...summaries].join('. ')} className="m-0">
       <Marks data={data} marks={marks} untilMs={data.fromMs + Math.max(1, steps - 1) * data.stepMs} />
       <Suspense fallback={<div className="h-[150px]" />}>
         <ChartCanvas data={data} formatValue={valueText} formatTime={timeText} onStep={setStep} />
@@ -139,7 +135,7 @@ function Picture({ title, data, marks }: Omit<ChartProps, 'file'>) {
                 style={seriesStyle(index)}
               />
               {step === undefined
-                ? said[index]
+                ? summaries[index]
                 : `${line.label} ${value === undefined || value === null ? '–' : valueText(value)}`}
             </span>
           );
@@ -166,11 +162,11 @@ function Marks({ data, marks, untilMs }: Pick<ChartProps, 'data' | 'marks'> & { 
   return placed.length === 0 ? null : (
     // The margin matches the width of the y-axis labels.
     <div className="relative ml-16 h-6">
-      {placed.map(({ place, marks: here }) => {
-        const text = textOf(here, timeText);
+      {placed.map(({ place, marks: group }) => {
+        const text = formatMarks(group, timeText);
         const worst =
-          here.find(({ tone }) => tone === 'bad') ?? here.find(({ tone }) => tone === 'warn') ?? here[0];
-        const look = {
+          group.find(({ tone }) => tone === 'bad') ?? group.find(({ tone }) => tone === 'warn') ?? group[0];
+        const attributes = {
           'aria-label': text,
           className: clsx(
             'absolute inline-flex size-6 -translate-x-1/2 items-center justify-center rounded-sm text-xs',
@@ -181,11 +177,11 @@ function Marks({ data, marks, untilMs }: Pick<ChartProps, 'data' | 'marks'> & { 
         return (
           <Tooltip key={place} text={text}>
             {worst?.href === undefined ? (
-              <span role="img" tabIndex={0} {...look}>
+              <span role="img" tabIndex={0} {...attributes}>
                 {worst?.glyph}
               </span>
             ) : (
-              <Link href={worst.href} prefetch={false} {...look}>
+              <Link href={worst.href} prefetch={false} {...attributes}>
                 {worst.glyph}
               </Link>
             )}
@@ -196,7 +192,7 @@ function Marks({ data, marks, untilMs }: Pick<ChartProps, 'data' | 'marks'> & { 
   );
 }
 
-function FigureTable({ title, data }: Pick<ChartProps, 'title' | 'data'>) {
+function ValueTable({ title, data }: Pick<ChartProps, 'title' | 'data'>) {
   const t = useTranslations('usage');
   const valueText = useValueText(data.unit);
   const timeText = useTimeText(data);

@@ -82,13 +82,19 @@ export function Gauge({ name, value, bar, note, size = 'small' }: GaugeProps) {
   );
 }
 
-interface Flow {
+interface Throughput {
   readonly name: string;
   readonly bytesPerSecond: number | undefined;
 }
 
 /** Shows inbound and outbound throughput. It has no bar, because there is no capacity. */
-export function FlowGauge({ name, flows }: { readonly name: string; readonly flows: readonly Flow[] }) {
+export function ThroughputGauge({
+  name,
+  flows,
+}: {
+  readonly name: string;
+  readonly flows: readonly Throughput[];
+}) {
   return (
     <div className="min-w-0 bg-surface px-4 py-3">
       <dt className="text-xs text-muted">{name}</dt>

@@ -12,8 +12,8 @@ test('draws zero values on the baseline', () => {
 });
 
 test('scales to the given maximum, or leaves headroom above the values', () => {
-  const heightOf = (values: readonly (number | null)[], whole?: number) =>
-    sparkPath(values, sparkTop(values, whole)).match(/[\d.]+(?=h0)/)?.[0];
+  const heightOf = (values: readonly (number | null)[], max?: number) =>
+    sparkPath(values, sparkTop(values, max)).match(/[\d.]+(?=h0)/)?.[0];
   expect([heightOf([1], 8), heightOf([4], 8)]).toEqual(['0.88', '0.50']);
   expect([heightOf([1, null]), heightOf([4])]).toEqual(['0.33', '0.33']);
   expect(sparkTop([], undefined)).toBe(0);

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import { CopyField } from './copy.tsx';
 
 /** Shows the CLI equivalent of a form or dialog, collapsed by default. */
-export function AsCommand({ command }: { readonly command: string }) {
+export function CliEquivalent({ command }: { readonly command: string }) {
   const t = useTranslations('plan');
   return (
     <details>

@@ -4,7 +4,7 @@ import type { ReactNode } from 'react';
 
 import { Field, Select } from './field.tsx';
 
-interface ChoiceProps<T extends string> {
+interface SelectFieldProps<T extends string> {
   readonly label: string;
   readonly hint?: ReactNode;
   readonly value: T;
@@ -15,7 +15,7 @@ interface ChoiceProps<T extends string> {
 }
 
 /** Shows a labelled select whose `onChange` receives a typed value. */
-export function Choice<T extends string>(props: ChoiceProps<T>) {
+export function SelectField<T extends string>(props: SelectFieldProps<T>) {
   const { label, hint, value, values, name, onChange, className } = props;
   return (
     <Field label={label} hint={hint}>

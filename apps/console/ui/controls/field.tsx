@@ -69,7 +69,7 @@ export function Field({ label, hint, error, className, aside, isDirty = false, c
   );
 }
 
-interface Exemplified {
+interface ExampleProps {
   /** A sample value. The placeholder shows it, marked as an example. */
   readonly example?: string | undefined;
 }
@@ -79,7 +79,7 @@ function useExample(example: string | undefined): { readonly placeholder?: strin
   return example === undefined ? {} : { placeholder: t('example', { value: example }) };
 }
 
-interface TextInputProps extends InputHTMLAttributes<HTMLInputElement>, Exemplified {
+interface TextInputProps extends InputHTMLAttributes<HTMLInputElement>, ExampleProps {
   readonly mono?: boolean;
   readonly ref?: Ref<HTMLInputElement>;
 }
@@ -120,7 +120,7 @@ export function TextField({
   );
 }
 
-interface TextAreaProps extends TextareaHTMLAttributes<HTMLTextAreaElement>, Exemplified {
+interface TextAreaProps extends TextareaHTMLAttributes<HTMLTextAreaElement>, ExampleProps {
   readonly mono?: boolean;
 }
 
@@ -198,8 +198,8 @@ export function Stepper({
   lessLabel,
   moreLabel,
 }: StepperProps) {
-  const clamp = (wanted: number) =>
-    Math.min(max, Math.max(min, Number.isFinite(wanted) ? Math.trunc(wanted) : min));
+  const clamp = (next: number) =>
+    Math.min(max, Math.max(min, Number.isFinite(next) ? Math.trunc(next) : min));
   // Keep the raw text while the user types, so that a cleared field stays empty.
   const [typed, setTyped] = useState<string>();
   const step = 'flex w-8 items-center justify-center text-muted hover:bg-raised hover:text-text';

@@ -4,7 +4,7 @@ import { useId, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Mutation } from '../../api/use-request.ts';
-import { AsCommand } from '../controls/as-command.tsx';
+import { CliEquivalent } from '../controls/as-command.tsx';
 import { Button } from '../controls/button.tsx';
 import { TextField } from '../controls/field.tsx';
 import { InlineProblem } from '../status/problem.tsx';
@@ -92,7 +92,7 @@ export function ActionDialog(props: ActionDialogProps) {
         />
       )}
       <InlineProblem error={action.error} />
-      {command === undefined ? null : <AsCommand command={command} />}
+      {command === undefined ? null : <CliEquivalent command={command} />}
     </>
   );
   return (

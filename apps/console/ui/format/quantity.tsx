@@ -118,7 +118,7 @@ export function Clock({ atMs, isHourOnly = false }: ClockProps) {
 }
 
 /** Shows a date and time. */
-export function Moment({ atMs }: { readonly atMs: number }) {
+export function DateTime({ atMs }: { readonly atMs: number }) {
   const format = useFormatter();
   return (
     <time dateTime={new Date(atMs).toISOString()} className="figures">
@@ -128,7 +128,7 @@ export function Moment({ atMs }: { readonly atMs: number }) {
 }
 
 /** Rounds an age down to its largest unit: seconds, minutes or hours. */
-function wholeUnits(ageMs: number): number {
+function roundAge(ageMs: number): number {
   if (ageMs < MINUTE_MS) {
     return ageMs;
   }
@@ -153,7 +153,7 @@ export function RelTime({ atMs }: { readonly atMs: number }) {
     time === 'relative'
       ? ageMs < 5_000
         ? t('justNow')
-        : t('ago', { age: duration(wholeUnits(ageMs)) })
+        : t('ago', { age: duration(roundAge(ageMs)) })
       : format.dateTime(atMs, { month: 'short', day: 'numeric', ...CLOCK });
   return (
     <Tooltip text={full}>

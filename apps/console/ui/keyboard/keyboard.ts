@@ -5,17 +5,17 @@ import { useLayoutEffect, useRef } from 'react';
 import { preferences } from '../browser/preferences.ts';
 
 /** After this pause, a key no longer counts as continued typing. */
-const TEXT_PAUSE_MS = 5_000;
+const TYPING_PAUSE_MS = 5_000;
 
 /** When a character was last typed into a text field that the user has not deliberately left. */
-let textAtMs = Number.NEGATIVE_INFINITY;
+let typedAtMs = Number.NEGATIVE_INFINITY;
 
 /** A click ends typing, as do Tab, Enter and Escape in the field. */
-function endText(): void {
-  textAtMs = Number.NEGATIVE_INFINITY;
+function endTyping(): void {
+  typedAtMs = Number.NEGATIVE_INFINITY;
 }
 
-function isText(target: HTMLElement): boolean {
+function isTextField(target: HTMLElement): boolean {
   return (
     target.isContentEditable ||
     target.matches('input:not([type=checkbox]):not([type=radio]), textarea, select')
@@ -34,12 +34,12 @@ export function isTyping(event: KeyboardEvent): boolean {
   if (!(target instanceof HTMLElement)) {
     return false;
   }
-  if (isText(target)) {
-    textAtMs = event.key.length === 1 ? event.timeStamp : Number.NEGATIVE_INFINITY;
+  if (isTextField(target)) {
+    typedAtMs = event.key.length === 1 ? event.timeStamp : Number.NEGATIVE_INFINITY;
     return true;
   }
-  if (target === document.body && event.timeStamp - textAtMs < TEXT_PAUSE_MS) {
-    textAtMs = event.timeStamp;
+  if (target === document.body && event.timeStamp - typedAtMs < TYPING_PAUSE_MS) {
+    typedAtMs = event.timeStamp;
     return true;
   }
   return target.closest('[role=dialog], [role=menu]') !== null;
@@ -61,7 +61,7 @@ export function isInSequence({ timeStamp }: { readonly timeStamp: number }): boo
  * Registers single-key shortcuts and two-key sequences such as `g s`. They are inactive in text fields, and users can
  * turn them off (WCAG 2.1.4).
  */
-export function useKeys(bindings: Readonly<Record<string, () => void>>): void {
+export function useShortcuts(bindings: Readonly<Record<string, () => void>>): void {
   const current = useRef(bindings);
   // Layout effects make the shortcuts work as soon as the page is visible.
   useLayoutEffect(() => {
@@ -86,10 +86,10 @@ export function useKeys(bindings: Readonly<Record<string, () => void>>): void {
       }
     };
     window.addEventListener('keydown', onKey);
-    window.addEventListener('pointerdown', endText);
+    window.addEventListener('pointerdown', endTyping);
     return () => {
       window.removeEventListener('keydown', onKey);
-      window.removeEventListener('pointerdown', endText);
+      window.removeEventListener('pointerdown', endTyping);
     };
   }, []);
 }

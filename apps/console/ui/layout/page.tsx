@@ -80,7 +80,7 @@ export function Page(props: PageProps) {
  * Fills the space below the page header, for content that scrolls internally, such as logs and shells. It adapts to the
  * dock, banners and wrapped toolbars, and its content never lengthens the page.
  */
-export function PageRest({ children }: { readonly children: ReactNode }) {
+export function PageFill({ children }: { readonly children: ReactNode }) {
   return (
     <div className="relative min-h-96 flex-1 max-sm:min-h-[32rem]">
       <div className="absolute inset-0 flex flex-col">{children}</div>

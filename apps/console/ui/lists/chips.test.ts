@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
-import { areSameChips, chipsOf, countFacts, toggleValue } from './chips.ts';
-import type { Facts } from './filter.ts';
+import { areSameChips, chipsOf, countFieldValues, toggleValue } from './chips.ts';
+import type { FilterFields } from './filter.ts';
 
 const isName = (value: string) =>
   ['healthy', 'progressing', 'attention', 'warning', 'worker-1', 'worker-2'].includes(value);
@@ -28,41 +28,41 @@ test.each([
   expect(toggleValue(text, { key, value }, isName)).toBe(next);
 });
 
-const rows: readonly Facts[] = [
+const rows: readonly FilterFields[] = [
   { state: ['Failed', 'attention', 'failed'], stack: 'Shop', node: 'worker-10' },
   { state: ['Degraded 1/2', 'warning', 'attention'], stack: 'Shop', node: 'worker-10' },
   { state: ['Healthy', 'healthy'], stack: undefined, node: 'worker-10' },
 ];
 const chips = (text: string, all = rows) =>
-  chipsOf(countFacts(all, ['state', 'stack', 'node']), text, all.length);
-const told = (text: string, all = rows) =>
+  chipsOf(countFieldValues(all, ['state', 'stack', 'node']), text, all.length);
+const describeChips = (text: string, all = rows) =>
   chips(text, all).map(({ key, value, count, choice }) =>
     [`${key}:${value}`, count, choice].filter((part) => part !== undefined).join(' '),
   );
 
 test('counts rows, and omits values that no row or every row has', () => {
-  expect(told('')).toEqual(['state:healthy 1', 'state:attention 2', 'stack:Shop 2']);
-  expect(told('', [])).toEqual([]);
+  expect(describeChips('')).toEqual(['state:healthy 1', 'state:attention 2', 'stack:Shop 2']);
+  expect(describeChips('', [])).toEqual([]);
 });
 
 test('reflects the filter text, and keeps a selected chip with a count of 0', () => {
-  expect(told('state:ATTENTION,progressing -stack:shop web')).toEqual([
+  expect(describeChips('state:ATTENTION,progressing -stack:shop web')).toEqual([
     'state:healthy 1',
     'state:progressing 0 only',
     'state:attention 2 only',
     'stack:Shop 2 not',
   ]);
-  expect(told('node:worker-10')).toContain('node:worker-10 3 only');
-  expect(told('node:worker-1 attention')).toEqual(told(''));
+  expect(describeChips('node:worker-10')).toContain('node:worker-10 3 only');
+  expect(describeChips('node:worker-1 attention')).toEqual(describeChips(''));
 });
 
 test('offers the most frequent values and the selected ones', () => {
   const many = Array.from({ length: 12 }, (_, index) =>
-    Array.from({ length: index + 1 }, (): Facts => ({ node: `n${String(index)}` })),
+    Array.from({ length: index + 1 }, (): FilterFields => ({ node: `n${String(index)}` })),
   ).flat();
   const names = ['node:n6 7', 'node:n7 8', 'node:n8 9', 'node:n9 10', 'node:n10 11', 'node:n11 12'];
-  expect(told('', many)).toEqual(names);
-  expect(told('node:n2', many)).toEqual(['node:n2 3 only', ...names]);
+  expect(describeChips('', many)).toEqual(names);
+  expect(describeChips('node:n2', many)).toEqual(['node:n2 3 only', ...names]);
 });
 
 test('compares chips by value', () => {

@@ -1,4 +1,12 @@
-import { PLAIN, parseFilter, valuesOf, type Counted, type Counts, type Facts, type Term } from './filter.ts';
+import {
+  UNQUOTED_VALUE,
+  parseFilter,
+  valuesOf,
+  type ValueCount,
+  type Counts,
+  type FilterFields,
+  type Term,
+} from './filter.ts';
 
 /** A clickable filter term and the number of rows that it matches. */
 export interface Chip {
@@ -12,17 +20,17 @@ export interface Chip {
 }
 
 /** Chips per key, for the most frequent values. The other values are available as suggestions. */
-const NAMES_MAX = 6;
+const VALUES_MAX = 6;
 const STATES: readonly string[] = ['healthy', 'progressing', 'attention'];
 /** State families are valid values even if no row has them. */
 const FAMILIES: readonly string[] = [...STATES, 'waiting', 'warning', 'inactive'];
 
-function countValues(all: readonly Facts[], key: string): ReadonlyMap<string, Counted> {
-  const known = key === 'state' ? FAMILIES : [];
-  const counts = new Map(known.map((value) => [value, { value, count: 0 }]));
-  for (const facts of all) {
-    const names = valuesOf(facts, key).map((value) => value.toLowerCase());
-    valuesOf(facts, key).forEach((value, at) => {
+function countValues(all: readonly FilterFields[], key: string): ReadonlyMap<string, ValueCount> {
+  const initial = key === 'state' ? FAMILIES : [];
+  const counts = new Map(initial.map((value) => [value, { value, count: 0 }]));
+  for (const fields of all) {
+    const names = valuesOf(fields, key).map((value) => value.toLowerCase());
+    valuesOf(fields, key).forEach((value, at) => {
       const name = names[at] ?? '';
       // A row can have the same value twice in different case.
       if (names.lastIndexOf(name) === at) {
@@ -35,15 +43,15 @@ function countValues(all: readonly Facts[], key: string): ReadonlyMap<string, Co
 }
 
 /** Counts the rows per value of each key. */
-export function countFacts(all: readonly Facts[], keys: readonly string[]): Counts {
+export function countFieldValues(all: readonly FilterFields[], keys: readonly string[]): Counts {
   return new Map(keys.map((key) => [key, countValues(all, key)]));
 }
 
 /** Replaces the values of one term in the text. Without values, it removes the term. */
 function withValues(text: string, term: Term, values: readonly string[]): string {
   const { key = '', isNegated, from, to } = term;
-  const own = values.length === 0 ? '' : `${isNegated ? '-' : ''}${key}:${values.join(',')}`;
-  return [text.slice(0, from).trimEnd(), own, text.slice(to).trimStart()]
+  const replacement = values.length === 0 ? '' : `${isNegated ? '-' : ''}${key}:${values.join(',')}`;
+  return [text.slice(0, from).trimEnd(), replacement, text.slice(to).trimStart()]
     .filter((part) => part !== '')
     .join(' ');
 }
@@ -57,17 +65,17 @@ export function toggleValue(
   { key, value }: Pick<Chip, 'key' | 'value'>,
   isName: (value: string) => boolean,
 ): string {
-  const wanted = value.toLowerCase();
-  const own = parseFilter(text).filter((term) => term.key === key);
-  const saying = own.filter(({ values }) => values.includes(wanted));
-  if (saying.length > 0) {
+  const target = value.toLowerCase();
+  const terms = parseFilter(text).filter((term) => term.key === key);
+  const matching = terms.filter(({ values }) => values.includes(target));
+  if (matching.length > 0) {
     // Edit from the end, so that earlier offsets stay valid.
-    return saying.toReversed().reduce((rest, term) => {
-      const others = term.values.filter((each) => each !== wanted);
+    return matching.toReversed().reduce((rest, term) => {
+      const others = term.values.filter((each) => each !== target);
       return withValues(rest, term, others);
     }, text);
   }
-  const open = own.find(({ isNegated }) => !isNegated);
+  const open = terms.find(({ isNegated }) => !isNegated);
   return open === undefined
     ? [`${key}:${value}`, text.trimStart()].filter((part) => part !== '').join(' ')
     : withValues(text, open, [...open.values.filter(isName), value]);
@@ -77,38 +85,43 @@ export function toggleValue(
  * Returns the most frequent values and the selected ones. They are sorted by name, so that chips do not move as counts
  * change.
  */
-function offered(values: ReadonlyMap<string, Counted>, spoken: ReadonlySet<string>): readonly string[] {
-  const names = [...values.keys()].filter((name) => PLAIN.test(name));
-  const most = names
+function offeredValues(
+  values: ReadonlyMap<string, ValueCount>,
+  selected: ReadonlySet<string>,
+): readonly string[] {
+  const names = [...values.keys()].filter((name) => UNQUOTED_VALUE.test(name));
+  const frequent = names
     .toSorted((a, b) => (values.get(b)?.count ?? 0) - (values.get(a)?.count ?? 0) || (a < b ? -1 : 1))
-    .slice(0, NAMES_MAX);
-  return [...new Set([...most, ...names.filter((name) => spoken.has(name))])].toSorted((a, b) =>
+    .slice(0, VALUES_MAX);
+  return [...new Set([...frequent, ...names.filter((name) => selected.has(name))])].toSorted((a, b) =>
     a.localeCompare(b, undefined, { numeric: true }),
   );
 }
 
 function chipsOfKey(
   key: string,
-  values: ReadonlyMap<string, Counted>,
+  values: ReadonlyMap<string, ValueCount>,
   { text, total }: { readonly text: string; readonly total: number },
 ): readonly Chip[] {
-  const said = new Map<string, Chip['choice']>();
+  const selections = new Map<string, Chip['choice']>();
   for (const term of parseFilter(text)) {
     if (term.key === key) {
-      term.values.forEach((value) => said.set(value, term.isNegated ? 'not' : 'only'));
+      term.values.forEach((value) => selections.set(value, term.isNegated ? 'not' : 'only'));
     }
   }
-  const isName = (value: string) => PLAIN.test(value) && values.has(value);
-  const chips = (key === 'state' ? STATES : offered(values, new Set(said.keys()))).flatMap((name) => {
-    const { value, count } = values.get(name) ?? { value: name, count: 0 };
-    const choice = said.get(name);
-    const next = toggleValue(text, { key, value }, isName);
-    return count === 0 && choice === undefined ? [] : [{ key, value, count, choice, next }];
-  });
+  const isName = (value: string) => UNQUOTED_VALUE.test(value) && values.has(value);
+  const chips = (key === 'state' ? STATES : offeredValues(values, new Set(selections.keys()))).flatMap(
+    (name) => {
+      const { value, count } = values.get(name) ?? { value: name, count: 0 };
+      const choice = selections.get(name);
+      const next = toggleValue(text, { key, value }, isName);
+      return count === 0 && choice === undefined ? [] : [{ key, value, count, choice, next }];
+    },
+  );
   // A value that all rows share is useless as a filter.
-  const isChoice =
+  const isUseful =
     key === 'state' || chips.some(({ count, choice }) => count < total || choice !== undefined);
-  return isChoice ? chips : [];
+  return isUseful ? chips : [];
 }
 
 /** Returns the chips for the filter `text` over `total` rows. */

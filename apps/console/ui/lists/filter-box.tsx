@@ -8,7 +8,7 @@ import { IconButton } from '../controls/button.tsx';
 import { Kbd } from '../keyboard/kbd.tsx';
 import { isTyping } from '../keyboard/keyboard.ts';
 import type { FilterSuggestions as Suggestions } from './filter-suggestions.tsx';
-import type { Facts } from './filter.ts';
+import type { FilterFields } from './filter.ts';
 
 /** Suggestions are optional. If their chunk fails to load, such as after an upgrade, the filter still works. */
 const FilterSuggestions = lazy<typeof Suggestions>(() =>
@@ -26,7 +26,7 @@ interface FilterBoxProps {
   /** A sample filter for the placeholder. */
   readonly example?: string | undefined;
   /** The filterable fields of the rows. Enables suggestions. */
-  readonly facts?: readonly Facts[] | undefined;
+  readonly facts?: readonly FilterFields[] | undefined;
   /** The field is in the dock, so `/` goes to the page's filter instead. */
   readonly isAside?: boolean;
 }
@@ -37,7 +37,7 @@ export function FilterBox(props: FilterBoxProps) {
   const t = useTranslations('common');
   const input = useRef<HTMLInputElement>(null);
   /** The input element, while suggestions are open. */
-  const [asking, setAsking] = useState<HTMLInputElement>();
+  const [anchor, setAnchor] = useState<HTMLInputElement>();
   // A layout effect makes the shortcut work as soon as the field is visible.
   useLayoutEffect(() => {
     if (isAside) {
@@ -76,35 +76,35 @@ export function FilterBox(props: FilterBoxProps) {
           onChange(target.value);
           // Suggestions complete the last word, so show them only while the cursor is at its end.
           const isAtEnd = target.selectionEnd === target.value.length && /[^\s"]$/u.test(target.value);
-          setAsking(isAtEnd ? target : undefined);
+          setAnchor(isAtEnd ? target : undefined);
         }}
         onBlur={() => {
-          setAsking(undefined);
+          setAnchor(undefined);
         }}
         onKeyDown={(event) => {
           if (event.key === 'Escape') {
             onChange('');
-            setAsking(undefined);
+            setAnchor(undefined);
           } else if (event.key === 'ArrowDown' && facts !== undefined) {
             event.preventDefault();
-            setAsking(event.currentTarget);
+            setAnchor(event.currentTarget);
           }
         }}
         className="h-7 w-full rounded-sm border border-control/70 bg-bg pr-8 pl-7 text-sm hover:border-control focus-visible:border-accent focus-visible:outline-offset-0 comfortable:h-8"
       />
-      {asking === undefined || facts === undefined ? null : (
+      {anchor === undefined || facts === undefined ? null : (
         <Suspense>
           <FilterSuggestions
-            field={asking}
+            field={anchor}
             text={value}
             facts={facts}
             onPick={(next) => {
               onChange(next);
               // After a key, keep the suggestions open for its value.
-              setAsking(next.endsWith(':') ? asking : undefined);
+              setAnchor(next.endsWith(':') ? anchor : undefined);
             }}
             onClose={() => {
-              setAsking(undefined);
+              setAnchor(undefined);
             }}
           />
         </Suspense>

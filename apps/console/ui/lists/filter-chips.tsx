@@ -7,12 +7,12 @@ import { useFormatter, useTranslations } from 'use-intl';
 import { areSameChips, type Chip } from './chips.ts';
 
 /** Returns a function that translates a filter value for display. The filter syntax is the same in all languages. */
-export function useValueName(): (key: string, value: string) => string {
+export function useValueLabel(): (key: string, value: string) => string {
   const t = useTranslations('filters');
   return useCallback(
     (key, value) => {
-      const said = `values.${key}.${value}`;
-      return t.has(said as 'values.state.healthy') ? t(said as 'values.state.healthy') : value;
+      const messageKey = `values.${key}.${value}`;
+      return t.has(messageKey as 'values.state.healthy') ? t(messageKey as 'values.state.healthy') : value;
     },
     [t],
   );
@@ -26,7 +26,7 @@ interface FilterChipsProps {
 function Chips({ chips, onFilter }: FilterChipsProps) {
   const t = useTranslations('filters');
   const format = useFormatter();
-  const nameOf = useValueName();
+  const nameOf = useValueLabel();
   const keys = [...new Set(chips.map(({ key }) => key))];
   return keys.length === 0 ? null : (
     // On a phone, the chips form one horizontally scrolling row.

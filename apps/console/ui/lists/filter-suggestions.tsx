@@ -4,15 +4,15 @@ import clsx from 'clsx';
 import { useEffect, useId, useLayoutEffect, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { useValueName } from './filter-chips.tsx';
-import type { Facts } from './filter.ts';
+import { useValueLabel } from './filter-chips.tsx';
+import type { FilterFields } from './filter.ts';
 import { suggest } from './suggest.ts';
 
 interface FilterSuggestionsProps {
   /** The filter input. It keeps the focus and handles the keys that the list does not use. */
   readonly field: HTMLInputElement;
   readonly text: string;
-  readonly facts: readonly Facts[];
+  readonly facts: readonly FilterFields[];
   readonly onPick: (text: string) => void;
   readonly onClose: () => void;
 }
@@ -26,12 +26,12 @@ const STEPS: Readonly<Record<string, number>> = { ArrowDown: 1, ArrowUp: -1 };
 export function FilterSuggestions({ field, text, facts, onPick, onClose }: FilterSuggestionsProps) {
   const t = useTranslations('filters');
   const id = useId();
-  const nameOf = useValueName();
-  const found = useMemo(() => suggest(text, facts), [text, facts]);
+  const nameOf = useValueLabel();
+  const suggestions = useMemo(() => suggest(text, facts), [text, facts]);
   const [active, setActive] = useState<{ readonly text: string; readonly next: string | undefined }>();
   // Track the active suggestion by value, because indexes shift as rows change.
-  const at = active?.text === text ? found.findIndex(({ next }) => next === active.next) : -1;
-  const isShown = found.length > 0;
+  const at = active?.text === text ? suggestions.findIndex(({ next }) => next === active.next) : -1;
+  const isShown = suggestions.length > 0;
   const listId = `${id}-list`;
   const activeId = at < 0 ? undefined : `${id}-${String(at)}`;
 
@@ -57,15 +57,15 @@ export function FilterSuggestions({ field, text, facts, onPick, onClose }: Filte
   useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       const step = STEPS[event.key];
-      const picked = found[at];
+      const picked = suggestions[at];
       const isModified = event.shiftKey || event.ctrlKey || event.metaKey || event.altKey;
       if (!isShown || isModified || event.isComposing) {
         return;
       }
       if (step !== undefined) {
         // The cycle includes the field itself, between the last and the first suggestion.
-        const places = found.length + 1;
-        const next = found[((at + 1 + step + places) % places) - 1];
+        const stops = suggestions.length + 1;
+        const next = suggestions[((at + 1 + step + stops) % stops) - 1];
         setActive({ text, next: next?.next });
       } else if (picked !== undefined && (event.key === 'Enter' || event.key === 'Tab')) {
         onPick(picked.next);
@@ -82,12 +82,12 @@ export function FilterSuggestions({ field, text, facts, onPick, onClose }: Filte
     return () => {
       field.removeEventListener('keydown', onKey);
     };
-  }, [field, text, found, at, isShown, onPick, onClose]);
+  }, [field, text, suggestions, at, isShown, onPick, onClose]);
 
   return isShown ? (
     <>
       <p role="status" className="sr-only">
-        {t('found', { count: found.length })}
+        {t('found', { count: suggestions.length })}
       </p>
       <ul
         id={listId}
@@ -95,9 +95,9 @@ export function FilterSuggestions({ field, text, facts, onPick, onClose }: Filte
         aria-label={t('suggestions')}
         className="absolute inset-x-0 top-full z-20 mt-1 rounded-md border border-line bg-surface p-1 shadow-float"
       >
-        {found.map((suggestion, index) => {
-          const { key, text: own, next } = suggestion;
-          const name = key === undefined ? own : nameOf(key, own);
+        {suggestions.map((suggestion, index) => {
+          const { key, text: value, next } = suggestion;
+          const name = key === undefined ? value : nameOf(key, value);
           return (
             <li
               key={next}
@@ -115,8 +115,8 @@ export function FilterSuggestions({ field, text, facts, onPick, onClose }: Filte
               }}
               className={clsx('flex h-7 items-center gap-3 rounded-sm px-2', index === at && 'bg-raised')}
             >
-              <span className="mono min-w-0 flex-1 truncate">{own}</span>
-              {name === own ? null : <span className="text-xs text-muted">{name}</span>}
+              <span className="mono min-w-0 flex-1 truncate">{value}</span>
+              {name === value ? null : <span className="text-xs text-muted">{name}</span>}
             </li>
           );
         })}

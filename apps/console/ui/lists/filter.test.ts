@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 
-import { countFacts } from './chips.ts';
+import { countFieldValues } from './chips.ts';
 import { matchesFilter, parseFilter } from './filter.ts';
 
-const facts = {
+const fields = {
   name: 'shop_web',
   image: 'registry.example.net/shop/web:8.2',
   state: ['Healthy', 'healthy'],
@@ -36,11 +36,11 @@ test.each([
   ['label.tier=shop', false],
   ['label.team:sh', true],
 ])('%s', (text, isMatch) => {
-  expect(matchesFilter(parseFilter(text), facts)).toBe(isMatch);
+  expect(matchesFilter(parseFilter(text), fields)).toBe(isMatch);
 });
 
 test('a complete value matches exactly, and a partial one as a substring', () => {
-  const names = countFacts([{ node: 'worker-1' }, { node: 'worker-10' }], ['node']);
+  const names = countFieldValues([{ node: 'worker-1' }, { node: 'worker-10' }], ['node']);
   const matches = (text: string, node: string) => matchesFilter(parseFilter(text), { node }, names);
   expect(matches('node:worker-1', 'worker-1')).toBe(true);
   expect(matches('node:Worker-1', 'worker-10')).toBe(false);

@@ -10,16 +10,16 @@ export interface Term {
 }
 
 /** The filterable fields of a row. A field with several values matches if any of them does. */
-export type Facts = Readonly<Record<string, string | readonly string[] | undefined>>;
+export type FilterFields = Readonly<Record<string, string | readonly string[] | undefined>>;
 
 /** A value in its original case, and the number of rows that have it. */
-export interface Counted {
+export interface ValueCount {
   readonly value: string;
   readonly count: number;
 }
 
 /** Counts by key, then by lower-case value. */
-export type Counts = ReadonlyMap<string, ReadonlyMap<string, Counted>>;
+export type Counts = ReadonlyMap<string, ReadonlyMap<string, ValueCount>>;
 
 const TERM = /(-)?(?:([\w.]+|label\.[\w./-]+)[:=])?(?:"([^"]*)"?|(\S+))/gu;
 /** A key without a value is ignored, so that the list does not change while the user types. */
@@ -38,7 +38,7 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Matches values that need no quotes. */
-export const PLAIN = /^[^\s",]+$/u;
+export const UNQUOTED_VALUE = /^[^\s",]+$/u;
 
 /** Parses filter text. Quotes protect spaces and commas. Any input is valid. */
 export function parseFilter(text: string): readonly Term[] {
@@ -58,35 +58,35 @@ export function parseFilter(text: string): readonly Term[] {
 }
 
 /** Returns a row's values for a key. `label.tier` selects the value of one label, which is stored as `tier=web`. */
-export function valuesOf(facts: Facts, key: string): readonly string[] {
-  const value = facts[key.startsWith(LABEL) ? 'label' : key];
+export function valuesOf(fields: FilterFields, key: string): readonly string[] {
+  const value = fields[key.startsWith(LABEL) ? 'label' : key];
   const values = value === undefined ? [] : typeof value === 'string' ? [value] : value;
   if (!key.startsWith(LABEL)) {
     return values;
   }
-  const begin = `${key.slice(LABEL.length)}=`;
+  const prefix = `${key.slice(LABEL.length)}=`;
   return values
-    .filter((label) => label.toLowerCase().startsWith(begin))
-    .map((label) => label.slice(begin.length));
+    .filter((label) => label.toLowerCase().startsWith(prefix))
+    .map((label) => label.slice(prefix.length));
 }
 
-function holds({ key, values }: Term, facts: Facts, names: Counts | undefined): boolean {
-  const known = key === undefined ? undefined : names?.get(key);
-  const isMeant = (said: string) => {
-    const candidate = said.toLowerCase();
+function matchesTerm({ key, values }: Term, fields: FilterFields, names: Counts | undefined): boolean {
+  const exactValues = key === undefined ? undefined : names?.get(key);
+  const matches = (fieldValue: string) => {
+    const candidate = fieldValue.toLowerCase();
     return values.some((value) =>
-      known?.has(value) === true ? candidate === value : candidate.includes(value),
+      exactValues?.has(value) === true ? candidate === value : candidate.includes(value),
     );
   };
   return key === undefined
-    ? Object.keys(facts).some((each) => valuesOf(facts, each).some(isMeant))
-    : valuesOf(facts, key).some(isMeant);
+    ? Object.keys(fields).some((each) => valuesOf(fields, each).some(matches))
+    : valuesOf(fields, key).some(matches);
 }
 
 /**
  * Returns whether a row matches every term. Values match as substrings, except that those in `names` must match
  * exactly, so that `node:worker-1` does not match worker-10.
  */
-export function matchesFilter(terms: readonly Term[], facts: Facts, names?: Counts): boolean {
-  return terms.every((term) => holds(term, facts, names) !== term.isNegated);
+export function matchesFilter(terms: readonly Term[], fields: FilterFields, names?: Counts): boolean {
+  return terms.every((term) => matchesTerm(term, fields, names) !== term.isNegated);
 }

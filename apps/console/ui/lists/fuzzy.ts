@@ -3,27 +3,27 @@
  * consecutive characters score higher, because users type initials.
  */
 export function fuzzyScore(query: string, text: string): number | undefined {
-  const wanted = query.toLowerCase().replaceAll(' ', '');
-  const given = text.toLowerCase();
-  if (wanted === '') {
+  const needle = query.toLowerCase().replaceAll(' ', '');
+  const haystack = text.toLowerCase();
+  if (needle === '') {
     return 0;
   }
-  const whole = given.indexOf(wanted);
-  if (whole >= 0) {
-    return 1_000 - whole - given.length / 100;
+  const substringAt = haystack.indexOf(needle);
+  if (substringAt >= 0) {
+    return 1_000 - substringAt - haystack.length / 100;
   }
   let score = 0;
   let at = -1;
-  for (const letter of wanted) {
-    const next = given.indexOf(letter, at + 1);
+  for (const letter of needle) {
+    const next = haystack.indexOf(letter, at + 1);
     if (next < 0) {
       return undefined;
     }
-    const isWordStart = next === 0 || /[^a-z0-9]/.test(given.charAt(next - 1));
+    const isWordStart = next === 0 || /[^a-z0-9]/.test(haystack.charAt(next - 1));
     score += next === at + 1 ? 8 : isWordStart ? 6 : 1;
     at = next;
   }
-  return score - given.length / 100;
+  return score - haystack.length / 100;
 }
 
 /** Returns up to `limit` items, best match first. The sort is stable. */

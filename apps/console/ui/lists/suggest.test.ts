@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 
-import type { Facts } from './filter.ts';
+import type { FilterFields } from './filter.ts';
 import { suggest } from './suggest.ts';
 
-const rows: readonly Facts[] = [
+const rows: readonly FilterFields[] = [
   { name: 'web', state: ['Ready', 'healthy'], stack: 'shop', label: ['tier=web'], project: undefined },
   { name: 'api', state: ['Degraded 1/2', 'warning'], stack: 'Infra', label: [], project: undefined },
 ];
@@ -30,7 +30,7 @@ test.each([
 });
 
 test('lists prefix matches first, and at most eight values', () => {
-  const many = Array.from({ length: 12 }, (_, index): Facts => ({ node: `n${String(index)}` }));
+  const many = Array.from({ length: 12 }, (_, index): FilterFields => ({ node: `n${String(index)}` }));
   expect(nextOf('node:', many)).toHaveLength(8);
   expect(nextOf('node:1', [...many, { node: '1st' }])).toEqual([
     'node:1st',

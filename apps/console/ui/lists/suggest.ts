@@ -1,4 +1,4 @@
-import { PLAIN, valuesOf, type Facts } from './filter.ts';
+import { UNQUOTED_VALUE, valuesOf, type FilterFields } from './filter.ts';
 
 /** A completion of the filter text. */
 interface Suggestion {
@@ -11,9 +11,9 @@ interface Suggestion {
 
 const SHOWN_MAX = 8;
 
-function keysFor(begun: string, all: readonly Facts[]): readonly string[] {
+function keysFor(prefix: string, all: readonly FilterFields[]): readonly string[] {
   return Object.keys(all[0] ?? {}).filter(
-    (key) => key.startsWith(begun) && all.some((facts) => valuesOf(facts, key).length > 0),
+    (key) => key.startsWith(prefix) && all.some((fields) => valuesOf(fields, key).length > 0),
   );
 }
 
@@ -23,18 +23,18 @@ function valuesFor(part: string, taken: ReadonlySet<string>, values: readonly st
   for (const value of values) {
     const name = value.toLowerCase();
     // Values that need quotes are phrases, often with changing counts, and make poor suggestions.
-    if (name.includes(part) && !taken.has(name) && PLAIN.test(value)) {
+    if (name.includes(part) && !taken.has(name) && UNQUOTED_VALUE.test(value)) {
       found.set(name, value);
     }
   }
-  const isBegun = (value: string) => Number(value.toLowerCase().startsWith(part));
+  const isPrefixMatch = (value: string) => Number(value.toLowerCase().startsWith(part));
   return [...found.values()].toSorted(
-    (a, b) => isBegun(b) - isBegun(a) || a.localeCompare(b, undefined, { numeric: true }),
+    (a, b) => isPrefixMatch(b) - isPrefixMatch(a) || a.localeCompare(b, undefined, { numeric: true }),
   );
 }
 
 /** Completes the last word of a filter: field keys, or after a colon the values that the rows have. */
-export function suggest(text: string, all: readonly Facts[]): readonly Suggestion[] {
+export function suggest(text: string, all: readonly FilterFields[]): readonly Suggestion[] {
   const isQuoted = text.split('"').length % 2 === 0;
   if (isQuoted) {
     return [];
@@ -43,21 +43,21 @@ export function suggest(text: string, all: readonly Facts[]): readonly Suggestio
   const colon = word.search(/[:=]/u);
   const sign = word.startsWith('-') ? '-' : '';
   if (colon < 0) {
-    const begun = word.slice(sign.length);
-    const before = text.slice(0, text.length - begun.length);
-    return keysFor(begun.toLowerCase(), all)
+    const prefix = word.slice(sign.length);
+    const before = text.slice(0, text.length - prefix.length);
+    return keysFor(prefix.toLowerCase(), all)
       .slice(0, SHOWN_MAX)
       .map((key) => ({ key: undefined, text: `${key}:`, next: `${before}${key}:` }));
   }
   const key = word.slice(sign.length, colon).toLowerCase();
-  const given = word
+  const typed = word
     .slice(colon + 1)
     .toLowerCase()
     .split(',');
-  const part = given.at(-1) ?? '';
+  const part = typed.at(-1) ?? '';
   const before = text.slice(0, text.length - part.length);
-  const values = all.flatMap((facts) => valuesOf(facts, key));
-  return valuesFor(part, new Set(given), values)
+  const values = all.flatMap((fields) => valuesOf(fields, key));
+  return valuesFor(part, new Set(typed), values)
     .slice(0, SHOWN_MAX)
     .map((value) => ({ key, text: value, next: `${before}${value}` }));
 }

@@ -3,8 +3,8 @@
 import { useMemo } from 'react';
 
 import { useQueryState } from '../browser/query-state.ts';
-import { chipsOf, countFacts, type Chip } from './chips.ts';
-import { matchesFilter, parseFilter, type Facts } from './filter.ts';
+import { chipsOf, countFieldValues, type Chip } from './chips.ts';
+import { matchesFilter, parseFilter, type FilterFields } from './filter.ts';
 
 export interface Filtered<T> {
   /** The number of rows before filtering. */
@@ -14,20 +14,20 @@ export interface Filtered<T> {
   readonly setFilter: (text: string) => void;
   readonly chips?: readonly Chip[];
   /** The source of the filter's suggestions. */
-  readonly facts?: readonly Facts[];
+  readonly facts?: readonly FilterFields[];
 }
 
 /** Memoizes by row identity, so that an update recomputes only the changed rows. */
-function remembering<T extends object>(factsOf: (row: T) => Facts): (row: T) => Facts {
-  const known = new WeakMap<T, Facts>();
+function memoizeByRow<T extends object>(fieldsOf: (row: T) => FilterFields): (row: T) => FilterFields {
+  const cache = new WeakMap<T, FilterFields>();
   return (row) => {
-    const last = known.get(row);
+    const last = cache.get(row);
     if (last !== undefined) {
       return last;
     }
-    const facts = factsOf(row);
-    known.set(row, facts);
-    return facts;
+    const fields = fieldsOf(row);
+    cache.set(row, fields);
+    return fields;
   };
 }
 
@@ -37,31 +37,31 @@ function remembering<T extends object>(factsOf: (row: T) => Facts): (row: T) => 
  */
 export function useFiltered<T extends object>(
   rows: readonly T[],
-  factsOf: (row: T) => Facts,
-  chosenBy: readonly string[],
+  fieldsOf: (row: T) => FilterFields,
+  chipKeys: readonly string[],
 ): Filtered<T> {
   const [filter, setFilter] = useQueryState('q');
-  const recall = useMemo(() => remembering(factsOf), [factsOf]);
-  const facts = useMemo(() => rows.map((row) => recall(row)), [rows, recall]);
-  const counts = useMemo(() => countFacts(facts, chosenBy), [facts, chosenBy]);
+  const cachedFieldsOf = useMemo(() => memoizeByRow(fieldsOf), [fieldsOf]);
+  const fields = useMemo(() => rows.map((row) => cachedFieldsOf(row)), [rows, cachedFieldsOf]);
+  const counts = useMemo(() => countFieldValues(fields, chipKeys), [fields, chipKeys]);
   const total = rows.length;
   const chips = useMemo(() => chipsOf(counts, filter, total), [counts, filter, total]);
   const shown = useMemo(() => {
     const terms = parseFilter(filter);
-    return rows.filter((row) => matchesFilter(terms, recall(row), counts));
-  }, [rows, recall, counts, filter]);
-  return { total, shown, filter, setFilter, chips, facts };
+    return rows.filter((row) => matchesFilter(terms, cachedFieldsOf(row), counts));
+  }, [rows, cachedFieldsOf, counts, filter]);
+  return { total, shown, filter, setFilter, chips, facts: fields };
 }
 
 /**
  * Filters rows by the `q` query parameter, without chips or suggestions. `fieldsOf` must keep its identity across
  * renders.
  */
-export function useTextFilter<T>(rows: readonly T[], factsOf: (row: T) => Facts): Filtered<T> {
+export function useTextFilter<T>(rows: readonly T[], fieldsOf: (row: T) => FilterFields): Filtered<T> {
   const [filter, setFilter] = useQueryState('q');
   const shown = useMemo(() => {
     const terms = parseFilter(filter);
-    return rows.filter((row) => matchesFilter(terms, factsOf(row)));
-  }, [rows, factsOf, filter]);
+    return rows.filter((row) => matchesFilter(terms, fieldsOf(row)));
+  }, [rows, fieldsOf, filter]);
   return { total: rows.length, shown, filter, setFilter };
 }

@@ -6,7 +6,7 @@ import type { FocusEvent, ReactNode } from 'react';
 
 import { Kbd } from '../keyboard/kbd.tsx';
 import { overlaysElement } from './overlays.tsx';
-import { StandIn } from './stand-in.tsx';
+import { VirtualTrigger } from './stand-in.tsx';
 
 export interface MenuEntry {
   readonly key: string;
@@ -36,7 +36,7 @@ interface MenuListProps {
 /**
  * Focuses the first entry of a menu opened by keyboard. Radix does this only if it was mounted before the key press.
  */
-function enterFirst({ target, currentTarget, relatedTarget }: FocusEvent<HTMLElement>): void {
+function focusFirstEntry({ target, currentTarget, relatedTarget }: FocusEvent<HTMLElement>): void {
   if (target === currentTarget && !currentTarget.contains(relatedTarget)) {
     currentTarget.querySelector<HTMLElement>('[role=menuitem]')?.focus({ preventScroll: true });
   }
@@ -48,7 +48,7 @@ export function MenuList(props: MenuListProps) {
   return (
     <Primitive.Root modal={false} open={isOpen} onOpenChange={onOpenChange}>
       <Primitive.Trigger asChild>
-        <StandIn element={element} />
+        <VirtualTrigger element={element} />
       </Primitive.Trigger>
       <Primitive.Portal container={overlaysElement()}>
         <Primitive.Content
@@ -57,7 +57,7 @@ export function MenuList(props: MenuListProps) {
           align="end"
           sideOffset={4}
           collisionPadding={8}
-          onFocus={isByKey ? enterFirst : undefined}
+          onFocus={isByKey ? focusFirstEntry : undefined}
           className="z-50 max-h-(--radix-dropdown-menu-content-available-height) min-w-48 animate-fade overflow-y-auto rounded-md border border-line bg-surface p-1 shadow-float"
         >
           {heading === undefined ? null : (

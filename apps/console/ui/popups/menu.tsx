@@ -2,12 +2,12 @@
 
 import { cloneElement, useId, useState, type HTMLAttributes, type ReactElement, type ReactNode } from 'react';
 
-import { inTurn } from './in-turn.ts';
+import { composeHandlers } from './in-turn.ts';
 import type { MenuEntry, MenuList } from './menu-list.tsx';
 
 const loadList = () => import('./menu-list.tsx');
 /** Preloads the list. A failure is ignored here and surfaces when the menu is opened. */
-const loadListEarly = () => void loadList().catch(() => undefined);
+const preloadList = () => void loadList().catch(() => undefined);
 
 interface Opened {
   readonly List: typeof MenuList;
@@ -45,9 +45,9 @@ export function Menu({ trigger, entries, heading }: MenuProps) {
     'aria-haspopup': 'menu',
     'aria-expanded': isOpen,
     'aria-controls': isOpen ? listId : undefined,
-    onPointerEnter: inTurn(onPointerEnter, loadListEarly),
-    onFocus: inTurn(onFocus, loadListEarly),
-    onPointerDown: inTurn(onPointerDown, (event) => {
+    onPointerEnter: composeHandlers(onPointerEnter, preloadList),
+    onFocus: composeHandlers(onFocus, preloadList),
+    onPointerDown: composeHandlers(onPointerDown, (event) => {
       if (event.button !== 0 || event.ctrlKey) {
         return;
       }
@@ -59,7 +59,7 @@ export function Menu({ trigger, entries, heading }: MenuProps) {
         open(event.currentTarget, false);
       }
     }),
-    onKeyDown: inTurn(onKeyDown, (event) => {
+    onKeyDown: composeHandlers(onKeyDown, (event) => {
       if (event.key === 'Enter' || event.key === ' ' || event.key === 'ArrowDown') {
         event.preventDefault();
         open(event.currentTarget, true);

@@ -2,7 +2,7 @@
 
 import { useImperativeHandle, type Ref } from 'react';
 
-interface StandInProps {
+interface VirtualTriggerProps {
   readonly element: HTMLElement;
   readonly ref?: Ref<HTMLElement>;
 }
@@ -11,7 +11,7 @@ interface StandInProps {
  * Acts as the Radix trigger for an element that is already rendered, so that a lazily loaded popup can anchor to it and
  * return the focus to it.
  */
-export function StandIn({ element, ref }: StandInProps) {
+export function VirtualTrigger({ element, ref }: VirtualTriggerProps) {
   useImperativeHandle(ref, () => element, [element]);
   return null;
 }

@@ -1,30 +1,30 @@
 import { expect, test } from 'vitest';
 
-import { TipTurns } from './tip-turns.ts';
+import { TooltipCoordinator } from './tip-turns.ts';
 
 test('uses the short delay while a tooltip is open and just after it closes', () => {
-  const turns = new TipTurns();
+  const coordinator = new TooltipCoordinator();
   const close = () => undefined;
-  expect(turns.delayMs(0)).toBe(350);
-  turns.begin(close);
-  expect(turns.delayMs(1_000)).toBe(100);
-  turns.end(close, 1_000);
-  expect(turns.delayMs(1_199)).toBe(100);
-  expect(turns.delayMs(1_200)).toBe(350);
+  expect(coordinator.delayMs(0)).toBe(350);
+  coordinator.begin(close);
+  expect(coordinator.delayMs(1_000)).toBe(100);
+  coordinator.end(close, 1_000);
+  expect(coordinator.delayMs(1_199)).toBe(100);
+  expect(coordinator.delayMs(1_200)).toBe(350);
 });
 
 test('opening a tooltip closes the previous one, whose end is then ignored', () => {
-  const turns = new TipTurns();
+  const coordinator = new TooltipCoordinator();
   const closed: string[] = [];
   const first = () => {
     closed.push('first');
-    turns.end(first, 10);
+    coordinator.end(first, 10);
   };
   const second = () => closed.push('second');
-  turns.begin(first);
-  turns.begin(first);
+  coordinator.begin(first);
+  coordinator.begin(first);
   expect(closed).toEqual([]);
-  turns.begin(second);
+  coordinator.begin(second);
   expect(closed).toEqual(['first']);
-  expect(turns.delayMs(10_000)).toBe(100);
+  expect(coordinator.delayMs(10_000)).toBe(100);
 });

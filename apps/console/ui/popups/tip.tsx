@@ -4,22 +4,22 @@ import { Tooltip as Primitive } from 'radix-ui';
 import { useEffect, type ReactNode } from 'react';
 
 import { overlaysElement } from './overlays.tsx';
-import { StandIn } from './stand-in.tsx';
+import { VirtualTrigger } from './stand-in.tsx';
 
-export type TipSide = 'top' | 'right' | 'bottom' | 'left';
+export type TooltipSide = 'top' | 'right' | 'bottom' | 'left';
 
-interface TipProps {
+interface TooltipContentProps {
   readonly id: string;
   /** The control that the tooltip describes. */
   readonly element: HTMLElement;
   readonly text: ReactNode;
-  readonly side: TipSide;
+  readonly side: TooltipSide;
   /** Called when the pointer leaves the control and the tooltip, on Escape, and on scroll. */
   readonly onClose: () => void;
 }
 
 /** Shows an open `Tooltip`. It is a separate module, so that pages load it lazily. */
-export function Tip({ id, element, text, side, onClose }: TipProps) {
+export function TooltipContent({ id, element, text, side, onClose }: TooltipContentProps) {
   useEffect(() => {
     // The pointer may have left while this was loading.
     if (!element.matches(':hover, :focus-within')) {
@@ -30,7 +30,7 @@ export function Tip({ id, element, text, side, onClose }: TipProps) {
     <Primitive.Provider>
       <Primitive.Root open onOpenChange={onClose}>
         <Primitive.Trigger asChild>
-          <StandIn element={element} />
+          <VirtualTrigger element={element} />
         </Primitive.Trigger>
         <Primitive.Portal container={overlaysElement()}>
           <Primitive.Content

@@ -12,70 +12,70 @@ import {
   type ReactNode,
 } from 'react';
 
-import { inTurn } from './in-turn.ts';
-import { TipTurns } from './tip-turns.ts';
-import type { Tip, TipSide } from './tip.tsx';
+import { composeHandlers } from './in-turn.ts';
+import { TooltipCoordinator } from './tip-turns.ts';
+import type { TooltipContent, TooltipSide } from './tip.tsx';
 
-const loadTip = () => import('./tip.tsx');
-const turns = new TipTurns();
+const loadContent = () => import('./tip.tsx');
+const coordinator = new TooltipCoordinator();
 
 interface Shown {
-  readonly Part: typeof Tip;
+  readonly Part: typeof TooltipContent;
   readonly element: HTMLElement;
 }
 
-interface Opening {
+interface TooltipState {
   readonly shown: Shown | undefined;
   /** Opens immediately or after the hover delay. */
-  readonly open: (element: HTMLElement, isAtOnce: boolean) => void;
+  readonly open: (element: HTMLElement, isImmediate: boolean) => void;
   /** Cancels a pending open. */
   readonly forget: () => void;
   readonly close: () => void;
 }
 
-function useOpening(): Opening {
+function useTooltipState(): TooltipState {
   const [shown, setShown] = useState<Shown>();
-  const wanted = useRef<HTMLElement>(undefined);
+  const pending = useRef<HTMLElement>(undefined);
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
-  const forget = useCallback(() => {
+  const cancel = useCallback(() => {
     clearTimeout(timer.current);
-    wanted.current = undefined;
+    pending.current = undefined;
   }, []);
   const hide = useCallback(() => {
-    forget();
+    cancel();
     setShown(undefined);
-  }, [forget]);
+  }, [cancel]);
   const close = useCallback(() => {
     hide();
-    turns.end(hide, performance.now());
+    coordinator.end(hide, performance.now());
   }, [hide]);
   useEffect(() => close, [close]);
   const open = useCallback(
-    (element: HTMLElement, isAtOnce: boolean) => {
-      forget();
-      wanted.current = element;
+    (element: HTMLElement, isImmediate: boolean) => {
+      cancel();
+      pending.current = element;
       // The chunk loads during the hover delay. If it belongs to a replaced build, the control still has its accessible
       // name.
-      const loading = loadTip().catch(() => undefined);
+      const loading = loadContent().catch(() => undefined);
       timer.current = setTimeout(
         () => {
           void loading.then((module) => {
-            if (module !== undefined && wanted.current === element) {
-              turns.begin(hide);
-              setShown({ Part: module.Tip, element });
+            if (module !== undefined && pending.current === element) {
+              coordinator.begin(hide);
+              setShown({ Part: module.TooltipContent, element });
             }
           });
         },
-        isAtOnce ? 0 : turns.delayMs(performance.now()),
+        isImmediate ? 0 : coordinator.delayMs(performance.now()),
       );
     },
-    [forget, hide],
+    [cancel, hide],
   );
-  return { shown, open, forget, close };
+  return { shown, open, forget: cancel, close };
 }
 
 /** Tracks hover and press state, which never affects rendering. */
-class Pointer {
+class PointerState {
   #isOver = false;
   #isPressed = false;
 
@@ -107,40 +107,40 @@ class Pointer {
 interface TooltipProps {
   readonly text: ReactNode;
   readonly children: ReactElement<HTMLAttributes<HTMLElement>>;
-  readonly side?: TipSide;
+  readonly side?: TooltipSide;
 }
 
 /** Shows a tooltip for a control. It stays open while hovered, and Escape dismisses it. */
 export function Tooltip({ text, children, side = 'top' }: TooltipProps) {
   const id = useId();
-  const { shown, open, forget, close } = useOpening();
-  const [pointer] = useState(() => new Pointer());
+  const { shown, open, forget: cancel, close } = useTooltipState();
+  const [pointer] = useState(() => new PointerState());
   const { props } = children;
   const described = props['aria-describedby'];
   const control = cloneElement(children, {
     'aria-describedby': shown === undefined ? described : `${described ?? ''} ${id}`.trim(),
     // Use move instead of enter, so that content that shifts under a still pointer opens no tooltip.
-    onPointerMove: inTurn(props.onPointerMove, ({ pointerType, currentTarget }) => {
+    onPointerMove: composeHandlers(props.onPointerMove, ({ pointerType, currentTarget }) => {
       if (pointerType !== 'touch' && pointer.enter()) {
         open(currentTarget, false);
       }
     }),
-    onPointerLeave: inTurn(props.onPointerLeave, () => {
+    onPointerLeave: composeHandlers(props.onPointerLeave, () => {
       pointer.leave();
-      forget();
+      cancel();
     }),
-    onPointerDown: inTurn(props.onPointerDown, () => {
+    onPointerDown: composeHandlers(props.onPointerDown, () => {
       pointer.press();
       close();
     }),
-    onFocus: inTurn(props.onFocus, ({ currentTarget }) => {
+    onFocus: composeHandlers(props.onFocus, ({ currentTarget }) => {
       // Ignore the focus that returns from a dialog closed by pointer, because the tooltip would cover nearby content.
       if (!pointer.isPressed && currentTarget.matches(':focus-visible')) {
         open(currentTarget, true);
       }
     }),
-    onBlur: inTurn(props.onBlur, close),
-    onClick: inTurn(props.onClick, close),
+    onBlur: composeHandlers(props.onBlur, close),
+    onClick: composeHandlers(props.onClick, close),
   });
   return (
     <>

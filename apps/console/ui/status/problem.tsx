@@ -19,7 +19,7 @@ export function toProblem(error: unknown): Problem {
 }
 
 /** Codes for which the manager's detail is shown, because it names the field, the reason and the remedy. */
-const SERVER_SPEAKS = new Set([
+const DETAIL_CODES = new Set([
   'invalid_argument',
   'name_conflict',
   'already_exists',
@@ -33,7 +33,7 @@ export function useProblemText(): (problem: Problem) => string {
   const t = useTranslations('problems');
   return (problem) => {
     const { code, detail } = problem;
-    if (detail !== undefined && (SERVER_SPEAKS.has(code) || !t.has(code as 'internal'))) {
+    if (detail !== undefined && (DETAIL_CODES.has(code) || !t.has(code as 'internal'))) {
       return detail;
     }
     return t.has(code as 'internal') ? t(code as 'internal') : (detail ?? problem.title);

@@ -61,7 +61,7 @@ export function SlotBar({ slots, label, size = 'small', className }: SlotBarProp
 }
 
 /** Shows the logo: a hive made of slot bars. */
-export function Mark({ size = 20, worst }: { readonly size?: number; readonly worst?: Family }) {
+export function Logo({ size = 20, worst }: { readonly size?: number; readonly worst?: Family }) {
   return (
     <svg
       aria-hidden="true"

@@ -4,16 +4,16 @@ import { memo } from 'react';
 
 import { useNow } from '../../live/clock.ts';
 
-const EVERY_MS = 5_000;
+const THROTTLE_MS = 5_000;
 
-interface SentenceProps {
+interface AnnouncementProps {
   readonly text: string;
   /** The text updates only when this value changes. */
   readonly turn: number;
 }
 
-const Sentence = memo(
-  function Sentence({ text }: SentenceProps) {
+const Announcement = memo(
+  function Announcement({ text }: AnnouncementProps) {
     return (
       <p aria-live="polite" className="sr-only">
         {text}
@@ -24,7 +24,7 @@ const Sentence = memo(
 );
 
 /** Announces text to screen readers in a live region, throttled to once every five seconds. */
-export function Spoken({ text }: { readonly text: string }) {
-  const turn = useNow(EVERY_MS);
-  return <Sentence text={text} turn={turn} />;
+export function LiveRegion({ text }: { readonly text: string }) {
+  const turn = useNow(THROTTLE_MS);
+  return <Announcement text={text} turn={turn} />;
 }

@@ -9,22 +9,22 @@ import type { ViewState } from '@skep/reasons';
 import { FAMILY_TEXT, StateGlyph } from './state-glyph.tsx';
 
 /** Memoizes labels without parameters, because lists translate the same few states thousands of times. */
-function remembering(toWord: (state: ViewState) => string): (state: ViewState) => string {
-  const known = new Map<string, string>();
+function memoizeLabels(translate: (state: ViewState) => string): (state: ViewState) => string {
+  const cache = new Map<string, string>();
   return (state) => {
     if (state.params !== undefined) {
-      return toWord(state);
+      return translate(state);
     }
-    const word = known.get(state.label) ?? toWord(state);
-    known.set(state.label, word);
-    return word;
+    const text = cache.get(state.label) ?? translate(state);
+    cache.set(state.label, text);
+    return text;
   };
 }
 
 /** Returns a function that translates a state. */
 export function useStateLabel(): (state: ViewState) => string {
   const t = useTranslations('states');
-  return useMemo(() => remembering(({ label, params }) => t(label as 'task.running', params ?? {})), [t]);
+  return useMemo(() => memoizeLabels(({ label, params }) => t(label as 'task.running', params ?? {})), [t]);
 }
 
 /** Shows a state's icon and label in the colour of its family. */

@@ -12,7 +12,7 @@ import { isInSequence } from '../keyboard/keyboard.ts';
 import { useFrozenOrder } from './frozen-order.ts';
 import { PhoneList } from './phone-list.tsx';
 import { useRowWindow } from './row-window.ts';
-import { extended, toggled, type Selection } from './selection.ts';
+import { extendSelection, toggleSelection, type Selection } from './selection.ts';
 
 export interface Column<T> {
   readonly key: string;
@@ -56,7 +56,7 @@ const HIDE = {
 const START = 'pl-[var(--edge,1.5rem)]';
 const END = 'pr-[var(--edge,1.5rem)]';
 /** The minimum width of a flexible column, so that names stay readable. */
-const FREE_PX = 180;
+const FLEX_MIN_PX = 180;
 const ROW_PX = 32;
 const NOTE_PX = 24;
 
@@ -88,21 +88,21 @@ export function DataTable<T>(props: DataTableProps<T>) {
   const { label, columns, rows, rowKey, card, selection, initialSort = '' } = props;
   const [sort, setSort] = useQueryState('sort', initialSort);
   const isPhone = useIsPhone();
-  const [isBusy, setBusy] = useState(false);
-  const wanted = useMemo(() => sortRows(rows, columns, sort), [rows, columns, sort]);
-  const { ordered, isStale, refresh } = useFrozenOrder(wanted, rowKey, { isFrozen: isBusy, scope: sort });
+  const [isHovered, setHovered] = useState(false);
+  const sorted = useMemo(() => sortRows(rows, columns, sort), [rows, columns, sort]);
+  const { ordered, isStale, refresh } = useFrozenOrder(sorted, rowKey, { isFrozen: isHovered, scope: sort });
   const t = useTranslations('common');
   if (isPhone) {
-    return <PhoneList label={label} rows={wanted} rowKey={rowKey} card={card} selection={selection} />;
+    return <PhoneList label={label} rows={sorted} rowKey={rowKey} card={card} selection={selection} />;
   }
   return (
     <div
       className="relative"
       onPointerEnter={() => {
-        setBusy(true);
+        setHovered(true);
       }}
       onPointerLeave={() => {
-        setBusy(false);
+        setHovered(false);
       }}
     >
       {isStale ? (
@@ -125,7 +125,7 @@ interface GridProps<T> extends DataTableProps<T> {
 }
 
 /** Returns the next or previous data row, skipping note rows. */
-function rowBeside(row: Element, step: number): HTMLElement | undefined {
+function adjacentRow(row: Element, step: number): HTMLElement | undefined {
   const following = (element: Element) =>
     step > 0 ? element.nextElementSibling : element.previousElementSibling;
   for (let next = following(row); next !== null; next = following(next)) {
@@ -166,12 +166,12 @@ function Grid<T>(props: GridProps<T>) {
 
   const move = (event: KeyboardEvent<HTMLTableRowElement>, step: number) => {
     event.preventDefault();
-    const next = rowBeside(event.currentTarget, step);
+    const next = adjacentRow(event.currentTarget, step);
     if (next !== undefined) {
       const { row: to = '' } = next.dataset;
       if (event.shiftKey && selection !== undefined) {
         const from = event.currentTarget.dataset['row'];
-        selection.onChange(extended(selection.selected, rows.map(rowKey), { from, to }));
+        selection.onChange(extendSelection(selection.selected, rows.map(rowKey), { from, to }));
         anchor.current = to;
       }
       next.focus();
@@ -185,7 +185,9 @@ function Grid<T>(props: GridProps<T>) {
     }
     const range = { from: anchor.current, to: key };
     selection.onChange(
-      isRange ? extended(selection.selected, rows.map(rowKey), range) : toggled(selection.selected, key),
+      isRange
+        ? extendSelection(selection.selected, rows.map(rowKey), range)
+        : toggleSelection(selection.selected, key),
     );
     anchor.current = key;
   };
@@ -340,9 +342,9 @@ interface HeaderCellProps<T> {
 }
 
 function HeaderCell<T>({ column, sort, onSort }: HeaderCellProps<T>) {
-  const isUp = sort === column.key;
-  const isDown = sort === `-${column.key}`;
-  const size = column.width === undefined ? { minWidth: FREE_PX } : { width: column.width };
+  const isAscending = sort === column.key;
+  const isDescending = sort === `-${column.key}`;
+  const size = column.width === undefined ? { minWidth: FLEX_MIN_PX } : { width: column.width };
   const classes = clsx(
     'px-2 font-medium whitespace-nowrap first:pl-[var(--edge,1.5rem)]',
     column.align === 'end' && 'text-right',
@@ -358,7 +360,7 @@ function HeaderCell<T>({ column, sort, onSort }: HeaderCellProps<T>) {
   return (
     <th
       scope="col"
-      aria-sort={isUp ? 'ascending' : isDown ? 'descending' : 'none'}
+      aria-sort={isAscending ? 'ascending' : isDescending ? 'descending' : 'none'}
       style={size}
       className={classes}
     >
@@ -366,12 +368,12 @@ function HeaderCell<T>({ column, sort, onSort }: HeaderCellProps<T>) {
         type="button"
         className="inline-flex h-6 items-center gap-1 rounded-sm hover:text-text"
         onClick={() => {
-          onSort(isUp ? `-${column.key}` : column.key);
+          onSort(isAscending ? `-${column.key}` : column.key);
         }}
       >
         {column.header}
-        {isUp ? <ArrowUp size={12} aria-hidden="true" /> : null}
-        {isDown ? <ArrowDown size={12} aria-hidden="true" /> : null}
+        {isAscending ? <ArrowUp size={12} aria-hidden="true" /> : null}
+        {isDescending ? <ArrowDown size={12} aria-hidden="true" /> : null}
       </button>
     </th>
   );

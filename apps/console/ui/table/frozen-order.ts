@@ -20,37 +20,37 @@ interface FreezeOptions {
  * disappear.
  */
 export function useFrozenOrder<T>(
-  wanted: readonly T[],
+  sorted: readonly T[],
   keyOf: (row: T) => string,
   { isFrozen, scope }: FreezeOptions,
 ): FrozenOrder<T> {
-  const [kept, setKept] = useState<{ readonly keys: readonly string[]; readonly scope: string }>({
+  const [frozen, setFrozen] = useState<{ readonly keys: readonly string[]; readonly scope: string }>({
     keys: [],
     scope,
   });
-  const keys = wanted.map(keyOf);
-  const isHeld = isFrozen && kept.scope === scope && kept.keys.length > 0;
+  const keys = sorted.map(keyOf);
+  const isHeld = isFrozen && frozen.scope === scope && frozen.keys.length > 0;
   const isSameOrder =
-    kept.scope === scope &&
-    kept.keys.length === keys.length &&
-    kept.keys.every((key, at) => key === keys[at]);
+    frozen.scope === scope &&
+    frozen.keys.length === keys.length &&
+    frozen.keys.every((key, at) => key === keys[at]);
   if (!isHeld && !isSameOrder) {
-    setKept({ keys, scope });
+    setFrozen({ keys, scope });
   }
   if (!isHeld || isSameOrder) {
-    return { ordered: wanted, isStale: false, refresh: () => undefined };
+    return { ordered: sorted, isStale: false, refresh: () => undefined };
   }
-  const rank = new Map(kept.keys.map((key, at) => [key, at]));
-  const ordered = wanted.toSorted(
+  const rank = new Map(frozen.keys.map((key, at) => [key, at]));
+  const ordered = sorted.toSorted(
     (a, b) =>
       (rank.get(keyOf(a)) ?? Number.MAX_SAFE_INTEGER) - (rank.get(keyOf(b)) ?? Number.MAX_SAFE_INTEGER),
   );
-  const isStale = ordered.some((row, at) => row !== wanted[at]);
+  const isStale = ordered.some((row, at) => row !== sorted[at]);
   return {
     ordered,
     isStale,
     refresh: () => {
-      setKept({ keys, scope });
+      setFrozen({ keys, scope });
     },
   };
 }

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { observeViewport } from '../browser/near-viewport.ts';
 import { Button } from '../controls/button.tsx';
-import { toggled, type Selection } from './selection.ts';
+import { toggleSelection, type Selection } from './selection.ts';
 
 interface PhoneListProps<T> {
   readonly label: string;
@@ -16,14 +16,14 @@ interface PhoneListProps<T> {
 }
 
 /** The number of cards rendered per batch. */
-const CARDS = 60;
+const BATCH_SIZE = 60;
 
 /** Infinite scrolling: returns the number of cards to render, which grows as the end approaches. */
-function useGrowing(total: number): {
+function useInfiniteScroll(total: number): {
   readonly count: number;
   readonly end: RefObject<HTMLLIElement | null>;
 } {
-  const [count, setCount] = useState(CARDS);
+  const [count, setCount] = useState(BATCH_SIZE);
   const end = useRef<HTMLLIElement>(null);
   const hasMore = count < total;
   useEffect(() => {
@@ -33,7 +33,7 @@ function useGrowing(total: number): {
     }
     return observeViewport(element, '100%', ({ isIntersecting }) => {
       if (isIntersecting) {
-        setCount(count + CARDS);
+        setCount(count + BATCH_SIZE);
       }
     });
   }, [hasMore, count]);
@@ -42,9 +42,9 @@ function useGrowing(total: number): {
 
 /** Shows rows as cards. To save space, checkboxes appear only in selection mode. */
 export function PhoneList<T>({ label, rows, rowKey, card, selection }: PhoneListProps<T>) {
-  const [isWanted, setWanted] = useState(false);
-  const { count, end } = useGrowing(rows.length);
-  const shown = isWanted || (selection?.selected.size ?? 0) > 0 ? selection : undefined;
+  const [isSelecting, setSelecting] = useState(false);
+  const { count, end } = useInfiniteScroll(rows.length);
+  const shown = isSelecting || (selection?.selected.size ?? 0) > 0 ? selection : undefined;
   return (
     <>
       {selection === undefined ? null : (
@@ -52,7 +52,7 @@ export function PhoneList<T>({ label, rows, rowKey, card, selection }: PhoneList
           selection={selection}
           keys={rows.map(rowKey)}
           isOpen={shown !== undefined}
-          onOpen={setWanted}
+          onOpen={setSelecting}
         />
       )}
       <ul aria-label={label} className="divide-y divide-line border-y border-line">
@@ -68,7 +68,7 @@ export function PhoneList<T>({ label, rows, rowKey, card, selection }: PhoneList
                     aria-label={shown.labelOf(row)}
                     checked={shown.selected.has(key)}
                     onChange={() => {
-                      shown.onChange(toggled(shown.selected, key));
+                      shown.onChange(toggleSelection(shown.selected, key));
                     }}
                     className="size-4 accent-accent"
                   />

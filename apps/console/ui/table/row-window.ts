@@ -2,7 +2,7 @@
 
 import { useEffect, useState, type RefObject } from 'react';
 
-const WHOLE_UP_TO = 150;
+const VIRTUALIZE_ABOVE = 150;
 const OVERSCAN_PX = 600;
 
 interface RowWindow {
@@ -33,7 +33,7 @@ function windowOf(heights: readonly number[], top: number, bottom: number): RowW
 /** Returns the visible range of rows of a long table (virtualization). Short tables render all rows. */
 export function useRowWindow(table: RefObject<HTMLElement | null>, heights: readonly number[]): RowWindow {
   const [scroll, setScroll] = useState({ top: 0, height: 1_000 });
-  const isLong = heights.length > WHOLE_UP_TO;
+  const isLong = heights.length > VIRTUALIZE_ABOVE;
   useEffect(() => {
     const scroller = document.querySelector('main');
     if (!isLong || scroller === null) {

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 
-import { extended, toggled } from './selection.ts';
+import { extendSelection, toggleSelection } from './selection.ts';
 
 const keys = ['a', 'b', 'c', 'd'];
 
 test('toggles a row', () => {
-  const one = toggled(new Set(), 'a');
+  const one = toggleSelection(new Set(), 'a');
   expect([...one]).toEqual(['a']);
-  expect([...toggled(one, 'a')]).toEqual([]);
+  expect([...toggleSelection(one, 'a')]).toEqual([]);
 });
 
 test.each([
@@ -15,6 +15,6 @@ test.each([
   ['up', 'c', 'a', ['a', 'b', 'c']],
   ['from nowhere', undefined, 'c', ['c']],
   ['from a row that is gone', 'x', 'c', []],
-])('extends a selection %s', (_how, from, to, wanted) => {
-  expect([...extended(new Set(), keys, { from, to })].sort()).toEqual(wanted);
+])('extends a selection %s', (_how, from, to, expected) => {
+  expect([...extendSelection(new Set(), keys, { from, to })].sort()).toEqual(expected);
 });

@@ -7,7 +7,7 @@ export interface Selection<T> {
 }
 
 /** Toggles a row in the selection. */
-export function toggled(selected: ReadonlySet<string>, key: string): ReadonlySet<string> {
+export function toggleSelection(selected: ReadonlySet<string>, key: string): ReadonlySet<string> {
   const next = new Set(selected);
   if (!next.delete(key)) {
     next.add(key);
@@ -16,7 +16,7 @@ export function toggled(selected: ReadonlySet<string>, key: string): ReadonlySet
 }
 
 /** Adds a range of rows, in display order. */
-export function extended(
+export function extendSelection(
   selected: ReadonlySet<string>,
   keys: readonly string[],
   { from, to }: { readonly from: string | undefined; readonly to: string },

@@ -9,7 +9,7 @@ import { call } from '../../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../../api/use-request.ts';
 import { useRows } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
-import { AsCommand } from '../../../ui/controls/as-command.tsx';
+import { CliEquivalent } from '../../../ui/controls/as-command.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
 import { RelTime } from '../../../ui/format/quantity.tsx';
 import { EntityLink } from '../../../ui/layout/page.tsx';
@@ -82,7 +82,7 @@ export function RecoveryPlan({ lost, node, onStarted }: RecoveryPlanProps) {
           >
             {t('restoreCount', { count })}
           </Button>
-          <AsCommand
+          <CliEquivalent
             command={withFlags(`swarm recover ${node === '' ? '' : (lost[0]?.node ?? node)}`.trim(), { to })}
           />
         </div>
