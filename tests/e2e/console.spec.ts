@@ -6,8 +6,8 @@ import { expect, test, type BrowserContext, type Page } from '@playwright/test';
 
 import { testSize } from '@skep/kernel/testing';
 
-import { testWorkflows } from './jobs.ts';
-import { CountingUser } from './person.ts';
+import { testWorkflows } from './workflows.ts';
+import { CountingUser } from './counting-user.ts';
 import {
   IMAGE,
   PASSWORD,

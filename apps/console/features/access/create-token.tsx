@@ -7,7 +7,7 @@ import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { SelectField } from '../../ui/controls/choice.tsx';
+import { SelectField } from '../../ui/controls/select-field.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { Field, Select, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';

@@ -2,7 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { SelectField } from '../../ui/controls/choice.tsx';
+import { SelectField } from '../../ui/controls/select-field.tsx';
 import { USER_ROLES, type UserRole } from './permissions.ts';
 
 interface RoleFieldProps {

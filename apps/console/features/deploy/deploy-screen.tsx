@@ -15,7 +15,7 @@ import { useDraft } from '../../edit/drafts/use-draft.ts';
 import { EMPTY_FORM, toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
 import { useRows, useWaitForRevision } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
-import { CliEquivalent } from '../../ui/controls/as-command.tsx';
+import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';

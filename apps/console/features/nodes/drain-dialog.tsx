@@ -10,7 +10,7 @@ import { usePlacements } from '../../api/use-volumes.ts';
 import { useRows, useWaitForRevision } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { CliEquivalent } from '../../ui/controls/as-command.tsx';
+import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Loading } from '../../ui/layout/states.tsx';

@@ -8,7 +8,7 @@ import type { ServiceRevisionView } from '@skep/contract';
 import { ChangeLine } from '../../components/changes/change-line.tsx';
 import { specChanges } from '../../edit/changes/patch.ts';
 import { splitImage } from '../../live/rows.ts';
-import { SelectField } from '../../ui/controls/choice.tsx';
+import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { revisionNumber } from './revision-number.ts';
 

@@ -17,7 +17,7 @@ import { specChanges } from '../../edit/changes/patch.ts';
 import { useConnection, useWaitForRevision } from '../../live/live.tsx';
 import { principalName } from '../../live/principal-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
-import { CliEquivalent } from '../../ui/controls/as-command.tsx';
+import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';

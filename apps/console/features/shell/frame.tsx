@@ -70,9 +70,10 @@ function usePreloadPopups(): void {
   useEffect(() => {
     const timer = setTimeout(() => {
       // A failed preload is reported when the chunk is needed.
-      void Promise.all([import('../../ui/popups/menu-list.tsx'), import('../../ui/popups/tip.tsx')]).catch(
-        () => undefined,
-      );
+      void Promise.all([
+        import('../../ui/popups/menu-list.tsx'),
+        import('../../ui/popups/tooltip-content.tsx'),
+      ]).catch(() => undefined);
     }, PRELOAD_DELAY_MS);
     return () => {
       clearTimeout(timer);

@@ -9,7 +9,7 @@ import { call } from '../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../api/use-request.ts';
 import { PlanPanel, isDrifted } from '../../components/changes/plan-panel.tsx';
 import { useRows, useWaitForRevision } from '../../live/live.tsx';
-import { CliEquivalent } from '../../ui/controls/as-command.tsx';
+import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';

@@ -9,7 +9,7 @@ import { isNodeLocal } from '@skep/model/volume-storage';
 import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
-import { SelectField } from '../../ui/controls/choice.tsx';
+import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';

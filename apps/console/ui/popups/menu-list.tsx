@@ -6,7 +6,7 @@ import type { FocusEvent, ReactNode } from 'react';
 
 import { Kbd } from '../keyboard/kbd.tsx';
 import { overlaysElement } from './overlays.tsx';
-import { VirtualTrigger } from './stand-in.tsx';
+import { VirtualTrigger } from './virtual-trigger.tsx';
 
 export interface MenuEntry {
   readonly key: string;

@@ -2,7 +2,7 @@
 
 import { cloneElement, useId, useState, type HTMLAttributes, type ReactElement, type ReactNode } from 'react';
 
-import { composeHandlers } from './in-turn.ts';
+import { composeHandlers } from './compose-handlers.ts';
 import type { MenuEntry, MenuList } from './menu-list.tsx';
 
 const loadList = () => import('./menu-list.tsx');

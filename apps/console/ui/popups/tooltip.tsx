@@ -12,11 +12,11 @@ import {
   type ReactNode,
 } from 'react';
 
-import { composeHandlers } from './in-turn.ts';
-import { TooltipCoordinator } from './tip-turns.ts';
-import type { TooltipContent, TooltipSide } from './tip.tsx';
+import { composeHandlers } from './compose-handlers.ts';
+import { TooltipCoordinator } from './tooltip-coordinator.ts';
+import type { TooltipContent, TooltipSide } from './tooltip-content.tsx';
 
-const loadContent = () => import('./tip.tsx');
+const loadContent = () => import('./tooltip-content.tsx');
 const coordinator = new TooltipCoordinator();
 
 interface Shown {

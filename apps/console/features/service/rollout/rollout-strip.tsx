@@ -10,7 +10,7 @@ import type { ServiceRow } from '../../../live/rows.ts';
 import { useTaskState } from '../../../live/task-state.ts';
 import { useDuration } from '../../../ui/format/quantity.tsx';
 import { SlotBar } from '../../../ui/status/slot-bar.tsx';
-import { LiveRegion } from '../../../ui/status/spoken.tsx';
+import { LiveRegion } from '../../../ui/status/live-region.tsx';
 import { StateBadge } from '../../../ui/status/state-badge.tsx';
 import { RolloutControls } from './rollout-controls.tsx';
 import { RolloutFailureBanner, AutoRollbackBanner } from './rollout-failure.tsx';

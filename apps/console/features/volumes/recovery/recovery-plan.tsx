@@ -9,7 +9,7 @@ import { call } from '../../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../../api/use-request.ts';
 import { useRows } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
-import { CliEquivalent } from '../../../ui/controls/as-command.tsx';
+import { CliEquivalent } from '../../../ui/controls/cli-equivalent.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
 import { RelTime } from '../../../ui/format/quantity.tsx';
 import { EntityLink } from '../../../ui/layout/page.tsx';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { TooltipCoordinator } from './tip-turns.ts';
+import { TooltipCoordinator } from './tooltip-coordinator.ts';
 
 test('uses the short delay while a tooltip is open and just after it closes', () => {
   const coordinator = new TooltipCoordinator();

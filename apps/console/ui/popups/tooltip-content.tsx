@@ -4,7 +4,7 @@ import { Tooltip as Primitive } from 'radix-ui';
 import { useEffect, type ReactNode } from 'react';
 
 import { overlaysElement } from './overlays.tsx';
-import { VirtualTrigger } from './stand-in.tsx';
+import { VirtualTrigger } from './virtual-trigger.tsx';
 
 export type TooltipSide = 'top' | 'right' | 'bottom' | 'left';
 

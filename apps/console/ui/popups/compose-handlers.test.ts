@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { composeHandlers } from './in-turn.ts';
+import { composeHandlers } from './compose-handlers.ts';
 
 test('runs the original handler first, and skips the added one if the default is prevented', () => {
   const ran: string[] = [];

@@ -2,8 +2,8 @@ import { expect, test, type Page } from '@playwright/test';
 
 import { REGISTRY } from '@skep/lab';
 
-import { WebhookReceiver } from './inbox.ts';
-import { CountingUser } from './person.ts';
+import { WebhookReceiver } from './webhook-receiver.ts';
+import { CountingUser } from './counting-user.ts';
 import { IMAGE, consoleUrl, createService, docker, lab, rowOf, swarm, tasksOf } from './swarm-lab.ts';
 
 const WEB = `${REGISTRY}/skep/web`;
