@@ -30,7 +30,7 @@ import { ProblemFilter } from './request/problem.filter.ts';
 import { WebSocketModule } from './ws/ws.module.ts';
 import { PartsModule, type AppParts } from './parts.module.ts';
 
-/** Composes the features. Their order does not matter, because the routes of different modules never overlap. */
+/** The root module. The order of the imports does not matter, because the routes of different modules never overlap. */
 @Module({
   imports: [
     AccountsModule,
@@ -56,12 +56,12 @@ import { PartsModule, type AppParts } from './parts.module.ts';
   ],
   providers: [
     { provide: APP_GUARD, useClass: AuthGuard },
-    // Always the first, so that it also sees responses relayed from the leader.
+    // Must be first, so that it also sees responses relayed from the leader.
     { provide: APP_INTERCEPTOR, useClass: ReleasedNamesInterceptor },
     { provide: APP_INTERCEPTOR, useClass: MaskingInterceptor },
     { provide: APP_INTERCEPTOR, useClass: LeaderInterceptor },
     { provide: APP_INTERCEPTOR, useClass: LongListInterceptor },
-    // Always the last: nothing may wait between it and the handler.
+    // Must be last: nothing may await between this check and the handler.
     { provide: APP_INTERCEPTOR, useClass: StandingInterceptor },
     { provide: APP_FILTER, useClass: ProblemFilter },
   ],

@@ -6,7 +6,7 @@ import { defined } from '@skep/kernel';
 import type { NextFunction, Request, RequestHandler, Response } from 'express';
 import { z } from 'zod';
 
-/** Where nothing but the console may be looked for. */
+/** Paths that never resolve to a console file. */
 const NOT_CONSOLE = /^\/(?:api|internal|metrics|healthz|readyz)(?:\/|$)/;
 const IMMUTABLE = 'public, max-age=31536000, immutable';
 
@@ -34,7 +34,7 @@ const SECURITY_HEADERS: Readonly<Record<string, string>> = {
   'permissions-policy': 'camera=(), geolocation=(), microphone=(), payment=(), usb=()',
 };
 
-/** Hashes of the inline scripts of each page, made by the console's build. */
+/** The hashes of each page's inline scripts, written by the console's build. */
 const PolicyFile = z.object({
   build: z.string().optional(),
   pages: z.record(z.string(), z.array(z.string())),
@@ -49,7 +49,7 @@ interface ConsoleFile {
   >;
 }
 
-/** Policy for pages whose inline scripts have these hashes. */
+/** Returns the Content-Security-Policy for a page whose inline scripts have these hashes. */
 export function contentSecurityPolicy(scriptHashes: readonly string[]): string {
   const scripts = ["'self'", ...scriptHashes.map((hash) => `'${hash.replace(/^'|'$/g, '')}'`)].join(' ');
   return [
@@ -68,16 +68,18 @@ export function contentSecurityPolicy(scriptHashes: readonly string[]): string {
 }
 
 /**
- * The console's static export, served from a list of the files that exist, so that no path leads elsewhere; compressed
- * copies made at build time; clean addresses; the page 404.html for what there is not.
+ * Serves the console's static export, with precompressed files, extensionless URLs and 404.html for unknown paths.
+ * Files are looked up in an index, which rules out path traversal.
  */
 export class ConsoleFiles {
   readonly #files = new Map<string, ConsoleFile>();
   readonly #policies: Readonly<Record<string, readonly string[]>>;
-  /** Name of the console's build, told to open pages so that they can offer to reload. */
+  /** The console's build ID. Open pages receive it, so that they can offer to reload. */
   readonly build: string | undefined;
 
-  /** `previousDir` holds the build before, whose scripts are still served to pages that were open during an upgrade. */
+  /**
+   * `previousDir` holds the previous build. Its scripts are still served, for pages that were open during an upgrade.
+   */
   constructor(dir: string, previousDir?: string) {
     if (previousDir !== undefined && existsSync(join(previousDir, '_next', 'static'))) {
       this.#index(previousDir, join(previousDir, '_next', 'static'));
@@ -111,7 +113,7 @@ export class ConsoleFiles {
     this.#send(request, response, { name: '/404.html', file: missing, status: 404 });
   };
 
-  /** `/service` is `service.html`; `/` is `index.html`; anything else is there by its own name. */
+  /** Maps `/service` to `service.html` and `/` to `index.html`. Other files are found by their exact name. */
   #find(path: string): { name: string; file: ConsoleFile } | undefined {
     const clean = decodePath(path);
     if (clean === undefined) {

@@ -38,22 +38,22 @@ import { StateFeed } from './ws/state-feed.ts';
 type AnyServer = Server | HttpsServer;
 
 /**
- * An idle connection stays open for longer than the 60 to 75 s after which proxies close theirs: a request that one sends
- * while this side closes is lost, and its client gets a 502.
+ * Longer than the idle timeout of proxies (60 to 75 s). If the server closed first, a request sent at that moment would
+ * be lost with a 502.
  */
 const KEEP_ALIVE_MS = 90_000;
-/** Within this time a request's head must come, also the first on a connection that a proxy opened ahead. */
+/** Timeout for request headers. It also covers the first request on a connection that a proxy opened in advance. */
 const HEADERS_MS = KEEP_ALIVE_MS + 5000;
-/** Within this time after its head a request's body must come. Uploads take as long as bytes come. */
+/** Timeout for a request body, counted from the headers. For uploads it is an idle timeout. */
 const BODY_MS = 150_000;
 const CLOSE_MS = 3000;
 
-/** Cuts who sends a body too slowly; of an upload only who sends nothing. */
+/** Closes the connection if the body arrives too slowly, or if an upload stalls. */
 function limitBody(request: IncomingMessage, response: ServerResponse): void {
   const [path = ''] = (request.url ?? '').split('?');
   if (endpointOf(request.method ?? '', path)?.body === Bytes) {
     request.socket.setTimeout(BODY_MS);
-    // Then a node writes it to its disk, which may take longer.
+    // The node then writes the upload to disk, which may take longer.
     request.once('end', () => {
       if (!response.writableEnded) {
         request.socket.setTimeout(0);
@@ -71,7 +71,7 @@ function limitBody(request: IncomingMessage, response: ServerResponse): void {
   });
 }
 
-/** The manager's doors: Nest behind a local socket and a TCP port, with the sockets and the console's files. */
+/** Serves the Nest application, the WebSockets and the console's files on a Unix socket and a TCP port. */
 export class Edge {
   readonly #parts: Omit<AppParts, 'build'>;
   #app: INestApplication | undefined;
@@ -83,12 +83,12 @@ export class Edge {
     this.#parts = parts;
   }
 
-  /** Listens on both doors. @throws SwarmError `failed_precondition` for an address that is taken. */
+  /** Starts both listeners. @throws SwarmError `failed_precondition` if an address is in use. */
   async start(): Promise<void> {
     const { config, controlPlane, logger } = this.#parts;
     const handler = await this.#createApp();
     const local = this.#serve(createHttpServer(), { door: 'local', isSecure: false }, handler);
-    // Only the client gives a connection up: a busy manager would close one whose next request has come already.
+    // Only the client closes idle connections: a busy manager could close one whose next request has already arrived.
     local.keepAliveTimeout = 0;
     mkdirSync(dirname(config.socketPath), { recursive: true });
     rmSync(config.socketPath, { force: true });
@@ -105,13 +105,13 @@ export class Edge {
     logger.info({ api: config.apiAddr, socket: config.socketPath }, 'api listening');
   }
 
-  /** The TCP port, when the configuration left the choice to the system. */
+  /** The bound TCP port, for configurations with port 0. */
   get port(): number {
     const address = this.#servers.at(-1)?.address() as AddressInfo | null;
     return address?.port ?? 0;
   }
 
-  /** Stops taking requests, lets those under way end, says good-bye to sockets. */
+  /** Shuts down gracefully: stops accepting requests, drains those in flight and closes the WebSockets. */
   async stop(): Promise<void> {
     this.#stopCertificates?.();
     await this.#app?.close();

@@ -21,12 +21,12 @@ import { RestoredHistory } from './history/restored-history.ts';
 import { spareMemory } from './spare-memory.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
-/** A stop that takes longer is cut short. */
+/** The process exits after this time even if the shutdown is incomplete. */
 const STOP_MS = 12_000;
 /** `nobody`, for the database when the manager itself runs as root (development only). */
 const NOBODY = { uid: 65_534, gid: 65_534 };
 
-/** One manager from its command line until it is told to stop. */
+/** Runs a manager until it receives SIGTERM or SIGINT. */
 async function main(): Promise<void> {
   const config = readConfig(process.argv.slice(2));
   // Child processes must not inherit the database password.
@@ -47,7 +47,8 @@ async function main(): Promise<void> {
   const origin = await originOf(config, room);
   const controlPlane = await openControlPlane(config, { logger, origin, keyEncryptionKey });
   await controlPlane.start();
-  // Only now: while it waits for its key or a backup a manager is ended at once, and must leave no server behind.
+  // Not earlier: while it waits for its unlock key or a backup, a signal must end the manager at once and leave no
+  // server behind.
   const stopped = stopSignal();
   const database = createDatabase(config, logger);
   const databaseStarted = database.start();

@@ -20,7 +20,7 @@ import * as tokens from './core/tokens.ts';
 import type { Database } from './history/database.ts';
 import type { Projector } from './history/projector.ts';
 
-/** What is made outside of Nest and given to it. */
+/** The dependencies that are created outside of Nest and injected into it. */
 export interface AppParts {
   readonly controlPlane: ControlPlane;
   readonly config: ManagerConfig;
@@ -31,9 +31,9 @@ export interface AppParts {
   readonly timers?: Timers | undefined;
   readonly logger: Logger;
   readonly randomBytes: RandomBytes;
-  /** Build of the console that is served, or of the manager. */
+  /** The build ID of the console that is served, or else of the manager. */
   readonly build: string;
-  /** What was used before this manager started; nothing when left out. */
+  /** Resource usage recorded before this manager started. Default: empty. */
   readonly usageHistory?: UsageHistory | undefined;
   /** Default: a new reader, with a new worker thread. */
   readonly composeReader?: ComposeReader;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { giveBackWhenQuiet } from './spare-memory.ts';
 
-/** A process that looks at itself when it is told to; answers what it does about its memory. */
+/** A fake process. `tick` runs one check and returns the actions that it triggered. */
 function process(): { readonly look: (busyShare: number) => string; readonly stop: () => void } {
   let done = '';
   let share = 0;
@@ -37,7 +37,7 @@ const looks = (look: (share: number) => string, shares: readonly number[]): stri
 
 test('what a burst left is given back once, when it is over', () => {
   const { look } = process();
-  // The start of the process was one.
+  // Process start-up counts as a burst.
   expect(looks(look, [0.6, 0.01, 0.01, 0.01])).toEqual(['', 'collect', 'enough trim', '']);
   expect(looks(look, [0.3, 0.4, 0.04, 0.01, 0.01])).toEqual(['', '', 'collect', 'enough trim', '']);
 });

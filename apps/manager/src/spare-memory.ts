@@ -4,26 +4,26 @@ import type { Logger } from 'pino';
 
 import { errorMessage, every, type Timers } from '@skep/kernel';
 
-/** V8 looks every eight seconds whether it may collect, and needs one more for that. */
+/** V8 checks every 8 s whether it may collect, and the collection takes 1 s more. */
 const LOOK_MS = 10_000;
-/** Of the time since the last look. A manager of 1,000 agents works for 3 % of it when nothing changes. */
+/** Event loop utilization since the previous check. An idle manager of 1,000 agents is at 3 %. */
 const BUSY_SHARE_MIN = 0.05;
-/** Ten minutes: little gathers while little is done. */
+/** Ten minutes: garbage accumulates slowly in an idle process. */
 const QUIET_LOOKS_MAX = 60;
 
 export interface MemoryPorts {
   readonly timers: Timers;
-  /** Which part of the time since it was asked last this process worked. */
+  /** Returns the event loop utilization since the previous call. */
   busyShare(): number;
-  /** Whether V8 collects although nothing more is allocated. */
+  /** Sets whether V8 collects garbage without allocation pressure. */
   collect(isWanted: boolean): void;
-  /** Gives free blocks outside of V8 back to the system. */
+  /** Returns free native memory to the operating system. */
   trim(): void;
 }
 
 /**
- * Gives back what a burst of work has left behind, once it is over. The start of the process counts as one. Answers the function
- * that ends it.
+ * Releases unused memory after a burst of work has ended. Process start-up counts as a burst. Returns a function that
+ * stops it.
  */
 export function giveBackWhenQuiet(ports: MemoryPorts): () => void {
   let hasWorked = true;
@@ -48,7 +48,7 @@ export function giveBackWhenQuiet(ports: MemoryPorts): () => void {
   });
 }
 
-/** {@link giveBackWhenQuiet} for the running process, all its threads included. */
+/** Runs {@link releaseMemoryWhenIdle} for this process, including its threads. */
 export async function spareMemory(timers: Timers, logger: Pick<Logger, 'debug'>): Promise<void> {
   let last = performance.eventLoopUtilization();
   const trim = await loadTrim(logger);
@@ -61,24 +61,24 @@ export async function spareMemory(timers: Timers, logger: Pick<Logger, 'debug'>)
       return utilization;
     },
     collect: (isWanted) => {
-      // In steps of some milliseconds, however large the heap is, which `gc()` is not. V8 reads this flag anew each time; left on,
-      // it would double the processor time of a busy manager.
+      // Unlike `gc()`, this collects in steps of a few milliseconds for any heap size. V8 rereads the flag each time.
+      // Leaving it on would double the CPU time of a busy manager.
       setFlagsFromString(isWanted ? '--memory-saver-mode' : '--no-memory-saver-mode');
     },
     trim,
   });
 }
 
-/** glibc gives back by itself only the end of its heap, where something small always stands. */
+/** Loads malloc_trim. Otherwise glibc releases only the top of its heap, which a small allocation usually pins. */
 async function loadTrim(logger: Pick<Logger, 'debug'>): Promise<() => void> {
   try {
     const { mallocTrim } = await import('@skep/io/libc/memory');
     return () => {
-      // Takes some milliseconds, beside the event loop.
+      // Takes a few milliseconds, off the event loop.
       mallocTrim.async(0, () => undefined);
     };
   } catch (error: unknown) {
-    // Another C library: its memory is its own affair.
+    // The C library is not glibc.
     logger.debug({ reason: errorMessage(error) }, 'cannot release free memory to the system');
     return () => undefined;
   }

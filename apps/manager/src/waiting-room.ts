@@ -14,7 +14,7 @@ type OpenedBackup = Awaited<ReturnType<typeof openBackup>>;
 const KEY_BYTES_MAX = 4096;
 const BACKUP_BYTES_MAX = 2 * 1024 ** 3;
 
-/** Docker's own sentence, which clients look for. */
+/** Docker's message, which clients match on. */
 const LOCKED =
   'Swarm is encrypted and needs to be unlocked before it can be used. Please use "docker swarm unlock" to unlock it.';
 const RESTORING = 'this manager is waiting for a backup to restore: swarm restore <file>';
@@ -26,9 +26,9 @@ export interface WaitingRoomOptions {
 }
 
 /**
- * Stands at the local socket while the manager cannot start yet, because it is locked or waits for a backup. Keys and
- * passphrases come over the socket, so that they are never in a file, an argument or the environment. Everything else
- * is answered by what is missing.
+ * Listens on the local socket while the manager is locked or waits for a backup. Keys and passphrases arrive over the
+ * socket, so that they never appear in a file, an argument or the environment. Any other request fails with an error
+ * that names what is missing.
  */
 export class WaitingRoom {
   readonly #options: WaitingRoomOptions;
@@ -37,7 +37,7 @@ export class WaitingRoom {
     this.#options = options;
   }
 
-  /** The key-encryption key of this manager's state, once somebody has given it; undefined when it is not locked. */
+  /** Waits for the unlock key and returns the key-encryption key. Returns undefined if the manager is not locked. */
   async unlocked(): Promise<Uint8Array | undefined> {
     const { raftDir, logger } = this.#options;
     if (!isLocked(raftDir)) {
@@ -57,7 +57,7 @@ export class WaitingRoom {
     return key;
   }
 
-  /** The backup that this manager is to begin with: the file as body, its passphrase as a header. */
+  /** Waits for the backup to restore. The request has the file as its body and the passphrase in a header. */
   backup(): Promise<OpenedBackup> {
     return this.#wait('/restore', RESTORING, async (request) => {
       const passphrase = request.headers['x-skep-passphrase'];
@@ -66,12 +66,12 @@ export class WaitingRoom {
     });
   }
 
-  /** Tells swarmd, which may be started anew meanwhile, that the manager is locked. */
+  /** The file that marks the manager as locked for swarmd, which may restart in the meantime. */
   get #marker(): string {
     return join(dirname(this.#options.socketPath), 'locked');
   }
 
-  /** Serves one path until it has given a result. */
+  /** Serves one path until a request to it succeeds. */
   #wait<T>(path: string, sentence: string, take: (request: IncomingMessage) => Promise<T>): Promise<T> {
     const { socketPath } = this.#options;
     return new Promise((resolve, reject) => {

@@ -2,13 +2,16 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 
 import type { RandomBytes } from '@skep/kernel';
 
-/** A secret made for a client. Only its digest is stored. */
+/** A secret issued to a client. Only its digest is stored. */
 export interface Credential {
   readonly text: string;
   readonly sha256: string;
 }
 
-/** `<prefix>` and 32 random bytes in base64url: 256 bits, so that a plain SHA-256 of it is safe to keep. */
+/**
+ * Returns `<prefix>` followed by 32 random bytes in base64url. With 256 bits of entropy, an unsalted SHA-256 is safe to
+ * store.
+ */
 export function newCredential(prefix: string, randomBytes: RandomBytes): Credential {
   const text = prefix + Buffer.from(randomBytes(32)).toString('base64url');
   return { text, sha256: sha256Of(text) };

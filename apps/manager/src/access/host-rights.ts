@@ -11,15 +11,15 @@ import {
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import type { ReadTx } from '@skep/store';
 
-/** What a change has a service do to its hosts that it did not do before. */
+/** The host access that a change adds to a service. */
 interface HostDemand {
   readonly service: string;
   readonly needs: readonly HostRequirement[];
-  /** Those of `needs` that whoever makes the change has no right to give. */
+  /** The subset of `needs` that the caller may not grant. */
   readonly denied: readonly HostRequirement[];
 }
 
-/** Compares the services in `tx` with those that were there `before` the change. */
+/** Compares the services in `tx` with their state `before` the change. */
 function demandsOf(tx: ReadTx, before: readonly Service[], role: Role): HostDemand[] {
   const former = new Map(before.map((service) => [service.id, service]));
   const { deployerRights } = requireCluster(tx);
@@ -32,7 +32,7 @@ function demandsOf(tx: ReadTx, before: readonly Service[], role: Role): HostDema
 }
 
 /**
- * Runs a change of whatever kind, and refuses it when it gives a service more of the hosts than `role` may.
+ * Runs a change, and rejects it if it gives a service host access that `role` may not grant.
  * @throws SwarmError `permission_denied`.
  */
 export function withinHostRights<T, X extends ReadTx>(tx: X, role: Role, change: (tx: X) => T): T {
@@ -53,19 +53,19 @@ export function withinHostRights<T, X extends ReadTx>(tx: X, role: Role, change:
   return value;
 }
 
-/** What a plan says of the hosts: to whoever may do it that it takes rights, to others that it is refused. */
+/** A plan's findings on host access: warnings if the caller has the permissions, blockers if not. */
 export interface HostRemarks {
   readonly warnings: readonly FieldProblem[];
   readonly blockers: readonly FieldProblem[];
 }
 
-/** Where the text of a stack asks for it. */
+/** The positions in the compose file that request host access. */
 type Places = StackSpecs['hostPlaces'];
 
 /** Most compose files mount these, and a user who has the permission has nothing to review. */
 const TIME_ZONE = /^mounts host path \/etc\/(?:localtime|timezone)$/;
 
-/** The same for a change that is only planned. */
+/** Runs the check of {@link enforceHostPermissions} for a planned change. */
 export function hostRemarks(
   tx: ReadTx,
   {

@@ -10,7 +10,7 @@ import { deployerRightsIn, standingOf } from './standing.ts';
 
 const LOOKUP_MS = 12_000;
 
-/** Whether a user may have managers and nodes connect to their own loopback. It goes by the user's current role. */
+/** Reports whether the user's current role may make managers and nodes connect to their loopback interface. */
 export function mayReachLoopback(tx: ReadTx, principal: Principal, nowMs: number): boolean {
   if (tx.cluster()?.restrictLoopback !== true) {
     return true;

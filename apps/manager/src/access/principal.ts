@@ -2,9 +2,9 @@ import { z } from 'zod';
 
 import { Actor, Role } from '@skep/model';
 
-/** Who makes a request, once established. It travels as JSON when a follower forwards the request to the leader. */
+/** The authenticated identity of a request. A follower sends it as JSON when it forwards the request to the leader. */
 export const Principal = z.strictObject({
-  /** `duty`: a user for whom the cluster does what they once set up; no request comes from one. */
+  /** `duty`: a user on whose behalf a background controller acts. No request has this kind. */
   kind: z.enum(['user', 'token', 'local', 'duty']),
   /** `user:<name>`, `token:<name>` or `local:root@<host>`: the name in audit entries. */
   id: z.string(),
@@ -20,18 +20,18 @@ export const Principal = z.strictObject({
 });
 export type Principal = z.infer<typeof Principal>;
 
-/** Header by which a follower's principal arrives on the leader's own local socket. */
+/** The header that carries a forwarded principal to the leader's local socket. */
 export const PRINCIPAL_HEADER = 'x-skep-principal';
-/** Its value for requests that need no sign-in. */
+/** The value of that header for anonymous requests. */
 export const NO_PRINCIPAL = 'none';
-/** Header by which local clients say what they are: `cli`, `docker`, `api`. */
+/** The header in which local clients identify themselves: `cli`, `docker`, `api`. */
 export const VIA_HEADER = 'x-skep-via';
 
 export function actorOf(principal: Principal): Actor {
   return { name: principal.id, from: principal.from, via: principal.via };
 }
 
-/** The administrator that stands behind the local socket. */
+/** Returns the administrator principal of the local socket. */
 export function localPrincipal(hostname: string, via: string | undefined): Principal {
   const parsed = Actor.shape.via.safeParse(via);
   return {
@@ -44,7 +44,7 @@ export function localPrincipal(hostname: string, via: string | undefined): Princ
   };
 }
 
-/** Reads a forwarded principal. @throws when it has not the form this build writes. */
+/** Parses a forwarded principal. @throws if it does not match this build's schema. */
 export function parsePrincipal(text: string): Principal {
   return Principal.parse(JSON.parse(Buffer.from(text, 'base64url').toString('utf8')));
 }

@@ -5,10 +5,13 @@ import type { ReadTx } from '@skep/store';
 
 import type { Principal } from './principal.ts';
 
-/** What someone who was let in may do now: their role, or why nothing any more. */
+/** The current role of an authenticated principal, or the reason why its access has ended. */
 export type Standing = { readonly role: Role } | { readonly ended: string };
 
-/** Judges a principal by the present state: sessions end, tokens are removed, roles change after a request came in. */
+/**
+ * Re-evaluates a principal: a session can expire, a token can be removed and a role can change after a request has
+ * arrived.
+ */
 export function standingOf(tx: ReadTx, principal: Principal, nowMs: number): Standing {
   switch (principal.kind) {
     case 'local':
@@ -58,15 +61,15 @@ function userStanding(user: User | undefined, name: string): Standing {
   return user.disabled === true ? { ended: `the account "${name}" is disabled` } : { role: user.role };
 }
 
-/** A token never holds more than its owner does now. */
+/** A token never has a higher role than its owner currently has. */
 function lesserRole(role: Role, ownerRole: Role | undefined): Role {
   const order = Role.options;
   return ownerRole !== undefined && order.indexOf(ownerRole) < order.indexOf(role) ? ownerRole : role;
 }
 
 /**
- * The principal with the role they have now.
- * @throws SwarmError `unauthenticated` when they have none any more, `permission_denied` when it does not hold `access`.
+ * Returns the principal with its current role.
+ * @throws SwarmError `unauthenticated` if its access has ended, `permission_denied` if the role lacks `access`.
  */
 export function assertStanding(
   tx: ReadTx,
@@ -82,7 +85,10 @@ export function assertStanding(
   return current;
 }
 
-/** What the cluster gives deployers on its hosts. One from before there were such rights gives nothing that is new since. */
+/**
+ * Returns the host permissions granted to deployers. A cluster that predates the setting grants none of the features
+ * added since.
+ */
 export function deployerRightsIn(tx: ReadTx): readonly HostPermission[] {
   return tx.cluster()?.deployerRights ?? [];
 }

@@ -14,12 +14,14 @@ import { findNode, nodeName } from '../core/lookup.ts';
 import type { Caller } from '../request/request-context.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 
-/** A host that has more to do than to answer holds a list up no longer than this. */
+/** How long a busy host may delay a list. */
 const LIST_MS = 5_000;
-/** All that one request has hosts do ends before a follower, which waits 30 s for the leader, gives up. */
+/**
+ * Time budget for all host operations of one request. It is below the 30 s for which a follower waits for the leader.
+ */
 export const HOST_WORK_MS = 25_000;
 
-/** Logins that a node tries for one image. */
+/** Maximum number of credentials that a node tries for one image. */
 const LOGINS_MAX = 10;
 
 export interface NodePlace {
@@ -29,17 +31,17 @@ export interface NodePlace {
 
 type AnswerOf<Q extends HostRequest> = HostResponse<Q['ask']>;
 
-/** What the nodes answered that could. */
+/** The responses of a fan-out, and the nodes that did not respond. */
 export interface HostAnswers<A> {
   readonly answers: readonly { readonly at: NodePlace; readonly answer: A }[];
   readonly missing: MissingNode[];
 }
 
-/** Asks nodes what is on their hosts, and has them change it. */
+/** Sends requests to agents to list and change the containers, images and volumes of their hosts. */
 @Injectable()
 export class HostsService {
   readonly client: HostClient;
-  /** Questions under way: many pages that show the same ask a node once. */
+  /** Requests in flight. Concurrent identical requests share one RPC. */
   readonly #asked = new Map<string, Promise<unknown>>();
 
   constructor(
@@ -58,7 +60,7 @@ export class HostsService {
     return this.controlPlane.view(read);
   }
 
-  /** Asks all nodes, or those named, at the same time. @throws SwarmError `not_found` for a name that fits none. */
+  /** Queries all nodes, or those in `refs`, concurrently. @throws SwarmError `not_found` for an unknown node. */
   async askAll<Q extends HostRequest>(
     refs: readonly string[] | undefined,
     question: Q,
@@ -89,12 +91,12 @@ export class HostsService {
     return { answers: answers.sort(byNode), missing: missing.sort((a, b) => byNode({ at: a }, { at: b })) };
   }
 
-  /** Asks one node, or has it do something. @throws SwarmError as the node says it. */
+  /** Sends a request to one node. @throws the SwarmError that the node returns. */
   ask<Q extends HostRequest>(nodeId: string, question: Q, timeoutMs = HOST_WORK_MS): Promise<AnswerOf<Q>> {
     return this.client.ask(nodeId, question, timeoutMs);
   }
 
-  /** With what a node is to ask for an image: the logins of its service, if there is one, and of the cluster. */
+  /** Returns the credentials for pulling an image: those of the service, if given, and those of the cluster. */
   loginsFor(image: string, serviceId = ''): RegistryCredentials[] {
     const logins = this.view((tx) => credentialsFor(tx, { serviceId, image }));
     const sent = logins.filter(({ credentials }) => credentials !== undefined).slice(0, LOGINS_MAX);
@@ -105,7 +107,7 @@ export class HostsService {
     return sent.flatMap(({ credentials }) => credentials ?? []);
   }
 
-  /** Puts on record what was done on a host, or read there. */
+  /** Writes an audit entry for an operation on a host. */
   note(
     { principal, requestId }: Pick<Caller, 'principal' | 'requestId'>,
     { node }: NodePlace,
@@ -139,7 +141,7 @@ function placeOf(node: Node): NodePlace {
   return { nodeId: node.id, node: nodeName(node) };
 }
 
-/** Why a node cannot tell what is on its host; undefined when it can. */
+/** Returns why a node cannot be queried, or undefined if it can. */
 export function reasonNotToAsk({
   status,
   description,

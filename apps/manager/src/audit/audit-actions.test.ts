@@ -8,7 +8,7 @@ import { describeAction } from '@skep/reasons/actions';
 
 import { actionOf } from './failure-audit.ts';
 
-/** What is recorded under another name than that of its operation. */
+/** Audit actions whose names differ from those of their operations. */
 const RECORDED = [
   'backupSchedule.set',
   'cluster.backup',

@@ -15,16 +15,16 @@ import { Ids } from '../core/ids.ts';
 import { LeaderDoor } from '../core/leader-gate.ts';
 import { FROM_HEADER, type Caller } from '../request/request-context.ts';
 
-/** Where followers send what is to be audited; reached over the local socket only. */
+/** The route to which followers forward audit entries. It is served on the local socket only. */
 export const AUDIT_PATH = '/internal/v1/audit';
 
-/** An answer waits no longer for its entry. */
+/** How long a response waits for its audit entry. */
 const WAIT_MS = 2000;
 
-/** Disclosures that are remembered; beyond that the oldest may be noted again. */
+/** Size of the cache of audited disclosures. After it overflows, a disclosure may be audited again. */
 const TOLD_MAX = 1000;
 
-/** An audit entry for something that changes nothing. */
+/** An audit entry for an action that does not change the state. */
 export const AuditNote = AuditRecord.pick({
   action: true,
   target: true,
@@ -40,8 +40,8 @@ interface Request {
 }
 
 /**
- * Puts on record what is no change of the state: refusals, reading of keys, backups. Any manager may note something.
- * Without a quorum nothing can be written; then it stands in the manager's own log, and what was asked is done all the same.
+ * Audits actions that do not change the state, such as rejected requests, key reads and backups. It works on any
+ * manager. Without a quorum the entry goes to the manager's log, and the action still proceeds.
  */
 @Injectable()
 export class AuditNotes {
@@ -56,7 +56,7 @@ export class AuditNotes {
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
-  /** Resolves when the entry is written, or cannot be. */
+  /** Resolves when the entry is written or the write has failed. */
   async note(principal: Principal, request: Request, note: AuditNote): Promise<void> {
     try {
       if (!this.door.hasLeader()) {
@@ -87,7 +87,7 @@ export class AuditNotes {
     }
   }
 
-  /** Puts on record that somebody got what opens the cluster, before they get it. */
+  /** Audits the disclosure of a cluster secret. Call it before returning the secret. */
   async disclosed({ principal, requestId }: Caller, action: string, detail?: string): Promise<void> {
     const target = { kind: 'cluster' };
     this.logger.warn({ actor: principal.id, from: principal.from, action, detail, requestId }, 'disclosed');
@@ -99,8 +99,8 @@ export class AuditNotes {
   }
 
   /**
-   * As {@link disclosed}, but what the same caller was told before is no news: tools that watch a swarm through Docker's
-   * API read its join tokens every few seconds.
+   * Like {@link disclosed}, but skips repeats for the same caller and secret: monitoring tools read the join tokens
+   * through Docker's API every few seconds.
    */
   async disclosedOnce(caller: Caller, action: string, secret: string): Promise<void> {
     const { id, from } = caller.principal;
@@ -131,7 +131,7 @@ export class AuditNotes {
     );
   }
 
-  /** On the leader. @throws SwarmError `not_leader`, `unavailable`. */
+  /** Writes the entry. Leader only. @throws SwarmError `not_leader`, `unavailable`. */
   async write(actor: Actor, requestId: string, audit: AuditNote): Promise<void> {
     await this.controlPlane.update({ actor, requestId, timeoutMs: WAIT_MS, audit }, () => undefined);
   }
@@ -143,7 +143,7 @@ function notePath({ detailParts, ...note }: AuditNote): string {
   return `${AUDIT_PATH}?note=${encode(note)}${detailParts === undefined ? '' : `&parts=${encode(detailParts)}`}`;
 }
 
-/** Returns the note in the query of another manager's request. @throws when it has not the form this build writes. */
+/** Parses the entry in the query of a forwarded request. @throws if it does not match this build's schema. */
 export function parseNote({ note, parts }: Readonly<Record<string, unknown>>): AuditNote {
   const fields = JSON.parse(String(note)) as object;
   return AuditNote.parse(

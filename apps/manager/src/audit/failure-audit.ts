@@ -9,10 +9,10 @@ import { LOGGER } from '../core/tokens.ts';
 import { AuditNotes } from './audit-notes.ts';
 import { contextOf, type RequestContext } from '../request/request-context.ts';
 
-/** Refusals on their way into the log at a time; above it they are only logged. */
+/** Maximum number of concurrent audit writes. Further rejections are only logged. */
 const PENDING_MAX = 8;
 
-/** Writes an audit entry for requests that were refused, on any manager. Never delays or changes the answer. */
+/** Audits rejected requests, on any manager. It never delays or changes the response. */
 @Injectable()
 export class FailureAudit {
   #pending = 0;
@@ -42,7 +42,7 @@ export class FailureAudit {
     );
   }
 
-  /** A sign-in or set-up that proved nothing, on the leader. `user` is the account that was tried, where there is one. */
+  /** Audits a failed sign-in or setup. Leader only. `user` is the account that was tried, if it exists. */
   stranger(
     { requestId, from }: RequestContext,
     refused: { readonly action: string; readonly user?: { readonly id: string; readonly name: string } },
@@ -74,7 +74,7 @@ export class FailureAudit {
   }
 }
 
-/** Conditions of the cluster rather than decisions about the request. */
+/** These codes describe the state of the cluster, not a decision about the request. */
 const NOT_TOLD: ReadonlySet<string> = new Set([
   'unavailable',
   'not_leader',
@@ -84,7 +84,7 @@ const NOT_TOLD: ReadonlySet<string> = new Set([
   'data_loss',
 ]);
 
-/** What a request was about, as far as it says so in its path or by a name in its body. */
+/** Returns the target of a request, from its path or the name in its body. */
 function targetOf(operation: Operation, request: Request): { kind: string; name?: string } {
   const params: Readonly<Record<string, unknown>> = request.params;
   const body: unknown = request.body;
@@ -96,7 +96,7 @@ function targetOf(operation: Operation, request: Request): { kind: string; name?
 
 const VERBS: Readonly<Record<string, string>> = { put: 'update', patch: 'update' };
 
-/** Operations whose names do not say what their success is recorded as. */
+/** Operations whose audit action cannot be derived from their name. */
 const ACTIONS: Partial<Record<Operation, string>> = {
   createPasswordLink: 'user.update',
   endUserSessions: 'session.remove',
@@ -128,7 +128,7 @@ const ACTIONS: Partial<Record<Operation, string>> = {
   updateMe: 'user.update',
 };
 
-/** The action that an operation's success is recorded as: `createService` is `service.create`. */
+/** Returns the audit action of an operation: `createService` is `service.create`. */
 export function actionOf(operation: Operation, body?: unknown): string {
   if (
     operation === 'startBackupJob' &&

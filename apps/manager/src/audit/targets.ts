@@ -1,4 +1,4 @@
-/** The target of an audit entry for an object whose name stands in its spec. */
+/** Returns a function that builds the audit target of an object whose name is in its spec. */
 export function specTarget(kind: string): (object: {
   readonly id: string;
   readonly spec: { readonly name?: string | undefined };
@@ -10,7 +10,7 @@ export function specTarget(kind: string): (object: {
   return (object) => ({ kind, id: object.id, name: object.spec.name ?? object.id });
 }
 
-/** The optimistic lock of a request, absent when the client did not ask for it. */
+/** Returns the expected version for optimistic concurrency control, if the client sent one. */
 export function versionOf(query: { readonly version?: number | undefined }): { readonly version?: number } {
   return query.version === undefined ? {} : { version: query.version };
 }

@@ -11,14 +11,14 @@ import { CONTROL_PLANE } from '../core/tokens.ts';
 import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
 import type { Caller } from '../request/request-context.ts';
 
-/** The way of the edge into the replicated store: each change carries who made it and why. */
+/** Writes API changes to the replicated store, each with its actor and audit entry. */
 @Injectable()
 export class Writer {
   constructor(@Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane) {}
 
   /**
-   * Runs `fn` on the leader's newest state in one Raft entry, if the caller may still do it in that state, and may give
-   * services what they then can do to the hosts. `fn` may run twice and must not have other effects.
+   * Runs `fn` on the leader's latest state in one Raft entry. The caller's role and host permissions are checked in the
+   * same transaction. `fn` may run twice and must have no side effects.
    */
   write<T>(caller: Caller, change: Change<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>> {
     const { principal, access } = caller;
@@ -29,7 +29,7 @@ export class Writer {
   }
 }
 
-/** The same for functions of the control plane that write by themselves. */
+/** Builds the update context of a change, for control plane functions that open the transaction themselves. */
 export function toUpdateContext<T>(caller: Caller, change: Change<T>): UpdateContext<T> {
   const { events } = change;
   return defined({

@@ -13,7 +13,7 @@ import type { Principal } from '../access/principal.ts';
 import { SessionKeeper } from './session-keeper.ts';
 import { assertAccess, deployerRightsIn } from '../access/standing.ts';
 
-/** Reads whose refusal is on record as that of a change is. */
+/** Reads whose denial is audited like that of a write. */
 const SENSITIVE_READS: ReadonlySet<Operation> = new Set([
   'getJoinTokens',
   'getUnlockKey',
@@ -23,7 +23,7 @@ const SENSITIVE_READS: ReadonlySet<Operation> = new Set([
   'uploadVolumeFile',
 ]);
 
-/** Lets a request through when its principal holds what the table asks for. */
+/** Admits a request if its principal has the access that the endpoint table requires. */
 @Injectable()
 export class AuthGuard implements CanActivate {
   constructor(

@@ -22,7 +22,7 @@ import {
 } from '../access/principal.ts';
 import { assertStanding } from '../access/standing.ts';
 
-/** Finds out who sends a request: the local socket, a session cookie, an API token. */
+/** Authenticates a request by the local socket, a session cookie or an API token. */
 @Injectable()
 export class Authenticator {
   constructor(
@@ -32,8 +32,8 @@ export class Authenticator {
   ) {}
 
   /**
-   * The principal of a request; undefined when it brings no credentials.
-   * @throws SwarmError `unauthenticated` for credentials that are unknown or have ended.
+   * Returns the principal of a request, or undefined if it has no credentials.
+   * @throws SwarmError `unauthenticated` for unknown or expired credentials.
    */
   authenticate(request: IncomingMessage): Principal | undefined {
     const context = contextOf(request);
@@ -50,7 +50,7 @@ export class Authenticator {
   #find(request: IncomingMessage, context: RequestContext): Principal | undefined {
     const via = headerText(request, VIA_HEADER);
     const authorization = headerText(request, 'authorization');
-    // A token counts on the local socket too: the caller asks for its permissions instead of those of root.
+    // A token also applies on the local socket: the caller gets the token's permissions instead of root's.
     if (context.door === 'local' && (context.isForwarded || authorization === undefined)) {
       const forwarded = context.isForwarded ? headerText(request, PRINCIPAL_HEADER) : undefined;
       if (forwarded === NO_PRINCIPAL) {
@@ -129,8 +129,8 @@ export function headerText(request: IncomingMessage, name: string): string | und
 }
 
 /**
- * Guards what a browser does with its cookie against other sites (on top of SameSite=Strict): the origin must be this
- * one, and changes need a header that no form can send.
+ * CSRF protection for cookie sessions, in addition to SameSite=Strict. The origin must match, and writes need a header
+ * that an HTML form cannot send.
  * @throws SwarmError `permission_denied`.
  */
 export function assertSameOrigin(request: IncomingMessage, options: { readonly isChange: boolean }): void {

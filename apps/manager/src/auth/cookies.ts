@@ -1,4 +1,7 @@
-/** Cookie of the session: the `__Host-` prefix binds it to this origin and to TLS; loopback HTTP has no TLS to bind to. */
+/**
+ * Returns the name of the session cookie. The `__Host-` prefix binds it to this origin and requires TLS, which loopback
+ * HTTP lacks.
+ */
 export function sessionCookieName(isSecure: boolean): string {
   return isSecure ? '__Host-sid' : 'sid';
 }
@@ -10,7 +13,7 @@ export interface SessionCookie {
   readonly maxAgeSeconds: number;
 }
 
-/** Value of the `Set-Cookie` header. */
+/** Returns the value of the `Set-Cookie` header. */
 export function formatSessionCookie(cookie: SessionCookie): string {
   const attributes = ['Path=/', 'HttpOnly', 'SameSite=Strict', `Max-Age=${String(cookie.maxAgeSeconds)}`];
   if (cookie.isSecure) {
@@ -19,7 +22,7 @@ export function formatSessionCookie(cookie: SessionCookie): string {
   return [`${sessionCookieName(cookie.isSecure)}=${cookie.value}`, ...attributes].join('; ');
 }
 
-/** One cookie out of a `Cookie` header. */
+/** Returns one cookie of a `Cookie` header. */
 export function readCookie(header: string | undefined, name: string): string | undefined {
   for (const part of (header ?? '').split(';')) {
     const equals = part.indexOf('=');

@@ -18,7 +18,7 @@ import { PasswordHasher } from './password.ts';
 import { SignInThrottle } from './sign-in-throttle.ts';
 
 const TOKEN_PREFIX = 'SKEPPWD-';
-/** Over a weekend. */
+/** Long enough to cover a weekend. */
 const LINK_LIFE_MS = 3 * 86_400_000;
 
 interface MadeLink {
@@ -32,7 +32,7 @@ export interface ChosenPassword {
   readonly locale?: string | undefined;
 }
 
-/** One-time links by which people choose a password themselves: new ones, and those who forgot theirs. */
+/** One-time links with which new users set a password and existing users reset it. */
 @Injectable()
 export class PasswordLinks {
   constructor(
@@ -64,8 +64,8 @@ export class PasswordLinks {
   }
 
   /**
-   * Sets the password of the link's user and uses the link up, in one entry.
-   * @throws SwarmError `unauthenticated` for a link that is wrong, used or too old.
+   * Sets the password of the link's user and invalidates the link, atomically.
+   * @throws SwarmError `unauthenticated` for an invalid, used or expired link.
    */
   async use({ token, password, locale }: ChosenPassword, context: RequestContext): Promise<User> {
     const attempt = { subject: 'a password link', address: context.from };

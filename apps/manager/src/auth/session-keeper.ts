@@ -9,7 +9,7 @@ import { FROM_HEADER, type RequestContext } from '../request/request-context.ts'
 import { LOGGER } from '../core/tokens.ts';
 import { SessionService } from './session.service.ts';
 
-/** Moves the end of a session that is in use, in the background; a failure costs nothing, the next request tries again. */
+/** Extends active sessions in the background. A failure is harmless, because the next request retries. */
 @Injectable()
 export class SessionKeeper {
   readonly #underway = new Set<string>();

@@ -20,10 +20,10 @@ import { PasswordHasher } from './password.ts';
 import { SignInThrottle } from './sign-in-throttle.ts';
 import type { Principal } from '../access/principal.ts';
 
-/** A session ends 12 hours after its last use, and after 7 days in any case. */
+/** A session expires 12 hours after its last use, and after 7 days at the latest. */
 export const SESSION_SLIDING_MS = 12 * 3_600_000;
 export const SESSION_ABSOLUTE_MS = 7 * 86_400_000;
-/** The end is moved at most this often, so that reading costs no write. */
+/** A session is extended at most this often, so that most reads cause no write. */
 const EXTEND_EVERY_MS = 60_000;
 
 export interface OpenedSession {
@@ -32,7 +32,7 @@ export interface OpenedSession {
   readonly maxAgeSeconds: number;
 }
 
-/** Sign-in, sign-out and the life of sessions, which are replicated: any manager knows them. */
+/** Creates, extends and removes sessions. Sessions are replicated, so they are valid on every manager. */
 @Injectable()
 export class SessionService {
   constructor(
@@ -45,7 +45,10 @@ export class SessionService {
     @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
   ) {}
 
-  /** @throws SwarmError `unauthenticated` with the same words for an unknown name and a wrong password; `resource_exhausted`. */
+  /**
+   * @throws SwarmError `unauthenticated`, with the same message for an unknown name and a wrong password;
+   * `resource_exhausted`.
+   */
   async signIn(
     credentials: { readonly username: string; readonly password: string },
     context: RequestContext,
@@ -62,7 +65,7 @@ export class SessionService {
     return this.open(user, context);
   }
 
-  /** Whether a password is that of a user. Guessing is slowed down. @throws SwarmError `resource_exhausted`. */
+  /** Verifies a user's password, with throttling. @throws SwarmError `resource_exhausted`. */
   async proves(
     user: User | undefined,
     given: { readonly username: string; readonly password: string; readonly from: string },
@@ -81,7 +84,7 @@ export class SessionService {
     }
   }
 
-  /** Opens a session for a user who has proved who they are. */
+  /** Opens a session for an authenticated user. */
   async open(user: User, context: RequestContext): Promise<OpenedSession> {
     const credential = newCredential('', this.randomBytes);
     const { value: expiresAtMs } = await this.controlPlane.update(
@@ -139,7 +142,6 @@ export class SessionService {
     );
   }
 
-  /** Whether the session's end should be moved now. */
   needsExtension(principal: Principal): boolean {
     const { sessionExpiresAtMs } = principal;
     return (
@@ -148,7 +150,7 @@ export class SessionService {
     );
   }
 
-  /** Moves the end of a session, which never passes its absolute end. Answers the new end. */
+  /** Extends a session, up to its absolute expiry. Returns the new expiry. */
   async extend(principal: Principal, requestId: string): Promise<number> {
     const { value } = await this.controlPlane.update(
       {

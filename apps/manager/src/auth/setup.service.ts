@@ -27,7 +27,7 @@ export interface FirstAdministrator {
   readonly locale?: string | undefined;
 }
 
-/** The one-time link by which the first administrator is made. Root on a manager can always make a new one. */
+/** Manages the one-time link that creates the first administrator. Root on a manager can always create a new link. */
 @Injectable()
 export class SetupService {
   constructor(
@@ -69,8 +69,8 @@ export class SetupService {
   }
 
   /**
-   * Makes an administrator and uses the token up, in one entry.
-   * @throws SwarmError `unauthenticated` for a token that is wrong, used or too old; `name_conflict`.
+   * Creates an administrator and invalidates the token, atomically.
+   * @throws SwarmError `unauthenticated` for an invalid, used or expired token; `name_conflict`.
    */
   async setUp(request: FirstAdministrator, context: RequestContext): Promise<User> {
     const attempt = { subject: 'the set-up link', address: context.from };

@@ -6,7 +6,7 @@ import { SignInThrottle, networkOf, type Attempt } from './sign-in-throttle.ts';
 
 const ANN: Attempt = { subject: 'account ann', address: '192.0.2.1' };
 
-/** Tries and fails. Answers how long it would have had to wait. */
+/** Makes a failed attempt. Returns the required wait in seconds. */
 function fail(throttle: SignInThrottle, attempt: Attempt): number {
   try {
     throttle.begin(attempt);

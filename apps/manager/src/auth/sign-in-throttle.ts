@@ -4,21 +4,21 @@ import { SwarmError, backoffMs, formatPrefix, parseIp, prefixOf, type Clock } fr
 
 import { CLOCK } from '../core/tokens.ts';
 
-/** Attempts that cost nothing, and the longest wait after more; the wait begins at a second and doubles. */
+/** The number of attempts without delay, and the maximum delay. The backoff starts at one second and doubles. */
 interface Limit {
   readonly free: number;
   readonly waitMsMax: number;
 }
 
-/** On one account from one address. */
+/** Per account and address. */
 const PAIR: Limit = { free: 5, waitMsMax: 15 * 60_000 };
-/** The same once the account is under attack from many addresses. Somebody's first attempt from theirs is always free. */
+/** Replaces `PAIR` while many addresses attack the account. The first attempt from an address is never delayed. */
 const PAIR_UNDER_ATTACK: Limit = { free: 1, waitMsMax: 15 * 60_000 };
 const ATTACK_FAILURES = 50;
-/** On all accounts from one address, which a whole office may share. */
+/** Per address, across all accounts. An entire office may share one address. */
 const ADDRESS: Limit = { free: 30, waitMsMax: 60_000 };
 const FORGET_MS = 30 * 60_000;
-/** Keys remembered at most; the oldest is forgotten first. */
+/** Maximum number of tracked keys. The oldest is evicted first. */
 const KEYS_MAX = 30_000;
 
 interface Failures {
@@ -26,16 +26,15 @@ interface Failures {
   lastMs: number;
 }
 
-/** Who tries what from where. */
 export interface Attempt {
-  /** What is guessed at: an account, or the set-up link. */
+  /** An account or the setup link. */
   readonly subject: string;
   readonly address: string;
 }
 
 /**
- * Slows down guessing of passwords and set-up links. What counts is subject and address together, so that nobody can
- * lock somebody else out from elsewhere. Kept by the leader, which does all sign-ins.
+ * Throttles brute-force attacks on passwords and setup links. Failures count per subject and address, so that an
+ * attacker cannot lock a user out from another address. It runs on the leader, which handles all sign-ins.
  */
 @Injectable()
 export class SignInThrottle {
@@ -44,8 +43,8 @@ export class SignInThrottle {
   constructor(@Inject(CLOCK) private readonly clock: Clock) {}
 
   /**
-   * Begins an attempt, which counts as failed until it is said to have succeeded: many at once are no way around.
-   * @throws SwarmError `resource_exhausted` with `details.retryAfterSeconds` while the next one must wait.
+   * Begins an attempt. It counts as failed until it succeeds, so concurrent attempts cannot bypass the limit.
+   * @throws SwarmError `resource_exhausted` with `details.retryAfterSeconds` during the backoff.
    */
   begin(attempt: Attempt): void {
     const { pair, subject, address } = keysOf(attempt);
@@ -68,13 +67,13 @@ export class SignInThrottle {
     this.#forgetOldest();
   }
 
-  /** The attempt was right: what was tried from this address is forgiven. Failures on other accounts stay counted. */
+  /** Resets the failures of this subject and address. Failures on other accounts still count. */
   succeeded(attempt: Attempt): void {
     this.#failures.delete(keysOf(attempt).pair);
     this.withdrawn(attempt);
   }
 
-  /** The attempt was not judged at all. */
+  /** Stops counting an attempt that was never verified. */
   withdrawn(attempt: Attempt): void {
     for (const key of Object.values(keysOf(attempt))) {
       if (this.#failures.has(key)) {
@@ -122,7 +121,7 @@ function keysOf({ subject, address }: Attempt): Record<'pair' | 'subject' | 'add
   return { pair: `pair ${network} ${subject}`, subject: `subject ${subject}`, address: `address ${network}` };
 }
 
-/** One client can have any address of its IPv6 network: the first 64 bits stand for it. */
+/** Maps an IPv6 address to its /64 prefix, because one client can use any address in it. */
 export function networkOf(address: string): string {
   const ip = parseIp(address.split('%')[0] ?? '');
   return ip?.family === 6 ? formatPrefix(prefixOf(ip, 64)) : address;

@@ -18,8 +18,8 @@ import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { assertAccess, assertStanding } from '../access/standing.ts';
 
 /**
- * The last thing before a handler, on whichever manager runs it: may the caller do this now? A request waits for its
- * body, a leader or its turn after the guard let it in, and may have come from another manager that knew less.
+ * Repeats the authorization check just before the handler, on the manager that runs it. After the guard, a request may
+ * wait for its body, a leader or a queue slot, or it may come from a follower with stale state.
  */
 @Injectable()
 export class StandingInterceptor implements NestInterceptor {

@@ -13,16 +13,16 @@ import {
   type HostPort,
 } from '@skep/kernel';
 
-/** Build shown to clients; the release build replaces it. */
+/** The build ID shown to clients. The release build replaces it. */
 export const BUILD = process.env['SKEP_BUILD'] ?? VERSION;
 
 export interface ManagerConfig {
   readonly dataRoot: string;
   readonly runRoot: string;
   readonly hostname: string;
-  /** IP address other hosts reach this one by. Updated when the address of the host changes. */
+  /** The IP address at which other hosts reach this one. Updated when the address of the host changes. */
   advertiseIp: string;
-  /** The same with the manager port: `ip:2377`. */
+  /** The advertised address with the manager port: `ip:2377`. */
   readonly advertiseAddr: string;
   /** host:port of the manager port, 2377. */
   readonly listenAddr: string;
@@ -32,15 +32,15 @@ export interface ManagerConfig {
   readonly isApiPlain: boolean;
   readonly consoleDir: string | undefined;
   readonly consolePrevDir: string | undefined;
-  /** Local socket; whoever can open it is an administrator. */
+  /** The local socket. Any process that can open it is an administrator. */
   readonly socketPath: string;
   readonly databaseUrl: string | undefined;
   readonly databaseMode: 'embedded' | 'external' | 'off';
   readonly postgresDir: string;
   readonly postgresRunDir: string;
   /**
-   * `init` begins a new cluster, `join` joins through the managers named, `run` goes on with what is on disk, `force`
-   * does so as the only manager that is left, `restore` begins with a backup that comes over the local socket.
+   * `init` creates a cluster. `join` joins through the given managers. `run` restarts from the state on disk. `force`
+   * does so as the only remaining manager. `restore` starts from a backup that arrives over the local socket.
    */
   readonly start:
     | { readonly mode: 'run' | 'force' | 'restore' }
@@ -49,7 +49,7 @@ export interface ManagerConfig {
   readonly logLevel: string;
 }
 
-/** An address to listen on; port 0 leaves the choice to the system. @throws SwarmError `invalid_argument` naming the flag. */
+/** Parses a listen address. Port 0 selects an ephemeral port. @throws SwarmError `invalid_argument` naming the flag. */
 export function listenAddress(flag: string, text: string): Required<HostPort> {
   const parsed = parseListenAddress(text);
   if (!parsed.ok) {
@@ -81,7 +81,7 @@ const OPTIONS = {
   'log-level': { type: 'string', default: 'info' },
 } as const;
 
-/** Reads the command line. @throws SwarmError `invalid_argument` naming the flag that is wrong. */
+/** Parses the command line. @throws SwarmError `invalid_argument` naming the invalid flag. */
 export function readConfig(args: readonly string[], env: NodeJS.ProcessEnv = process.env): ManagerConfig {
   const values = parseFlags(args);
   const advertise = readAdvertiseAddr(values['advertise-addr'], values['listen-addr']);
@@ -117,7 +117,7 @@ export function readConfig(args: readonly string[], env: NodeJS.ProcessEnv = pro
   };
 }
 
-/** `10.0.0.1`, or `10.0.0.1:2377` where the port differs from the one listened on. */
+/** Accepts `10.0.0.1`, or `10.0.0.1:2377` if the port differs from the listen port. */
 function readAdvertiseAddr(text = '', listenAddr: string): { ip: string; addr: string } {
   const ip = hostOf(text);
   if (isIP(ip) === 0) {
@@ -149,7 +149,7 @@ function startMode(values: ReturnType<typeof parseFlags>): ManagerConfig['start'
   return values.join === undefined ? { mode: 'run' } : { mode: 'join', managers: values.join };
 }
 
-/** Address of the console and the REST API as others reach it. */
+/** Returns the external URL of the console and the REST API. */
 export function apiUrl(config: Pick<ManagerConfig, 'apiAddr' | 'advertiseIp' | 'isApiPlain'>): string {
   const { host, port } = listenAddress('api-addr', config.apiAddr);
   const shown = host === '0.0.0.0' || host === '::' ? config.advertiseIp : host;

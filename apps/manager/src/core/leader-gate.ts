@@ -8,10 +8,10 @@ import { CLOCK, CONTROL_PLANE } from './tokens.ts';
 
 /** How long a change waits for a leader. */
 export const LEADER_WAIT_MS = 5000;
-/** Before the next leader is tried: one that is just elected still makes its state current. */
+/** Delay between attempts. A newly elected leader needs time to apply its log. */
 const RETRY_MS = 30;
 
-/** The way to the leader for changes that arrive on any manager. */
+/** Tracks whether there is a leader, and forwards requests to it. */
 @Injectable()
 export class LeaderDoor {
   #leaderlessSinceMs: number | undefined;
@@ -27,7 +27,7 @@ export class LeaderDoor {
     controlPlane.onStatus(look);
   }
 
-  /** Since when no leader has told this manager what is so; undefined while one does. */
+  /** The time at which this manager lost the leader. Undefined while there is one. */
   get leaderlessSinceMs(): number | undefined {
     return this.#leaderlessSinceMs;
   }
@@ -37,7 +37,7 @@ export class LeaderDoor {
     return status.isLeader ? status.isReady : status.leader !== undefined;
   }
 
-  /** Resolves when a leader is known. @throws SwarmError `unavailable` after five seconds without one. */
+  /** Resolves when there is a leader. @throws SwarmError `unavailable` after the timeout. */
   async waitForLeader(timeoutMs: number = LEADER_WAIT_MS): Promise<void> {
     if (this.hasLeader()) {
       return;
@@ -58,8 +58,8 @@ export class LeaderDoor {
   }
 
   /**
-   * Sends a request to the leader. When the one it was sent to turns out not to be it any more (nothing was done then),
-   * the next leader is tried, within five seconds.
+   * Forwards a request to the leader, or returns undefined if this manager is the leader. If the recipient has lost
+   * leadership, the request had no effect and is retried for up to five seconds.
    * @throws SwarmError `unavailable`.
    */
   async forward(request: ForwardedRequest): Promise<ForwardedResponse | undefined> {
@@ -81,7 +81,7 @@ export class LeaderDoor {
     }
   }
 
-  /** The leader's answer; undefined when nothing was done and it may be sent again. */
+  /** Returns the leader's response, or undefined if the request had no effect and is safe to retry. */
   async #tryForward(request: ForwardedRequest): Promise<ForwardedResponse | undefined> {
     try {
       return await this.controlPlane.forward(request);
@@ -104,7 +104,7 @@ function noLeader(): SwarmError {
   );
 }
 
-/** The one it was sent to turned out not to be the leader any more: nothing was done. */
+/** Reports whether the recipient had lost leadership. The request had no effect then. */
 function isMoved(answer: ForwardedResponse): boolean {
   return answer.status === 503 && codeOf(answer) === 'not_leader';
 }

@@ -4,7 +4,7 @@ import type { LoggerService } from '@nestjs/common';
 import { isJournal, journalLine, logFile } from '@skep/kernel';
 import { destination, pino, type Logger } from 'pino';
 
-/** Fields that never reach the log, wherever they stand. */
+/** Fields that are redacted, also in nested objects. */
 const REDACTED = [
   'password',
   'token',
@@ -17,7 +17,7 @@ const REDACTED = [
   'variables',
 ];
 
-/** JSON lines on stderr; in the journal, lines for people with their priority. */
+/** Creates a logger that writes JSON lines to stderr, or readable lines with a priority if stderr is the journal. */
 export function createLogger(level: string): Logger {
   const output = fstatSync(2).isFile() ? logFile((bytes) => writeSync(2, bytes)) : destination(2);
   const journal = { write: (line: string) => output.write(journalLine(line)) };
@@ -34,7 +34,7 @@ export function createLogger(level: string): Logger {
   );
 }
 
-/** Nest's own messages as pino lines; its start-up chatter goes to debug. */
+/** Adapts Nest's logger to pino. Start-up messages are logged at the debug level. */
 export class NestLogger implements LoggerService {
   readonly #logger: Logger;
 

@@ -3,18 +3,18 @@ import { resolveNode } from '@skep/orchestrator/control/resolve';
 import { slotKeyOf } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-/** A node by id, name or host name; `self` is the node that answers. @throws SwarmError `not_found`. */
+/** Finds a node by ID, name or hostname. `self` is this manager. @throws SwarmError `not_found`. */
 export function findNode(tx: ReadTx, ref: string, selfId: string): Node {
   return resolveNode(tx, ref === 'self' ? selfId : ref);
 }
 
-/** The name people call a node by. */
+/** Returns the display name of a node. */
 export function nodeName(node: Node): string {
   const name = node.spec.name ?? '';
   return name === '' ? (node.description?.hostname ?? node.id) : name;
 }
 
-/** `web.3`; tasks of global services carry the node. */
+/** Returns a name such as `web.3`. Tasks of global services have the node instead of the slot. */
 export function taskName(task: Task): string {
   return `${task.serviceName}.${slotKeyOf(task)}`;
 }

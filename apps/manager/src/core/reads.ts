@@ -5,7 +5,7 @@ import { readerFor } from '@skep/controlplane';
 import type { Reader } from '@skep/reasons';
 import { languageOfHeader } from '@skep/reasons/languages';
 
-/** Who reads the answer, in the language that they ask for. */
+/** Parameter decorator that injects the message formatter for the request's Accept-Language. */
 export const Reads = createParamDecorator((_: unknown, context: ExecutionContext): Reader => {
   const { headers } = context.switchToHttp().getRequest<Request>();
   return readerFor(languageOfHeader(headers['accept-language']));

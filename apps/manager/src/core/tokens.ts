@@ -1,4 +1,4 @@
-/** Injection tokens of what is made outside of Nest. */
+/** Injection tokens of the dependencies that are created outside of Nest. */
 export const CONTROL_PLANE = Symbol('ControlPlane');
 export const CONFIG = Symbol('ManagerConfig');
 export const CLOCK = Symbol('Clock');

@@ -10,8 +10,8 @@ import { FORWARD_KEY, FORWARD_KEY_HEADER, FROM_HEADER } from '../request/request
 const ANSWER_MS = 30_000;
 
 /**
- * Answers a request that a follower forwarded, by way of this manager's own local socket: it takes the same path as
- * any other request, with the principal that the follower established.
+ * Handles a request that a follower forwarded by replaying it on this manager's local socket. It passes through the
+ * same pipeline as any other request, with the principal that the follower authenticated.
  */
 export async function answerForwarded(
   socketPath: string,

@@ -27,13 +27,13 @@ import { RelayedRefusal } from '../request/relayed-refusal.ts';
 import { FROM_HEADER, SECURE_HEADER, contextOf } from '../request/request-context.ts';
 import { isUnknownRoute } from '../request/unknown-route.ts';
 
-/** Header of answers to changes: the log index that every manager shows them at. */
+/** Response header of writes: the log index from which every manager shows the change. */
 export const REV_HEADER = 'x-skep-rev';
 
-/** Header of reads that no leader stands behind: the time since when this manager is told nothing new. */
+/** Response header of possibly stale reads: the time at which this manager lost the leader. */
 export const KNOWN_UNTIL_HEADER = 'x-skep-known-until';
 
-/** Sends what needs the leader to it when this manager is another, and puts the log index of a change in the answer's headers. */
+/** Forwards requests that need the leader, and adds the log index of a write to the response headers. */
 @Injectable()
 export class LeaderInterceptor implements NestInterceptor {
   constructor(
@@ -88,7 +88,7 @@ export class LeaderInterceptor implements NestInterceptor {
     );
   }
 
-  /** While a cluster is upgraded, the leader may not know yet what this manager offers. */
+  /** Reports an unknown route as `unimplemented`: during an upgrade, the leader may run an older version. */
   #understood(endpoint: Endpoint, answer: ForwardedResponse): ForwardedResponse {
     const { leader } = this.controlPlane.status();
     const isUnknown = answer.status === 404 && (endpoint.isAtLeader || isUnknownRoute(answer.body));
@@ -108,7 +108,7 @@ export class LeaderInterceptor implements NestInterceptor {
       if (!this.controlPlane.status().isLeader) {
         throw new SwarmError('not_leader', 'this manager is no longer the leader');
       }
-      // One that is just elected does not know everything yet, nor who may do what.
+      // A newly elected leader may have stale state, including permissions.
       await this.door.waitForLeader();
       return undefined;
     }
@@ -133,7 +133,7 @@ export class LeaderInterceptor implements NestInterceptor {
   }
 }
 
-/** A header of the request, if it has it. */
+/** Returns the named header as a record, which is empty if the request lacks it. */
 function given(request: Request, name: string): Record<string, string> {
   const value = request.headers[name];
   return typeof value === 'string' ? { [name]: value } : {};

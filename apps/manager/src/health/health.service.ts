@@ -13,13 +13,13 @@ import type { Projector } from '../history/projector.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE, DATABASE, PROJECTOR } from '../core/tokens.ts';
 import { RaftReporter } from './raft-reporter.ts';
 
-/** Behind the leader by more than this, a manager is not ready to be asked. */
+/** A manager that lags by more than this is not ready. */
 const READY_LAG_MS = 10_000;
 
-/** State of this manager: quorum, how far it is behind, the database. */
+/** Reports the health of this manager: quorum, apply lag and database. */
 @Injectable()
 export class HealthService {
-  /** What was committed when it was last seen that all before it is applied, and when that was. */
+  /** The commit index and the time at which the previous mark was found to be applied. */
   #mark: { readonly rev: number; readonly atMs: number };
 
   constructor(
@@ -34,7 +34,7 @@ export class HealthService {
     this.#mark = { rev: controlPlane.status().commitRev, atMs: clock.monotonicMs() };
   }
 
-  /** Changes when the cluster is made anew: a client's place in the stream is void then. */
+  /** Changes when the cluster is recreated, which invalidates the stream positions of clients. */
   get epoch(): string {
     return this.controlPlane.status().clusterId;
   }
@@ -68,7 +68,7 @@ export class HealthService {
     };
   }
 
-  /** Why this manager cannot take changes, in a few words that anybody may read; undefined when it can. */
+  /** Returns why this manager cannot accept writes, or undefined if it can. The text is public. */
   unreadiness(): string | undefined {
     const status = this.controlPlane.status();
     if (status.isLeftBehind === true) {
@@ -85,8 +85,8 @@ export class HealthService {
   }
 
   /**
-   * For how long something has been committed that is not applied here. Between two looks the manager may have caught up
-   * many times: only what stays unapplied from one to the next is a lag.
+   * Returns for how long a committed entry has been unapplied. The manager may catch up many times between two calls,
+   * so only entries that stay unapplied across calls count as lag.
    */
   #lagMs({ appliedRev, commitRev }: Pick<ControlPlaneStatus, 'appliedRev' | 'commitRev'>): number {
     const nowMs = this.clock.monotonicMs();

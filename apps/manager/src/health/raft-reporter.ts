@@ -15,7 +15,7 @@ import { nodeName } from '../core/lookup.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { asKnownNow, type Knowledge } from '../views/node-knowledge.ts';
 
-/** Tells of the managers and their Raft group as this manager sees them. */
+/** Reports the state of the Raft group as this manager sees it. */
 @Injectable()
 export class RaftReporter {
   constructor(
@@ -74,7 +74,7 @@ const LEFT_BEHIND =
   'this manager no longer receives changes from the cluster. The node is demoted to a worker automatically when ' +
   'it reaches the other managers; if that does not happen, run "swarm leave --force" on it and join again';
 
-/** What to do about the disk that this manager's log is on. */
+/** Returns advice about the disk that holds the Raft log. */
 function diskAdvice(disk: ControlPlaneStatus['disk']): string[] {
   switch (disk) {
     case 'ok':

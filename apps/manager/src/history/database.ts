@@ -28,30 +28,30 @@ export interface DatabaseOptions {
 
 const RETRY_MS_MIN = 500;
 const RETRY_MS_MAX = 15_000;
-/** The database is asked whether it answers this often; an answer later than that is a slow one. */
+/** The health check interval, and the latency above which the database is reported as slow. */
 const PING_MS = 5000;
 const SLOW_MS = 1000;
 const CONNECTIONS_MAX = 2;
 
-/** Who runs statements. */
+/** Executes SQL statements. */
 export interface Statements {
   rows<Row extends object>(statement: Statement): Promise<Row[]>;
 }
 
-/** One server that answers, until it is lost. */
+/** The connections to a server, until an outage. */
 interface Opened {
   readonly config: ClientConfig;
   readonly pool: Pool;
-  /** Made for the first who reads through it. */
+  /** Loaded on first use. */
   prisma?: Promise<PrismaClient>;
 }
 
 /**
- * The history database: started, migrated, watched, and started again when it ends. Everything else works without it, and who
- * needs it is told in one sentence why there is none.
+ * Starts, migrates and monitors the history database, and restarts it when it exits. The rest of the manager works
+ * without it, and callers get an error with the reason.
  *
- * What managers do all the time are plain statements: {@link rows} and {@link write}. Prisma is large, and is loaded for
- * {@link query}, when somebody reads the history.
+ * Frequent operations use plain SQL: {@link rows} and {@link write}. Prisma is large, so it is loaded lazily by {@link
+ * query}.
  */
 export class Database implements Statements {
   readonly #options: DatabaseOptions;
@@ -84,7 +84,7 @@ export class Database implements Statements {
     }
   }
 
-  /** Begins to open the database and goes on trying. Resolves after the first attempt, whatever came of it. */
+  /** Opens the database, with retries in the background. Resolves after the first attempt, even if that failed. */
   async start(): Promise<void> {
     if (this.#options.mode === 'off') {
       this.#reason = 'this manager runs without a history database';
@@ -114,12 +114,12 @@ export class Database implements Statements {
     return this.#opened === undefined ? 'down' : this.#isSlow ? 'slow' : 'ok';
   }
 
-  /** Why there is no database, in one sentence; undefined when there is one. */
+  /** Why the database is unavailable. Undefined while it is available. */
   get reason(): string | undefined {
     return this.#opened === undefined ? this.#reason : undefined;
   }
 
-  /** Reads or changes the history by Prisma. @throws SwarmError `unavailable` with the reason. */
+  /** Runs `work` with the Prisma client. @throws SwarmError `unavailable` with the reason. */
   query<T>(work: (client: PrismaClient) => Promise<T>): Promise<T> {
     return this.#use(async (opened) => {
       opened.prisma ??= loadPrisma(opened.config);
@@ -127,12 +127,12 @@ export class Database implements Statements {
     });
   }
 
-  /** Runs one statement; answers its rows. @throws SwarmError `unavailable` with the reason. */
+  /** Runs one statement and returns its rows. @throws SwarmError `unavailable` with the reason. */
   rows<Row extends object>({ text, values }: Statement): Promise<Row[]> {
     return this.#use(async ({ pool }) => (await pool.query<Row>(text, [...values])).rows);
   }
 
-  /** Runs statements wholly or not at all. @throws SwarmError `unavailable` with the reason. */
+  /** Runs statements atomically. @throws SwarmError `unavailable` with the reason. */
   write(statements: readonly Statement[]): Promise<void> {
     return this.transaction(async (tx) => {
       for (const statement of statements) {
@@ -141,7 +141,7 @@ export class Database implements Statements {
     });
   }
 
-  /** Runs what `work` asks for in one transaction. @throws SwarmError `unavailable` with the reason. */
+  /** Runs `work` in one transaction. @throws SwarmError `unavailable` with the reason. */
   transaction<T>(work: (tx: Statements) => Promise<T>): Promise<T> {
     return this.#use(async ({ pool }) => {
       const client = await pool.connect();
@@ -156,7 +156,7 @@ export class Database implements Statements {
         isDone = true;
         return value;
       } finally {
-        // One that failed is in the middle of its transaction, and is not used again.
+        // After a failure the transaction is still open, so the connection is discarded.
         client.release(!isDone);
       }
     });
@@ -188,7 +188,7 @@ export class Database implements Statements {
     });
   }
 
-  /** A connection that broke counts as an outage: the database is opened anew. */
+  /** Runs `work`. A broken connection counts as an outage and triggers a reconnect. */
   async #use<T>(work: (opened: Opened) => Promise<T>): Promise<T> {
     const opened = this.#opened;
     if (opened === undefined) {
@@ -205,13 +205,13 @@ export class Database implements Statements {
     }
   }
 
-  /** Called when the database comes and goes. Returns the function that ends it. */
+  /** Calls `listener` when the database goes up or down. Returns a function that unsubscribes. */
   onChange(listener: (isUp: boolean) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Gives up the present connection and opens a new one. */
+  /** Closes the current connections and reconnects. */
   lost(reason: string): void {
     const opened = this.#opened;
     this.#opened = undefined;
@@ -226,7 +226,7 @@ export class Database implements Statements {
     this.#retry();
   }
 
-  /** Finds out that the database hangs before a person does. */
+  /** Detects a hung database before a request does. */
   async #ping(): Promise<void> {
     if (this.#opened === undefined) {
       return;
@@ -286,8 +286,8 @@ export class Database implements Statements {
 
 function poolOf(config: ClientConfig): Pool {
   const pool = new Pool(poolConfig(config, CONNECTIONS_MAX));
-  // A server that goes away between queries is noticed by the next query. The pool hears only the connections that lie in
-  // it; of one that is lent for a transaction the error would end the process.
+  // The next query detects a lost server. The pool handles errors of idle connections only; an error on a checked-out
+  // connection would crash the process.
   pool.on('error', () => undefined);
   pool.on('connect', (client) => client.on('error', () => undefined));
   return pool;
@@ -300,12 +300,12 @@ async function loadPrisma(config: ClientConfig): Promise<PrismaClient> {
 }
 
 async function close({ pool, prisma }: Opened): Promise<void> {
-  // Who asked for one that could not be loaded has been told.
+  // A load failure was already reported to the caller of `query`.
   const client = await prisma?.catch(() => undefined);
   await Promise.all([client?.$disconnect(), pool.end()]);
 }
 
-/** Answers the configuration that the server accepted. */
+/** Runs the migrations. Returns the configuration that the server accepted. */
 async function migrateAt(address: PostgresAddress, logger: Logger): Promise<ClientConfig> {
   const { client, config } = await connectWithConfig(address);
   try {

@@ -4,10 +4,10 @@ import { supports, type Cluster, type Node, type Upgrade } from '@skep/model';
 
 import { HistoryCipher } from './history-cipher.ts';
 
-/** Releases that cannot. */
+/** Releases that cannot read an encrypted history. */
 const OLDER_RELEASE = /^0\.[12]\./;
 
-/** How the history is to be stored. */
+/** Determines how the history is stored. */
 interface EncryptionPolicy {
   readonly isEncrypted: boolean;
   /** Whether an older manager is in the cluster; it writes plaintext rows to a shared database. */

@@ -11,17 +11,17 @@ const TEXT_LENGTH = 64 * 1024;
 const NEWLINE = 10;
 const Line = HistoryEntry.omit({ id: true });
 
-/** The history as it travels in a backup: one record a line, the newest first, compressed. */
+/** The history in a backup: compressed JSON lines, newest first. */
 interface HistoryCopy {
   readonly file: Uint8Array;
   readonly records: number;
   /** Time of the oldest record. */
   readonly sinceMs?: number;
-  /** Whether nothing older was left out. */
+  /** False if older records were omitted. */
   readonly isWhole: boolean;
 }
 
-/** Brings the records of several sources, each with its newest first, into one such order. */
+/** Merges several sources that are each sorted newest first. */
 export async function* newestFirst(
   sources: readonly AsyncIterable<PlacedRecord>[],
 ): AsyncGenerator<PlacedRecord, void, void> {
@@ -45,7 +45,9 @@ export async function* newestFirst(
   }
 }
 
-/** Copies records until the copy has about `bytesMax` bytes or it is late; nothing but the copy is held in memory. */
+/**
+ * Copies records until the copy has about `bytesMax` bytes or the deadline has passed. Only the copy is held in memory.
+ */
 export async function copyHistory(
   entries: AsyncIterable<PlacedRecord>,
   { bytesMax, isLate }: { readonly bytesMax: number; readonly isLate: () => boolean },
@@ -83,8 +85,8 @@ export async function copyHistory(
 }
 
 /**
- * Reads a copy to its end, as a restore does.
- * @throws SwarmError `data_loss` when it is damaged, or has another number of records than it was saved with.
+ * Verifies a copy by reading all of it.
+ * @throws SwarmError `data_loss` if it is corrupt or its record count differs from the saved one.
  */
 export async function checkHistory(
   file: Uint8Array | undefined,
@@ -101,8 +103,8 @@ export async function checkHistory(
 }
 
 /**
- * The records of a copy, in its order. `undefined` stands for one that this version does not know: a newer one made it.
- * @throws SwarmError `data_loss` when the copy is damaged.
+ * Yields the records of a copy in order, and `undefined` for a record that only a newer version can parse.
+ * @throws SwarmError `data_loss` if the copy is corrupt.
  */
 export async function* readHistory(file: Readable): AsyncGenerator<PlacedRecord | undefined, void, void> {
   for await (const line of linesIn(file)) {
@@ -112,7 +114,7 @@ export async function* readHistory(file: Readable): AsyncGenerator<PlacedRecord 
 
 async function* linesIn(file: Readable): AsyncGenerator<string, void, void> {
   const text = createZstdDecompress();
-  // What goes wrong on the way there is thrown by the loop.
+  // The loop below throws any error of the pipeline.
   pipeline(file, text).catch(() => undefined);
   try {
     yield* linesOf(text);

@@ -1,12 +1,12 @@
 import { SwarmError } from '@skep/kernel';
 
-/** Where a record stands in the history; the id of a record and the cursor of a list say it as `123.4`. */
+/** The position of a record in the history. Record IDs and pagination cursors encode it as `123.4`. */
 export interface Place {
   readonly logIndex: bigint;
   readonly seq: number;
 }
 
-/** What a list answers beside its items when there are more. */
+/** Returns the `next` cursor of a page if there are more items. */
 export function nextOf(items: readonly { readonly id: string }[], hasMore: boolean): { next?: string } {
   const last = items.at(-1);
   return hasMore && last !== undefined ? { next: last.id } : {};

@@ -15,16 +15,15 @@ import { eventsOfStore, type EventQuery } from './store-events.ts';
 import { toTarget } from './stored-records.ts';
 
 const LIMIT_DEFAULT = 100;
-/** Records of the store looked at when the database is away. */
-/** Changes of the cluster, counted back, in which the events of a node are looked for. */
+/** Scan limits: log entries searched for a node's events, and store records read while the database is down. */
 const NODE_SCAN_MAX = 1_000_000;
 const STORE_SCAN_MAX = 10_000;
-/** Of one person, looked at for the services that are theirs. */
+/** The number of a user's latest revisions that are scanned to find their services. */
 const OWN_REVISIONS_MAX = 1000;
 
 type HistoryQuery = EventQuery | RequestOf<'listAudit'>['query'];
 
-/** Reads the history: from the database, and the latest events from the store while there is none. */
+/** Reads the history from the database. While the database is down, recent events come from the store. */
 @Injectable()
 export class HistoryReader {
   constructor(
@@ -32,7 +31,7 @@ export class HistoryReader {
     @Inject(DATABASE) private readonly database: Database,
   ) {}
 
-  /** With the name of an actor: only about services that they have changed. */
+  /** Lists events. `changedBy` restricts them to services that this actor has changed. */
   async events(query: EventQuery, changedBy?: string): Promise<ResponseOf<'listEvents'>> {
     const limit = query.limit ?? LIMIT_DEFAULT;
     if (this.database.reason !== undefined) {
@@ -95,7 +94,7 @@ export class HistoryReader {
     return { items, ...nextOf(items, rows.length > limit), source: 'database' };
   }
 
-  /** The services that somebody changed last. */
+  /** Returns the services that an actor changed most recently. */
   async #servicesOf(actorName: string): Promise<string[]> {
     const clusterId = this.#clusterId();
     const rows = await this.database.query((client) =>
@@ -109,7 +108,7 @@ export class HistoryReader {
     return [...new Set(rows.map(({ serviceId }) => serviceId))];
   }
 
-  /** Versions of a service's spec, newest first. */
+  /** Lists the revisions of a service's spec, newest first. */
   async serviceRevisions(
     serviceId: string,
     query: RequestOf<'listServiceRevisions'>['query'],
@@ -134,7 +133,7 @@ export class HistoryReader {
     }));
     const items = this.#decrypt(rows.slice(0, limit)).map((row, at): ServiceRevisionView => ({
       revision: Number(row.revision),
-      // A version may have come between the two questions.
+      // A revision may have been added between the two queries.
       number: Math.max(count - at, 1),
       logIndex: Number(row.logIndex),
       atMs: row.at.getTime(),
@@ -147,7 +146,7 @@ export class HistoryReader {
     return { items, ...next, rev: this.controlPlane.appliedRev() };
   }
 
-  /** The spec a service had in a revision. @throws SwarmError `not_found`, `unavailable`. */
+  /** Returns the spec of a service revision. @throws SwarmError `not_found`, `unavailable`. */
   async serviceSpec(serviceId: string, revision: number): Promise<ServiceSpec> {
     const row = await this.database.query((client) =>
       client.serviceRevision.findUnique({
@@ -169,7 +168,7 @@ export class HistoryReader {
     return ServiceSpec.parse(historyCipherOf(this.controlPlane).decrypt(row).spec);
   }
 
-  /** A revision of a stack's text. @throws SwarmError `not_found`, `unavailable`. */
+  /** Returns the compose file of a stack revision. @throws SwarmError `not_found`, `unavailable`. */
   async stackSource(stackId: string, revision: number): Promise<ResponseOf<'getStackSource'>> {
     const stored = await this.database.query((client) =>
       client.stackRevision.findUnique({
@@ -263,7 +262,7 @@ export class HistoryReader {
     return { clusterId: this.#clusterId(), AND: and };
   }
 
-  /** What happened to the node itself, and how tasks on it ended; not in all of time, for there is no index to find it by. */
+  /** Matches the events of a node and of its tasks. The range is limited, because no index covers this filter. */
   #onNode(node: string): Prisma.ClusterEventWhereInput {
     return {
       OR: [{ targetId: node }, { attributes: { path: ['node'], equals: node } }],
@@ -272,7 +271,7 @@ export class HistoryReader {
   }
 }
 
-/** PostgreSQL would answer with an error of its own. */
+/** PostgreSQL rejects NUL characters, which would surface as an internal error. */
 function refuseNul(query: HistoryQuery): void {
   const [field] = Object.entries(query).find(([, value]) => String(value).includes('\0')) ?? [];
   if (field !== undefined) {
@@ -280,7 +279,7 @@ function refuseNul(query: HistoryQuery): void {
   }
 }
 
-/** Times outside of what a date can hold become its ends. */
+/** Clamps the time to the range of `Date`. */
 function toDate(ms: number): Date {
   return new Date(Math.min(ms, 8.64e15));
 }

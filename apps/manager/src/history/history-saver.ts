@@ -10,19 +10,18 @@ import { historyCipherOf } from './encryption-policy.ts';
 import { copyHistory } from './history-copy.ts';
 import { storedRecords } from './stored-records.ts';
 
-/** Some hundred thousand records. The copy is held in memory, as the state of the cluster is. */
+/** Enough for several hundred thousand records. The copy is held in memory, like the cluster state. */
 const BYTES_MAX = 16 * 1024 * 1024;
-/** Who asks for a backup waits for it. */
+/** The backup request waits for the copy. */
 const COPY_MS = 15_000;
 
-/** The history for a backup. */
 interface HistoryForBackup {
   readonly file?: Uint8Array;
-  /** Absent: this manager keeps none. */
+  /** Absent if this manager has no history database. */
   readonly saved?: SavedHistory;
 }
 
-/** Copies the history for backups, from the database of this manager. */
+/** Copies the history from this manager's database for backups. */
 @Injectable()
 export class HistorySaver {
   constructor(
@@ -32,8 +31,8 @@ export class HistorySaver {
   ) {}
 
   /**
-   * Never fails: a backup without history is better than none, and says why. Call it before the state is saved, which has the
-   * records that the database has not yet.
+   * Never throws: on failure the backup has no history and records the reason. Call it before saving the state, which
+   * holds the records that are not yet in the database.
    */
   async copy(): Promise<HistoryForBackup> {
     if (this.database.state === 'off') {

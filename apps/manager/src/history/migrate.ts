@@ -15,7 +15,7 @@ export interface Migration {
   readonly sha256: string;
 }
 
-/** The folder `prisma/migrations`, beside the sources or the bundle. @throws SwarmError `not_found`. */
+/** Finds `prisma/migrations` above the sources or the bundle. @throws SwarmError `not_found`. */
 export function findMigrationsDir(from: string): string {
   for (let folder = from; ; folder = dirname(folder)) {
     const candidate = join(folder, 'prisma', 'migrations');
@@ -31,7 +31,7 @@ export function findMigrationsDir(from: string): string {
   }
 }
 
-/** Migrations in the order of their names: `<timestamp>_<name>/migration.sql`, Prisma's layout. */
+/** Reads the migrations in name order, from Prisma's layout `<timestamp>_<name>/migration.sql`. */
 export function readMigrations(folder: string): Migration[] {
   return readdirSync(folder, { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
@@ -60,11 +60,10 @@ interface AppliedRow {
 }
 
 /**
- * Brings a database up to date: the missing migrations run in one transaction together with their rows in
- * `_prisma_migrations`, so that they are there wholly or not at all. The lock is the transaction's as well: a pool may give
- * each transaction another connection. Answers the names of those that ran now.
- * @throws SwarmError `failed_precondition` when an applied migration differs from its file, or the database is newer
- *   than this build.
+ * Applies the missing migrations and their rows in `_prisma_migrations` in one transaction, and returns their names.
+ * The lock is transaction-scoped, because a pooler may give each transaction a different connection.
+ * @throws SwarmError `failed_precondition` if an applied migration differs from its file, or the database is newer than
+ * this build.
  */
 export async function migrate(client: Client, migrations: readonly Migration[]): Promise<string[]> {
   await client.query('BEGIN');

@@ -20,8 +20,8 @@ interface Row {
 }
 
 /**
- * Takes the secrets out of the texts of stacks that earlier versions wrote, and requests a purge of the database's files.
- * Answers how many revisions had any.
+ * Removes secrets from the compose files that earlier versions stored, and requests a purge of the database's files.
+ * Returns the number of changed revisions.
  */
 export async function cleanRevisions(
   database: Pick<Database, 'rows' | 'write'>,

@@ -5,7 +5,7 @@ import { SwarmError } from '@skep/kernel';
 import { PostgresClient } from './postgres-client.ts';
 import { connectionAttempts, type ConnectionConfig } from './postgres-url.ts';
 
-/** A statement that takes longer is given up: the database counts as not answering then. */
+/** Statement timeout. Exceeding it counts as an outage. */
 const QUERY_MS_MAX = 5000;
 const LIMITS = {
   connectionTimeoutMillis: 3000,
@@ -16,7 +16,7 @@ const LIMITS = {
 /** SQLSTATEs with which connection poolers reject a startup parameter: protocol violation, feature not supported. */
 const PARAMETER_REJECTED = ['08P01', '0A000'];
 
-/** Where a PostgreSQL server answers: a URL, or the folder of its unix socket. */
+/** The address of a PostgreSQL server: a URL, or the directory of its Unix socket. */
 export type PostgresAddress =
   | { readonly url: string }
   | { readonly host: string; readonly user: string; readonly database: string };
@@ -26,7 +26,7 @@ interface Connected {
   readonly config: ClientConfig;
 }
 
-/** Returns a connected client, and the configuration that more can be made with. The caller ends the client. */
+/** Returns a connected client and the configuration that worked. The caller closes the client. */
 export async function connectWithConfig(address: PostgresAddress): Promise<Connected> {
   const attempts = 'url' in address ? connectionAttempts(address.url) : [{ ...address, port: 5432 }];
   const errors: unknown[] = [];
@@ -48,13 +48,13 @@ async function connectOnce(config: ConnectionConfig): Promise<Connected> {
     if (!(error instanceof DatabaseError && PARAMETER_REJECTED.includes(error.code ?? ''))) {
       throw error;
     }
-    // PgBouncer shares connections between clients and rejects their own settings. Only the client limits the time then.
+    // PgBouncer shares connections and rejects per-client settings. Only the client-side timeout applies then.
     const { statement_timeout: _rejected, ...accepted } = config;
     return { client: await open(accepted), config: accepted };
   }
 }
 
-/** A connected client. The caller ends it. */
+/** Returns a connected client. The caller closes it. */
 export async function connect(address: PostgresAddress): Promise<Client> {
   const { client } = await connectWithConfig(address);
   return client;
@@ -63,7 +63,7 @@ export async function connect(address: PostgresAddress): Promise<Client> {
 /** Returns a connected client for a configuration. The caller ends it. */
 export async function open(config: ConnectionConfig): Promise<Client> {
   const client = new PostgresClient(config);
-  // A server that goes away between queries is noticed by the next query.
+  // The next query detects a lost server.
   client.on('error', () => undefined);
   try {
     await client.connect();

@@ -11,25 +11,24 @@ import { SwarmError, errorMessage, every, parseProcStat } from '@skep/kernel';
 import { canConnect, type PostgresAddress } from './postgres-address.ts';
 
 export interface PostgresOptions {
-  /** Where the database lives. */
   readonly dataDir: string;
-  /** Where its unix socket goes. */
+  /** The directory of the Unix socket. */
   readonly runDir: string;
-  /** The server refuses to run as root: user and group to run as then. */
+  /** The user and group to run as if the manager is root, because PostgreSQL does not run as root. */
   readonly runAs?: { readonly uid: number; readonly gid: number };
   /** A copy of {@link postgresInstallation}, for a user who cannot reach the original. */
   readonly installation?: string;
   readonly logger: Logger;
-  /** Called when the server ended without being asked to. */
+  /** Called when the server exits unexpectedly. */
   readonly onExit: () => void;
 }
 
 const USER = 'skep';
 const START_MS_MAX = 30_000;
-/** A server that lives but does not answer for this long is ended and started anew. */
+/** A running server that does not respond for this long is restarted. */
 const PATIENCE_MS = 10_000;
 
-/** Settings for a small database on a host with other things to do: it listens on its socket only. */
+/** Settings for a small database on a shared host. It listens on its Unix socket only. */
 const SETTINGS: Readonly<Record<string, string>> = {
   listen_addresses: '',
   unix_socket_permissions: '0700',
@@ -52,7 +51,7 @@ const SETTINGS: Readonly<Record<string, string>> = {
   log_min_messages: 'warning',
 };
 
-/** PostgreSQL as a child of the manager: real server binaries from npm, unix socket, fsync on. */
+/** Runs PostgreSQL as a child process of the manager, with binaries from npm, a Unix socket and fsync enabled. */
 export class PostgresProcess {
   readonly #options: PostgresOptions;
   #child: ChildProcess | undefined;
@@ -68,8 +67,8 @@ export class PostgresProcess {
   }
 
   /**
-   * Makes the database where there is none, and starts the server; one that a killed manager left behind is adopted.
-   * @throws SwarmError `unavailable` with the server's own words.
+   * Runs initdb if needed and starts the server. A server orphaned by a killed manager is adopted.
+   * @throws SwarmError `unavailable` with the server's output.
    */
   async start(): Promise<void> {
     const { dataDir, runDir } = this.#options;
@@ -114,12 +113,12 @@ export class PostgresProcess {
 
   async #create(): Promise<void> {
     const { dataDir, logger } = this.#options;
-    // What an interrupted creation left; the folder itself may belong to a parent that only root can write.
+    // Remove the leftovers of an interrupted initdb, but not the directory: its parent may be writable by root only.
     for (const name of readdirSync(dataDir)) {
       rmSync(join(dataDir, name), { recursive: true, force: true });
     }
     try {
-      // Trust is enough: the socket's folder and the socket are open to this user only.
+      // Trust authentication is enough: only this user can access the socket and its directory.
       await runChecked(
         this.#binary('initdb'),
         ['-D', dataDir, '-U', USER, '--auth=trust', '--encoding=UTF8', '--locale=C', '--no-instructions'],
@@ -178,7 +177,7 @@ export class PostgresProcess {
     return this.#options.runAs ?? {};
   }
 
-  /** Takes over a server that this object did not start; its own child it knows already. */
+  /** Adopts a running server, unless it is the child of this object. */
   #adopt(pid: number): void {
     if (this.#child?.pid === pid) {
       return;
@@ -202,7 +201,7 @@ export class PostgresProcess {
   }
 }
 
-/** Whether the server accepts connections before the time is up; one under load may need several tries. */
+/** Reports whether the server accepts a connection before the timeout. A busy server may need several attempts. */
 async function answers(address: PostgresAddress, withinMs: number): Promise<boolean> {
   const endMs = performance.now() + withinMs;
   do {
@@ -234,7 +233,7 @@ function childEnvironment(): NodeJS.ProcessEnv {
   return { PATH: process.env['PATH'] ?? '/usr/bin:/bin', LC_ALL: 'C', TZ: 'UTC' };
 }
 
-/** Process id of the server that runs on `dataDir`, if one does. */
+/** Returns the PID of the server that runs on `dataDir`, if any. */
 function livingPostmaster(dataDir: string): number | undefined {
   try {
     const [pidText, directory] = readFileSync(join(dataDir, 'postmaster.pid'), 'utf8').split('\n');

@@ -7,10 +7,10 @@ import { poolConfig } from './postgres-client.ts';
 export type { PrismaClient };
 
 const CONNECTIONS_MAX = 3;
-/** Prisma keeps a plan for each form of a query: there are as many as lists have filters. */
+/** Prisma caches a plan per query shape, and each combination of list filters is a shape. */
 const PLANS_MAX = 50;
 
-/** A program of its own in what is built, so that managers whose history nobody reads do without it. */
+/** Creates the Prisma client. This file is a separate bundle, which a manager loads only when the history is read. */
 export function prismaFor(config: ClientConfig): PrismaClient {
   const adapter = new PrismaPg(poolConfig(config, CONNECTIONS_MAX));
   return new PrismaClient({ adapter, queryPlanCacheMaxSize: PLANS_MAX });

@@ -24,7 +24,7 @@ const POLICY_CHECK_MS = 5000;
 /** A purge rewrites whole tables, so a failed one is not retried sooner. */
 const PURGE_RETRY_MS = 10 * 60_000;
 
-/** What the projector needs of the control plane. */
+/** The part of the control plane that the projector uses. */
 export interface HistorySource {
   historyAfter(afterIndex: number, limit?: number): readonly HistoryEntry[];
   watch(options: { readonly onReady: () => void }): Subscription;
@@ -36,15 +36,15 @@ export interface ProjectorOptions {
   readonly clusterId: () => string;
   readonly encryption: () => HistoryEncryption;
   readonly logger: Logger;
-  /** Where the history of a backup waits after a restore. */
+  /** The directory that holds a restored backup's history until it is imported. */
   readonly restoredIn?: string;
 }
 
 /**
- * Writes the history records of the Raft log into the database. The cursor moves in the same transaction as the rows,
- * and a row's key is its place in the log, so that each record is there exactly once however often the projector, the
- * manager or the database is killed, and however many managers share the database. After an outage it goes on where it
- * was, as far back as the store still keeps the records.
+ * Projects the history records of the Raft log into the database. The cursor advances in the same transaction as the
+ * rows, and rows are keyed by log position. Each record is therefore stored exactly once, despite crashes and however
+ * many managers share the database. After an outage it resumes from the cursor, as far as the store still retains the
+ * records.
  */
 export class Projector {
   readonly #options: ProjectorOptions;
@@ -76,7 +76,7 @@ export class Projector {
         : new RestoredHistory(restoredIn, {
             makeRoom: (logIndex) => putAside(database, clusterId(), logIndex),
             write: async (records) => {
-              // A backup that an older version made of an encrypted database holds ciphertext.
+              // A backup that an older version took of an encrypted database holds ciphertext.
               const { cipher } = encryption();
               const plain = records.map((one) => ({ ...one, record: cipher.decrypt(one.record) }));
               await database.write(this.#toStatements(await this.#withoutSecrets(plain)));
@@ -95,7 +95,7 @@ export class Projector {
     this.#stopPolicyChecks = every(processTimers, POLICY_CHECK_MS, () => {
       this.#checkPolicy();
     });
-    // Also without a database: the file would stay in plaintext until there is one.
+    // This also runs without a database, or the file would stay in plaintext until there is one.
     this.#encrypting = this.#restored?.encrypt().catch((error: unknown) => {
       this.#options.logger.warn(
         { reason: errorMessage(error) },
@@ -130,7 +130,7 @@ export class Projector {
     await Promise.all([this.#encrypting, this.#purging]);
   }
 
-  /** Projects what is new, soon. */
+  /** Schedules a projection pass. */
   wake(): void {
     this.#isWanted = true;
     if (!this.#isRunning && !this.#isClosed && this.#options.database.reason === undefined) {
@@ -144,7 +144,7 @@ export class Projector {
     }
   }
 
-  /** Most entries tell nothing: only those with history are worth a query. */
+  /** Drains the subscription. Most entries have no history records and need no query. */
   #look(): void {
     for (;;) {
       const result = this.#subscription?.poll();
@@ -180,14 +180,14 @@ export class Projector {
   async #projectAll(): Promise<void> {
     let count: number;
     do {
-      // What is new does not wait until all that is old is back.
+      // Interleave the steps, so that new records do not wait for a restore to finish.
       const restored = await this.#restored?.step();
       const isConverting = await this.#convertSome();
       count = (await this.projectBatch()) + (restored ?? 0) + Number(isConverting);
     } while (count > 0 && !this.#isClosed);
   }
 
-  /** Converts one page of the rows that are not stored as the policy says. Returns whether more may be left. */
+  /** Converts one page of the rows that do not match the policy. Returns whether more may remain. */
   async #convertSome(): Promise<boolean> {
     const { database, clusterId } = this.#options;
     const encryption = this.#options.encryption();
@@ -262,7 +262,7 @@ export class Projector {
     }
   };
 
-  /** The log may still hold texts as earlier versions recorded them. */
+  /** The log may still hold compose files that earlier versions recorded with their secrets. */
   async #withoutSecrets(entries: readonly PlacedRecord[]): Promise<PlacedRecord[]> {
     const clean: PlacedRecord[] = [];
     for (const entry of entries) {
@@ -277,7 +277,7 @@ export class Projector {
     return clean;
   }
 
-  /** Writes the next records after the cursor; answers how many there were. */
+  /** Writes the next records after the cursor and returns their number. */
   async projectBatch(): Promise<number> {
     const { source, database } = this.#options;
     const clusterId = this.#options.clusterId();
@@ -311,7 +311,7 @@ function wholeEntries(entries: readonly HistoryEntry[]): readonly HistoryEntry[]
   return whole.length > 0 ? whole : entries;
 }
 
-/** The cursor never goes back, even when a slower manager shares the database. */
+/** The cursor never moves backwards, even if a slower manager shares the database. */
 function moveCursor(clusterId: string, last: PlacedRecord): Statement {
   return sql`
     INSERT INTO projection_cursor (cluster_id, log_index, seq, updated_at)

@@ -3,13 +3,13 @@ import { sql } from './sql.ts';
 
 /** Rows that are renumbered in one statement. */
 const ROWS_MAX = 5000;
-/** Numbers from here on are given to no record when it is made. */
+/** Sequence numbers from this one up are reserved for renumbered rows. */
 const SEQ_MIN = 1_000_000;
 
 /**
- * A cluster that was restored goes on after the log index of its backup, and a database that outlived the old cluster has records of
- * later ones. They make room: what was done and happened stays, right after the backup's last record; versions of services and
- * stacks that came later are no longer known to the cluster and go. The next projector begins anew.
+ * Frees the log indexes after a restored backup, which the cluster reuses while a surviving database still has rows for
+ * them. Audit entries and events move to just after the backup's last record. Later service and stack revisions are
+ * deleted, because the cluster no longer has them. The projection cursor is reset.
  */
 export async function putAside(
   database: Pick<Database, 'rows' | 'write'>,
@@ -36,7 +36,7 @@ export async function putAside(
   }
   await database.write([
     sql`DELETE FROM service_revision WHERE cluster_id = ${clusterId} AND revision > ${logIndex}`,
-    // One that the backup has as well may have been changed since: whatever is known of it takes its place.
+    // A revision that is also in the backup may have changed since. Index 0 lets any projected record replace it.
     sql`UPDATE service_revision SET log_index = 0 WHERE cluster_id = ${clusterId} AND log_index > ${logIndex}`,
     sql`DELETE FROM stack_revision WHERE cluster_id = ${clusterId} AND log_index > ${logIndex}`,
     sql`DELETE FROM projection_cursor WHERE cluster_id = ${clusterId}`,

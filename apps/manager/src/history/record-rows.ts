@@ -4,14 +4,14 @@ import type { HistoryEntry, HistoryRecord } from '@skep/model';
 import type { HistoryCipher } from './history-cipher.ts';
 import { json, sql, type Statement } from './sql.ts';
 
-/** A record with its place in the log. */
+/** A record with its position in the log. */
 export type PlacedRecord = Omit<HistoryEntry, 'id'>;
 
 type RecordOf<T extends HistoryRecord['type']> = Extract<HistoryRecord, { type: T }>;
 
 /**
- * Writes records. One that is there already stays as it is, so that writing twice changes nothing. However many records there
- * are, it is one statement for each kind of which there can be thousands. Without a cipher they are stored in plaintext.
+ * Returns idempotent statements that insert the records. Audit entries and events, of which there can be thousands, use
+ * one statement each. Without a cipher the records are stored in plaintext.
  */
 export function toStatements(
   clusterId: string,
@@ -79,7 +79,7 @@ function putEvents(clusterId: string, rows: readonly object[]): Statement {
     ON CONFLICT DO NOTHING`;
 }
 
-/** A revision may be written again by a later entry (a scale within one version of the task): the latest stays. */
+/** A later entry may rewrite a revision (scaling keeps the task version). The latest write wins. */
 function putServiceRevision(
   clusterId: string,
   logIndex: number,
