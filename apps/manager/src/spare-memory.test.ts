@@ -35,25 +35,25 @@ function process(): { readonly look: (busyShare: number) => string; readonly sto
 
 const looks = (look: (share: number) => string, shares: readonly number[]): string[] => shares.map(look);
 
-test('what a burst left is given back once, when it is over', () => {
+test('releases memory once after a burst has ended', () => {
   const { look } = process();
   // Process start-up counts as a burst.
   expect(looks(look, [0.6, 0.01, 0.01, 0.01])).toEqual(['', 'collect', 'enough trim', '']);
   expect(looks(look, [0.3, 0.4, 0.04, 0.01, 0.01])).toEqual(['', '', 'collect', 'enough trim', '']);
 });
 
-test('work that begins meanwhile is not slowed down, and what it leaves is given back as well', () => {
+test('stops collecting when new work starts, and collects again after it', () => {
   const { look } = process();
   expect(looks(look, [0.01, 0.6, 0.01, 0.01])).toEqual(['collect', 'enough', 'collect', 'enough trim']);
 });
 
-test('what gathers while little is done is given back now and then', () => {
+test('releases memory periodically while idle', () => {
   const { look } = process();
   const done = Array.from({ length: 200 }, () => look(0.02)).filter((one) => one === 'collect');
   expect(done).toHaveLength(4);
 });
 
-test('nothing is done after the end', () => {
+test('does nothing after it is stopped', () => {
   const { look, stop } = process();
   stop();
   expect(look(0.01)).toBe('');

@@ -32,7 +32,7 @@ const RECORDED = [
   'volume.write',
 ];
 
-test('whatever is done or refused stands in the audit in words, in both languages', () => {
+test('every audit action has a description in both languages', () => {
   const actions = [
     ...(Object.keys(ENDPOINTS) as Operation[]).map((operation) => actionOf(operation)),
     ...RECORDED,
@@ -55,7 +55,7 @@ const NOT_AUDITED = [
   'upgradePackage.upload',
 ];
 
-test('a refusal is audited under a name that successes use too', () => {
+test('a rejected request is audited under the same action as a successful one', () => {
   const root = join(import.meta.dirname, '..');
   const sources = readdirSync(root, { recursive: true, encoding: 'utf8' })
     .filter((path) => /^(?:http|auth)\/.*(?<!\.test)\.ts$/.test(path))

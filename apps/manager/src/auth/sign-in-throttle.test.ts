@@ -17,7 +17,7 @@ function fail(throttle: SignInThrottle, attempt: Attempt): number {
   }
 }
 
-test('five failures are free, then the wait doubles up to a quarter of an hour', () => {
+test('allows five failures, then doubles the delay up to 15 minutes', () => {
   const clock = new ManualClock();
   const throttle = new SignInThrottle(clock);
   const waits: number[] = [];
@@ -33,7 +33,7 @@ test('five failures are free, then the wait doubles up to a quarter of an hour',
   expect(waits.at(-1)).toBe(900);
 });
 
-test('nobody locks an account from elsewhere, however many they are', () => {
+test('failures from many other addresses do not lock an account', () => {
   const throttle = new SignInThrottle(new ManualClock());
   for (let host = 1; host <= 200; host += 1) {
     for (let failure = 0; failure < 6; failure += 1) {
@@ -45,7 +45,7 @@ test('nobody locks an account from elsewhere, however many they are', () => {
   expect(fail(throttle, ANN)).toBe(1);
 });
 
-test('one address cannot go through all accounts, and is not locked for long', () => {
+test('throttles one address across accounts, for at most a minute', () => {
   const clock = new ManualClock();
   const throttle = new SignInThrottle(clock);
   const guess = (name: number): number => fail(throttle, { ...ANN, subject: `account ${String(name)}` });
@@ -59,7 +59,7 @@ test('one address cannot go through all accounts, and is not locked for long', (
   expect(guess(200)).toBe(60);
 });
 
-test('success forgives this account here, and not what was tried on others', () => {
+test('a success resets the failures of that account only', () => {
   const throttle = new SignInThrottle(new ManualClock());
   for (let failure = 0; failure < 4; failure += 1) {
     fail(throttle, ANN);
@@ -77,7 +77,7 @@ test('success forgives this account here, and not what was tried on others', () 
   expect(fail(throttle, other)).toBe(1);
 });
 
-test('half an hour forgets, and what was not judged does not count', () => {
+test('ignores cancelled attempts and forgets failures after 30 minutes', () => {
   const clock = new ManualClock();
   const throttle = new SignInThrottle(clock);
   for (let attempt = 0; attempt < 20; attempt += 1) {

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 
 import { answerForwarded } from './forwarded.ts';
 
-test('no connection is used twice: one that waits may be closed just as the next request is written', async () => {
+test('opens a connection per request, because an idle one may close while a request is written', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-forwarded-'));
   const socketPath = join(folder, 'api.sock');
   const server = createServer((_request, response) => response.end('{}'));

@@ -24,7 +24,7 @@ async function all<T>(source: AsyncIterable<T>): Promise<T[]> {
   return found;
 }
 
-test('records of several tables come in one order, the newest first', async () => {
+test('merges the records of several tables, newest first', async () => {
   const tables = [[9, 4, 1], [], [8, 7, 2]].map((indexes) =>
     Readable.from(indexes.map((index) => audit(index))),
   );
@@ -32,7 +32,7 @@ test('records of several tables come in one order, the newest first', async () =
   expect(merged.map(({ logIndex }) => logIndex)).toEqual([9, 8, 7, 4, 2, 1]);
 });
 
-test('what is copied is read again, whatever is in its texts', async () => {
+test('round-trips records with line breaks and long texts', async () => {
   const entries = [audit(3, 'two\nlines \u2028 and \r more'), audit(2, 'x'.repeat(100_000)), audit(1)];
   const { file, ...about } = await copyHistory(Readable.from(entries), NO_LIMIT);
   expect(about).toEqual({ records: 3, sinceMs: 1001, isWhole: true });
@@ -42,7 +42,7 @@ test('what is copied is read again, whatever is in its texts', async () => {
   expect([none.records, await all(readHistory(Readable.from([none.file])))]).toEqual([0, []]);
 });
 
-test('a long history is cut at its old end, by size and by time', async () => {
+test('drops the oldest records at the size limit and at the deadline', async () => {
   const long = async function* (): AsyncGenerator<PlacedRecord, void, void> {
     for (let index = 1_000_000; index > 0; index -= 1) {
       yield await Promise.resolve(audit(index, randomBytes(300).toString('hex')));
@@ -58,7 +58,7 @@ test('a long history is cut at its old end, by size and by time', async () => {
   expect(short).toMatchObject({ records: 50, isWhole: false });
 });
 
-test('a record of a newer version is passed over, and damage is told', async () => {
+test('skips a record of a newer version and reports corruption', async () => {
   const newer = { ...audit(2), record: { type: 'dream', atMs: 1 } } as unknown as PlacedRecord;
   const { file } = await copyHistory(Readable.from([newer, audit(1)]), NO_LIMIT);
   expect(await all(readHistory(Readable.from([file])))).toEqual([undefined, audit(1)]);
