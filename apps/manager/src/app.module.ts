@@ -4,7 +4,7 @@ import { APP_FILTER, APP_GUARD, APP_INTERCEPTOR } from '@nestjs/core';
 import { AuditModule } from './audit/audit.module.ts';
 import { AuthGuard } from './auth/auth.guard.ts';
 import { AuthModule } from './auth/auth.module.ts';
-import { StandingInterceptor } from './auth/standing.interceptor.ts';
+import { AuthorizationInterceptor } from './auth/standing.interceptor.ts';
 import { LeaderInterceptor } from './forwarding/leader.interceptor.ts';
 import { HistoryModule } from './history/history.module.ts';
 import { AccountsModule } from './http/accounts/accounts.module.ts';
@@ -62,7 +62,7 @@ import { PartsModule, type AppParts } from './parts.module.ts';
     { provide: APP_INTERCEPTOR, useClass: LeaderInterceptor },
     { provide: APP_INTERCEPTOR, useClass: LongListInterceptor },
     // Must be last: nothing may await between this check and the handler.
-    { provide: APP_INTERCEPTOR, useClass: StandingInterceptor },
+    { provide: APP_INTERCEPTOR, useClass: AuthorizationInterceptor },
     { provide: APP_FILTER, useClass: ProblemFilter },
   ],
 })

@@ -179,13 +179,13 @@ export class ConsoleFiles {
       if (entry.isDirectory()) {
         this.#index(root, path);
       } else if (entry.isFile() && !/\.(?:br|gz)$/.test(entry.name)) {
-        this.#files.set(`/${relative(root, path).split(sep).join('/')}`, describe(path));
+        this.#files.set(`/${relative(root, path).split(sep).join('/')}`, describeFile(path));
       }
     }
   }
 }
 
-function describe(path: string): ConsoleFile {
+function describeFile(path: string): ConsoleFile {
   const bytes = statSync(path).size;
   const digest = createHash('sha256').update(readFileSync(path)).digest('base64url').slice(0, 22);
   const compressed = (extension: string): { path: string; bytes: number } | undefined =>

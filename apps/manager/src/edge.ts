@@ -20,7 +20,7 @@ import express, { type NextFunction, type Request, type Response } from 'express
 import { AppModule } from './app.module.ts';
 import type { AppParts } from './parts.module.ts';
 import { Authenticator } from './auth/authenticator.ts';
-import { deployerRightsIn } from './access/standing.ts';
+import { deployerPermissionsIn } from './access/standing.ts';
 import { jsonBody } from './request/body.ts';
 import { endpointOf } from './request/endpoint-match.ts';
 import { httpSafety } from './request/http-safety.ts';
@@ -29,7 +29,7 @@ import { sendProblem } from './request/problem.filter.ts';
 import { contextOf, openContext, type Door } from './request/request-context.ts';
 import { BUILD, listenAddress } from './core/config.ts';
 import { ConsoleFiles } from './console-files.ts';
-import { answerForwarded } from './forwarding/forwarded.ts';
+import { handleForwarded } from './forwarding/forwarded.ts';
 import { MetricsService } from './http/system/metrics.service.ts';
 import { OpenSockets } from './ws/open-sockets.ts';
 import { SocketAdapter } from './ws/socket-adapter.ts';
@@ -49,7 +49,7 @@ const BODY_MS = 150_000;
 const CLOSE_MS = 3000;
 
 /** Closes the connection if the body arrives too slowly, or if an upload stalls. */
-function limitBody(request: IncomingMessage, response: ServerResponse): void {
+function setBodyTimeout(request: IncomingMessage, response: ServerResponse): void {
   const [path = ''] = (request.url ?? '').split('?');
   if (endpointOf(request.method ?? '', path)?.body === Bytes) {
     request.socket.setTimeout(BODY_MS);
@@ -72,7 +72,7 @@ function limitBody(request: IncomingMessage, response: ServerResponse): void {
 }
 
 /** Serves the Nest application, the WebSockets and the console's files on a Unix socket and a TCP port. */
-export class Edge {
+export class ApiServer {
   readonly #parts: Omit<AppParts, 'build'>;
   #app: INestApplication | undefined;
   readonly #servers: AnyServer[] = [];
@@ -94,7 +94,7 @@ export class Edge {
     rmSync(config.socketPath, { force: true });
     await listen(local, { path: config.socketPath }, `the socket ${config.socketPath}`);
     chmodSync(config.socketPath, 0o600);
-    controlPlane.onForwardedRequest((request) => answerForwarded(config.socketPath, request));
+    controlPlane.onForwardedRequest((request) => handleForwarded(config.socketPath, request));
     const network = this.#serve(
       config.isApiPlain ? createHttpServer() : this.#createHttps(),
       { door: 'network', isSecure: !config.isApiPlain },
@@ -142,7 +142,7 @@ export class Edge {
     server.use(
       jsonBody({
         identify: (request) => this.#app?.get(Authenticator).authenticate(request),
-        deployerRights: () => controlPlane.view(deployerRightsIn),
+        deployerRights: () => controlPlane.view(deployerPermissionsIn),
       }),
     );
     server.use((error: unknown, request: Request, response: Response, _next: NextFunction) => {
@@ -167,7 +167,7 @@ export class Edge {
 
   #serve(
     server: AnyServer,
-    door: { readonly door: Door; readonly isSecure: boolean },
+    listener: { readonly door: Door; readonly isSecure: boolean },
     handler: express.Express,
   ): AnyServer {
     const { hostname } = this.#parts.config;
@@ -175,13 +175,13 @@ export class Edge {
     server.headersTimeout = HEADERS_MS;
     server.requestTimeout = 0;
     server.on('request', (request: IncomingMessage, response: ServerResponse) => {
-      const { requestId } = openContext(request, { ...door, hostname });
-      limitBody(request, response);
+      const { requestId } = openContext(request, { ...listener, hostname });
+      setBodyTimeout(request, response);
       response.setHeader('x-request-id', requestId);
       handler(request, response);
     });
     server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-      openContext(request, { ...door, hostname });
+      openContext(request, { ...listener, hostname });
       this.#sockets?.upgrade(request, socket, head);
     });
     this.#servers.push(server);
@@ -190,13 +190,13 @@ export class Edge {
 
   #createHttps(): HttpsServer {
     const { controlPlane, logger } = this.#parts;
-    const secrets = (): { cert: string; key: string } => {
+    const tlsOptions = (): { cert: string; key: string } => {
       const { certificatePem, caPem, keyPem } = controlPlane.serverCertificate();
       return { cert: `${certificatePem.trimEnd()}\n${caPem}`, key: keyPem };
     };
-    const server = createHttpsServer({ ...secrets(), minVersion: 'TLSv1.2' });
+    const server = createHttpsServer({ ...tlsOptions(), minVersion: 'TLSv1.2' });
     this.#stopCertificates = controlPlane.onCertificate(() => {
-      server.setSecureContext({ ...secrets(), minVersion: 'TLSv1.2' });
+      server.setSecureContext({ ...tlsOptions(), minVersion: 'TLSv1.2' });
       logger.info('https certificate renewed');
     });
     server.on('tlsClientError', (error) => {
@@ -236,18 +236,18 @@ export class Edge {
 
 async function listen(
   server: AnyServer,
-  where: { readonly path: string } | { readonly host: string; readonly port: number },
-  what: string,
+  address: { readonly path: string } | { readonly host: string; readonly port: number },
+  description: string,
 ): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', (error: NodeJS.ErrnoException) => {
       reject(
-        new SwarmError('failed_precondition', `cannot listen on ${what}: ${reasonOf(error)}`, {
+        new SwarmError('failed_precondition', `cannot listen on ${description}: ${reasonOf(error)}`, {
           cause: error,
         }),
       );
     });
-    server.listen(where, resolve);
+    server.listen(address, resolve);
   });
 }
 

@@ -13,13 +13,13 @@ import type { Logger } from 'pino';
 import { trustHostCertificates } from './core/host-certificates.ts';
 import { createLogger } from './core/logger.ts';
 import { apiUrl, listenAddress, readConfig, type ManagerConfig } from './core/config.ts';
-import { Edge } from './edge.ts';
+import { ApiServer } from './edge.ts';
 import { Database } from './history/database.ts';
 import { historyEncryptionOf } from './history/encryption-policy.ts';
 import { Projector } from './history/projector.ts';
 import { RestoredHistory } from './history/restored-history.ts';
-import { spareMemory } from './spare-memory.ts';
-import { WaitingRoom } from './waiting-room.ts';
+import { startMemoryTrimming } from './spare-memory.ts';
+import { StartupServer } from './waiting-room.ts';
 
 /** The process exits after this time even if the shutdown is incomplete. */
 const STOP_MS = 12_000;
@@ -38,13 +38,13 @@ async function main(): Promise<void> {
     process.exit(INVARIANT_EXIT_CODE);
   });
   mkdirSync(join(config.runRoot, 'manager'), { recursive: true });
-  const room = new WaitingRoom({
+  const startupServer = new StartupServer({
     socketPath: config.socketPath,
     raftDir: join(config.dataRoot, 'raft'),
     logger,
   });
-  const keyEncryptionKey = await room.unlocked();
-  const origin = await originOf(config, room);
+  const keyEncryptionKey = await startupServer.unlocked();
+  const origin = await originOf(config, startupServer);
   const controlPlane = await openControlPlane(config, { logger, origin, keyEncryptionKey });
   await controlPlane.start();
   // Not earlier: while it waits for its unlock key or a backup, a signal must end the manager at once and leave no
@@ -60,7 +60,7 @@ async function main(): Promise<void> {
     logger: logger.child({ component: 'history' }),
     restoredIn: join(config.dataRoot, 'raft'),
   });
-  const edge = new Edge({
+  const apiServer = new ApiServer({
     controlPlane,
     config,
     database,
@@ -69,17 +69,17 @@ async function main(): Promise<void> {
     logger,
     randomBytes: (count) => randomBytes(count),
   });
-  await edge.start();
+  await apiServer.start();
   projector.start();
   logger.info({ nodeId: controlPlane.nodeId }, 'manager started');
-  void spareMemory(processTimers, logger);
+  void startMemoryTrimming(processTimers, logger);
   await stopped;
   logger.info('manager stopping');
   setTimeout(() => {
     logger.error('manager did not stop in time');
     process.exit(1);
   }, STOP_MS).unref();
-  await edge.stop();
+  await apiServer.stop();
   await projector.stop();
   await controlPlane.stop();
   await databaseStarted;
@@ -101,7 +101,7 @@ function createDatabase(config: ManagerConfig, logger: Logger): Database {
 
 async function originOf(
   { start, dataRoot }: ManagerConfig,
-  room: WaitingRoom,
+  startupServer: StartupServer,
 ): Promise<ControlPlaneOptions['origin']> {
   switch (start.mode) {
     case 'init':
@@ -111,7 +111,7 @@ async function originOf(
     case 'force':
       return { kind: 'forceNewCluster' };
     case 'restore': {
-      const { header, data, history } = await room.backup();
+      const { header, data, history } = await startupServer.backup();
       await RestoredHistory.keep(join(dataRoot, 'raft'), header.logIndex, history);
       return { kind: 'restore', logIndex: header.logIndex, data };
     }
@@ -122,12 +122,12 @@ async function originOf(
 
 async function openControlPlane(
   config: ManagerConfig,
-  how: Pick<ControlPlaneOptions, 'origin'> & {
+  options: Pick<ControlPlaneOptions, 'origin'> & {
     readonly logger: Logger;
     readonly keyEncryptionKey: Uint8Array | undefined;
   },
 ): Promise<ControlPlane> {
-  const { logger, origin, keyEncryptionKey } = how;
+  const { logger, origin, keyEncryptionKey } = options;
   return createControlPlane(
     defined({
       nodeDir: join(config.dataRoot, 'node'),

@@ -15,7 +15,7 @@ import type { Logger } from 'pino';
 import type { ManagerConfig } from './core/config.ts';
 import { Duties, type DutyPorts } from './core/duties.ts';
 import { Ids } from './core/ids.ts';
-import { LeaderDoor } from './core/leader-gate.ts';
+import { LeaderClient } from './core/leader-gate.ts';
 import * as tokens from './core/tokens.ts';
 import type { Database } from './history/database.ts';
 import type { Projector } from './history/projector.ts';
@@ -59,7 +59,7 @@ export class PartsModule implements OnApplicationShutdown {
       { provide: ComposeReader, useValue: parts.composeReader ?? new ComposeReader(parts.logger) },
       Duties,
       Ids,
-      LeaderDoor,
+      LeaderClient,
     ];
     return { module: PartsModule, global: true, providers, exports: providers };
   }

@@ -61,18 +61,18 @@ export class ReleasedNamesInterceptor implements NestInterceptor {
     }
     const endpoint: Endpoint = ENDPOINTS[operation];
     const request = context.switchToHttp().getRequest<Request>();
-    const given: unknown = request.body;
-    const standard = toStandardRequest(endpoint.body, given, () =>
+    const original: unknown = request.body;
+    const standard = toStandardRequest(endpoint.body, original, () =>
       this.controlPlane.view((tx) => STORED[operation]?.(tx, request.params)),
     );
-    if (standard !== given) {
+    if (standard !== original) {
       // Released names stay in the body, so that the leader reports errors with them. Validation accepts both.
-      const isReleased = !isDeepEqual(standard, given) || this.#hasReleasedLeader();
+      const isReleased = !isDeepEqual(standard, original) || this.#hasReleasedLeader();
       request.body = isReleased ? withReleasedNames(endpoint.body, standard) : standard;
     }
     return next.handle().pipe(
       map((body: unknown) => withBothNames(endpoint.response, body)),
-      catchError((error: unknown) => throwError(() => withRequestPaths(error, endpoint, given))),
+      catchError((error: unknown) => throwError(() => withRequestPaths(error, endpoint, original))),
     );
   }
 

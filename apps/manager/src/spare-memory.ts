@@ -5,18 +5,18 @@ import type { Logger } from 'pino';
 import { errorMessage, every, type Timers } from '@skep/kernel';
 
 /** V8 checks every 8 s whether it may collect, and the collection takes 1 s more. */
-const LOOK_MS = 10_000;
+const CHECK_INTERVAL_MS = 10_000;
 /** Event loop utilization since the previous check. An idle manager of 1,000 agents is at 3 %. */
 const BUSY_SHARE_MIN = 0.05;
 /** Ten minutes: garbage accumulates slowly in an idle process. */
-const QUIET_LOOKS_MAX = 60;
+const IDLE_CHECKS_MAX = 60;
 
 export interface MemoryPorts {
   readonly timers: Timers;
   /** Returns the event loop utilization since the previous call. */
   busyShare(): number;
   /** Sets whether V8 collects garbage without allocation pressure. */
-  collect(isWanted: boolean): void;
+  collect(isEnabled: boolean): void;
   /** Returns free native memory to the operating system. */
   trim(): void;
 }
@@ -25,14 +25,14 @@ export interface MemoryPorts {
  * Releases unused memory after a burst of work has ended. Process start-up counts as a burst. Returns a function that
  * stops it.
  */
-export function giveBackWhenQuiet(ports: MemoryPorts): () => void {
+export function releaseMemoryWhenIdle(ports: MemoryPorts): () => void {
   let hasWorked = true;
   let isCollecting = false;
-  let quietLooks = 0;
-  return every(ports.timers, LOOK_MS, () => {
+  let idleChecks = 0;
+  return every(ports.timers, CHECK_INTERVAL_MS, () => {
     const isBusy = ports.busyShare() >= BUSY_SHARE_MIN;
-    quietLooks += 1;
-    hasWorked ||= isBusy || quietLooks >= QUIET_LOOKS_MAX;
+    idleChecks += 1;
+    hasWorked ||= isBusy || idleChecks >= IDLE_CHECKS_MAX;
     if (isCollecting) {
       isCollecting = false;
       ports.collect(false);
@@ -42,17 +42,17 @@ export function giveBackWhenQuiet(ports: MemoryPorts): () => void {
     } else if (hasWorked && !isBusy) {
       isCollecting = true;
       hasWorked = false;
-      quietLooks = 0;
+      idleChecks = 0;
       ports.collect(true);
     }
   });
 }
 
 /** Runs {@link releaseMemoryWhenIdle} for this process, including its threads. */
-export async function spareMemory(timers: Timers, logger: Pick<Logger, 'debug'>): Promise<void> {
+export async function startMemoryTrimming(timers: Timers, logger: Pick<Logger, 'debug'>): Promise<void> {
   let last = performance.eventLoopUtilization();
   const trim = await loadTrim(logger);
-  giveBackWhenQuiet({
+  releaseMemoryWhenIdle({
     timers,
     busyShare: () => {
       const now = performance.eventLoopUtilization();
@@ -60,10 +60,10 @@ export async function spareMemory(timers: Timers, logger: Pick<Logger, 'debug'>)
       last = now;
       return utilization;
     },
-    collect: (isWanted) => {
+    collect: (isEnabled) => {
       // Unlike `gc()`, this collects in steps of a few milliseconds for any heap size. V8 rereads the flag each time.
       // Leaving it on would double the CPU time of a busy manager.
-      setFlagsFromString(isWanted ? '--memory-saver-mode' : '--no-memory-saver-mode');
+      setFlagsFromString(isEnabled ? '--memory-saver-mode' : '--no-memory-saver-mode');
     },
     trim,
   });

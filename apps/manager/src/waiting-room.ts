@@ -19,7 +19,7 @@ const LOCKED =
   'Swarm is encrypted and needs to be unlocked before it can be used. Please use "docker swarm unlock" to unlock it.';
 const RESTORING = 'this manager is waiting for a backup to restore: swarm restore <file>';
 
-export interface WaitingRoomOptions {
+export interface StartupServerOptions {
   readonly socketPath: string;
   readonly raftDir: string;
   readonly logger: Logger;
@@ -30,10 +30,10 @@ export interface WaitingRoomOptions {
  * socket, so that they never appear in a file, an argument or the environment. Any other request fails with an error
  * that names what is missing.
  */
-export class WaitingRoom {
-  readonly #options: WaitingRoomOptions;
+export class StartupServer {
+  readonly #options: StartupServerOptions;
 
-  constructor(options: WaitingRoomOptions) {
+  constructor(options: StartupServerOptions) {
     this.#options = options;
   }
 
@@ -47,10 +47,10 @@ export class WaitingRoom {
     writeFileSync(this.#marker, '');
     logger.warn('manager is locked; waiting for the unlock key');
     const key = await this.#wait('/unlock', LOCKED, async (request) => {
-      const { key: given } = JSON.parse((await readBody(request, KEY_BYTES_MAX)).toString()) as {
+      const { key: unlockKey } = JSON.parse((await readBody(request, KEY_BYTES_MAX)).toString()) as {
         key?: unknown;
       };
-      return unlockFolder(raftDir, typeof given === 'string' ? given : '');
+      return unlockFolder(raftDir, typeof unlockKey === 'string' ? unlockKey : '');
     });
     rmSync(this.#marker, { force: true });
     logger.info('manager unlocked');
@@ -72,15 +72,15 @@ export class WaitingRoom {
   }
 
   /** Serves one path until a request to it succeeds. */
-  #wait<T>(path: string, sentence: string, take: (request: IncomingMessage) => Promise<T>): Promise<T> {
+  #wait<T>(path: string, message: string, handle: (request: IncomingMessage) => Promise<T>): Promise<T> {
     const { socketPath } = this.#options;
     return new Promise((resolve, reject) => {
       const server = createServer((request, response) => {
         if (request.method !== 'POST' || request.url !== path) {
-          sendProblem(response, new SwarmError('unavailable', sentence, { details: { isLocked: true } }));
+          sendProblem(response, new SwarmError('unavailable', message, { details: { isLocked: true } }));
           return;
         }
-        take(request).then(
+        handle(request).then(
           (value) => {
             response.writeHead(204, { connection: 'close' }).end(() => {
               server.close(() => {

@@ -4,7 +4,7 @@ import { BASE_PERMISSIONS, CLIENT_VERSION_HEADER, PERMISSIONS } from '@skep/cont
 import { SwarmError } from '@skep/kernel';
 import type { Node } from '@skep/model';
 
-import { answerForwarded } from '../src/forwarding/forwarded.ts';
+import { handleForwarded } from '../src/forwarding/forwarded.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 
@@ -218,7 +218,7 @@ test('a manager says of itself that its disk is full, and what to do', async () 
 });
 
 test('the local socket sets no end to a kept connection: its client does', async () => {
-  const answer = await answerForwarded(leader.config.socketPath, {
+  const answer = await handleForwarded(leader.config.socketPath, {
     method: 'GET',
     path: '/api/v1/cluster/raft',
     headers: { connection: 'keep-alive' },

@@ -13,7 +13,7 @@ import { Store, encodeEntry } from '@skep/store';
 import type { Database } from '../src/history/database.ts';
 import { copyHistory, readHistory } from '../src/history/history-copy.ts';
 import { Projector } from '../src/history/projector.ts';
-import { toStatements, type PlacedRecord } from '../src/history/record-rows.ts';
+import { toStatements, type IndexedRecord } from '../src/history/record-rows.ts';
 import { RestoredHistory } from '../src/history/restored-history.ts';
 import { storedRecords } from '../src/history/stored-records.ts';
 import { FakeCluster } from './fake-cluster.ts';
@@ -132,7 +132,7 @@ const told = (records: readonly unknown[]): string[] =>
   });
 
 test('all kinds of records come back as they were, once, however often it is tried', async () => {
-  const records: PlacedRecord[] = Array.from({ length: 1200 }, (_, index) => ({
+  const records: IndexedRecord[] = Array.from({ length: 1200 }, (_, index) => ({
     logIndex: 3 + index,
     seq: 0,
     record: audit(`s${String(index)}`),

@@ -11,7 +11,7 @@ import { Store } from '@skep/store';
 import type { Database } from '../src/history/database.ts';
 import { HistoryCipher } from '../src/history/history-cipher.ts';
 import { Projector } from '../src/history/projector.ts';
-import { toStatements, type PlacedRecord } from '../src/history/record-rows.ts';
+import { toStatements, type IndexedRecord } from '../src/history/record-rows.ts';
 import { RestoredHistory } from '../src/history/restored-history.ts';
 import { RowConverter } from '../src/history/row-converter.ts';
 import { sql } from '../src/history/sql.ts';
@@ -38,7 +38,7 @@ function filesWith(marker: string, directory = place.dataDir): string[] {
 }
 
 /** Returns `count` records of each type with the marker in every sensitive field, newest first. */
-function recordsWith(marker: string, count: number): PlacedRecord[] {
+function recordsWith(marker: string, count: number): IndexedRecord[] {
   const [atMs, message, target] = [1000, marker, { kind: 'service', name: 'web' }];
   const container = { image: 'web', env: [`PASSWORD=${marker}`] };
   const spec = { name: 'web', task: { container }, mode: { type: 'global' as const } };
@@ -63,9 +63,9 @@ function recordsWith(marker: string, count: number): PlacedRecord[] {
     .reverse();
 }
 
-const read = (clusterId: string, key = cipher): Promise<PlacedRecord[]> =>
+const read = (clusterId: string, key = cipher): Promise<IndexedRecord[]> =>
   database.transaction(
-    (tx) => Readable.from(storedRecords(tx, clusterId, key)).toArray() as Promise<PlacedRecord[]>,
+    (tx) => Readable.from(storedRecords(tx, clusterId, key)).toArray() as Promise<IndexedRecord[]>,
   );
 
 function projectorOf(clusterId: string, into: Database, restoredIn?: string): Projector {

@@ -15,7 +15,7 @@ import { type ControlPlaneStatus } from '@skep/controlplane';
 import type { HistoryRecord } from '@skep/model';
 import { Store, encodeEntry } from '@skep/store';
 
-import { Database, type Statements } from '../src/history/database.ts';
+import { Database, type Executor } from '../src/history/database.ts';
 import { findMigrationsDir, migrate, readMigrations } from '../src/history/migrate.ts';
 import { connect } from '../src/history/postgres-address.ts';
 import { Projector } from '../src/history/projector.ts';
@@ -491,7 +491,7 @@ describe('hours of use', () => {
 });
 
 describe('a connection that the server ends in a transaction', () => {
-  const endings: Record<string, (tx: Statements) => Promise<unknown>> = {
+  const endings: Record<string, (tx: Executor) => Promise<unknown>> = {
     'during a statement': (tx) => tx.rows(sql`SELECT pg_terminate_backend(pg_backend_pid())`),
     'between two statements': async (tx) => {
       const [own] = await tx.rows<{ pid: number }>(sql`SELECT pg_backend_pid() AS pid`);

@@ -17,7 +17,7 @@ import { ComposeReader } from '@skep/controlplane/stacks';
 import { SwarmError, defined, type Timers } from '@skep/kernel';
 
 import { readConfig, type ManagerConfig } from '../src/core/config.ts';
-import { Edge } from '../src/edge.ts';
+import { ApiServer } from '../src/edge.ts';
 import { Database } from '../src/history/database.ts';
 import { historyEncryptionOf } from '../src/history/encryption-policy.ts';
 import { Projector } from '../src/history/projector.ts';
@@ -58,7 +58,7 @@ const composeReader = new SharedComposeReader(pino({ level: 'silent' }));
 export class TestEdge {
   readonly dir = mkdtempSync(join(tmpdir(), 'skep-edge-'));
   readonly logLines: string[] = [];
-  readonly edge: Edge;
+  readonly edge: ApiServer;
   readonly manager: FakeManager;
   readonly projector: Projector;
   readonly config: ManagerConfig;
@@ -96,7 +96,7 @@ export class TestEdge {
       encryption: () => historyEncryptionOf(manager),
       logger,
     });
-    this.edge = new Edge({
+    this.edge = new ApiServer({
       controlPlane: manager,
       config: this.config,
       database,

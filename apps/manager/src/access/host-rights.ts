@@ -12,7 +12,7 @@ import { requireCluster } from '@skep/orchestrator/control/cluster';
 import type { ReadTx } from '@skep/store';
 
 /** The host access that a change adds to a service. */
-interface HostDemand {
+interface AddedHostAccess {
   readonly service: string;
   readonly needs: readonly HostRequirement[];
   /** The subset of `needs` that the caller may not grant. */
@@ -20,12 +20,12 @@ interface HostDemand {
 }
 
 /** Compares the services in `tx` with their state `before` the change. */
-function demandsOf(tx: ReadTx, before: readonly Service[], role: Role): HostDemand[] {
-  const former = new Map(before.map((service) => [service.id, service]));
+function addedHostAccess(tx: ReadTx, before: readonly Service[], role: Role): AddedHostAccess[] {
+  const previousById = new Map(before.map((service) => [service.id, service]));
   const { deployerRights } = requireCluster(tx);
   return tx.list('service').flatMap((service) => {
-    const was = former.get(service.id);
-    const needs = was === service ? [] : addedHostRequirements(was?.spec, service.spec);
+    const previous = previousById.get(service.id);
+    const needs = previous === service ? [] : addedHostRequirements(previous?.spec, service.spec);
     const denied = needs.filter((need) => !holdsHostRight(role, need, deployerRights));
     return needs.length === 0 ? [] : [{ service: service.spec.name, needs, denied }];
   });
@@ -35,18 +35,18 @@ function demandsOf(tx: ReadTx, before: readonly Service[], role: Role): HostDema
  * Runs a change, and rejects it if it gives a service host access that `role` may not grant.
  * @throws SwarmError `permission_denied`.
  */
-export function withinHostRights<T, X extends ReadTx>(tx: X, role: Role, change: (tx: X) => T): T {
+export function enforceHostPermissions<T, X extends ReadTx>(tx: X, role: Role, change: (tx: X) => T): T {
   if (role === 'admin') {
     return change(tx);
   }
   const before = tx.list('service');
   const value = change(tx);
-  const refusals = refusalsOf(tx, demandsOf(tx, before, role), role).map((remark) => toProblem(remark));
-  const [first] = refusals;
+  const denials = denialsOf(tx, addedHostAccess(tx, before, role), role).map((finding) => toProblem(finding));
+  const [first] = denials;
   if (first !== undefined) {
-    const more = refusals.length > 1 ? ` (and ${String(refusals.length - 1)} more services)` : '';
+    const more = denials.length > 1 ? ` (and ${String(denials.length - 1)} more services)` : '';
     throw new SwarmError('permission_denied', first.message + more, {
-      fields: refusals.slice(0, 100),
+      fields: denials.slice(0, 100),
       details: { reason: REASON, role },
     });
   }
@@ -54,27 +54,27 @@ export function withinHostRights<T, X extends ReadTx>(tx: X, role: Role, change:
 }
 
 /** A plan's findings on host access: warnings if the caller has the permissions, blockers if not. */
-export interface HostRemarks {
+export interface HostFindings {
   readonly warnings: readonly FieldProblem[];
   readonly blockers: readonly FieldProblem[];
 }
 
 /** The positions in the compose file that request host access. */
-type Places = StackSpecs['hostPlaces'];
+type Positions = StackSpecs['hostPlaces'];
 
 /** Most compose files mount these, and a user who has the permission has nothing to review. */
 const TIME_ZONE = /^mounts host path \/etc\/(?:localtime|timezone)$/;
 
 /** Runs the check of {@link enforceHostPermissions} for a planned change. */
-export function hostRemarks(
+export function hostFindings(
   tx: ReadTx,
   {
     before,
     role,
     places,
-  }: { readonly before: readonly Service[]; readonly role: Role; readonly places?: Places },
-): HostRemarks {
-  const demands = demandsOf(tx, before, role);
+  }: { readonly before: readonly Service[]; readonly role: Role; readonly places?: Positions },
+): HostFindings {
+  const demands = addedHostAccess(tx, before, role);
   const allowed = demands
     .filter(({ denied }) => denied.length === 0)
     .map(({ service, needs }) => ({ service, needs: needs.filter(({ what }) => !TIME_ZONE.test(what)) }))
@@ -83,36 +83,36 @@ export function hostRemarks(
   const message = `host access (${listNames(all.map(({ right }) => right))}) for ${listNames(allowed.map(({ service }) => service))}: ${listNames(all.map(({ what }) => what))}`;
   return {
     warnings: allowed.slice(0, 1).map((first) => toProblem({ ...first, message }, places)),
-    blockers: refusalsOf(tx, demands, role).map((remark) => toProblem(remark, places)),
+    blockers: denialsOf(tx, demands, role).map((finding) => toProblem(finding, places)),
   };
 }
 
-interface Remark extends Pick<HostDemand, 'service' | 'needs'> {
+interface Finding extends Pick<AddedHostAccess, 'service' | 'needs'> {
   readonly message: string;
 }
 
 const REASON = 'host.right';
 
-function toProblem({ service, needs: [first], message }: Remark, places?: Places): FieldProblem {
+function toProblem({ service, needs: [first], message }: Finding, places?: Positions): FieldProblem {
   const path = first?.path ?? '';
   return { path, code: REASON, message, ...places?.get(`${service} ${path}`) };
 }
 
-function refusalsOf(tx: ReadTx, demands: readonly HostDemand[], role: Role): Remark[] {
-  const given = requireCluster(tx).deployerRights ?? HostPermission.options;
+function denialsOf(tx: ReadTx, demands: readonly AddedHostAccess[], role: Role): Finding[] {
+  const granted = requireCluster(tx).deployerRights ?? HostPermission.options;
   return demands
     .filter(({ denied }) => denied.length > 0)
     .map(({ service, denied: needs }) => {
-      const rights = new Set([...given, ...needs.map(({ right }) => right)]);
-      const wanted = HostPermission.options.filter((right) => rights.has(right)).join(',');
-      const others =
+      const permissions = new Set([...granted, ...needs.map(({ right }) => right)]);
+      const suggested = HostPermission.options.filter((right) => permissions.has(right)).join(',');
+      const hint =
         role === 'deployer'
-          ? `, or grant it to deployers with "swarm update --deployer-permissions ${wanted}"`
+          ? `, or grant it to deployers with "swarm update --deployer-permissions ${suggested}"`
           : '';
       return {
         service,
         needs,
-        message: `${sentenceOf(service, needs)}: ask an administrator to make this change${others}`,
+        message: `${describeRequirements(service, needs)}: ask an administrator to make this change${hint}`,
       };
     });
 }
@@ -120,16 +120,16 @@ function refusalsOf(tx: ReadTx, demands: readonly HostDemand[], role: Role): Rem
 const NAMED_MAX = 3;
 
 /** "web mounts host path /srv/data, which requires the permission host.paths" */
-function sentenceOf(service: string, needs: readonly HostRequirement[]): string {
-  const rights = [...new Set(needs.map(({ right }) => right))];
+function describeRequirements(service: string, needs: readonly HostRequirement[]): string {
+  const permissions = [...new Set(needs.map(({ right }) => right))];
   const what = [...new Set(needs.map((need) => need.what))];
   const named =
     what.length > NAMED_MAX
       ? [...what.slice(0, NAMED_MAX), `requests ${String(what.length - NAMED_MAX)} more kinds of host access`]
       : what;
-  return `${service} ${listed(named)}, which requires the permission${rights.length > 1 ? 's' : ''} ${listed(rights)}`;
+  return `${service} ${formatList(named)}, which requires the permission${permissions.length > 1 ? 's' : ''} ${formatList(permissions)}`;
 }
 
-function listed(items: readonly string[]): string {
+function formatList(items: readonly string[]): string {
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1) ?? ''}`;
 }

@@ -6,7 +6,7 @@ import { imagesOf, imageRepositoryOf, type ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import type { Principal } from './principal.ts';
-import { deployerRightsIn, standingOf } from './standing.ts';
+import { deployerPermissionsIn, accessStatusOf } from './standing.ts';
 
 const LOOKUP_MS = 12_000;
 
@@ -15,17 +15,17 @@ export function mayReachLoopback(tx: ReadTx, principal: Principal, nowMs: number
   if (tx.cluster()?.restrictLoopback !== true) {
     return true;
   }
-  const standing = standingOf(tx, principal, nowMs);
-  const role = 'role' in standing ? standing.role : undefined;
-  return role === 'admin' || (role === 'deployer' && deployerRightsIn(tx).includes('host.network'));
+  const status = accessStatusOf(tx, principal, nowMs);
+  const role = 'role' in status ? status.role : undefined;
+  return role === 'admin' || (role === 'deployer' && deployerPermissionsIn(tx).includes('host.network'));
 }
 
 /** `what` names the server, `path` its field in the request. */
-export function loopbackRefusal(tx: ReadTx, what: string, path: string): SwarmError {
-  const rights = [...new Set([...deployerRightsIn(tx), 'host.network'])].join();
+export function loopbackDeniedError(tx: ReadTx, what: string, path: string): SwarmError {
+  const permissions = [...new Set([...deployerPermissionsIn(tx), 'host.network'])].join();
   const message =
     `${what} is on the host's loopback interface, which requires the permission host.network: ask an administrator to make this change, ` +
-    `or grant it to deployers with "swarm update --deployer-permissions ${rights}"`;
+    `or grant it to deployers with "swarm update --deployer-permissions ${permissions}"`;
   return new SwarmError('permission_denied', message, {
     fields: [{ path, code: 'host.right', message }],
     details: { reason: 'host.right' },
@@ -39,8 +39,8 @@ const registriesOf = (spec: ServiceSpec): string[] =>
 export function addedRegistries(tx: ReadTx, specs: readonly ServiceSpec[]): string[] {
   const added = specs.flatMap((spec) => {
     const before = tx.byName('service', spec.name)?.spec;
-    const known = before === undefined ? [] : registriesOf(before);
-    return registriesOf(spec).filter((registry) => !known.includes(registry));
+    const existing = before === undefined ? [] : registriesOf(before);
+    return registriesOf(spec).filter((registry) => !existing.includes(registry));
   });
   return [...new Set(added)].filter((registry) => registry !== 'docker.io');
 }

@@ -6,26 +6,26 @@ import type { ReadTx } from '@skep/store';
 import type { Principal } from './principal.ts';
 
 /** The current role of an authenticated principal, or the reason why its access has ended. */
-export type Standing = { readonly role: Role } | { readonly ended: string };
+export type AccessStatus = { readonly role: Role } | { readonly ended: string };
 
 /**
  * Re-evaluates a principal: a session can expire, a token can be removed and a role can change after a request has
  * arrived.
  */
-export function standingOf(tx: ReadTx, principal: Principal, nowMs: number): Standing {
+export function accessStatusOf(tx: ReadTx, principal: Principal, nowMs: number): AccessStatus {
   switch (principal.kind) {
     case 'local':
       return { role: principal.role };
     case 'token':
-      return tokenStanding(tx, principal, nowMs);
+      return tokenStatus(tx, principal, nowMs);
     case 'user':
-      return sessionStanding(tx, principal, nowMs);
+      return sessionStatus(tx, principal, nowMs);
     case 'duty':
-      return userStanding(tx.get('user', principal.userId ?? ''), principal.name);
+      return userStatus(tx.get('user', principal.userId ?? ''), principal.name);
   }
 }
 
-function tokenStanding(tx: ReadTx, { tokenId, name }: Principal, nowMs: number): Standing {
+function tokenStatus(tx: ReadTx, { tokenId, name }: Principal, nowMs: number): AccessStatus {
   const token = tx.get('apiToken', tokenId ?? '');
   if (token === undefined) {
     return { ended: 'invalid API token; it may have been removed' };
@@ -40,7 +40,7 @@ function tokenStanding(tx: ReadTx, { tokenId, name }: Principal, nowMs: number):
   return { role: lesserRole(token.role, owner?.role) };
 }
 
-function sessionStanding(tx: ReadTx, { sessionId, userId }: Principal, nowMs: number): Standing {
+function sessionStatus(tx: ReadTx, { sessionId, userId }: Principal, nowMs: number): AccessStatus {
   const session = tx.get('session', sessionId ?? '');
   const user = tx.get('user', userId ?? '');
   if (
@@ -51,10 +51,10 @@ function sessionStanding(tx: ReadTx, { sessionId, userId }: Principal, nowMs: nu
   ) {
     return { ended: 'the session has expired or was revoked; sign in again' };
   }
-  return userStanding(user, user.name);
+  return userStatus(user, user.name);
 }
 
-function userStanding(user: User | undefined, name: string): Standing {
+function userStatus(user: User | undefined, name: string): AccessStatus {
   if (user === undefined) {
     return { ended: `the account "${name}" was removed` };
   }
@@ -71,17 +71,17 @@ function lesserRole(role: Role, ownerRole: Role | undefined): Role {
  * Returns the principal with its current role.
  * @throws SwarmError `unauthenticated` if its access has ended, `permission_denied` if the role lacks `access`.
  */
-export function assertStanding(
+export function authorize(
   tx: ReadTx,
   principal: Principal,
-  asked: { readonly access: Access; readonly nowMs: number },
+  request: { readonly access: Access; readonly nowMs: number },
 ): Principal {
-  const standing = standingOf(tx, principal, asked.nowMs);
-  if ('ended' in standing) {
-    throw new SwarmError('unauthenticated', standing.ended);
+  const status = accessStatusOf(tx, principal, request.nowMs);
+  if ('ended' in status) {
+    throw new SwarmError('unauthenticated', status.ended);
   }
-  const current = { ...principal, role: standing.role };
-  assertAccess(current, asked.access, deployerRightsIn(tx));
+  const current = { ...principal, role: status.role };
+  assertAccess(current, request.access, deployerPermissionsIn(tx));
   return current;
 }
 
@@ -89,7 +89,7 @@ export function assertStanding(
  * Returns the host permissions granted to deployers. A cluster that predates the setting grants none of the features
  * added since.
  */
-export function deployerRightsIn(tx: ReadTx): readonly HostPermission[] {
+export function deployerPermissionsIn(tx: ReadTx): readonly HostPermission[] {
   return tx.cluster()?.deployerRights ?? [];
 }
 
@@ -97,7 +97,7 @@ export function deployerRightsIn(tx: ReadTx): readonly HostPermission[] {
 export function assertAccess(
   principal: Principal | undefined,
   access: Access,
-  deployerRights: readonly HostPermission[] = [],
+  deployerPermissions: readonly HostPermission[] = [],
 ): asserts principal is Principal {
   if (principal === undefined) {
     throw new SwarmError(
@@ -105,13 +105,17 @@ export function assertAccess(
       'sign in, or send an API token as "Authorization: Bearer <token>"',
     );
   }
-  if (access !== 'signed-in' && access !== 'public' && !roleHolds(principal.role, access, deployerRights)) {
-    const right = principal.role === 'deployer' ? rightThatGives(access) : undefined;
-    const rights = [...deployerRights, right].join();
+  if (
+    access !== 'signed-in' &&
+    access !== 'public' &&
+    !roleHolds(principal.role, access, deployerPermissions)
+  ) {
+    const permission = principal.role === 'deployer' ? rightThatGives(access) : undefined;
+    const permissions = [...deployerPermissions, permission].join();
     const remedy =
-      right === undefined
+      permission === undefined
         ? ''
-        : `; an administrator can grant it to deployers: swarm update --deployer-permissions ${rights}`;
+        : `; an administrator can grant it to deployers: swarm update --deployer-permissions ${permissions}`;
     throw new SwarmError(
       'permission_denied',
       `${principal.name} has the role ${principal.role}, which lacks the permission ${access}${remedy}`,

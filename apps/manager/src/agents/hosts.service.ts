@@ -9,7 +9,7 @@ import { credentialsFor } from '@skep/orchestrator/control/credentials';
 import type { ReadTx } from '@skep/store';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
-import { AuditNotes, type AuditNote } from '../audit/audit-notes.ts';
+import { AuditLog, type AuditNote } from '../audit/audit-notes.ts';
 import { findNode, nodeName } from '../core/lookup.ts';
 import type { Caller } from '../request/request-context.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
@@ -22,18 +22,18 @@ const LIST_MS = 5_000;
 export const HOST_WORK_MS = 25_000;
 
 /** Maximum number of credentials that a node tries for one image. */
-const LOGINS_MAX = 10;
+const CREDENTIALS_MAX = 10;
 
-export interface NodePlace {
+export interface NodeRef {
   readonly nodeId: string;
   readonly node: string;
 }
 
-type AnswerOf<Q extends HostRequest> = HostResponse<Q['ask']>;
+type ResponseTo<Q extends HostRequest> = HostResponse<Q['ask']>;
 
 /** The responses of a fan-out, and the nodes that did not respond. */
-export interface HostAnswers<A> {
-  readonly answers: readonly { readonly at: NodePlace; readonly answer: A }[];
+export interface HostResponses<A> {
+  readonly answers: readonly { readonly at: NodeRef; readonly answer: A }[];
   readonly missing: MissingNode[];
 }
 
@@ -42,18 +42,18 @@ export interface HostAnswers<A> {
 export class HostsService {
   readonly client: HostClient;
   /** Requests in flight. Concurrent identical requests share one RPC. */
-  readonly #asked = new Map<string, Promise<unknown>>();
+  readonly #inFlight = new Map<string, Promise<unknown>>();
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(AuditNotes) private readonly notes: AuditNotes,
+    @Inject(AuditLog) private readonly notes: AuditLog,
   ) {
     this.client = new HostClient(controlPlane);
   }
 
   /** @throws SwarmError `not_found`. */
-  place(ref: string): NodePlace {
-    return placeOf(this.view((tx) => findNode(tx, ref, this.controlPlane.nodeId)));
+  place(ref: string): NodeRef {
+    return toNodeRef(this.view((tx) => findNode(tx, ref, this.controlPlane.nodeId)));
   }
 
   view<T>(read: (tx: ReadTx) => T): T {
@@ -63,43 +63,43 @@ export class HostsService {
   /** Queries all nodes, or those in `refs`, concurrently. @throws SwarmError `not_found` for an unknown node. */
   async askAll<Q extends HostRequest>(
     refs: readonly string[] | undefined,
-    question: Q,
+    request: Q,
     timeoutMs = LIST_MS,
-  ): Promise<HostAnswers<AnswerOf<Q>>> {
+  ): Promise<HostResponses<ResponseTo<Q>>> {
     const nodes = this.view((tx) =>
       refs === undefined
         ? tx.list('node')
         : [...new Set(refs.map((ref) => findNode(tx, ref, this.controlPlane.nodeId)))],
     );
-    const answers: { readonly at: NodePlace; readonly answer: AnswerOf<Q> }[] = [];
+    const answers: { readonly at: NodeRef; readonly answer: ResponseTo<Q> }[] = [];
     const missing: MissingNode[] = [];
-    const askOne = async (node: Node): Promise<void> => {
-      const at = placeOf(node);
-      const reason = reasonNotToAsk(node);
+    const queryNode = async (node: Node): Promise<void> => {
+      const at = toNodeRef(node);
+      const reason = unavailableReason(node);
       if (reason !== undefined) {
         missing.push({ ...at, ...reason });
         return;
       }
       try {
-        answers.push({ at, answer: await this.#share(node.id, question, timeoutMs) });
+        answers.push({ at, answer: await this.#sendDeduplicated(node.id, request, timeoutMs) });
       } catch (error) {
         const code = isSwarmError(error, 'deadline_exceeded') ? 'timeout' : 'failed';
         missing.push({ ...at, code, reason: errorMessage(error) });
       }
     };
-    await Promise.all(nodes.map(askOne));
+    await Promise.all(nodes.map(queryNode));
     return { answers: answers.sort(byNode), missing: missing.sort((a, b) => byNode({ at: a }, { at: b })) };
   }
 
   /** Sends a request to one node. @throws the SwarmError that the node returns. */
-  ask<Q extends HostRequest>(nodeId: string, question: Q, timeoutMs = HOST_WORK_MS): Promise<AnswerOf<Q>> {
-    return this.client.ask(nodeId, question, timeoutMs);
+  ask<Q extends HostRequest>(nodeId: string, request: Q, timeoutMs = HOST_WORK_MS): Promise<ResponseTo<Q>> {
+    return this.client.ask(nodeId, request, timeoutMs);
   }
 
   /** Returns the credentials for pulling an image: those of the service, if given, and those of the cluster. */
   loginsFor(image: string, serviceId = ''): RegistryCredentials[] {
-    const logins = this.view((tx) => credentialsFor(tx, { serviceId, image }));
-    const sent = logins.filter(({ credentials }) => credentials !== undefined).slice(0, LOGINS_MAX);
+    const candidates = this.view((tx) => credentialsFor(tx, { serviceId, image }));
+    const sent = candidates.filter(({ credentials }) => credentials !== undefined).slice(0, CREDENTIALS_MAX);
     for (const { id, registry } of sent) {
       const target = { kind: 'registryLogin', id, name: registry };
       void this.notes.credentialsUsedAgain({ target, sentTo: `nodes for a request to ${registry}` });
@@ -110,7 +110,7 @@ export class HostsService {
   /** Writes an audit entry for an operation on a host. */
   note(
     { principal, requestId }: Pick<Caller, 'principal' | 'requestId'>,
-    { node }: NodePlace,
+    { node }: NodeRef,
     note: Pick<AuditNote, 'action' | 'target'> & { readonly detail?: AuditDetail },
   ): Promise<void> {
     const detail = [...coded('onNode', node), ...partsOf(note.detail)];
@@ -121,28 +121,32 @@ export class HostsService {
     );
   }
 
-  #share<Q extends HostRequest>(nodeId: string, question: Q, timeoutMs: number): Promise<AnswerOf<Q>> {
-    const key = `${nodeId} ${JSON.stringify(question)}`;
-    const asked = this.#asked.get(key) as Promise<AnswerOf<Q>> | undefined;
-    if (asked !== undefined) {
-      return asked;
+  #sendDeduplicated<Q extends HostRequest>(
+    nodeId: string,
+    request: Q,
+    timeoutMs: number,
+  ): Promise<ResponseTo<Q>> {
+    const key = `${nodeId} ${JSON.stringify(request)}`;
+    const inFlight = this.#inFlight.get(key) as Promise<ResponseTo<Q>> | undefined;
+    if (inFlight !== undefined) {
+      return inFlight;
     }
-    const answer = this.client.ask(nodeId, question, timeoutMs).finally(() => this.#asked.delete(key));
-    this.#asked.set(key, answer);
+    const answer = this.client.ask(nodeId, request, timeoutMs).finally(() => this.#inFlight.delete(key));
+    this.#inFlight.set(key, answer);
     return answer;
   }
 }
 
-function byNode(a: { readonly at: NodePlace }, b: { readonly at: NodePlace }): number {
+function byNode(a: { readonly at: NodeRef }, b: { readonly at: NodeRef }): number {
   return a.at.node < b.at.node ? -1 : 1;
 }
 
-function placeOf(node: Node): NodePlace {
+function toNodeRef(node: Node): NodeRef {
   return { nodeId: node.id, node: nodeName(node) };
 }
 
 /** Returns why a node cannot be queried, or undefined if it can. */
-export function reasonNotToAsk({
+export function unavailableReason({
   status,
   description,
 }: Node): Pick<MissingNode, 'code' | 'reason'> | undefined {

@@ -37,10 +37,10 @@ test('every audit action has a description in both languages', () => {
     ...(Object.keys(ENDPOINTS) as Operation[]).map((operation) => actionOf(operation)),
     ...RECORDED,
   ];
-  const silent = actions.filter(
+  const undescribed = actions.filter(
     (action) => describeAction(action, 'en') === undefined || describeAction(action, 'fr') === undefined,
   );
-  expect(silent).toEqual([]);
+  expect(undescribed).toEqual([]);
 });
 
 /** Operations whose success is not audited, or under a name that the code composes from parts. */

@@ -12,7 +12,7 @@ import { actorOf, localPrincipal, type Principal } from '../access/principal.ts'
 import type { ManagerConfig } from '../core/config.ts';
 import { CONFIG, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { Ids } from '../core/ids.ts';
-import { LeaderDoor } from '../core/leader-gate.ts';
+import { LeaderClient } from '../core/leader-gate.ts';
 import { FROM_HEADER, type Caller } from '../request/request-context.ts';
 
 /** The route to which followers forward audit entries. It is served on the local socket only. */
@@ -22,7 +22,7 @@ export const AUDIT_PATH = '/internal/v1/audit';
 const WAIT_MS = 2000;
 
 /** Size of the cache of audited disclosures. After it overflows, a disclosure may be audited again. */
-const TOLD_MAX = 1000;
+const DISCLOSURES_MAX = 1000;
 
 /** An audit entry for an action that does not change the state. */
 export const AuditNote = AuditRecord.pick({
@@ -44,13 +44,13 @@ interface Request {
  * manager. Without a quorum the entry goes to the manager's log, and the action still proceeds.
  */
 @Injectable()
-export class AuditNotes {
-  readonly #told = new Set<string>();
+export class AuditLog {
+  readonly #disclosures = new Set<string>();
   readonly #uses = new RepeatedUses({ monotonicMs: () => performance.now() });
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(LeaderDoor) private readonly door: LeaderDoor,
+    @Inject(LeaderClient) private readonly door: LeaderClient,
     @Inject(CONFIG) private readonly config: ManagerConfig,
     @Inject(Ids) private readonly ids: Ids,
     @Inject(LOGGER) private readonly logger: Logger,
@@ -105,13 +105,13 @@ export class AuditNotes {
   async disclosedOnce(caller: Caller, action: string, secret: string): Promise<void> {
     const { id, from } = caller.principal;
     const key = sha256Of([action, id, from, secret].join('\0'));
-    if (this.#told.has(key)) {
+    if (this.#disclosures.has(key)) {
       return;
     }
-    if (this.#told.size >= TOLD_MAX) {
-      this.#told.clear();
+    if (this.#disclosures.size >= DISCLOSURES_MAX) {
+      this.#disclosures.clear();
     }
-    this.#told.add(key);
+    this.#disclosures.add(key);
     await this.disclosed(caller, action);
   }
 

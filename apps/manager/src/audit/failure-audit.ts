@@ -6,7 +6,7 @@ import type { Operation } from '@skep/contract';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 
 import { LOGGER } from '../core/tokens.ts';
-import { AuditNotes } from './audit-notes.ts';
+import { AuditLog } from './audit-notes.ts';
 import { contextOf, type RequestContext } from '../request/request-context.ts';
 
 /** Maximum number of concurrent audit writes. Further rejections are only logged. */
@@ -18,13 +18,13 @@ export class FailureAudit {
   #pending = 0;
 
   constructor(
-    @Inject(AuditNotes) private readonly notes: AuditNotes,
+    @Inject(AuditLog) private readonly notes: AuditLog,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   note(operation: Operation, request: Request, error: unknown): void {
     const { principal, requestId, from } = contextOf(request);
-    if (!isSwarmError(error) || NOT_TOLD.has(error.code) || principal === undefined) {
+    if (!isSwarmError(error) || UNAUDITED_CODES.has(error.code) || principal === undefined) {
       return;
     }
     this.logger.info({ requestId, op: operation, code: error.code }, 'request rejected');
@@ -45,10 +45,10 @@ export class FailureAudit {
   /** Audits a failed sign-in or setup. Leader only. `user` is the account that was tried, if it exists. */
   stranger(
     { requestId, from }: RequestContext,
-    refused: { readonly action: string; readonly user?: { readonly id: string; readonly name: string } },
+    attempt: { readonly action: string; readonly user?: { readonly id: string; readonly name: string } },
     detail: string,
   ): void {
-    const { action, user } = refused;
+    const { action, user } = attempt;
     this.#write(() =>
       this.notes.write({ name: 'unknown', from, via: 'console' }, requestId, {
         action,
@@ -75,7 +75,7 @@ export class FailureAudit {
 }
 
 /** These codes describe the state of the cluster, not a decision about the request. */
-const NOT_TOLD: ReadonlySet<string> = new Set([
+const UNAUDITED_CODES: ReadonlySet<string> = new Set([
   'unavailable',
   'not_leader',
   'deadline_exceeded',
@@ -136,9 +136,9 @@ export function actionOf(operation: Operation, body?: unknown): string {
   ) {
     return 'backupImages.restore';
   }
-  const known = ACTIONS[operation];
-  if (known !== undefined) {
-    return known;
+  const explicit = ACTIONS[operation];
+  if (explicit !== undefined) {
+    return explicit;
   }
   const match = /^([a-z]+)([A-Z]\w*)$/.exec(operation);
   const [, verb = operation, noun = 'Request'] = match ?? [];

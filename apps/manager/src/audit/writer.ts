@@ -5,8 +5,8 @@ import { detailFields, type Change } from '@skep/controlplane/audit';
 import { defined } from '@skep/kernel';
 import type { WriteTx } from '@skep/store';
 
-import { withinHostRights } from '../access/host-rights.ts';
-import { assertStanding } from '../access/standing.ts';
+import { enforceHostPermissions } from '../access/host-rights.ts';
+import { authorize } from '../access/standing.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
 import type { Caller } from '../request/request-context.ts';
@@ -23,8 +23,8 @@ export class Writer {
   write<T>(caller: Caller, change: Change<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>> {
     const { principal, access } = caller;
     return this.controlPlane.update(toUpdateContext(caller, change), (tx) => {
-      const { role } = assertStanding(tx, principal, { access, nowMs: tx.nowMs });
-      return withinHostRights(tx, role, fn);
+      const { role } = authorize(tx, principal, { access, nowMs: tx.nowMs });
+      return enforceHostPermissions(tx, role, fn);
     });
   }
 }

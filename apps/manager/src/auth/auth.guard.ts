@@ -10,8 +10,8 @@ import { contextOf } from '../request/request-context.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { Authenticator, assertSameOrigin } from './authenticator.ts';
 import type { Principal } from '../access/principal.ts';
-import { SessionKeeper } from './session-keeper.ts';
-import { assertAccess, deployerRightsIn } from '../access/standing.ts';
+import { SessionExtender } from './session-keeper.ts';
+import { assertAccess, deployerPermissionsIn } from '../access/standing.ts';
 
 /** Reads whose denial is audited like that of a write. */
 const SENSITIVE_READS: ReadonlySet<Operation> = new Set([
@@ -28,7 +28,7 @@ const SENSITIVE_READS: ReadonlySet<Operation> = new Set([
 export class AuthGuard implements CanActivate {
   constructor(
     @Inject(Authenticator) private readonly authenticator: Authenticator,
-    @Inject(SessionKeeper) private readonly keeper: SessionKeeper,
+    @Inject(SessionExtender) private readonly keeper: SessionExtender,
     @Inject(FailureAudit) private readonly failures: FailureAudit,
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
   ) {}
@@ -55,7 +55,7 @@ export class AuthGuard implements CanActivate {
   #assertAccess(operation: Operation, request: Request, principal: Principal | undefined): void {
     const endpoint: Endpoint = ENDPOINTS[operation];
     try {
-      assertAccess(principal, endpoint.access, this.controlPlane.view(deployerRightsIn));
+      assertAccess(principal, endpoint.access, this.controlPlane.view(deployerPermissionsIn));
     } catch (error: unknown) {
       if (endpoint.isWrite || SENSITIVE_READS.has(operation)) {
         this.failures.note(operation, request, error);

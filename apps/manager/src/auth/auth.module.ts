@@ -3,7 +3,7 @@ import { Module } from '@nestjs/common';
 import { Authenticator } from './authenticator.ts';
 import { PasswordLinks } from './password-links.ts';
 import { PasswordHasher } from './password.ts';
-import { SessionKeeper } from './session-keeper.ts';
+import { SessionExtender } from './session-keeper.ts';
 import { SessionService } from './session.service.ts';
 import { SetupService } from './setup.service.ts';
 import { SignInThrottle } from './sign-in-throttle.ts';
@@ -13,11 +13,11 @@ import { SignInThrottle } from './sign-in-throttle.ts';
     Authenticator,
     PasswordHasher,
     PasswordLinks,
-    SessionKeeper,
+    SessionExtender,
     SessionService,
     SetupService,
     SignInThrottle,
   ],
-  exports: [Authenticator, PasswordHasher, PasswordLinks, SessionKeeper, SessionService, SetupService],
+  exports: [Authenticator, PasswordHasher, PasswordLinks, SessionExtender, SessionService, SetupService],
 })
 export class AuthModule {}

@@ -20,7 +20,7 @@ import {
   parsePrincipal,
   type Principal,
 } from '../access/principal.ts';
-import { assertStanding } from '../access/standing.ts';
+import { authorize } from '../access/standing.ts';
 
 /** Authenticates a request by the local socket, a session cookie or an API token. */
 @Injectable()
@@ -77,7 +77,7 @@ export class Authenticator {
         throw new SwarmError('unauthenticated', 'invalid API token; it may have been removed');
       }
       const owner = tx.get('user', token.ownerId);
-      return this.#standing(
+      return this.#withCurrentRole(
         tx,
         defined({
           kind: 'token',
@@ -100,7 +100,7 @@ export class Authenticator {
       if (session === undefined || user === undefined) {
         throw new SwarmError('unauthenticated', 'the session has expired or was revoked; sign in again');
       }
-      return this.#standing(
+      return this.#withCurrentRole(
         tx,
         defined({
           kind: 'user',
@@ -118,8 +118,8 @@ export class Authenticator {
     });
   }
 
-  #standing(tx: ReadTx, principal: Principal): Principal {
-    return assertStanding(tx, principal, { access: 'signed-in', nowMs: this.clock.nowMs() });
+  #withCurrentRole(tx: ReadTx, principal: Principal): Principal {
+    return authorize(tx, principal, { access: 'signed-in', nowMs: this.clock.nowMs() });
   }
 }
 

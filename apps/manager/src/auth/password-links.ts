@@ -19,9 +19,9 @@ import { SignInThrottle } from './sign-in-throttle.ts';
 
 const TOKEN_PREFIX = 'SKEPPWD-';
 /** Long enough to cover a weekend. */
-const LINK_LIFE_MS = 3 * 86_400_000;
+const LINK_TTL_MS = 3 * 86_400_000;
 
-interface MadeLink {
+interface CreatedLink {
   readonly user: User;
   readonly expiresAtMs: number;
 }
@@ -51,11 +51,11 @@ export class PasswordLinks {
       caller,
       {
         action: 'user.update',
-        target: ({ user }: MadeLink) => ({ kind: 'user', id: user.id, name: user.name }),
+        target: ({ user }: CreatedLink) => ({ kind: 'user', id: user.id, name: user.name }),
         detail: coded('linkMade'),
       },
       (tx) => {
-        const expiresAtMs = tx.nowMs + LINK_LIFE_MS;
+        const expiresAtMs = tx.nowMs + LINK_TTL_MS;
         return { expiresAtMs, user: setPasswordLink(tx, ref, { tokenSha256: sha256, expiresAtMs }) };
       },
     );

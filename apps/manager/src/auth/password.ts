@@ -22,7 +22,7 @@ export class PasswordHasher {
 
   /** Returns an Argon2id hash in the PHC string format. */
   hash(password: string): Promise<string> {
-    return this.#withTurn(() => hash(password, PARAMETERS));
+    return this.#withSlot(() => hash(password, PARAMETERS));
   }
 
   /** Reports whether `password` matches `phc`. Without a hash it takes the same time and returns false. */
@@ -30,13 +30,13 @@ export class PasswordHasher {
     if (phc === undefined) {
       this.#decoy ??= this.hash('a password nobody has');
       const decoy = await this.#decoy;
-      await this.#withTurn(() => verify(decoy, password));
+      await this.#withSlot(() => verify(decoy, password));
       return false;
     }
-    return this.#withTurn(() => verify(phc, password));
+    return this.#withSlot(() => verify(phc, password));
   }
 
-  async #withTurn<T>(work: () => Promise<T>): Promise<T> {
+  async #withSlot<T>(work: () => Promise<T>): Promise<T> {
     if (this.#running >= CONCURRENCY_MAX) {
       if (this.#waiting.length >= WAITING_MAX) {
         throw new SwarmError(

@@ -55,11 +55,11 @@ export class SessionService {
   ): Promise<OpenedSession> {
     const { username, password } = credentials;
     const user = this.controlPlane.view((tx) => tx.byName('user', username));
-    const isRight = await this.proves(user, { username, password, from: context.from });
-    if (!isRight || user === undefined || user.disabled === true) {
-      const why =
-        user === undefined ? 'no such account' : isRight ? 'the account is disabled' : 'wrong password';
-      this.failures.stranger(context, defined({ action: 'session.create', user }), why);
+    const isValid = await this.proves(user, { username, password, from: context.from });
+    if (!isValid || user === undefined || user.disabled === true) {
+      const reason =
+        user === undefined ? 'no such account' : isValid ? 'the account is disabled' : 'wrong password';
+      this.failures.stranger(context, defined({ action: 'session.create', user }), reason);
       throw new SwarmError('unauthenticated', 'incorrect username or password');
     }
     return this.open(user, context);
@@ -68,16 +68,16 @@ export class SessionService {
   /** Verifies a user's password, with throttling. @throws SwarmError `resource_exhausted`. */
   async proves(
     user: User | undefined,
-    given: { readonly username: string; readonly password: string; readonly from: string },
+    input: { readonly username: string; readonly password: string; readonly from: string },
   ): Promise<boolean> {
-    const attempt = { subject: `account ${given.username.toLowerCase()}`, address: given.from };
+    const attempt = { subject: `account ${input.username.toLowerCase()}`, address: input.from };
     this.throttle.begin(attempt);
     try {
-      const isRight = await this.hasher.verify(user?.passwordHash, given.password);
-      if (isRight && user?.disabled !== true) {
+      const isValid = await this.hasher.verify(user?.passwordHash, input.password);
+      if (isValid && user?.disabled !== true) {
         this.throttle.succeeded(attempt);
       }
-      return isRight;
+      return isValid;
     } catch (error: unknown) {
       this.throttle.withdrawn(attempt);
       throw error;

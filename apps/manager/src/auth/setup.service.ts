@@ -18,7 +18,7 @@ import { PasswordHasher } from './password.ts';
 import { SignInThrottle } from './sign-in-throttle.ts';
 
 const TOKEN_PREFIX = 'SKEPSET-';
-const TOKEN_LIFE_MS = 30 * 60_000;
+const TOKEN_TTL_MS = 30 * 60_000;
 
 export interface FirstAdministrator {
   readonly token: string;
@@ -56,9 +56,9 @@ export class SetupService {
     const { value: expiresAtMs } = await this.controlPlane.update(
       toUpdateContext(caller, { action: 'setup.token', target: { kind: 'cluster' } }),
       (tx) => {
-        const end = tx.nowMs + TOKEN_LIFE_MS;
-        setSetupLink(tx, { tokenSha256: credential.sha256, expiresAtMs: end });
-        return end;
+        const expiry = tx.nowMs + TOKEN_TTL_MS;
+        setSetupLink(tx, { tokenSha256: credential.sha256, expiresAtMs: expiry });
+        return expiry;
       },
     );
     return {

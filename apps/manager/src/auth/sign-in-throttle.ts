@@ -64,7 +64,7 @@ export class SignInThrottle {
     for (const key of [pair, subject, address]) {
       this.#add(key, 1);
     }
-    this.#forgetOldest();
+    this.#evictOldest();
   }
 
   /** Resets the failures of this subject and address. Failures on other accounts still count. */
@@ -106,7 +106,7 @@ export class SignInThrottle {
       : backoffMs(over, { baseMs: 1000, maxMs: waitMsMax }) - (this.clock.monotonicMs() - lastMs);
   }
 
-  #forgetOldest(): void {
+  #evictOldest(): void {
     for (const oldest of this.#failures.keys()) {
       if (this.#failures.size <= KEYS_MAX) {
         break;

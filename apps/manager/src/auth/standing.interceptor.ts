@@ -15,14 +15,14 @@ import type { Clock } from '@skep/kernel';
 import { operationOf } from '../request/endpoint.decorator.ts';
 import { contextOf } from '../request/request-context.ts';
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
-import { assertAccess, assertStanding } from '../access/standing.ts';
+import { assertAccess, authorize } from '../access/standing.ts';
 
 /**
  * Repeats the authorization check just before the handler, on the manager that runs it. After the guard, a request may
  * wait for its body, a leader or a queue slot, or it may come from a follower with stale state.
  */
 @Injectable()
-export class StandingInterceptor implements NestInterceptor {
+export class AuthorizationInterceptor implements NestInterceptor {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) private readonly clock: Clock,
@@ -37,7 +37,7 @@ export class StandingInterceptor implements NestInterceptor {
         const { principal } = request;
         assertAccess(principal, 'signed-in');
         request.principal = this.controlPlane.view((tx) =>
-          assertStanding(tx, principal, { access, nowMs: this.clock.nowMs() }),
+          authorize(tx, principal, { access, nowMs: this.clock.nowMs() }),
         );
       }
     }

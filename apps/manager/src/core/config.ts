@@ -85,8 +85,8 @@ const OPTIONS = {
 export function readConfig(args: readonly string[], env: NodeJS.ProcessEnv = process.env): ManagerConfig {
   const values = parseFlags(args);
   const advertise = readAdvertiseAddr(values['advertise-addr'], values['listen-addr']);
-  const ways = [values.bootstrap, values.join !== undefined, values['force-new-cluster'], values.restore];
-  if (ways.filter(Boolean).length > 1) {
+  const modes = [values.bootstrap, values.join !== undefined, values['force-new-cluster'], values.restore];
+  if (modes.filter(Boolean).length > 1) {
     throw new SwarmError(
       'invalid_argument',
       '--bootstrap, --join, --force-new-cluster and --restore are mutually exclusive',

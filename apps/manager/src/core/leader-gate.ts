@@ -13,18 +13,18 @@ const RETRY_MS = 30;
 
 /** Tracks whether there is a leader, and forwards requests to it. */
 @Injectable()
-export class LeaderDoor {
+export class LeaderClient {
   #leaderlessSinceMs: number | undefined;
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) clock: Clock,
   ) {
-    const look = (): void => {
+    const onStatus = (): void => {
       this.#leaderlessSinceMs = this.hasLeader() ? undefined : (this.#leaderlessSinceMs ?? clock.nowMs());
     };
-    look();
-    controlPlane.onStatus(look);
+    onStatus();
+    controlPlane.onStatus(onStatus);
   }
 
   /** The time at which this manager lost the leader. Undefined while there is one. */
@@ -63,18 +63,18 @@ export class LeaderDoor {
    * @throws SwarmError `unavailable`.
    */
   async forward(request: ForwardedRequest): Promise<ForwardedResponse | undefined> {
-    const endMs = performance.now() + LEADER_WAIT_MS;
+    const deadlineMs = performance.now() + LEADER_WAIT_MS;
     for (;;) {
-      await this.waitForLeader(Math.max(1, endMs - performance.now()));
+      await this.waitForLeader(Math.max(1, deadlineMs - performance.now()));
       if (this.controlPlane.status().isLeader) {
         return undefined;
       }
-      const answer = await this.#tryForward(request);
-      const isSettled = answer !== undefined && !isMoved(answer);
+      const response = await this.#tryForward(request);
+      const isSettled = response !== undefined && !isNotLeader(response);
       if (isSettled) {
-        return answer;
+        return response;
       }
-      if (performance.now() >= endMs) {
+      if (performance.now() >= deadlineMs) {
         throw noLeader();
       }
       await sleep(RETRY_MS);
@@ -86,10 +86,10 @@ export class LeaderDoor {
     try {
       return await this.controlPlane.forward(request);
     } catch (error: unknown) {
-      const isNotMade =
+      const isRetryable =
         isSwarmError(error, 'not_leader') ||
         (isSwarmError(error, 'unavailable') && error.details['isSent'] === false);
-      if (isNotMade) {
+      if (isRetryable) {
         return undefined;
       }
       throw error;
@@ -105,13 +105,13 @@ function noLeader(): SwarmError {
 }
 
 /** Reports whether the recipient had lost leadership. The request had no effect then. */
-function isMoved(answer: ForwardedResponse): boolean {
-  return answer.status === 503 && codeOf(answer) === 'not_leader';
+function isNotLeader(response: ForwardedResponse): boolean {
+  return response.status === 503 && codeOf(response) === 'not_leader';
 }
 
-function codeOf(answer: ForwardedResponse): unknown {
+function codeOf(response: ForwardedResponse): unknown {
   try {
-    const body: unknown = JSON.parse(Buffer.from(answer.body).toString('utf8'));
+    const body: unknown = JSON.parse(Buffer.from(response.body).toString('utf8'));
     return typeof body === 'object' && body !== null && 'code' in body ? body.code : undefined;
   } catch {
     return undefined;

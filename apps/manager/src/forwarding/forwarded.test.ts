@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { expect, test } from 'vitest';
 
-import { answerForwarded } from './forwarded.ts';
+import { handleForwarded } from './forwarded.ts';
 
 test('opens a connection per request, because an idle one may close while a request is written', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-forwarded-'));
@@ -18,12 +18,12 @@ test('opens a connection per request, because an idle one may close while a requ
   await new Promise<void>((resolve) => void server.listen(socketPath, resolve));
   try {
     for (let i = 0; i < 2; i += 1) {
-      const answer = await answerForwarded(socketPath, {
+      const response = await handleForwarded(socketPath, {
         method: 'POST',
         path: '/api/v1/configs',
         headers: {},
       });
-      expect(answer.status).toBe(200);
+      expect(response.status).toBe(200);
     }
     expect(connections).toBe(2);
   } finally {

@@ -7,13 +7,13 @@ import { SwarmError } from '@skep/kernel';
 import { NO_PRINCIPAL, PRINCIPAL_HEADER, Principal, formatPrincipal } from '../access/principal.ts';
 import { FORWARD_KEY, FORWARD_KEY_HEADER, FROM_HEADER } from '../request/request-context.ts';
 
-const ANSWER_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 
 /**
  * Handles a request that a follower forwarded by replaying it on this manager's local socket. It passes through the
  * same pipeline as any other request, with the principal that the follower authenticated.
  */
-export async function answerForwarded(
+export async function handleForwarded(
   socketPath: string,
   forwarded: ForwardedRequest,
 ): Promise<ForwardedResponse> {
@@ -28,7 +28,7 @@ export async function answerForwarded(
       method,
       body,
       idleTimeout: {
-        ms: ANSWER_MS,
+        ms: RESPONSE_TIMEOUT_MS,
         error: () => new SwarmError('deadline_exceeded', 'the request to the leader timed out'),
       },
       headers: {
@@ -51,9 +51,9 @@ export async function answerForwarded(
 function flatten(headers: Readonly<Record<string, string | string[] | undefined>>): Record<string, string> {
   const flat: Record<string, string> = {};
   for (const [name, value] of Object.entries(headers)) {
-    const one = Array.isArray(value) ? value[0] : value;
-    if (one !== undefined) {
-      flat[name] = one;
+    const first = Array.isArray(value) ? value[0] : value;
+    if (first !== undefined) {
+      flat[name] = first;
     }
   }
   return flat;

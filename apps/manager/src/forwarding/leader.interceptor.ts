@@ -21,7 +21,7 @@ import { SwarmError, defined } from '@skep/kernel';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { operationOf } from '../request/endpoint.decorator.ts';
 import { FailureAudit } from '../audit/failure-audit.ts';
-import { LeaderDoor } from '../core/leader-gate.ts';
+import { LeaderClient } from '../core/leader-gate.ts';
 import { nodeName } from '../core/lookup.ts';
 import { RelayedRefusal } from '../request/relayed-refusal.ts';
 import { FROM_HEADER, SECURE_HEADER, contextOf } from '../request/request-context.ts';
@@ -38,7 +38,7 @@ export const KNOWN_UNTIL_HEADER = 'x-skep-known-until';
 export class LeaderInterceptor implements NestInterceptor {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(LeaderDoor) private readonly door: LeaderDoor,
+    @Inject(LeaderClient) private readonly door: LeaderClient,
     @Inject(FailureAudit) private readonly failures: FailureAudit,
   ) {}
 
@@ -62,10 +62,10 @@ export class LeaderInterceptor implements NestInterceptor {
         : next.handle();
     }
     return from(this.#forwardUnlessLeader(request)).pipe(
-      switchMap((answer) =>
-        answer === undefined
+      switchMap((reply) =>
+        reply === undefined
           ? this.#handle(next, operation, { request, response })
-          : relay(response, this.#understood(endpoint, answer)),
+          : relay(response, this.#assertSupported(endpoint, reply)),
       ),
     );
   }
@@ -89,9 +89,9 @@ export class LeaderInterceptor implements NestInterceptor {
   }
 
   /** Reports an unknown route as `unimplemented`: during an upgrade, the leader may run an older version. */
-  #understood(endpoint: Endpoint, answer: ForwardedResponse): ForwardedResponse {
+  #assertSupported(endpoint: Endpoint, reply: ForwardedResponse): ForwardedResponse {
     const { leader } = this.controlPlane.status();
-    const isUnknown = answer.status === 404 && (endpoint.isAtLeader || isUnknownRoute(answer.body));
+    const isUnknown = reply.status === 404 && (endpoint.isAtLeader || isUnknownRoute(reply.body));
     if (isUnknown && leader !== undefined) {
       const node = this.controlPlane.view((tx) => tx.get('node', leader.nodeId));
       throw new SwarmError(
@@ -99,7 +99,7 @@ export class LeaderInterceptor implements NestInterceptor {
         `the leader runs an older version that does not support this request; upgrade ${node === undefined ? leader.addr : nodeName(node)}`,
       );
     }
-    return answer;
+    return reply;
   }
 
   async #forwardUnlessLeader(request: Request): Promise<ForwardedResponse | undefined> {
@@ -121,10 +121,10 @@ export class LeaderInterceptor implements NestInterceptor {
           'x-request-id': requestId,
           [FROM_HEADER]: address,
           [SECURE_HEADER]: isSecure ? '1' : '0',
-          ...given(request, 'if-match'),
-          ...given(request, 'accept-language'),
-          ...given(request, 'x-requested-with'),
-          ...given(request, CLIENT_VERSION_HEADER),
+          ...pickHeader(request, 'if-match'),
+          ...pickHeader(request, 'accept-language'),
+          ...pickHeader(request, 'x-requested-with'),
+          ...pickHeader(request, CLIENT_VERSION_HEADER),
         },
         body: request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body), 'utf8'),
         principal,
@@ -134,7 +134,7 @@ export class LeaderInterceptor implements NestInterceptor {
 }
 
 /** Returns the named header as a record, which is empty if the request lacks it. */
-function given(request: Request, name: string): Record<string, string> {
+function pickHeader(request: Request, name: string): Record<string, string> {
   const value = request.headers[name];
   return typeof value === 'string' ? { [name]: value } : {};
 }
@@ -145,16 +145,16 @@ function setRev(response: Response, body: unknown): void {
   }
 }
 
-function relay(response: Response, answer: ForwardedResponse): Observable<unknown> {
-  if (answer.status > 299) {
-    return throwError(() => new RelayedRefusal(answer));
+function relay(response: Response, reply: ForwardedResponse): Observable<unknown> {
+  if (reply.status > 299) {
+    return throwError(() => new RelayedRefusal(reply));
   }
   for (const name of ['set-cookie', REV_HEADER]) {
-    const value = answer.headers[name];
+    const value = reply.headers[name];
     if (value !== undefined) {
       response.setHeader(name, value);
     }
   }
-  const text = Buffer.from(answer.body).toString('utf8');
+  const text = Buffer.from(reply.body).toString('utf8');
   return of(text === '' ? undefined : (JSON.parse(text) as unknown));
 }

@@ -5,7 +5,7 @@ import type { ControlPlane, ControlPlaneStatus } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { Clock } from '@skep/kernel';
 
-import { LeaderDoor } from '../core/leader-gate.ts';
+import { LeaderClient } from '../core/leader-gate.ts';
 import { nodeName } from '../core/lookup.ts';
 import { BUILD, type ManagerConfig } from '../core/config.ts';
 import type { Database } from '../history/database.ts';
@@ -28,7 +28,7 @@ export class HealthService {
     @Inject(DATABASE) private readonly database: Database,
     @Inject(PROJECTOR) private readonly projector: Projector,
     @Inject(RaftReporter) private readonly raft: RaftReporter,
-    @Inject(LeaderDoor) private readonly door: LeaderDoor,
+    @Inject(LeaderClient) private readonly door: LeaderClient,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {
     this.#mark = { rev: controlPlane.status().commitRev, atMs: clock.monotonicMs() };

@@ -10,7 +10,7 @@ import {
 import { defined } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
 
-import { LeaderDoor } from '../core/leader-gate.ts';
+import { LeaderClient } from '../core/leader-gate.ts';
 import { nodeName } from '../core/lookup.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { asKnownNow, type Knowledge } from '../views/node-knowledge.ts';
@@ -20,7 +20,7 @@ import { asKnownNow, type Knowledge } from '../views/node-knowledge.ts';
 export class RaftReporter {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(LeaderDoor) private readonly door: LeaderDoor,
+    @Inject(LeaderClient) private readonly door: LeaderClient,
   ) {}
 
   view(): RaftView {
@@ -114,9 +114,9 @@ function summaryOf(members: readonly RaftMemberView[], hasQuorum: boolean): stri
   const voters = members.filter(({ role }) => role === 'voter').length;
   const reachable = members.filter(({ reachability }) => reachability !== 'unreachable').length;
   const majority = Math.floor(voters / 2) + 1;
-  const known = `${String(voters)} ${voters === 1 ? 'voter' : 'voters'}`;
+  const voterCount = `${String(voters)} ${voters === 1 ? 'voter' : 'voters'}`;
   if (!hasQuorum) {
-    return `${known}, no leader: changes fail until ${String(majority)} can reach each other`;
+    return `${voterCount}, no leader: changes fail until ${String(majority)} can reach each other`;
   }
-  return `${known}, ${String(reachable)} reachable: fault tolerance ${String(Math.max(0, reachable - majority))}`;
+  return `${voterCount}, ${String(reachable)} reachable: fault tolerance ${String(Math.max(0, reachable - majority))}`;
 }

@@ -34,12 +34,12 @@ const SLOW_MS = 1000;
 const CONNECTIONS_MAX = 2;
 
 /** Executes SQL statements. */
-export interface Statements {
+export interface Executor {
   rows<Row extends object>(statement: Statement): Promise<Row[]>;
 }
 
 /** The connections to a server, until an outage. */
-interface Opened {
+interface Connections {
   readonly config: ClientConfig;
   readonly pool: Pool;
   /** Loaded on first use. */
@@ -53,10 +53,10 @@ interface Opened {
  * Frequent operations use plain SQL: {@link rows} and {@link write}. Prisma is large, so it is loaded lazily by {@link
  * query}.
  */
-export class Database implements Statements {
+export class Database implements Executor {
   readonly #options: DatabaseOptions;
   readonly #process: PostgresProcess | undefined;
-  #opened: Opened | undefined;
+  #connections: Connections | undefined;
   #reason = 'the history database is still starting';
   #isClosed = false;
   #retries = 0;
@@ -101,9 +101,9 @@ export class Database implements Statements {
     clearTimeout(this.#timer);
     this.#stopPings?.();
     await this.#opening;
-    const opened = this.#opened;
-    this.#opened = undefined;
-    await (opened && close(opened));
+    const connections = this.#connections;
+    this.#connections = undefined;
+    await (connections && close(connections));
     await this.#process?.stop();
   }
 
@@ -111,19 +111,19 @@ export class Database implements Statements {
     if (this.#options.mode === 'off') {
       return 'off';
     }
-    return this.#opened === undefined ? 'down' : this.#isSlow ? 'slow' : 'ok';
+    return this.#connections === undefined ? 'down' : this.#isSlow ? 'slow' : 'ok';
   }
 
   /** Why the database is unavailable. Undefined while it is available. */
   get reason(): string | undefined {
-    return this.#opened === undefined ? this.#reason : undefined;
+    return this.#connections === undefined ? this.#reason : undefined;
   }
 
   /** Runs `work` with the Prisma client. @throws SwarmError `unavailable` with the reason. */
   query<T>(work: (client: PrismaClient) => Promise<T>): Promise<T> {
-    return this.#use(async (opened) => {
-      opened.prisma ??= loadPrisma(opened.config);
-      return work(await opened.prisma);
+    return this.#use(async (connections) => {
+      connections.prisma ??= loadPrisma(connections.config);
+      return work(await connections.prisma);
     });
   }
 
@@ -142,7 +142,7 @@ export class Database implements Statements {
   }
 
   /** Runs `work` in one transaction. @throws SwarmError `unavailable` with the reason. */
-  transaction<T>(work: (tx: Statements) => Promise<T>): Promise<T> {
+  transaction<T>(work: (tx: Executor) => Promise<T>): Promise<T> {
     return this.#use(async ({ pool }) => {
       const client = await pool.connect();
       let isDone = false;
@@ -166,7 +166,7 @@ export class Database implements Statements {
    * Runs statements that may take long, on a dedicated connection without a time limit. `signal` closes it.
    * @throws SwarmError `unavailable` with the reason.
    */
-  maintain<T>(signal: AbortSignal, work: (session: Statements) => Promise<T>): Promise<T> {
+  maintain<T>(signal: AbortSignal, work: (session: Executor) => Promise<T>): Promise<T> {
     return this.#use(async ({ config }) => {
       const { query_timeout: _client, statement_timeout: _server, ...unlimited } = config;
       const client = await open(unlimited);
@@ -189,13 +189,13 @@ export class Database implements Statements {
   }
 
   /** Runs `work`. A broken connection counts as an outage and triggers a reconnect. */
-  async #use<T>(work: (opened: Opened) => Promise<T>): Promise<T> {
-    const opened = this.#opened;
-    if (opened === undefined) {
+  async #use<T>(work: (connections: Connections) => Promise<T>): Promise<T> {
+    const connections = this.#connections;
+    if (connections === undefined) {
       throw new SwarmError('unavailable', this.#reason, { details: { dependency: 'db' } });
     }
     try {
-      return await work(opened);
+      return await work(connections);
     } catch (error: unknown) {
       if (isOutage(error)) {
         this.lost('the history database is not responding');
@@ -213,12 +213,12 @@ export class Database implements Statements {
 
   /** Closes the current connections and reconnects. */
   lost(reason: string): void {
-    const opened = this.#opened;
-    this.#opened = undefined;
+    const connections = this.#connections;
+    this.#connections = undefined;
     this.#reason = reason;
-    if (opened !== undefined) {
+    if (connections !== undefined) {
       this.#options.logger.warn({ reason }, 'lost the connection to the history database');
-      close(opened).catch(() => undefined);
+      close(connections).catch(() => undefined);
       this.#listeners.forEach((listener) => {
         listener(false);
       });
@@ -228,7 +228,7 @@ export class Database implements Statements {
 
   /** Detects a hung database before a request does. */
   async #ping(): Promise<void> {
-    if (this.#opened === undefined) {
+    if (this.#connections === undefined) {
       return;
     }
     const startMs = performance.now();
@@ -255,7 +255,7 @@ export class Database implements Statements {
   async #open(): Promise<void> {
     this.#opening ??= this.#openOnce().finally(() => {
       this.#opening = undefined;
-      if (this.#opened === undefined) {
+      if (this.#connections === undefined) {
         this.#retry();
       }
     });
@@ -271,7 +271,7 @@ export class Database implements Statements {
       if (this.#isClosed) {
         return;
       }
-      this.#opened = { config, pool: poolOf(config) };
+      this.#connections = { config, pool: poolOf(config) };
       this.#retries = 0;
       logger.info({ mode: this.#options.mode }, 'history database ready');
       this.#listeners.forEach((listener) => {
@@ -299,7 +299,7 @@ async function loadPrisma(config: ClientConfig): Promise<PrismaClient> {
   return loaded.prismaFor(config);
 }
 
-async function close({ pool, prisma }: Opened): Promise<void> {
+async function close({ pool, prisma }: Connections): Promise<void> {
   // A load failure was already reported to the caller of `query`.
   const client = await prisma?.catch(() => undefined);
   await Promise.all([client?.$disconnect(), pool.end()]);

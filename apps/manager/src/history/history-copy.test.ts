@@ -4,12 +4,12 @@ import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 
 import { copyHistory, newestFirst, readHistory } from './history-copy.ts';
-import type { PlacedRecord } from './record-rows.ts';
+import type { IndexedRecord } from './record-rows.ts';
 
 const ACTOR = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;
 const NO_LIMIT = { bytesMax: Infinity, isLate: () => false };
 
-function audit(logIndex: number, detail?: string): PlacedRecord {
+function audit(logIndex: number, detail?: string): IndexedRecord {
   const target = { kind: 'service', name: 'web' };
   const record = { type: 'audit', atMs: 1000 + logIndex, actor: ACTOR, action: 'service.update' } as const;
   const more = detail === undefined ? {} : { detail };
@@ -34,8 +34,8 @@ test('merges the records of several tables, newest first', async () => {
 
 test('round-trips records with line breaks and long texts', async () => {
   const entries = [audit(3, 'two\nlines \u2028 and \r more'), audit(2, 'x'.repeat(100_000)), audit(1)];
-  const { file, ...about } = await copyHistory(Readable.from(entries), NO_LIMIT);
-  expect(about).toEqual({ records: 3, sinceMs: 1001, isWhole: true });
+  const { file, ...metadata } = await copyHistory(Readable.from(entries), NO_LIMIT);
+  expect(metadata).toEqual({ records: 3, sinceMs: 1001, isWhole: true });
   expect(await all(readHistory(Readable.from([file])))).toEqual(entries);
   expect(await all(readHistory(Readable.from([file.subarray(0, 10), file.subarray(10)])))).toEqual(entries);
   const none = await copyHistory(Readable.from([]), NO_LIMIT);
@@ -43,7 +43,7 @@ test('round-trips records with line breaks and long texts', async () => {
 });
 
 test('drops the oldest records at the size limit and at the deadline', async () => {
-  const long = async function* (): AsyncGenerator<PlacedRecord, void, void> {
+  const long = async function* (): AsyncGenerator<IndexedRecord, void, void> {
     for (let index = 1_000_000; index > 0; index -= 1) {
       yield await Promise.resolve(audit(index, randomBytes(300).toString('hex')));
     }
@@ -53,13 +53,13 @@ test('drops the oldest records at the size limit and at the deadline', async () 
   expect(small).toMatchObject({ isWhole: false, sinceMs: 1_001_001 - small.records });
   expect(small.file.byteLength).toBeGreaterThanOrEqual(bytesMax);
   expect(small.file.byteLength).toBeLessThan(5 * bytesMax);
-  let asked = 0;
-  const short = await copyHistory(long(), { bytesMax: Infinity, isLate: () => (asked += 1) > 50 });
+  let calls = 0;
+  const short = await copyHistory(long(), { bytesMax: Infinity, isLate: () => (calls += 1) > 50 });
   expect(short).toMatchObject({ records: 50, isWhole: false });
 });
 
 test('skips a record of a newer version and reports corruption', async () => {
-  const newer = { ...audit(2), record: { type: 'dream', atMs: 1 } } as unknown as PlacedRecord;
+  const newer = { ...audit(2), record: { type: 'dream', atMs: 1 } } as unknown as IndexedRecord;
   const { file } = await copyHistory(Readable.from([newer, audit(1)]), NO_LIMIT);
   expect(await all(readHistory(Readable.from([file])))).toEqual([undefined, audit(1)]);
   await expect(all(readHistory(Readable.from([file.subarray(0, file.byteLength - 20)])))).rejects.toThrow(

@@ -5,7 +5,7 @@ import { createZstdCompress, createZstdDecompress } from 'node:zlib';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { HistoryEntry, type SavedHistory } from '@skep/model';
 
-import type { PlacedRecord } from './record-rows.ts';
+import type { IndexedRecord } from './record-rows.ts';
 
 const TEXT_LENGTH = 64 * 1024;
 const NEWLINE = 10;
@@ -23,9 +23,9 @@ interface HistoryCopy {
 
 /** Merges several sources that are each sorted newest first. */
 export async function* newestFirst(
-  sources: readonly AsyncIterable<PlacedRecord>[],
-): AsyncGenerator<PlacedRecord, void, void> {
-  const heads: { readonly rest: AsyncIterator<PlacedRecord>; entry: PlacedRecord }[] = [];
+  sources: readonly AsyncIterable<IndexedRecord>[],
+): AsyncGenerator<IndexedRecord, void, void> {
+  const heads: { readonly rest: AsyncIterator<IndexedRecord>; entry: IndexedRecord }[] = [];
   for (const source of sources) {
     const rest = source[Symbol.asyncIterator]();
     const first = await rest.next();
@@ -49,10 +49,10 @@ export async function* newestFirst(
  * Copies records until the copy has about `bytesMax` bytes or the deadline has passed. Only the copy is held in memory.
  */
 export async function copyHistory(
-  entries: AsyncIterable<PlacedRecord>,
+  entries: AsyncIterable<IndexedRecord>,
   { bytesMax, isLate }: { readonly bytesMax: number; readonly isLate: () => boolean },
 ): Promise<HistoryCopy> {
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let sizeBytes = 0;
   let records = 0;
   let sinceMs: number | undefined;
@@ -75,13 +75,13 @@ export async function copyHistory(
     yield text;
   };
   await pipeline(lines, createZstdCompress(), async (packed: AsyncIterable<Buffer>) => {
-    for await (const piece of packed) {
-      pieces.push(piece);
-      sizeBytes += piece.byteLength;
+    for await (const chunk of packed) {
+      chunks.push(chunk);
+      sizeBytes += chunk.byteLength;
     }
   });
-  const about = { records, isWhole, ...(sinceMs === undefined ? {} : { sinceMs }) };
-  return { file: Buffer.concat(pieces), ...about };
+  const metadata = { records, isWhole, ...(sinceMs === undefined ? {} : { sinceMs }) };
+  return { file: Buffer.concat(chunks), ...metadata };
 }
 
 /**
@@ -97,8 +97,8 @@ export async function checkHistory(
     records += 1;
   }
   if (records !== (saved?.records ?? 0)) {
-    const [found, wanted] = [String(records), String(saved?.records ?? 0)];
-    throw new SwarmError('data_loss', `the backup has ${found} history records instead of ${wanted}`);
+    const [found, expected] = [String(records), String(saved?.records ?? 0)];
+    throw new SwarmError('data_loss', `the backup has ${found} history records instead of ${expected}`);
   }
 }
 
@@ -106,7 +106,7 @@ export async function checkHistory(
  * Yields the records of a copy in order, and `undefined` for a record that only a newer version can parse.
  * @throws SwarmError `data_loss` if the copy is corrupt.
  */
-export async function* readHistory(file: Readable): AsyncGenerator<PlacedRecord | undefined, void, void> {
+export async function* readHistory(file: Readable): AsyncGenerator<IndexedRecord | undefined, void, void> {
   for await (const line of linesIn(file)) {
     yield Line.safeParse(JSON.parse(line)).data;
   }
@@ -128,17 +128,17 @@ async function* linesIn(file: Readable): AsyncGenerator<string, void, void> {
 }
 
 async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<string, void, void> {
-  let held: Buffer[] = [];
+  let partial: Buffer[] = [];
   for await (const chunk of chunks) {
     let from = 0;
     for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, from)) {
-      yield Buffer.concat([...held, chunk.subarray(from, end)]).toString();
-      held = [];
+      yield Buffer.concat([...partial, chunk.subarray(from, end)]).toString();
+      partial = [];
       from = end + 1;
     }
-    held.push(chunk.subarray(from));
+    partial.push(chunk.subarray(from));
   }
-  if (held.some(({ length }) => length > 0)) {
+  if (partial.some(({ length }) => length > 0)) {
     throw new SwarmError('data_loss', 'its last line is truncated');
   }
 }

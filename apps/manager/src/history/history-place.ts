@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 
 /** The position of a record in the history. Record IDs and pagination cursors encode it as `123.4`. */
-export interface Place {
+export interface HistoryPosition {
   readonly logIndex: bigint;
   readonly seq: number;
 }
@@ -13,7 +13,7 @@ export function nextOf(items: readonly { readonly id: string }[], hasMore: boole
 }
 
 /** @throws SwarmError `invalid_argument`. */
-export function parseCursor(text: string): Place {
+export function parseCursor(text: string): HistoryPosition {
   const match = /^(\d{1,18})\.(\d{1,9})$/.exec(text);
   if (match === null) {
     throw badCursor();

@@ -233,12 +233,15 @@ export class HistoryReader {
   }
 
   #where(query: HistoryQuery): Prisma.ClusterEventWhereInput & Prisma.AuditEntryWhereInput {
-    refuseNul(query);
-    const place = query.cursor === undefined ? undefined : parseCursor(query.cursor);
+    rejectNul(query);
+    const position = query.cursor === undefined ? undefined : parseCursor(query.cursor);
     const and: (Prisma.ClusterEventWhereInput & Prisma.AuditEntryWhereInput)[] = [];
-    if (place !== undefined) {
+    if (position !== undefined) {
       and.push({
-        OR: [{ logIndex: { lt: place.logIndex } }, { logIndex: place.logIndex, seq: { lt: place.seq } }],
+        OR: [
+          { logIndex: { lt: position.logIndex } },
+          { logIndex: position.logIndex, seq: { lt: position.seq } },
+        ],
       });
     }
     if (query.action !== undefined) {
@@ -272,7 +275,7 @@ export class HistoryReader {
 }
 
 /** PostgreSQL rejects NUL characters, which would surface as an internal error. */
-function refuseNul(query: HistoryQuery): void {
+function rejectNul(query: HistoryQuery): void {
   const [field] = Object.entries(query).find(([, value]) => String(value).includes('\0')) ?? [];
   if (field !== undefined) {
     throw new SwarmError('invalid_argument', `${field}: must not contain NUL characters`);

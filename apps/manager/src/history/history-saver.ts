@@ -39,17 +39,17 @@ export class HistorySaver {
       return {};
     }
     const { clusterId } = this.controlPlane.status();
-    const endMs = this.clock.monotonicMs() + COPY_MS;
-    const limits = { bytesMax: BYTES_MAX, isLate: () => this.clock.monotonicMs() > endMs };
+    const deadlineMs = this.clock.monotonicMs() + COPY_MS;
+    const limits = { bytesMax: BYTES_MAX, isLate: () => this.clock.monotonicMs() > deadlineMs };
     try {
       const { file, records, sinceMs, isWhole } = await this.database.transaction((tx) =>
         copyHistory(storedRecords(tx, clusterId, historyCipherOf(this.controlPlane)), limits),
       );
-      const about = {
+      const metadata = {
         ...(sinceMs === undefined ? {} : { sinceMs }),
         ...(isWhole ? {} : { isCut: true }),
       };
-      return { file, saved: { records, ...about } };
+      return { file, saved: { records, ...metadata } };
     } catch (error) {
       return { saved: { records: 0, error: errorMessage(error) } };
     }

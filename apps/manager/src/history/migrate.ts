@@ -88,9 +88,9 @@ export async function migrate(client: Client, migrations: readonly Migration[]):
 }
 
 function assertSameHistory(rows: readonly AppliedRow[], migrations: readonly Migration[]): void {
-  const known = new Map(migrations.map((migration) => [migration.name, migration]));
+  const byName = new Map(migrations.map((migration) => [migration.name, migration]));
   for (const row of rows) {
-    const migration = known.get(row.migration_name);
+    const migration = byName.get(row.migration_name);
     if (migration === undefined) {
       throw new SwarmError(
         'failed_precondition',

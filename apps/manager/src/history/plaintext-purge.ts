@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 
 import { errorMessage } from '@skep/kernel';
 
-import type { Database, Statements } from './database.ts';
+import type { Database, Executor } from './database.ts';
 import { sql, type Statement } from './sql.ts';
 
 const TABLES = ['stack_revision', 'service_revision', 'audit_entry', 'cluster_event'];
@@ -60,7 +60,7 @@ export async function purgePlaintext(
 }
 
 /** VACUUM FULL copies the dead row versions that an open transaction may still see. */
-async function olderTransactionsEnded(session: Statements, signal: AbortSignal): Promise<void> {
+async function olderTransactionsEnded(session: Executor, signal: AbortSignal): Promise<void> {
   const [start] = await session.rows<{ readonly at: string }>(sql`SELECT clock_timestamp()::text AS at`);
   const older = sql`
     SELECT 1 FROM pg_stat_activity
@@ -71,7 +71,7 @@ async function olderTransactionsEnded(session: Statements, signal: AbortSignal):
 }
 
 /** A managed server reserves some statements for its operator. */
-async function runIfPermitted(session: Statements, text: string, logger: Logger): Promise<void> {
+async function runIfPermitted(session: Executor, text: string, logger: Logger): Promise<void> {
   try {
     await session.rows({ text, values: [] });
   } catch (error) {

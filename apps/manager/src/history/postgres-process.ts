@@ -26,7 +26,7 @@ export interface PostgresOptions {
 const USER = 'skep';
 const START_MS_MAX = 30_000;
 /** A running server that does not respond for this long is restarted. */
-const PATIENCE_MS = 10_000;
+const UNRESPONSIVE_MS = 10_000;
 
 /** Settings for a small database on a shared host. It listens on its Unix socket only. */
 const SETTINGS: Readonly<Record<string, string>> = {
@@ -73,20 +73,20 @@ export class PostgresProcess {
   async start(): Promise<void> {
     const { dataDir, runDir } = this.#options;
     this.#isStopping = false;
-    this.#own(dirname(dataDir), false);
-    this.#own(dataDir, true);
-    this.#own(runDir, true);
+    this.#ensureDirectory(dirname(dataDir), false);
+    this.#ensureDirectory(dataDir, true);
+    this.#ensureDirectory(runDir, true);
     if (!existsSync(join(dataDir, 'PG_VERSION'))) {
       await this.#create();
     }
-    const leftBehind = livingPostmaster(dataDir);
-    if (leftBehind !== undefined) {
-      if (await answers(this.address, PATIENCE_MS)) {
-        this.#adopt(leftBehind);
+    const orphanPid = runningPostmaster(dataDir);
+    if (orphanPid !== undefined) {
+      if (await waitForServer(this.address, UNRESPONSIVE_MS)) {
+        this.#adopt(orphanPid);
         return;
       }
-      this.#options.logger.warn({ pid: leftBehind }, 'database is not responding; terminating it');
-      await endProcess(leftBehind);
+      this.#options.logger.warn({ pid: orphanPid }, 'database is not responding; terminating it');
+      await terminate(orphanPid);
     }
     await this.#spawn();
   }
@@ -96,13 +96,13 @@ export class PostgresProcess {
     this.#isStopping = true;
     const pid = this.#child?.pid ?? this.#adoptedPid;
     if (pid !== undefined) {
-      await endProcess(pid);
+      await terminate(pid);
     }
     this.#child = undefined;
     this.#adoptedPid = undefined;
   }
 
-  #own(folder: string, isPrivate: boolean): void {
+  #ensureDirectory(folder: string, isPrivate: boolean): void {
     const isNew = !existsSync(folder);
     mkdirSync(folder, { recursive: true, ...(isPrivate ? { mode: 0o700 } : {}) });
     const { runAs } = this.#options;
@@ -142,27 +142,27 @@ export class PostgresProcess {
       { ...this.#identity(), stdio: ['ignore', 'ignore', 'pipe'], env: childEnvironment() },
     );
     this.#child = child;
-    const lastWords: string[] = [];
+    const recentOutput: string[] = [];
     child.stderr.on('data', (chunk: Buffer) => {
       const text = chunk.toString('utf8').trim();
-      lastWords.splice(0, Math.max(0, lastWords.length - 9));
-      lastWords.push(text);
+      recentOutput.splice(0, Math.max(0, recentOutput.length - 9));
+      recentOutput.push(text);
       logger.debug({ detail: text }, 'database output');
     });
-    child.on('error', (error) => lastWords.push(error.message));
+    child.on('error', (error) => recentOutput.push(error.message));
     child.on('exit', (code, signal) => {
       if (this.#child === child) {
         this.#child = undefined;
         if (!this.#isStopping) {
-          logger.warn({ code, signal, detail: lastWords.join('\n') }, 'database exited');
+          logger.warn({ code, signal, detail: recentOutput.join('\n') }, 'database exited');
           this.#options.onExit();
         }
       }
     });
-    const endMs = performance.now() + START_MS_MAX;
+    const deadlineMs = performance.now() + START_MS_MAX;
     while (!(await canConnect(this.address))) {
-      if (child.exitCode !== null || child.signalCode !== null || performance.now() > endMs) {
-        throw new SwarmError('unavailable', `the database failed to start: ${lastWords.join(' ')}`);
+      if (child.exitCode !== null || child.signalCode !== null || performance.now() > deadlineMs) {
+        throw new SwarmError('unavailable', `the database failed to start: ${recentOutput.join(' ')}`);
       }
       await sleep(10);
     }
@@ -202,14 +202,14 @@ export class PostgresProcess {
 }
 
 /** Reports whether the server accepts a connection before the timeout. A busy server may need several attempts. */
-async function answers(address: PostgresAddress, withinMs: number): Promise<boolean> {
-  const endMs = performance.now() + withinMs;
+async function waitForServer(address: PostgresAddress, withinMs: number): Promise<boolean> {
+  const deadlineMs = performance.now() + withinMs;
   do {
     if (await canConnect(address)) {
       return true;
     }
     await sleep(100);
-  } while (performance.now() < endMs);
+  } while (performance.now() < deadlineMs);
   return false;
 }
 
@@ -234,7 +234,7 @@ function childEnvironment(): NodeJS.ProcessEnv {
 }
 
 /** Returns the PID of the server that runs on `dataDir`, if any. */
-function livingPostmaster(dataDir: string): number | undefined {
+function runningPostmaster(dataDir: string): number | undefined {
   try {
     const [pidText, directory] = readFileSync(join(dataDir, 'postmaster.pid'), 'utf8').split('\n');
     const pid = Number(pidText);
@@ -263,7 +263,7 @@ function isAlive(pid: number): boolean {
 }
 
 /** SIGINT is PostgreSQL's fast shutdown, SIGQUIT the immediate one. */
-async function endProcess(pid: number): Promise<void> {
+async function terminate(pid: number): Promise<void> {
   for (const [signal, waitMs] of [
     ['SIGINT', 8000],
     ['SIGQUIT', 2000],
@@ -274,8 +274,8 @@ async function endProcess(pid: number): Promise<void> {
     } catch {
       return;
     }
-    const endMs = performance.now() + waitMs;
-    while (isAlive(pid) && performance.now() < endMs) {
+    const deadlineMs = performance.now() + waitMs;
+    while (isAlive(pid) && performance.now() < deadlineMs) {
       await sleep(10);
     }
     if (!isAlive(pid)) {

@@ -10,8 +10,8 @@ import type { Database } from './database.ts';
 import type { HistoryEncryption } from './encryption-policy.ts';
 import { cleanRevisions, type Clean } from './old-revisions.ts';
 import { purgePlaintext } from './plaintext-purge.ts';
-import { putAside } from './put-aside.ts';
-import { toStatements, type PlacedRecord } from './record-rows.ts';
+import { rewindHistory } from './put-aside.ts';
+import { toStatements, type IndexedRecord } from './record-rows.ts';
 import { RestoredHistory } from './restored-history.ts';
 import { RowConverter } from './row-converter.ts';
 import { sql, type Statement } from './sql.ts';
@@ -60,7 +60,7 @@ export class Projector {
   #isCleaned = false;
   #isClosed = false;
   #isRunning = false;
-  #isWanted = false;
+  #isPending = false;
   #timer: NodeJS.Timeout | undefined;
   #projectedIndex = 0;
   #subscription: Subscription | undefined;
@@ -74,7 +74,7 @@ export class Projector {
       restoredIn === undefined
         ? undefined
         : new RestoredHistory(restoredIn, {
-            makeRoom: (logIndex) => putAside(database, clusterId(), logIndex),
+            makeRoom: (logIndex) => rewindHistory(database, clusterId(), logIndex),
             write: async (records) => {
               // A backup that an older version took of an encrypted database holds ciphertext.
               const { cipher } = encryption();
@@ -104,10 +104,10 @@ export class Projector {
     });
     this.#subscription = this.#options.source.watch({
       onReady: () => {
-        this.#look();
+        this.#poll();
       },
     });
-    this.#look();
+    this.#poll();
     this.#stopListening = this.#options.database.onChange((isUp) => {
       if (isUp) {
         this.wake();
@@ -132,12 +132,12 @@ export class Projector {
 
   /** Schedules a projection pass. */
   wake(): void {
-    this.#isWanted = true;
+    this.#isPending = true;
     if (!this.#isRunning && !this.#isClosed && this.#options.database.reason === undefined) {
       this.#isRunning = true;
       void this.#run().finally(() => {
         this.#isRunning = false;
-        if (this.#isWanted && this.#timer === undefined) {
+        if (this.#isPending && this.#timer === undefined) {
           this.wake();
         }
       });
@@ -145,7 +145,7 @@ export class Projector {
   }
 
   /** Drains the subscription. Most entries have no history records and need no query. */
-  #look(): void {
+  #poll(): void {
     for (;;) {
       const result = this.#subscription?.poll();
       if (result === undefined || (result.type === 'entries' && result.entries.length === 0)) {
@@ -159,8 +159,8 @@ export class Projector {
 
   async #run(): Promise<void> {
     const { logger } = this.#options;
-    while (this.#isWanted && !this.#isClosed) {
-      this.#isWanted = false;
+    while (this.#isPending && !this.#isClosed) {
+      this.#isPending = false;
       try {
         await this.#encrypting;
         await this.#cleanOnce();
@@ -238,7 +238,7 @@ export class Projector {
       });
   }
 
-  #toStatements(records: readonly PlacedRecord[]): Statement[] {
+  #toStatements(records: readonly IndexedRecord[]): Statement[] {
     const { cipher, isEncrypted } = this.#options.encryption();
     return toStatements(this.#options.clusterId(), records, isEncrypted ? cipher : undefined);
   }
@@ -263,8 +263,8 @@ export class Projector {
   };
 
   /** The log may still hold compose files that earlier versions recorded with their secrets. */
-  async #withoutSecrets(entries: readonly PlacedRecord[]): Promise<PlacedRecord[]> {
-    const clean: PlacedRecord[] = [];
+  async #withoutSecrets(entries: readonly IndexedRecord[]): Promise<IndexedRecord[]> {
+    const clean: IndexedRecord[] = [];
     for (const entry of entries) {
       const { record } = entry;
       if (record.type === 'stackRevision' && record.source !== '') {
@@ -285,7 +285,9 @@ export class Projector {
       sql`SELECT log_index::text FROM projection_cursor WHERE cluster_id = ${clusterId}`,
     );
     const doneIndex = Number(cursor?.log_index ?? 0);
-    const entries = await this.#withoutSecrets(wholeEntries(source.historyAfter(doneIndex, BATCH_MAX + 1)));
+    const entries = await this.#withoutSecrets(
+      completeEntries(source.historyAfter(doneIndex, BATCH_MAX + 1)),
+    );
     const last = entries.at(-1);
     if (last === undefined) {
       this.#projectedIndex = doneIndex;
@@ -302,17 +304,17 @@ function policyKey({ isEncrypted, hasOlderWriter }: HistoryEncryption): string {
 }
 
 /** Cuts a full batch at the end of a log entry, so that the cursor can be a log index. */
-function wholeEntries(entries: readonly HistoryEntry[]): readonly HistoryEntry[] {
+function completeEntries(entries: readonly HistoryEntry[]): readonly HistoryEntry[] {
   if (entries.length <= BATCH_MAX) {
     return entries;
   }
   const cut = entries.at(-1)?.logIndex;
-  const whole = entries.filter(({ logIndex }) => logIndex !== cut);
-  return whole.length > 0 ? whole : entries;
+  const complete = entries.filter(({ logIndex }) => logIndex !== cut);
+  return complete.length > 0 ? complete : entries;
 }
 
 /** The cursor never moves backwards, even if a slower manager shares the database. */
-function moveCursor(clusterId: string, last: PlacedRecord): Statement {
+function moveCursor(clusterId: string, last: IndexedRecord): Statement {
   return sql`
     INSERT INTO projection_cursor (cluster_id, log_index, seq, updated_at)
     VALUES (${clusterId}, ${last.logIndex}, ${last.seq}, now())

@@ -11,7 +11,7 @@ const SEQ_MIN = 1_000_000;
  * them. Audit entries and events move to just after the backup's last record. Later service and stack revisions are
  * deleted, because the cluster no longer has them. The projection cursor is reset.
  */
-export async function putAside(
+export async function rewindHistory(
   database: Pick<Database, 'rows' | 'write'>,
   clusterId: string,
   logIndex: number,

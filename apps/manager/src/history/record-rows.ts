@@ -5,7 +5,7 @@ import type { HistoryCipher } from './history-cipher.ts';
 import { json, sql, type Statement } from './sql.ts';
 
 /** A record with its position in the log. */
-export type PlacedRecord = Omit<HistoryEntry, 'id'>;
+export type IndexedRecord = Omit<HistoryEntry, 'id'>;
 
 type RecordOf<T extends HistoryRecord['type']> = Extract<HistoryRecord, { type: T }>;
 
@@ -15,7 +15,7 @@ type RecordOf<T extends HistoryRecord['type']> = Extract<HistoryRecord, { type: 
  */
 export function toStatements(
   clusterId: string,
-  entries: readonly PlacedRecord[],
+  entries: readonly IndexedRecord[],
   cipher: HistoryCipher | undefined,
 ): Statement[] {
   const stored = <T extends object>(record: T): T => cipher?.encrypt(record) ?? record;

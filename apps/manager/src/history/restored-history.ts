@@ -8,17 +8,17 @@ import type { Logger } from 'pino';
 
 import type { HistoryCipher } from './history-cipher.ts';
 import { readHistory } from './history-copy.ts';
-import type { PlacedRecord } from './record-rows.ts';
+import type { IndexedRecord } from './record-rows.ts';
 
 /** Records written in one transaction. */
 const BATCH_MAX = 500;
 const LABEL = 'restored backup';
 
 interface RestoredHistoryPorts {
-  /** Makes room in the database for what comes after a log index, see `putAside`. */
+  /** Makes room in the database for what comes after a log index, see `rewindHistory`. */
   readonly makeRoom: (logIndex: number) => Promise<void>;
   /** One that is there already must stay. */
-  readonly write: (records: readonly PlacedRecord[]) => Promise<void>;
+  readonly write: (records: readonly IndexedRecord[]) => Promise<void>;
   readonly cipher: () => HistoryCipher;
   readonly logger: Logger;
 }
@@ -102,7 +102,7 @@ export class RestoredHistory {
   }
 
   async #writeSome(reading: Reading, logIndex: number): Promise<number> {
-    const found: (PlacedRecord | undefined)[] = [];
+    const found: (IndexedRecord | undefined)[] = [];
     while (found.length < BATCH_MAX) {
       const next = await reading.records.next();
       if (next.done === true) {
@@ -113,7 +113,7 @@ export class RestoredHistory {
     // The state of a manager that was cut off may be older than a database that it shares.
     const records = found.filter((record) => record !== undefined && record.logIndex <= logIndex);
     if (records.length > 0) {
-      await this.#ports.write(records as PlacedRecord[]);
+      await this.#ports.write(records as IndexedRecord[]);
       reading.count += records.length;
     }
     if (found.length < BATCH_MAX) {

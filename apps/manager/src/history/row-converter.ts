@@ -1,6 +1,6 @@
 import { isSwarmError } from '@skep/kernel';
 
-import type { Database, Statements } from './database.ts';
+import type { Database, Executor } from './database.ts';
 import type { HistoryEncryption } from './encryption-policy.ts';
 import { ENCRYPTED_PREFIX } from './history-cipher.ts';
 import { requestPurge } from './plaintext-purge.ts';
@@ -72,7 +72,7 @@ export class RowConverter {
   }
 
   /** Returns the lowest key of the page, or undefined at the end of the table. */
-  async #convertPage(tx: Statements, table: Table): Promise<Key | undefined> {
+  async #convertPage(tx: Executor, table: Table): Promise<Key | undefined> {
     const { name, columns, probe, page } = table;
     const [first, second] = table.key;
     const key = `${first}, ${second}`;

@@ -2,7 +2,7 @@ import type { EventView, RequestOf, ResponseOf } from '@skep/contract';
 import type { HistoryEntry } from '@skep/model';
 
 import { toEventView } from '../views/views.ts';
-import { nextOf, parseCursor, type Place } from './history-place.ts';
+import { nextOf, parseCursor, type HistoryPosition } from './history-place.ts';
 
 export type EventQuery = Omit<RequestOf<'listEvents'>['query'], 'mine'>;
 
@@ -50,7 +50,7 @@ function isOnNode({ target, attributes }: EventView, nodeId: string): boolean {
   return target.id === nodeId || attributes?.['node'] === nodeId;
 }
 
-function isBefore(event: EventView, place: Place | undefined): boolean {
+function isBefore(event: EventView, place: HistoryPosition | undefined): boolean {
   if (place === undefined) {
     return true;
   }

@@ -4,11 +4,11 @@ import { isSwarmError } from '@skep/kernel';
 import type { Actor, AuditRecord, EventRecord, ServiceSpec } from '@skep/model';
 import { detailPartsOf } from '@skep/reasons';
 
-import type { Statements } from './database.ts';
+import type { Executor } from './database.ts';
 import type { AuditEntry, ClusterEvent, ServiceRevision, StackRevision } from './generated/client.ts';
 import type { HistoryCipher } from './history-cipher.ts';
 import { newestFirst } from './history-copy.ts';
-import type { PlacedRecord } from './record-rows.ts';
+import type { IndexedRecord } from './record-rows.ts';
 import type { Statement } from './sql.ts';
 
 /** Rows that are in memory at a time; the text of a stack may be long. */
@@ -20,10 +20,10 @@ const TARGET = 'target_kind AS "targetKind", target_id AS "targetId", target_nam
 
 /** Everything that the database has of a cluster as records of the log, the newest first. Reads within one transaction. */
 export function storedRecords(
-  tx: Statements,
+  tx: Executor,
   clusterId: string,
   cipher: HistoryCipher,
-): AsyncGenerator<PlacedRecord, void, void> {
+): AsyncGenerator<IndexedRecord, void, void> {
   const ofCluster = (text: string): Statement => ({ text, values: [clusterId] });
   const audit = ofCluster(`
     SELECT ${PLACE}, seq, ${ACTOR}, ${TARGET}, action, outcome, detail, request_id AS "requestId"
@@ -64,7 +64,7 @@ interface Table<Row> {
   readonly name: string;
   readonly query: Statement;
   readonly page: number;
-  readonly toRecord: (row: Row) => PlacedRecord['record'];
+  readonly toRecord: (row: Row) => IndexedRecord['record'];
 }
 
 /** Numbers of 64 bits come as text. */
@@ -74,10 +74,10 @@ interface Place {
 }
 
 async function* rowsOf<Row extends object>(
-  tx: Statements,
+  tx: Executor,
   cipher: HistoryCipher,
   { name, query, page, toRecord }: Table<Row>,
-): AsyncGenerator<PlacedRecord, void, void> {
+): AsyncGenerator<IndexedRecord, void, void> {
   await tx.rows({ ...query, text: `DECLARE ${name} NO SCROLL CURSOR FOR ${query.text}` });
   for (;;) {
     const rows = await tx.rows<Row & Place>({ text: `FETCH ${String(page)} FROM ${name}`, values: [] });
@@ -105,7 +105,7 @@ function decryptIfIntact<Row extends object>(cipher: HistoryCipher, row: Row): R
   }
 }
 
-function toAudit(row: AuditEntry & Pick<AuditRecord, 'detailParts'>): PlacedRecord['record'] {
+function toAudit(row: AuditEntry & Pick<AuditRecord, 'detailParts'>): IndexedRecord['record'] {
   const { action, requestId, detailParts } = row;
   // 0.2.0 skips records with unknown fields when it restores a backup, so codes that follow from the text are left out.
   const needsParts =
@@ -123,7 +123,7 @@ function toAudit(row: AuditEntry & Pick<AuditRecord, 'detailParts'>): PlacedReco
   };
 }
 
-function toEvent(row: ClusterEvent): PlacedRecord['record'] {
+function toEvent(row: ClusterEvent): IndexedRecord['record'] {
   return {
     type: 'event',
     atMs: row.at.getTime(),
@@ -137,7 +137,7 @@ function toEvent(row: ClusterEvent): PlacedRecord['record'] {
 
 function toServiceRevision(
   row: Omit<ServiceRevision, 'revision'> & { readonly revision: string },
-): PlacedRecord['record'] {
+): IndexedRecord['record'] {
   return {
     type: 'serviceRevision',
     atMs: row.at.getTime(),
@@ -149,7 +149,7 @@ function toServiceRevision(
   };
 }
 
-function toStackRevision(row: StackRevision): PlacedRecord['record'] {
+function toStackRevision(row: StackRevision): IndexedRecord['record'] {
   const { stackId, stackName, revision, source, deployedBy } = row;
   return {
     type: 'stackRevision',

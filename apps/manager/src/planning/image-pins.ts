@@ -9,7 +9,7 @@ import type { ReadTx } from '@skep/store';
 import {
   addedRegistries,
   isLoopbackRegistry,
-  loopbackRefusal,
+  loopbackDeniedError,
   mayReachLoopback,
 } from '../access/loopback.ts';
 import type { Caller } from '../request/request-context.ts';
@@ -97,7 +97,7 @@ export class ImagePins {
     for (const registry of registries) {
       if (await isLoopbackRegistry(registry)) {
         const what = `the registry ${registry}`;
-        throw this.controlPlane.view((tx) => loopbackRefusal(tx, what, 'task.container.image'));
+        throw this.controlPlane.view((tx) => loopbackDeniedError(tx, what, 'task.container.image'));
       }
     }
   }

@@ -10,8 +10,8 @@ import {
 } from '@skep/controlplane/stacks';
 import { defined } from '@skep/kernel';
 
-import { hostRemarks, withinHostRights } from '../access/host-rights.ts';
-import { assertStanding } from '../access/standing.ts';
+import { hostFindings, enforceHostPermissions } from '../access/host-rights.ts';
+import { authorize } from '../access/standing.ts';
 import { AgentsModule } from '../agents/agents.module.ts';
 import { Writer } from '../audit/writer.ts';
 import { Duties } from '../core/duties.ts';
@@ -29,11 +29,11 @@ const PORTS = Symbol('StackPorts');
 
 const authorizer: StackAuthorizer<Caller> = {
   assertMayDeploy: (tx, { principal }) => {
-    assertStanding(tx, principal, { access: 'stack.write', nowMs: tx.nowMs });
+    authorize(tx, principal, { access: 'stack.write', nowMs: tx.nowMs });
   },
-  withinHostRights: (tx, { principal }, change) => withinHostRights(tx, principal.role, change),
+  withinHostRights: (tx, { principal }, change) => enforceHostPermissions(tx, principal.role, change),
   reviewHostAccess: (tx, { principal: { role } }, before, places) => {
-    const { warnings, blockers } = hostRemarks(tx, defined({ before, role, places }));
+    const { warnings, blockers } = hostFindings(tx, defined({ before, role, places }));
     return { warnings: [...warnings], blockers: [...blockers] };
   },
   maskFor: (tx, { principal }) => (isMaskedFor(tx, principal.role) ? withCurrentValues : undefined),

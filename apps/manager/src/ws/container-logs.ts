@@ -1,11 +1,11 @@
 import type { HostClient, StreamChannel, StreamRequest } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 
-import type { NodePlace } from '../agents/hosts.service.ts';
+import type { NodeRef } from '../agents/hosts.service.ts';
 import type { LogParts } from './log-reader.ts';
 
 /** A container of a node as the one source of a {@link LogReader}, which takes it for a task. */
-export function containerLogs(hosts: HostClient, place: NodePlace, container: string): LogParts {
+export function containerLogs(hosts: HostClient, place: NodeRef, container: string): LogParts {
   const { nodeId, node } = place;
   return {
     sources: {

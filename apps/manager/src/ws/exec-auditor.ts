@@ -5,7 +5,7 @@ import { defined, errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { actorOf, type Principal } from '../access/principal.ts';
-import { LeaderDoor } from '../core/leader-gate.ts';
+import { LeaderClient } from '../core/leader-gate.ts';
 import { FROM_HEADER, type RequestContext } from '../request/request-context.ts';
 import { CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 
@@ -25,7 +25,7 @@ interface Who {
 export class ExecAuditor {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(LeaderDoor) private readonly door: LeaderDoor,
+    @Inject(LeaderClient) private readonly door: LeaderClient,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 

@@ -3,7 +3,7 @@ import { ExecClientFrame, type Access, type ExecServerFrame } from '@skep/contra
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 
-import { assertStanding } from '../access/standing.ts';
+import { authorize } from '../access/standing.ts';
 import { By, Frame, type Connection, type SocketOptions } from './connection.ts';
 import { ExecSession, type OpenedExec } from './exec-session.ts';
 import { awaitFirstFrame } from './open-sockets.ts';
@@ -100,7 +100,7 @@ export abstract class ExecSockets
     const { controlPlane, clock, access } = this.#parts;
     const asked = { access, nowMs: clock.nowMs() };
     try {
-      controlPlane.view((tx) => assertStanding(tx, principal, asked));
+      controlPlane.view((tx) => authorize(tx, principal, asked));
       return true;
     } catch {
       return false;

@@ -8,7 +8,7 @@ import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
 
 import type { Principal } from '../access/principal.ts';
-import { assertStanding } from '../access/standing.ts';
+import { authorize } from '../access/standing.ts';
 import { toSwarmError } from '../request/problem.filter.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 
@@ -123,7 +123,7 @@ export class OpenSockets implements OnApplicationShutdown {
 
   #lostRight({ principal, access }: OpenSocket, nowMs: number): SwarmError | undefined {
     try {
-      const { role } = this.controlPlane.view((tx) => assertStanding(tx, principal, { access, nowMs }));
+      const { role } = this.controlPlane.view((tx) => authorize(tx, principal, { access, nowMs }));
       // What is shown to everybody who is signed in depends on the role.
       return access === 'signed-in' && role !== principal.role
         ? new SwarmError('permission_denied', 'the role has changed; reconnect')

@@ -12,8 +12,8 @@ import { WebSocketServer, type WebSocket } from 'ws';
 
 import { Authenticator, assertSameOrigin } from '../auth/authenticator.ts';
 import type { Principal } from '../access/principal.ts';
-import { SessionKeeper } from '../auth/session-keeper.ts';
-import { assertAccess, deployerRightsIn } from '../access/standing.ts';
+import { SessionExtender } from '../auth/session-keeper.ts';
+import { assertAccess, deployerPermissionsIn } from '../access/standing.ts';
 import { toSwarmError } from '../request/problem.filter.ts';
 import { contextOf } from '../request/request-context.ts';
 import { CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
@@ -64,7 +64,7 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
 
   constructor(
     @Inject(Authenticator) private readonly authenticator: Authenticator,
-    @Inject(SessionKeeper) private readonly keeper: SessionKeeper,
+    @Inject(SessionExtender) private readonly keeper: SessionExtender,
     @Inject(OpenSockets) private readonly sockets: OpenSockets,
     @Inject(LOGGER) private readonly logger: Logger,
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
@@ -182,7 +182,7 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
 
   #refusal(principal: Principal, { access }: SocketOptions): SwarmError | undefined {
     try {
-      assertAccess(principal, access, this.controlPlane.view(deployerRightsIn));
+      assertAccess(principal, access, this.controlPlane.view(deployerPermissionsIn));
       this.sockets.assertPlace(principal);
       return undefined;
     } catch (error: unknown) {

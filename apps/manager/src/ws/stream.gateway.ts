@@ -20,7 +20,7 @@ import { processTimers } from '@skep/io/timers';
 import { every, type Clock } from '@skep/kernel';
 
 import type { Principal } from '../access/principal.ts';
-import { deployerRightsIn } from '../access/standing.ts';
+import { deployerPermissionsIn } from '../access/standing.ts';
 import { HealthService } from '../health/health.service.ts';
 import { isMaskedFor } from '../masking/mask.ts';
 import { CLOCK, CONSOLE_BUILD, CONTROL_PLANE } from '../core/tokens.ts';
@@ -178,7 +178,7 @@ export class StreamGateway
       build: this.build,
       node: health.node,
       user: { principal: principal.id, name: principal.name, role: principal.role },
-      perms: permissionsOf(principal.role, this.controlPlane.view(deployerRightsIn)),
+      perms: permissionsOf(principal.role, this.controlPlane.view(deployerPermissionsIn)),
       resumed,
       managers: health.managers,
       quorum: health.quorum,

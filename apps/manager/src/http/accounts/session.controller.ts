@@ -10,7 +10,7 @@ import { PasswordLinks } from '../../auth/password-links.ts';
 import type { Principal } from '../../access/principal.ts';
 import { SessionService, type OpenedSession } from '../../auth/session.service.ts';
 import { SetupService } from '../../auth/setup.service.ts';
-import { deployerRightsIn } from '../../access/standing.ts';
+import { deployerPermissionsIn } from '../../access/standing.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { FailureAudit } from '../../audit/failure-audit.ts';
 import { acceptsNewNames, withAcceptedRole } from '../../request/released-clients.ts';
@@ -139,6 +139,9 @@ export class SessionController {
 
   #toView(request: Request, principal: Principal): MeView {
     const client = { acceptsNewPermissions: acceptsNewNames(request) };
-    return withAcceptedRole(toMeView(principal, this.controlPlane.view(deployerRightsIn), client), request);
+    return withAcceptedRole(
+      toMeView(principal, this.controlPlane.view(deployerPermissionsIn), client),
+      request,
+    );
   }
 }

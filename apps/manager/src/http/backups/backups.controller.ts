@@ -9,7 +9,7 @@ import { formatBackupDestination, type BackupPlan, type BackupRecord } from '@sk
 import { nextBackupTime } from '@skep/orchestrator';
 import { removeBackupPlan, setBackupPlan } from '@skep/orchestrator/control/backup';
 
-import { AuditNotes } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-notes.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Ids } from '../../core/ids.ts';
 import type { Caller } from '../../request/request-context.ts';
@@ -28,7 +28,7 @@ export class BackupsController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
-    @Inject(AuditNotes) private readonly notes: AuditNotes,
+    @Inject(AuditLog) private readonly notes: AuditLog,
     @Inject(Ids) private readonly ids: Ids,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}

@@ -7,7 +7,7 @@ import { replaceUnlockKey, type ControlPlane } from '@skep/controlplane';
 import type { Clock, RandomBytes } from '@skep/kernel';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 
-import { AuditNotes } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-notes.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
@@ -23,7 +23,7 @@ export class RecoveryController {
     @Inject(Writer) private readonly writer: Writer,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
-    @Inject(AuditNotes) private readonly notes: AuditNotes,
+    @Inject(AuditLog) private readonly notes: AuditLog,
     @Inject(HistorySaver) private readonly history: HistorySaver,
   ) {}
 

@@ -7,7 +7,7 @@ import { type RandomBytes, mergePatch } from '@skep/kernel';
 import { Cluster, ClusterSpec } from '@skep/model';
 import { requireCluster, updateCluster } from '@skep/orchestrator/control/cluster';
 
-import { AuditNotes } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-notes.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { findNode } from '../../core/lookup.ts';
 import type { Caller } from '../../request/request-context.ts';
@@ -42,7 +42,7 @@ export class ClusterController {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
     @Inject(RaftReporter) private readonly raft: RaftReporter,
-    @Inject(AuditNotes) private readonly notes: AuditNotes,
+    @Inject(AuditLog) private readonly notes: AuditLog,
     @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
   ) {}
 

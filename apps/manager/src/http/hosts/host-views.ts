@@ -6,9 +6,9 @@ import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@
 
 import { askedNames, namesOf } from './image-names.ts';
 import { ambiguousTags } from './known-images.ts';
-import type { NodePlace } from '../../agents/hosts.service.ts';
+import type { NodeRef } from '../../agents/hosts.service.ts';
 
-export function toContainerView(at: NodePlace, container: HostContainer): ContainerView {
+export function toContainerView(at: NodeRef, container: HostContainer): ContainerView {
   const { taskId, error, startedAtMs, finishedAtMs, health, labels, ...rest } = container;
   const project = labels['com.docker.compose.project'];
   return defined({
@@ -41,7 +41,7 @@ function toUserView(tx: ReadTx, user: ContainerReference): HostUserView {
   return defined({ ...user, serviceId: task?.serviceId, serviceName: task?.serviceName });
 }
 
-export function toVolumeView(tx: ReadTx, at: NodePlace, volume: HostVolume): VolumeView {
+export function toVolumeView(tx: ReadTx, at: NodeRef, volume: HostVolume): VolumeView {
   const usedBy = volume.usedBy.map((user) => toUserView(tx, user));
   return defined({ ...volume, ...at, usedBy, isUnused: usedBy.length === 0 });
 }
@@ -49,7 +49,7 @@ export function toVolumeView(tx: ReadTx, at: NodePlace, volume: HostVolume): Vol
 /** One row for each image, with the nodes that have it. */
 export function toImageViews(
   tx: ReadTx,
-  found: readonly { readonly at: NodePlace; readonly answer: readonly HostImage[] }[],
+  found: readonly { readonly at: NodeRef; readonly answer: readonly HostImage[] }[],
 ): ImageView[] {
   const byId = new Map<
     string,

@@ -8,7 +8,7 @@ import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toImageViews } from './host-views.ts';
-import { HostsService, type NodePlace } from '../../agents/hosts.service.ts';
+import { HostsService, type NodeRef } from '../../agents/hosts.service.ts';
 import { ANY_NODE, exactImage, type ExactImage } from './known-images.ts';
 import { imageNeeds, isDeletedBy } from './prune-needs.ts';
 
@@ -93,7 +93,7 @@ export class ImagesController {
   }
 
   /** The error for each node on which a removal could delete the last copy of an image that is needed. */
-  async #lastCopies(ref: string, places: readonly NodePlace[]): Promise<ReadonlyMap<string, SwarmError>> {
+  async #lastCopies(ref: string, places: readonly NodeRef[]): Promise<ReadonlyMap<string, SwarmError>> {
     const targets = places.map(({ nodeId }) => nodeId);
     const { answers, missing } = await this.hosts.askAll(targets, { ask: 'images' });
     const needOf = this.hosts.view(imageNeeds);
@@ -133,7 +133,7 @@ export class ImagesController {
   }
 
   /** @throws SwarmError `failed_precondition` for a node that gets images from registries alone. */
-  #checkLevel({ nodeId }: NodePlace): void {
+  #checkLevel({ nodeId }: NodeRef): void {
     if (!this.hosts.view((tx) => supports(tx.get('node', nodeId), 'imageSharing'))) {
       throw new SwarmError(
         'failed_precondition',
@@ -142,7 +142,7 @@ export class ImagesController {
     }
   }
 
-  #places(refs: readonly string[] | undefined): NodePlace[] {
+  #places(refs: readonly string[] | undefined): NodeRef[] {
     const wanted =
       refs ??
       this.hosts.view((tx) =>

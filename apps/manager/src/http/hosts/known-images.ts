@@ -1,18 +1,18 @@
 import { SwarmError } from '@skep/kernel';
 import type { HostImage } from '@skep/wire';
 
-import type { NodePlace } from '../../agents/hosts.service.ts';
+import type { NodeRef } from '../../agents/hosts.service.ts';
 import { askedNames, namesOf, shownName } from './image-names.ts';
 
 /** What a node said of its images. */
 export interface ImagesOfNode {
-  readonly at: NodePlace;
+  readonly at: NodeRef;
   readonly answer: readonly HostImage[];
 }
 
 /** An image as one node has it. */
 interface Copy {
-  readonly at: NodePlace;
+  readonly at: NodeRef;
   readonly image: HostImage;
 }
 

@@ -2,7 +2,7 @@ import type { PruneItem } from '@skep/contract';
 import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@skep/wire';
 
 import { askedNames, namesOf } from './image-names.ts';
-import type { NodePlace } from '../../agents/hosts.service.ts';
+import type { NodeRef } from '../../agents/hosts.service.ts';
 import type { ImageNeed } from './prune-needs.ts';
 
 type Kind = PruneItem['kind'];
@@ -31,7 +31,7 @@ export interface PruneWish {
  * What nobody uses on a node, in the order in which it can be removed: containers that have stopped, then the images and
  * volumes that no other container has. Those of tasks belong to their services.
  */
-export function planPruneOf(at: NodePlace, content: HostContent, wish: PruneWish): PruneItem[] {
+export function planPruneOf(at: NodeRef, content: HostContent, wish: PruneWish): PruneItem[] {
   const stopped = wish.kinds.includes('container') ? content.containers.filter(isLeftOver) : [];
   const going = new Set(stopped.map(({ id }) => id));
   const isFree = (usedBy: readonly ContainerReference[]): boolean =>
@@ -77,7 +77,7 @@ function isLeftOver({ state, taskId }: HostContainer): boolean {
 }
 
 /** A layer is freed with the last image that has it. */
-function withFreedLayers(at: NodePlace, all: readonly HostImage[], going: readonly HostImage[]): PruneItem[] {
+function withFreedLayers(at: NodeRef, all: readonly HostImage[], going: readonly HostImage[]): PruneItem[] {
   const users = new Map<string, number>();
   for (const { digest } of all.flatMap(({ layers }) => layers)) {
     users.set(digest, (users.get(digest) ?? 0) + 1);

@@ -5,10 +5,10 @@ import { coded } from '@skep/controlplane/audit';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
-import { assertAccess, deployerRightsIn } from '../../access/standing.ts';
+import { assertAccess, deployerPermissionsIn } from '../../access/standing.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { HOST_WORK_MS, HostsService, type NodePlace } from '../../agents/hosts.service.ts';
+import { HOST_WORK_MS, HostsService, type NodeRef } from '../../agents/hosts.service.ts';
 import { imageNeeds, servicesBoundTo } from './prune-needs.ts';
 import { planPruneOf } from './prune-plan.ts';
 
@@ -60,7 +60,7 @@ export class PruneController {
     );
     // A node that told a part of it only would have things in the plan that are used.
     const items = containers.answers.flatMap(({ at, answer }) => {
-      const ofNode = <A>(answers: readonly { at: NodePlace; answer: A }[]): A | undefined =>
+      const ofNode = <A>(answers: readonly { at: NodeRef; answer: A }[]): A | undefined =>
         answers.find((other) => other.at.nodeId === at.nodeId)?.answer;
       const content = { images: ofNode(images.answers), volumes: ofNode(volumes.answers) };
       return content.images === undefined || content.volumes === undefined
@@ -80,7 +80,7 @@ export class PruneController {
     @From() caller: Caller,
   ): Promise<ResponseOf<'pruneHosts'>> {
     for (const kind of new Set(body.items.map((item) => item.kind))) {
-      assertAccess(caller.principal, NEEDS[kind], this.hosts.view(deployerRightsIn));
+      assertAccess(caller.principal, NEEDS[kind], this.hosts.view(deployerPermissionsIn));
     }
     const endMs = performance.now() + HOST_WORK_MS;
     // A node that is gone refuses the request before anything is removed elsewhere.
@@ -104,7 +104,7 @@ export class PruneController {
 
   async #remove(
     caller: Caller,
-    place: NodePlace,
+    place: NodeRef,
     { item: { kind, id }, endMs }: { readonly item: Item; readonly endMs: number },
   ): Promise<Result> {
     const result = { ...place, kind, id };

@@ -4,7 +4,7 @@ import type { NodeView, RequestOf, ResponseOf } from '@skep/contract';
 import type { Reader } from '@skep/reasons';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { Reads } from '../../core/reads.ts';
+import { Localized } from '../../core/reads.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { NodesService } from './nodes.service.ts';
 
@@ -13,12 +13,12 @@ export class NodesController {
   constructor(@Inject(NodesService) private readonly nodes: NodesService) {}
 
   @Handles('listNodes')
-  list(@Input() { query }: RequestOf<'listNodes'>, @Reads() reader: Reader): ResponseOf<'listNodes'> {
+  list(@Input() { query }: RequestOf<'listNodes'>, @Localized() reader: Reader): ResponseOf<'listNodes'> {
     return this.nodes.list(query, reader);
   }
 
   @Handles('getNode')
-  get(@Input() { params }: RequestOf<'getNode'>, @Reads() reader: Reader): NodeView {
+  get(@Input() { params }: RequestOf<'getNode'>, @Localized() reader: Reader): NodeView {
     return this.nodes.read(params.node, reader);
   }
 

@@ -11,7 +11,7 @@ import { nodeProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import { hasLabel, isAny, toPage } from '../../request/list.ts';
-import { LeaderDoor } from '../../core/leader-gate.ts';
+import { LeaderClient } from '../../core/leader-gate.ts';
 import { findNode, nodeName } from '../../core/lookup.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { versionOf } from '../../audit/targets.ts';
@@ -33,7 +33,7 @@ export class NodesService {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
-    @Inject(LeaderDoor) private readonly door: LeaderDoor,
+    @Inject(LeaderClient) private readonly door: LeaderClient,
   ) {}
 
   list(query: RequestOf<'listNodes'>['query'], reader: Reader): ResponseOf<'listNodes'> {

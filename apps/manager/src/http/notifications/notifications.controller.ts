@@ -8,7 +8,7 @@ import type { NotificationChannel } from '@skep/model';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { removeNotificationChannel, setNotificationChannel } from '@skep/orchestrator/control/notification';
 
-import { AuditNotes } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-notes.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
@@ -24,7 +24,7 @@ export class NotificationsController {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(NOTIFICATION_LOOP) private readonly loop: NotificationLoop,
     @Inject(Writer) private readonly writer: Writer,
-    @Inject(AuditNotes) private readonly notes: AuditNotes,
+    @Inject(AuditLog) private readonly notes: AuditLog,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
   ) {}

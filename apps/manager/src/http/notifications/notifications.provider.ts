@@ -2,7 +2,7 @@ import type { FactoryProvider } from '@nestjs/common';
 import type { ControlPlane } from '@skep/controlplane';
 import { notificationDuties, sendMessage, type NotificationLoop } from '@skep/controlplane/notifications';
 
-import { AuditNotes } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-notes.ts';
 import { Duties } from '../../core/duties.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 
@@ -11,8 +11,8 @@ export const NOTIFICATION_LOOP = Symbol('NotificationLoop');
 /** Runs the notification controller with the real senders and the audit log. */
 export const notificationsProvider: FactoryProvider<NotificationLoop> = {
   provide: NOTIFICATION_LOOP,
-  inject: [CONTROL_PLANE, Duties, AuditNotes],
-  useFactory: (controlPlane: ControlPlane, duties: Duties, notes: AuditNotes) => {
+  inject: [CONTROL_PLANE, Duties, AuditLog],
+  useFactory: (controlPlane: ControlPlane, duties: Duties, notes: AuditLog) => {
     const notifications = notificationDuties({
       ...duties.ports,
       watch: (options) => controlPlane.watch(options),

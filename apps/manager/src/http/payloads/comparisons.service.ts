@@ -8,7 +8,7 @@ import { coded, detailFields } from '@skep/controlplane/audit';
 import { SwarmError, type Clock } from '@skep/kernel';
 import { resolveSecret } from '@skep/orchestrator/control/resolve';
 
-import { AuditNotes } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-notes.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { specTarget } from '../../audit/targets.ts';
 import { CallLimit } from '../../request/rate-limiter.ts';
@@ -25,7 +25,7 @@ export class ComparisonsService {
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(AuditNotes) private readonly notes: AuditNotes,
+    @Inject(AuditLog) private readonly notes: AuditLog,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 

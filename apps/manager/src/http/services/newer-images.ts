@@ -8,7 +8,7 @@ import { resolveService } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
 import type { Caller } from '../../request/request-context.ts';
-import { HostsService, reasonNotToAsk } from '../../agents/hosts.service.ts';
+import { HostsService, unavailableReason } from '../../agents/hosts.service.ts';
 import { ImagePins } from '../../planning/image-pins.ts';
 import { isRunByAll, tagOf } from './image-tag.ts';
 import { ServicesService } from './services.service.ts';
@@ -124,7 +124,7 @@ export function askerOf(tx: ReadTx, serviceId: string): string | undefined {
   const taskNodes = nodesOf(runningTasksOf(tx, serviceId));
   const able = tx
     .list('node')
-    .filter((node) => reasonNotToAsk(node) === undefined)
+    .filter((node) => unavailableReason(node) === undefined)
     .map(({ id }) => id);
   return able.find((id) => taskNodes.includes(id)) ?? able[0];
 }

@@ -5,7 +5,7 @@ import { coded } from '@skep/controlplane/audit';
 import type { Reader } from '@skep/reasons';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { Reads } from '../../core/reads.ts';
+import { Localized } from '../../core/reads.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
 import { NewerImages } from './newer-images.ts';
@@ -24,7 +24,7 @@ export class ServicesController {
   ) {}
 
   @Handles('listServices')
-  list(@Input() { query }: RequestOf<'listServices'>, @Reads() reader: Reader): Promise<StreamableFile> {
+  list(@Input() { query }: RequestOf<'listServices'>, @Localized() reader: Reader): Promise<StreamableFile> {
     return this.services.list(query, reader);
   }
 
@@ -38,7 +38,7 @@ export class ServicesController {
   }
 
   @Handles('getService')
-  get(@Input() { params }: RequestOf<'getService'>, @Reads() reader: Reader): ServiceView {
+  get(@Input() { params }: RequestOf<'getService'>, @Localized() reader: Reader): ServiceView {
     return this.services.read(params.service, reader);
   }
 

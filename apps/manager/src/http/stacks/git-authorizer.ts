@@ -6,8 +6,8 @@ import type { StackGitOwner } from '@skep/model';
 
 import { localPrincipal, type Principal } from '../../access/principal.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { loopbackRefusal, mayReachLoopback } from '../../access/loopback.ts';
-import { assertStanding } from '../../access/standing.ts';
+import { loopbackDeniedError, mayReachLoopback } from '../../access/loopback.ts';
+import { authorize } from '../../access/standing.ts';
 
 /** Whoever sets a stack up to follow git, as the stack remembers them. */
 export function ownerOf({ kind, id, name, userId, tokenId }: Principal): StackGitOwner {
@@ -41,7 +41,7 @@ export function addressCheck(
 ): AddressCheck | undefined {
   const chooser = owner === undefined ? principal : callerFor(owner, principal.from, requestId).principal;
   const isAllowed = controlPlane.view((tx) => {
-    assertStanding(tx, principal, { access: 'stack.write', nowMs });
+    authorize(tx, principal, { access: 'stack.write', nowMs });
     return [principal, chooser].some((each) => mayReachLoopback(tx, each, nowMs));
   });
   if (isAllowed) {
@@ -49,7 +49,7 @@ export function addressCheck(
   }
   return (host, address) => {
     if (isLoopbackHost(address)) {
-      throw controlPlane.view((tx) => loopbackRefusal(tx, `the git server ${host}`, 'address'));
+      throw controlPlane.view((tx) => loopbackDeniedError(tx, `the git server ${host}`, 'address'));
     }
     if (isMetadataAddress(address)) {
       unwrap(refusedField('address', `the git server ${host} has the address of a cloud metadata service`));

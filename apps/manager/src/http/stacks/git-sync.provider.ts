@@ -4,7 +4,7 @@ import { GitRepository, GitSyncController, type GitOpsPorts } from '@skep/contro
 import { StackDeployer } from '@skep/controlplane/stacks';
 import { errorMessage } from '@skep/kernel';
 
-import { AuditNotes } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-notes.ts';
 import { Duties } from '../../core/duties.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import type { Caller } from '../../request/request-context.ts';
@@ -16,11 +16,11 @@ export type GitSync = ControllerLoop<GitSyncController<Caller>>;
 /** Runs the Git sync controller with the git program, authorization and the audit log. */
 export const gitSyncProvider: FactoryProvider<GitSync> = {
   provide: GIT_SYNC,
-  inject: [CONTROL_PLANE, Duties, AuditNotes, StackDeployer],
+  inject: [CONTROL_PLANE, Duties, AuditLog, StackDeployer],
   useFactory: (
     controlPlane: ControlPlane,
     duties: Duties,
-    audit: AuditNotes,
+    audit: AuditLog,
     stacks: StackDeployer<Caller>,
   ) => {
     const { nodeId, hostname, newId, clock, log } = duties.ports;

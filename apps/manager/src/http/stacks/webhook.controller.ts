@@ -9,7 +9,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 
 import { networkOf } from '../../auth/sign-in-throttle.ts';
-import { LeaderDoor } from '../../core/leader-gate.ts';
+import { LeaderClient } from '../../core/leader-gate.ts';
 import { contextOf } from '../../request/request-context.ts';
 import { CallLimit } from '../../request/rate-limiter.ts';
 import { webhookPath } from '../../views/git-view.ts';
@@ -36,7 +36,7 @@ export class WebhookController {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly logger: Logger,
-    @Inject(LeaderDoor) private readonly door: LeaderDoor,
+    @Inject(LeaderClient) private readonly door: LeaderClient,
     @Inject(GIT_SYNC) private readonly sync: GitSync,
   ) {}
 

@@ -6,7 +6,7 @@ import { API_PREFIX, toOpenApi, type HealthView } from '@skep/contract';
 import { Authenticator } from '../../auth/authenticator.ts';
 import { actorOf } from '../../access/principal.ts';
 import { assertAccess } from '../../access/standing.ts';
-import { AUDIT_PATH, AuditNotes, parseNote } from '../../audit/audit-notes.ts';
+import { AUDIT_PATH, AuditLog, parseNote } from '../../audit/audit-notes.ts';
 import { Handles } from '../../request/endpoint.decorator.ts';
 import { contextOf } from '../../request/request-context.ts';
 import { unknownRoute } from '../../request/unknown-route.ts';
@@ -25,7 +25,7 @@ export class SystemController {
     @Inject(MetricsService) private readonly metrics: MetricsService,
     @Inject(UsageMetricsService) private readonly usage: UsageMetricsService,
     @Inject(Authenticator) private readonly authenticator: Authenticator,
-    @Inject(AuditNotes) private readonly notes: AuditNotes,
+    @Inject(AuditLog) private readonly notes: AuditLog,
     @Inject(ExecAuditor) private readonly auditor: ExecAuditor,
   ) {}
 

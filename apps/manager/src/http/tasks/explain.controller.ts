@@ -21,7 +21,7 @@ import type { ReadTx } from '@skep/store';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { nodeName, taskName } from '../../core/lookup.ts';
-import { Reads } from '../../core/reads.ts';
+import { Localized } from '../../core/reads.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
@@ -44,7 +44,7 @@ export class ExplainController {
   @Handles('explainTask')
   task(
     @Input() { params }: RequestOf<'explainTask'>,
-    @Reads() reader: Reader,
+    @Localized() reader: Reader,
     @From() caller: Caller,
   ): Promise<ExplainView> {
     const nowMs = this.clock.nowMs();
@@ -59,7 +59,7 @@ export class ExplainController {
   @Handles('explainService')
   service(
     @Input() { params }: RequestOf<'explainService'>,
-    @Reads() reader: Reader,
+    @Localized() reader: Reader,
     @From() caller: Caller,
   ): Promise<ExplainView> {
     const nowMs = this.clock.nowMs();
@@ -76,7 +76,7 @@ export class ExplainController {
   }
 
   @Handles('explainNode')
-  node(@Input() { params }: RequestOf<'explainNode'>, @Reads() reader: Reader): ExplainView {
+  node(@Input() { params }: RequestOf<'explainNode'>, @Localized() reader: Reader): ExplainView {
     const node = this.nodes.get(params.node);
     return this.controlPlane.view((tx) => {
       const finding = nodeProblem(node, tx.list('node')) ?? dataPathFailure(tx, new Set([node.id]));

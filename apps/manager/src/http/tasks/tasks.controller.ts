@@ -13,7 +13,7 @@ import { Handles, Input } from '../../request/endpoint.decorator.ts';
 import { hasLabel, isAny, toPage, type ListFacts } from '../../request/list.ts';
 import { listAnswer } from '../../request/long-answer.ts';
 import { findNode, taskName } from '../../core/lookup.ts';
-import { Reads } from '../../core/reads.ts';
+import { Localized } from '../../core/reads.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { nodesNow, troubleOfTask, withWhy } from '../../views/why.ts';
@@ -33,7 +33,7 @@ export class TasksController {
   ) {}
 
   @Handles('listTasks')
-  list(@Input() { query }: RequestOf<'listTasks'>, @Reads() reader: Reader): Promise<StreamableFile> {
+  list(@Input() { query }: RequestOf<'listTasks'>, @Localized() reader: Reader): Promise<StreamableFile> {
     const { page, nodeOf } = this.controlPlane.view((tx) => {
       const tasks = this.#candidates(tx, query).filter((task) => matchesTask(tx, task, query));
       return { page: { ...toPage(tasks, query, factsOf), rev: tx.logIndex }, nodeOf: nodesNow(tx) };
@@ -45,7 +45,7 @@ export class TasksController {
   }
 
   @Handles('getTask')
-  get(@Input() { params }: RequestOf<'getTask'>, @Reads() reader: Reader): TaskView {
+  get(@Input() { params }: RequestOf<'getTask'>, @Localized() reader: Reader): TaskView {
     return this.controlPlane.view((tx) => this.#withWhy(tx, resolveTask(tx, params.task), reader));
   }
 
