@@ -4,7 +4,7 @@ import { APP_FILTER, APP_GUARD, APP_INTERCEPTOR } from '@nestjs/core';
 import { AuditModule } from './audit/audit.module.ts';
 import { AuthGuard } from './auth/auth.guard.ts';
 import { AuthModule } from './auth/auth.module.ts';
-import { AuthorizationInterceptor } from './auth/standing.interceptor.ts';
+import { AuthorizationInterceptor } from './auth/authorization.interceptor.ts';
 import { LeaderInterceptor } from './forwarding/leader.interceptor.ts';
 import { HistoryModule } from './history/history.module.ts';
 import { AccountsModule } from './http/accounts/accounts.module.ts';

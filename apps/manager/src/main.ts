@@ -13,13 +13,13 @@ import type { Logger } from 'pino';
 import { trustHostCertificates } from './core/host-certificates.ts';
 import { createLogger } from './core/logger.ts';
 import { apiUrl, listenAddress, readConfig, type ManagerConfig } from './core/config.ts';
-import { ApiServer } from './edge.ts';
+import { ApiServer } from './api-server.ts';
 import { Database } from './history/database.ts';
 import { historyEncryptionOf } from './history/encryption-policy.ts';
 import { Projector } from './history/projector.ts';
 import { RestoredHistory } from './history/restored-history.ts';
-import { startMemoryTrimming } from './spare-memory.ts';
-import { StartupServer } from './waiting-room.ts';
+import { startMemoryTrimming } from './memory-trimming.ts';
+import { StartupServer } from './startup-server.ts';
 
 /** The process exits after this time even if the shutdown is incomplete. */
 const STOP_MS = 12_000;

@@ -15,7 +15,7 @@ import type { Logger } from 'pino';
 import type { ManagerConfig } from './core/config.ts';
 import { Duties, type DutyPorts } from './core/duties.ts';
 import { Ids } from './core/ids.ts';
-import { LeaderClient } from './core/leader-gate.ts';
+import { LeaderClient } from './core/leader-client.ts';
 import * as tokens from './core/tokens.ts';
 import type { Database } from './history/database.ts';
 import type { Projector } from './history/projector.ts';

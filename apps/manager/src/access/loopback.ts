@@ -6,7 +6,7 @@ import { imagesOf, imageRepositoryOf, type ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import type { Principal } from './principal.ts';
-import { deployerPermissionsIn, accessStatusOf } from './standing.ts';
+import { deployerPermissionsIn, accessStatusOf } from './authorization.ts';
 
 const LOOKUP_MS = 12_000;
 

@@ -9,7 +9,7 @@ import { credentialsFor } from '@skep/orchestrator/control/credentials';
 import type { ReadTx } from '@skep/store';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
-import { AuditLog, type AuditNote } from '../audit/audit-notes.ts';
+import { AuditLog, type AuditNote } from '../audit/audit-log.ts';
 import { findNode, nodeName } from '../core/lookup.ts';
 import type { Caller } from '../request/request-context.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';

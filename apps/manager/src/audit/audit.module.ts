@@ -1,6 +1,6 @@
 import { Global, Module } from '@nestjs/common';
 
-import { AuditLog } from './audit-notes.ts';
+import { AuditLog } from './audit-log.ts';
 import { FailureAudit } from './failure-audit.ts';
 import { Writer } from './writer.ts';
 

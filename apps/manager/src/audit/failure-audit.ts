@@ -6,7 +6,7 @@ import type { Operation } from '@skep/contract';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 
 import { LOGGER } from '../core/tokens.ts';
-import { AuditLog } from './audit-notes.ts';
+import { AuditLog } from './audit-log.ts';
 import { contextOf, type RequestContext } from '../request/request-context.ts';
 
 /** Maximum number of concurrent audit writes. Further rejections are only logged. */

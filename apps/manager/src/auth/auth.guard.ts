@@ -10,8 +10,8 @@ import { contextOf } from '../request/request-context.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { Authenticator, assertSameOrigin } from './authenticator.ts';
 import type { Principal } from '../access/principal.ts';
-import { SessionExtender } from './session-keeper.ts';
-import { assertAccess, deployerPermissionsIn } from '../access/standing.ts';
+import { SessionExtender } from './session-extender.ts';
+import { assertAccess, deployerPermissionsIn } from '../access/authorization.ts';
 
 /** Reads whose denial is audited like that of a write. */
 const SENSITIVE_READS: ReadonlySet<Operation> = new Set([

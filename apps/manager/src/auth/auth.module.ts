@@ -3,7 +3,7 @@ import { Module } from '@nestjs/common';
 import { Authenticator } from './authenticator.ts';
 import { PasswordLinks } from './password-links.ts';
 import { PasswordHasher } from './password.ts';
-import { SessionExtender } from './session-keeper.ts';
+import { SessionExtender } from './session-extender.ts';
 import { SessionService } from './session.service.ts';
 import { SetupService } from './setup.service.ts';
 import { SignInThrottle } from './sign-in-throttle.ts';

@@ -20,7 +20,7 @@ import {
   parsePrincipal,
   type Principal,
 } from '../access/principal.ts';
-import { authorize } from '../access/standing.ts';
+import { authorize } from '../access/authorization.ts';
 
 /** Authenticates a request by the local socket, a session cookie or an API token. */
 @Injectable()

@@ -8,7 +8,7 @@ import type { User } from '@skep/model';
 import { setPasswordLink, updateUser } from '@skep/orchestrator/control/access';
 import type { ReadTx } from '@skep/store';
 
-import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
+import { LEADER_WAIT_MS } from '../core/leader-client.ts';
 import type { Caller, RequestContext } from '../request/request-context.ts';
 import { Writer } from '../audit/writer.ts';
 import { apiUrl, type ManagerConfig } from '../core/config.ts';

@@ -13,7 +13,7 @@ import {
 import { FailureAudit } from '../audit/failure-audit.ts';
 import { Ids } from '../core/ids.ts';
 import type { RequestContext } from '../request/request-context.ts';
-import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
+import { LEADER_WAIT_MS } from '../core/leader-client.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../core/tokens.ts';
 import { newCredential } from '../access/credential.ts';
 import { PasswordHasher } from './password.ts';

@@ -8,7 +8,7 @@ import { createUser } from '@skep/orchestrator/control/access';
 import { setSetupLink, requireCluster } from '@skep/orchestrator/control/cluster';
 
 import { Ids } from '../core/ids.ts';
-import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
+import { LEADER_WAIT_MS } from '../core/leader-client.ts';
 import type { Caller, RequestContext } from '../request/request-context.ts';
 import { toUpdateContext } from '../audit/writer.ts';
 import { apiUrl, type ManagerConfig } from '../core/config.ts';

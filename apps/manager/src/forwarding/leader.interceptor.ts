@@ -21,7 +21,7 @@ import { SwarmError, defined } from '@skep/kernel';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { operationOf } from '../request/endpoint.decorator.ts';
 import { FailureAudit } from '../audit/failure-audit.ts';
-import { LeaderClient } from '../core/leader-gate.ts';
+import { LeaderClient } from '../core/leader-client.ts';
 import { nodeName } from '../core/lookup.ts';
 import { RelayedRefusal } from '../request/relayed-refusal.ts';
 import { FROM_HEADER, SECURE_HEADER, contextOf } from '../request/request-context.ts';

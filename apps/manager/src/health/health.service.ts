@@ -5,7 +5,7 @@ import type { ControlPlane, ControlPlaneStatus } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { Clock } from '@skep/kernel';
 
-import { LeaderClient } from '../core/leader-gate.ts';
+import { LeaderClient } from '../core/leader-client.ts';
 import { nodeName } from '../core/lookup.ts';
 import { BUILD, type ManagerConfig } from '../core/config.ts';
 import type { Database } from '../history/database.ts';

@@ -10,7 +10,7 @@ import {
 import { defined } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
 
-import { LeaderClient } from '../core/leader-gate.ts';
+import { LeaderClient } from '../core/leader-client.ts';
 import { nodeName } from '../core/lookup.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { asKnownNow, type Knowledge } from '../views/node-knowledge.ts';

@@ -10,7 +10,7 @@ import { historyId } from '../views/views.ts';
 import type { Database } from './database.ts';
 import { historyCipherOf } from './encryption-policy.ts';
 import type { Prisma } from './generated/client.ts';
-import { badCursor, nextOf, parseCursor } from './history-place.ts';
+import { badCursor, nextOf, parseCursor } from './history-cursor.ts';
 import { eventsOfStore, type EventQuery } from './store-events.ts';
 import { toTarget } from './stored-records.ts';
 

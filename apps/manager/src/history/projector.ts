@@ -10,7 +10,7 @@ import type { Database } from './database.ts';
 import type { HistoryEncryption } from './encryption-policy.ts';
 import { cleanRevisions, type Clean } from './old-revisions.ts';
 import { purgePlaintext } from './plaintext-purge.ts';
-import { rewindHistory } from './put-aside.ts';
+import { rewindHistory } from './rewind-history.ts';
 import { toStatements, type IndexedRecord } from './record-rows.ts';
 import { RestoredHistory } from './restored-history.ts';
 import { RowConverter } from './row-converter.ts';

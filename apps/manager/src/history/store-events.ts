@@ -2,7 +2,7 @@ import type { EventView, RequestOf, ResponseOf } from '@skep/contract';
 import type { HistoryEntry } from '@skep/model';
 
 import { toEventView } from '../views/views.ts';
-import { nextOf, parseCursor, type HistoryPosition } from './history-place.ts';
+import { nextOf, parseCursor, type HistoryPosition } from './history-cursor.ts';
 
 export type EventQuery = Omit<RequestOf<'listEvents'>['query'], 'mine'>;
 

@@ -5,7 +5,7 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { HostPermission } from '@skep/model';
 
 import type { Principal } from '../access/principal.ts';
-import { assertAccess } from '../access/standing.ts';
+import { assertAccess } from '../access/authorization.ts';
 import { endpointOf } from './endpoint-match.ts';
 import { shapeProblem } from './json-shape.ts';
 import { contextOf } from './request-context.ts';

@@ -5,7 +5,7 @@ import { defined, errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { actorOf, type Principal } from '../access/principal.ts';
-import { LeaderClient } from '../core/leader-gate.ts';
+import { LeaderClient } from '../core/leader-client.ts';
 import { FROM_HEADER, type RequestContext } from '../request/request-context.ts';
 import { CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 

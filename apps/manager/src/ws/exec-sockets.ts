@@ -3,7 +3,7 @@ import { ExecClientFrame, type Access, type ExecServerFrame } from '@skep/contra
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 
-import { authorize } from '../access/standing.ts';
+import { authorize } from '../access/authorization.ts';
 import { By, Frame, type Connection, type SocketOptions } from './connection.ts';
 import { ExecSession, type OpenedExec } from './exec-session.ts';
 import { awaitFirstFrame } from './open-sockets.ts';

@@ -8,7 +8,7 @@ import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
 
 import type { Principal } from '../access/principal.ts';
-import { authorize } from '../access/standing.ts';
+import { authorize } from '../access/authorization.ts';
 import { toSwarmError } from '../request/problem.filter.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 

@@ -12,8 +12,8 @@ import { WebSocketServer, type WebSocket } from 'ws';
 
 import { Authenticator, assertSameOrigin } from '../auth/authenticator.ts';
 import type { Principal } from '../access/principal.ts';
-import { SessionExtender } from '../auth/session-keeper.ts';
-import { assertAccess, deployerPermissionsIn } from '../access/standing.ts';
+import { SessionExtender } from '../auth/session-extender.ts';
+import { assertAccess, deployerPermissionsIn } from '../access/authorization.ts';
 import { toSwarmError } from '../request/problem.filter.ts';
 import { contextOf } from '../request/request-context.ts';
 import { CONTROL_PLANE, LOGGER } from '../core/tokens.ts';

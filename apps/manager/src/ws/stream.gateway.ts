@@ -20,7 +20,7 @@ import { processTimers } from '@skep/io/timers';
 import { every, type Clock } from '@skep/kernel';
 
 import type { Principal } from '../access/principal.ts';
-import { deployerPermissionsIn } from '../access/standing.ts';
+import { deployerPermissionsIn } from '../access/authorization.ts';
 import { HealthService } from '../health/health.service.ts';
 import { isMaskedFor } from '../masking/mask.ts';
 import { CLOCK, CONSOLE_BUILD, CONTROL_PLANE } from '../core/tokens.ts';

@@ -10,7 +10,7 @@ import { PasswordLinks } from '../../auth/password-links.ts';
 import type { Principal } from '../../access/principal.ts';
 import { SessionService, type OpenedSession } from '../../auth/session.service.ts';
 import { SetupService } from '../../auth/setup.service.ts';
-import { deployerPermissionsIn } from '../../access/standing.ts';
+import { deployerPermissionsIn } from '../../access/authorization.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { FailureAudit } from '../../audit/failure-audit.ts';
 import { acceptsNewNames, withAcceptedRole } from '../../request/released-clients.ts';

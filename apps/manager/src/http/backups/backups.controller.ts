@@ -9,7 +9,7 @@ import { formatBackupDestination, type BackupPlan, type BackupRecord } from '@sk
 import { nextBackupTime } from '@skep/orchestrator';
 import { removeBackupPlan, setBackupPlan } from '@skep/orchestrator/control/backup';
 
-import { AuditLog } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-log.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Ids } from '../../core/ids.ts';
 import type { Caller } from '../../request/request-context.ts';

@@ -7,7 +7,7 @@ import { replaceUnlockKey, type ControlPlane } from '@skep/controlplane';
 import type { Clock, RandomBytes } from '@skep/kernel';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 
-import { AuditLog } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-log.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';

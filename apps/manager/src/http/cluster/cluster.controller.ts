@@ -7,7 +7,7 @@ import { type RandomBytes, mergePatch } from '@skep/kernel';
 import { Cluster, ClusterSpec } from '@skep/model';
 import { requireCluster, updateCluster } from '@skep/orchestrator/control/cluster';
 
-import { AuditLog } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-log.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { findNode } from '../../core/lookup.ts';
 import type { Caller } from '../../request/request-context.ts';

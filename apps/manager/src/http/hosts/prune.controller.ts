@@ -5,7 +5,7 @@ import { coded } from '@skep/controlplane/audit';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
-import { assertAccess, deployerPermissionsIn } from '../../access/standing.ts';
+import { assertAccess, deployerPermissionsIn } from '../../access/authorization.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { HOST_WORK_MS, HostsService, type NodeRef } from '../../agents/hosts.service.ts';

@@ -4,7 +4,7 @@ import type { NodeView, RequestOf, ResponseOf } from '@skep/contract';
 import type { Reader } from '@skep/reasons';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { Localized } from '../../core/reads.ts';
+import { Localized } from '../../core/localized.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { NodesService } from './nodes.service.ts';
 

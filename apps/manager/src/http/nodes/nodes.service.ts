@@ -11,7 +11,7 @@ import { nodeProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import { hasLabel, isAny, toPage } from '../../request/list.ts';
-import { LeaderClient } from '../../core/leader-gate.ts';
+import { LeaderClient } from '../../core/leader-client.ts';
 import { findNode, nodeName } from '../../core/lookup.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { versionOf } from '../../audit/targets.ts';

@@ -8,7 +8,7 @@ import type { NotificationChannel } from '@skep/model';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { removeNotificationChannel, setNotificationChannel } from '@skep/orchestrator/control/notification';
 
-import { AuditLog } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-log.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';

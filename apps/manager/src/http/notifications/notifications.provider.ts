@@ -2,7 +2,7 @@ import type { FactoryProvider } from '@nestjs/common';
 import type { ControlPlane } from '@skep/controlplane';
 import { notificationDuties, sendMessage, type NotificationLoop } from '@skep/controlplane/notifications';
 
-import { AuditLog } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-log.ts';
 import { Duties } from '../../core/duties.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 

@@ -8,7 +8,7 @@ import { coded, detailFields } from '@skep/controlplane/audit';
 import { SwarmError, type Clock } from '@skep/kernel';
 import { resolveSecret } from '@skep/orchestrator/control/resolve';
 
-import { AuditLog } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-log.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { specTarget } from '../../audit/targets.ts';
 import { CallLimit } from '../../request/rate-limiter.ts';

@@ -11,7 +11,7 @@ import {
   type RotatedPayload,
 } from '@skep/orchestrator/control/rotate-payload';
 
-import { assertAccess } from '../../access/standing.ts';
+import { assertAccess } from '../../access/authorization.ts';
 import { Ids } from '../../core/ids.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { specTarget } from '../../audit/targets.ts';

@@ -5,7 +5,7 @@ import { coded } from '@skep/controlplane/audit';
 import type { Reader } from '@skep/reasons';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { Localized } from '../../core/reads.ts';
+import { Localized } from '../../core/localized.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
 import { NewerImages } from './newer-images.ts';

@@ -7,7 +7,7 @@ import type { StackGitOwner } from '@skep/model';
 import { localPrincipal, type Principal } from '../../access/principal.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { loopbackDeniedError, mayReachLoopback } from '../../access/loopback.ts';
-import { authorize } from '../../access/standing.ts';
+import { authorize } from '../../access/authorization.ts';
 
 /** Whoever sets a stack up to follow git, as the stack remembers them. */
 export function ownerOf({ kind, id, name, userId, tokenId }: Principal): StackGitOwner {

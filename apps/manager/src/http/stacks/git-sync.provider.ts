@@ -4,7 +4,7 @@ import { GitRepository, GitSyncController, type GitOpsPorts } from '@skep/contro
 import { StackDeployer } from '@skep/controlplane/stacks';
 import { errorMessage } from '@skep/kernel';
 
-import { AuditLog } from '../../audit/audit-notes.ts';
+import { AuditLog } from '../../audit/audit-log.ts';
 import { Duties } from '../../core/duties.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import type { Caller } from '../../request/request-context.ts';

@@ -9,7 +9,7 @@ import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
-import { assertAccess } from '../../access/standing.ts';
+import { assertAccess } from '../../access/authorization.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { toPage } from '../../request/list.ts';
 import { servicesOfStack, toStackView } from '../../views/views.ts';

@@ -9,7 +9,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 
 import { networkOf } from '../../auth/sign-in-throttle.ts';
-import { LeaderClient } from '../../core/leader-gate.ts';
+import { LeaderClient } from '../../core/leader-client.ts';
 import { contextOf } from '../../request/request-context.ts';
 import { CallLimit } from '../../request/rate-limiter.ts';
 import { webhookPath } from '../../views/git-view.ts';

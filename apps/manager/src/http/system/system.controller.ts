@@ -5,8 +5,8 @@ import { API_PREFIX, toOpenApi, type HealthView } from '@skep/contract';
 
 import { Authenticator } from '../../auth/authenticator.ts';
 import { actorOf } from '../../access/principal.ts';
-import { assertAccess } from '../../access/standing.ts';
-import { AUDIT_PATH, AuditLog, parseNote } from '../../audit/audit-notes.ts';
+import { assertAccess } from '../../access/authorization.ts';
+import { AUDIT_PATH, AuditLog, parseNote } from '../../audit/audit-log.ts';
 import { Handles } from '../../request/endpoint.decorator.ts';
 import { contextOf } from '../../request/request-context.ts';
 import { unknownRoute } from '../../request/unknown-route.ts';

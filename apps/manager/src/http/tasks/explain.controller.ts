@@ -21,7 +21,7 @@ import type { ReadTx } from '@skep/store';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { nodeName, taskName } from '../../core/lookup.ts';
-import { Localized } from '../../core/reads.ts';
+import { Localized } from '../../core/localized.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { LogCollector } from '../../ws/log-collector.ts';

@@ -13,7 +13,7 @@ import { Handles, Input } from '../../request/endpoint.decorator.ts';
 import { hasLabel, isAny, toPage, type ListFacts } from '../../request/list.ts';
 import { listAnswer } from '../../request/long-answer.ts';
 import { findNode, taskName } from '../../core/lookup.ts';
-import { Localized } from '../../core/reads.ts';
+import { Localized } from '../../core/localized.decorator.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { nodesNow, troubleOfTask, withWhy } from '../../views/why.ts';

@@ -10,7 +10,7 @@ import {
   resolveTransfer,
 } from '@skep/orchestrator/control/volumes/volume-transfer';
 
-import { assertAccess } from '../../access/standing.ts';
+import { assertAccess } from '../../access/authorization.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Ids } from '../../core/ids.ts';
 import type { Caller } from '../../request/request-context.ts';

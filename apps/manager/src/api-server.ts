@@ -20,7 +20,7 @@ import express, { type NextFunction, type Request, type Response } from 'express
 import { AppModule } from './app.module.ts';
 import type { AppParts } from './parts.module.ts';
 import { Authenticator } from './auth/authenticator.ts';
-import { deployerPermissionsIn } from './access/standing.ts';
+import { deployerPermissionsIn } from './access/authorization.ts';
 import { jsonBody } from './request/body.ts';
 import { endpointOf } from './request/endpoint-match.ts';
 import { httpSafety } from './request/http-safety.ts';

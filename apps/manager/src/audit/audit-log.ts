@@ -12,7 +12,7 @@ import { actorOf, localPrincipal, type Principal } from '../access/principal.ts'
 import type { ManagerConfig } from '../core/config.ts';
 import { CONFIG, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { Ids } from '../core/ids.ts';
-import { LeaderClient } from '../core/leader-gate.ts';
+import { LeaderClient } from '../core/leader-client.ts';
 import { FROM_HEADER, type Caller } from '../request/request-context.ts';
 
 /** The route to which followers forward audit entries. It is served on the local socket only. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { releaseMemoryWhenIdle } from './spare-memory.ts';
+import { releaseMemoryWhenIdle } from './memory-trimming.ts';
 
 /** A fake process. `tick` runs one check and returns the actions that it triggered. */
 function fakeProcess(): { readonly look: (busyShare: number) => string; readonly stop: () => void } {

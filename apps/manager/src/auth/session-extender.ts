@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import { API_PREFIX } from '@skep/contract';
 import { errorMessage } from '@skep/kernel';
 
-import { LeaderClient } from '../core/leader-gate.ts';
+import { LeaderClient } from '../core/leader-client.ts';
 import { FROM_HEADER, type RequestContext } from '../request/request-context.ts';
 import { LOGGER } from '../core/tokens.ts';
 import { SessionService } from './session.service.ts';
