@@ -524,7 +524,7 @@ networks:
       expect(comparison.isEqual, `the service has the text ${text}`).toBe(true);
       secretIds.push(secretId);
     }
-    // Each new text is a new secret; the same text is not.
+    // Changed content creates a new secret. Unchanged content reuses it.
     expect(secretIds.map((id) => secretIds.indexOf(id))).toEqual([0, 1, 2, 2]);
     await client.call('removeStack', { params });
   });
@@ -545,7 +545,7 @@ networks:
     });
     const many = Array.from({ length: 60 }, () => compare({ data: data('wrong') }));
     const refused = (await Promise.allSettled(many)).filter(({ status }) => status === 'rejected');
-    // A new minute may have begun among them.
+    // The rate limit window may reset during these requests.
     expect(refused.length).toBeGreaterThanOrEqual(20);
     expect(refused[0]).toMatchObject({ reason: { code: 'resource_exhausted' } });
   });
@@ -569,7 +569,7 @@ networks:
     expect(await image()).toBe(digest('b'));
     await client.call('deployStack', { params, body: { revision: 1 } });
     expect(await image()).toBe(digest('a'));
-    // As the console does, which sends what it got.
+    // Send the source and variables back unchanged, as the console does.
     const { variables, ...text } = await client.call('getStackSource', { params });
     expect([text.source, variables]).toEqual([source, { STACK_IMAGES: digest('a') }]);
     const again = await client.call('planStack', { params, body: { source, variables } });
@@ -683,7 +683,7 @@ secrets: {key: {file: key.txt}}
     expect(edge.problem(refused).errors).toMatchObject([{ line: 4, column: 5 }]);
     expect(edge.problem(refused).detail).toMatch(/line 4, column 5/);
     expect(cluster.first.view((tx) => tx.byName('stack', 'bad'))).toBeUndefined();
-    // Two refusals may be on record in the audit; nothing else is.
+    // The only writes are the audit records of the two rejections.
     expect(cluster.logIndex - rev).toBeLessThanOrEqual(2);
   });
 

@@ -122,7 +122,7 @@ test('a backup is made without the history while there is no database, and says 
   await admin.call('checkBackup', { body: {} });
 });
 
-/** Volumes by node and name, as the agents of 0.2.0 send them. */
+/** Serves volumes, keyed by `node/name`, as 0.2.0 agents do. */
 function withVolumes(volumes: Map<string, Buffer>): void {
   const { nodeId } = cluster.first;
   const nameOf = (id: string): string => (id === nodeId ? 'manager-1' : 'manager-2');

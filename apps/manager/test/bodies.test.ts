@@ -37,7 +37,7 @@ const ask = (operation: Operation, raw: string, headers?: Record<string, string>
 };
 
 test.each(WITH_BODY)('%s reads no body of strangers beyond 16 KiB', async (operation) => {
-  // Not even JSON: a body that was read would be refused as such.
+  // The body is invalid JSON, so parsing it would give a different error.
   const answer = await ask(operation, `{${'x'.repeat(17 * 1024)}`);
   const isPublic = ENDPOINTS[operation].access === 'public';
   expect([answer.status, edge.problem(answer).code]).toEqual(

@@ -47,7 +47,7 @@ async function signIn(edge: TestEdge): Promise<Record<string, string>> {
   return { cookie: answer.headers.getSetCookie()[0]!.split(';')[0]!, 'x-requested-with': 'test' };
 }
 
-/** A shell, logs and the state stream of one person, on the manager that does not lead. */
+/** Opens an exec session, a log stream and the state stream of one user on the follower. */
 async function openAll(headers: Record<string, string>): Promise<TestSocket[]> {
   const exec = await follower.socket('/tasks/t1/exec', headers).open();
   exec.send({ t: 'start' });
@@ -129,7 +129,7 @@ test('a client that does not answer the close cannot go on typing', async () => 
   const exec = await follower.socket('/tasks/t1/exec', await signIn(leader)).open();
   exec.send({ t: 'start' });
   await exec.frame('started');
-  // It reads nothing any more, so it never sees the close.
+  // The client stops reading, so it never sees the close frame.
   exec.ws.pause();
   await changeDan({ disabled: true });
   await until('the shell ends', () => shell.isClosed);

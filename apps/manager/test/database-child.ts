@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { Database } from '../src/history/database.ts';
 import { silent, unprivileged } from './test-database.ts';
 
-/** A process that keeps a database until it is killed: `database-child.ts <data dir> <run dir>`. */
+/** Runs an embedded database until the process is killed. Usage: `database-child.ts <data dir> <run dir>`. */
 const [dataDir = '', runDir = ''] = process.argv.slice(2);
 const database = new Database({
   mode: 'embedded',

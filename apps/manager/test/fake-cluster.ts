@@ -46,15 +46,15 @@ import {
 
 const newId = (): string => newObjectId((count) => randomBytes(count));
 
-/** A cluster without Raft: entries go to the stores of all managers that are connected, at once. */
+/** Cluster without Raft. It applies each entry synchronously to the stores of all managers. */
 export class FakeCluster {
   readonly managers: FakeManager[] = [];
   readonly clusterId = newId();
   leader: FakeManager | undefined;
-  /** Grows with every election. */
+  /** Incremented by every election. */
   term = 1;
   #logIndex = 0;
-  /** Set to hold entries back until it is resolved. */
+  /** If set, updates wait until it resolves. */
   gate: Promise<void> | undefined;
   hasQuorum = true;
 
@@ -97,7 +97,7 @@ export class FakeCluster {
     return this.#logIndex;
   }
 
-  /** Plans on the leader's state and applies everywhere. */
+  /** Plans a transaction on the leader's state and applies it on all managers. */
   commit<T>(fn: (tx: WriteTx) => T, requestId?: string): { value: T; rev: number } {
     const store = (this.leader ?? this.first).store;
     const planned = store.plan(fn, { nowMs: Date.now() });
@@ -126,7 +126,7 @@ export class FakeCluster {
   }
 }
 
-/** What the edge needs of a control plane, over the real store. */
+/** Fake control plane over a real store. */
 export class FakeManager implements ControlPlane {
   readonly nodeId = newId();
   readonly name: string;
@@ -134,22 +134,22 @@ export class FakeManager implements ControlPlane {
   readonly cluster: FakeCluster;
   readonly raftId: number;
   readonly backups: ClusterBackups;
-  /** What it says of its disk. */
+  /** Disk state that `status` reports. */
   disk: ControlPlaneStatus['disk'] = 'ok';
   handler: ForwardedRequestHandler | undefined;
   readonly forwarded: ForwardedRequest[] = [];
-  /** What it knows of the use of nodes and tasks. */
+  /** Resource usage of nodes and tasks that `usage` returns. */
   measured: UsageView = { node: () => undefined, task: () => undefined };
-  /** What images nodes have. */
+  /** Images on each node. */
   readonly imageBook = new ImageIndex();
   readonly images = new ImageResolver({
     book: this.imageBook,
     clock: { monotonicMs: () => performance.now() },
     view: (fn) => this.view(fn),
   });
-  /** Removed by the edge's end. */
+  /** `TestEdge.stop` removes the directory. */
   readonly packages = new PackageStore(join(tmpdir(), `skep-shelf-${newId()}`));
-  /** Answers `openStream`. */
+  /** Implements `openStream`. */
   streams: (request: StreamRequest) => FakeStream = () => {
     throw new SwarmError('unavailable', 'no agent answers');
   };
@@ -379,13 +379,13 @@ function asIs(_key: string, value: unknown): unknown {
   return value;
 }
 
-/** Buffers cross JSON as `{type: 'Buffer', data: [...]}`. */
+/** Restores Buffers, which JSON encodes as `{type: 'Buffer', data: [...]}`. */
 function revive(_key: string, value: unknown): unknown {
   const buffer = value as { type?: string; data?: number[] } | null;
   return buffer?.type === 'Buffer' && Array.isArray(buffer.data) ? Buffer.from(buffer.data) : value;
 }
 
-/** A stream whose agent is the test. */
+/** Stream whose agent side the test controls. */
 export class FakeStream implements StreamChannel {
   readonly sent: StreamInput[] = [];
   isClosed = false;
@@ -423,7 +423,7 @@ export class FakeStream implements StreamChannel {
   }
 
   onDrain(): void {
-    // Never full.
+    // `send` never signals backpressure.
   }
 
   pause(): void {

@@ -22,7 +22,7 @@ beforeEach(() => {
   vi.restoreAllMocks();
 });
 
-/** What a load balancer is answered, without a sign-in. */
+/** Returns the unauthenticated readiness response that a load balancer gets. */
 async function ready(): Promise<Pick<Answer, 'status' | 'text'>> {
   const { status, text } = await edge.ask('GET', '/readyz');
   expect((await edge.ask('HEAD', '/readyz')).status).toBe(status);
@@ -72,7 +72,7 @@ test('only what stays unapplied between two looks makes a manager late', () => {
     return reason;
   };
   const { appliedRev } = manager.status();
-  // Asked once a minute while entries come all the time: each time the newest one is just being applied.
+  // Probes come once a minute under constant writes, so each one finds the newest entry unapplied.
   expect(look(60_000, appliedRev + 9, appliedRev + 10)).toBeUndefined();
   expect(look(120_000, appliedRev + 19, appliedRev + 20)).toBeUndefined();
   expect(look(125_000, appliedRev + 19, appliedRev + 30)).toBeUndefined();

@@ -24,7 +24,7 @@ afterAll(async () => {
 const lines = (count: number, line: (index: number) => string): string =>
   Array.from({ length: count }, (_, index) => line(index)).join('\n');
 
-/** A quarter of what is allowed: a lab with agents gets the whole (tests/integration/api.itest.ts). */
+/** A quarter of the limit. tests/integration/api.itest.ts tests the full size in a lab. */
 const LENGTH = STACK_SOURCE_BYTES_MAX / 4;
 
 const full = (line: (index: number) => string, head = ''): string => {

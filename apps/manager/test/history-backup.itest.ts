@@ -24,7 +24,7 @@ const CLUSTER = 'cluster-1';
 const ACTOR = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;
 const place = new DatabasePlace();
 let folder: string;
-/** Of the cluster that is lost, and of the one that is restored. */
+/** Databases of the lost cluster and of the restored cluster. */
 let before: Database;
 let after: Database;
 
@@ -55,7 +55,7 @@ beforeEach(async () => {
   };
 });
 
-/** The log of a cluster. Its store keeps the last 20,000 records; a restored one begins without any here. */
+/** A cluster's log. Its store retains the last 20,000 records. A restored log starts empty in these tests. */
 class Log {
   readonly store = new Store();
   #index: number;

@@ -44,7 +44,7 @@ afterAll(async () => {
   await place.remove();
 });
 
-/** A log of history records, as the control plane keeps it. */
+/** History log backed by a store, as in the control plane. */
 class History {
   readonly store = new Store();
   readonly clusterId = `cluster-${String((clusters += 1))}`;
@@ -190,7 +190,7 @@ describe('the projector', () => {
   test('loses and doubles nothing when it is killed between any two statements', async () => {
     const history = new History();
     history.audit(40);
-    // A projector whose process dies is a transaction that never commits: the server ends its connection.
+    // Terminating the connection aborts the transaction, as a crash of the projector would.
     const victim = place.external();
     await victim.start();
     for (let round = 0; round < 6; round += 1) {
@@ -210,7 +210,7 @@ describe('the projector', () => {
     }
     const projector = history.projector();
     while ((await projector.projectBatch()) > 0) {
-      // Until there is nothing left.
+      // Until all records are projected.
     }
     expect(await history.rows()).toEqual(Array.from({ length: 220 }, (_, index) => index + 1));
   });
@@ -222,7 +222,7 @@ describe('the projector', () => {
     await other.start();
     const run = async (projector: Projector): Promise<void> => {
       while ((await projector.projectBatch()) > 0) {
-        // Until there is nothing left.
+        // Until all records are projected.
       }
     };
     await Promise.all([run(history.projector()), run(history.projector(other))]);
@@ -272,7 +272,7 @@ describe('texts of stacks that an earlier version wrote', () => {
     deployedBy: 'ada',
   });
 
-  /** What the server has in its files, the log included. */
+  /** Returns the contents of all server files, including the WAL. */
   const files = (): string =>
     [...readServerFiles(place.dataDir).values()].map((bytes) => bytes.toString('latin1')).join('');
 
@@ -416,7 +416,7 @@ describe('through the API', () => {
   }, 60_000);
 });
 
-/** Children of the server come and go: one that is gone needs no signal. */
+/** Signals a process and tolerates that it has exited: the server's children are short-lived. */
 function signal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
@@ -495,7 +495,7 @@ describe('a connection that the server ends in a transaction', () => {
     'during a statement': (tx) => tx.rows(sql`SELECT pg_terminate_backend(pg_backend_pid())`),
     'between two statements': async (tx) => {
       const [own] = await tx.rows<{ pid: number }>(sql`SELECT pg_backend_pid() AS pid`);
-      // Answers when that one is gone.
+      // Returns when that backend has exited.
       await database.rows(sql`SELECT pg_terminate_backend(${own?.pid ?? null}, 4000)`);
       await database.rows(sql`SELECT 1`);
     },
@@ -534,7 +534,7 @@ describe('the embedded server', () => {
     try {
       await hung.start();
       const pid = Number(readFileSync(join(doomed.dataDir, 'postmaster.pid'), 'utf8').split('\n')[0]);
-      // Stopped first, so that children that end stay as they are.
+      // Stop the server first, so that it cannot reap or start children.
       process.kill(pid, 'SIGSTOP');
       const children = readFileSync(`/proc/${String(pid)}/task/${String(pid)}/children`, 'utf8')
         .trim()
@@ -588,7 +588,7 @@ describe('the embedded server', () => {
   }, 60_000);
 
   test('an external server that does not answer is told in a sentence without its password', async () => {
-    // It takes calls, and is no database.
+    // Accepts connections but is not a database.
     const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;

@@ -44,7 +44,7 @@ const REFUSAL =
   'web mounts host path /srv/data, which requires the permission host.paths: ask an administrator to make this change, ' +
   'or grant it to deployers with "swarm update --deployer-permissions host.paths"';
 
-/** A cluster that was made by an earlier version. */
+/** Makes the cluster look like one that an earlier version created. */
 function makeOld(): void {
   cluster.commit((tx) => tx.patch('cluster', requireCluster(tx).id, { deployerRights: undefined }));
 }
@@ -52,7 +52,7 @@ function makeOld(): void {
 const give = (...rights: HostPermission[]): Promise<unknown> =>
   admin.call('patchCluster', { body: { deployerRights: rights } });
 
-/** `ok`, or why not. */
+/** Returns `ok` or the error message. */
 const outcome = (asked: Promise<unknown>): Promise<string> =>
   asked.then(
     () => 'ok',

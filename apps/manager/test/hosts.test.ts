@@ -11,9 +11,9 @@ import { TestEdge } from './test-edge.ts';
 let cluster: FakeCluster;
 let leader: TestEdge;
 let follower: TestEdge;
-/** What was asked of which node. */
+/** Requests sent to nodes. */
 let asked: { readonly nodeId: string; readonly question: HostRequest }[];
-/** What each node has to say; a node that is not here says nothing. */
+/** Request handler of each node. A node without a handler never responds. */
 let hosts: Record<string, (question: HostRequest) => unknown>;
 
 const container = {
@@ -244,7 +244,7 @@ test('an image that no registry has is brought to others by its digest; of two u
   await expect(admin.call('pullImage', { body: unknown })).rejects.toThrow(
     /^no node has registry.example\/app:2.*docker push/,
   );
-  // Without `from` the nodes find it by themselves, as ever.
+  // Without `from`, each node resolves the image itself.
   await admin.call('pullImage', { body: { image: 'app:1', nodes: ['two'] } });
   expect(pulls().at(-1)).toEqual({ ask: 'pullImage', image: 'app:1', logins: [] });
   const deployer = follower.client(await leader.bearer('deployer'));
@@ -402,7 +402,7 @@ test('a plan says what nobody uses, and only what is still unused goes', async (
   });
 });
 
-/** A node with one file. */
+/** Simulates a node with one file. */
 function fileStreams(file: { content: Buffer; loseNode?: () => void }): void {
   cluster.managers[1]!.streams = (request) => {
     const stream = new FakeStream();
@@ -449,7 +449,7 @@ test('files of a volume go out and in as they are, through any manager', async (
   expect(Buffer.from(await got.arrayBuffer())).toEqual(file.content);
   const none = await fetch(at('/none'), { headers });
   expect([none.status, ((await none.json()) as { code: string }).code]).toEqual([404, 'not_found']);
-  // Half a file must not pass for a whole one.
+  // A truncated download must fail.
   const half = await fetch(at('/half'), { headers });
   expect(half.status).toBe(200);
   file.loseNode?.();
@@ -516,6 +516,6 @@ test('a service is updated to what the registry has for its tag now, or told tha
     'updating',
   ]);
   expect(await pull()).toMatchObject({ isNewer: false });
-  // Only a node that runs the service is sure to reach its registry.
+  // Only a node that runs the service is known to reach its registry.
   expect(new Set(asked.map(({ nodeId }) => nodeId))).toEqual(new Set(['one']));
 });

@@ -38,7 +38,7 @@ function addNode(id: string, level = 7): void {
   );
 }
 
-/** A node has this build of `app`, and nothing else. */
+/** Reports this build of `app` as the node's only image. */
 function has(nodeId: string, build: string, names = ['docker.io/library/app:latest']): void {
   const image = { id: `sha256:${build}`, manifest: `sha256:m${build}`, names, digests: [] };
   const images = [{ ...image, platform: 'linux/amd64', sizeBytes: 1 }];
@@ -72,7 +72,7 @@ test('a service runs what its name means when it is written, and a later build w
   expect(await api.call('pullService', { params: { service: 'unnamed' }, query: {} })).toMatchObject({
     image: 'other:latest@sha256:m4',
   });
-  // The builder is gone: the others have the image without its name.
+  // The builder is gone. Another node has the image without its tag.
   manager.imageBook.forget('builder');
   has('other', '3', []);
   expect(await put('app', 2)).toBe('app:latest@sha256:m3');
