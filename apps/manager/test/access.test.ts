@@ -38,8 +38,8 @@ async function setUp(): Promise<string> {
   return cookieOf(answer.headers);
 }
 
-describe('the set-up link', () => {
-  test('makes the first administrator once, and signs in', async () => {
+describe('setup link', () => {
+  test('creates the first administrator once and signs them in', async () => {
     expect((await edge.ask('GET', '/api/v1/bootstrap')).json).toMatchObject({ state: 'setup' });
     const { token, url } = await edge.local().call('createSetupToken');
     expect(url).toContain(`/setup#token=${token}`);
@@ -54,12 +54,12 @@ describe('the set-up link', () => {
     expect(me.json).toMatchObject({ principal: 'user:admin', role: 'admin', via: 'session' });
   });
 
-  test('is made on a manager host only', async () => {
+  test('can be created only on a manager host', async () => {
     const answer = await edge.ask('POST', '/api/v1/bootstrap/setup-token', { headers: await edge.bearer() });
     expect(answer.status).toBe(403);
   });
 
-  test('refuses a short password by its field', async () => {
+  test('rejects a short password and names the field', async () => {
     const { token } = await edge.local().call('createSetupToken');
     const answer = await edge.ask('POST', '/api/v1/bootstrap/setup', {
       body: { token, username: 'admin', password: 'short' },
@@ -70,7 +70,7 @@ describe('the set-up link', () => {
 });
 
 describe('sessions', () => {
-  test('end by signing out, everywhere', async () => {
+  test('signing out invalidates the session on the server', async () => {
     const cookie = await setUp();
     const gone = await edge.ask('DELETE', '/api/v1/session', { headers: { cookie, ...CONSOLE } });
     expect(gone.status).toBe(204);
@@ -78,7 +78,7 @@ describe('sessions', () => {
     expect((await edge.ask('GET', '/api/v1/me', { headers: { cookie } })).status).toBe(401);
   });
 
-  test('change nothing for another site', async () => {
+  test('rejects cross-site writes', async () => {
     const cookie = await setUp();
     const path = '/api/v1/cluster';
     const body = { name: 'mine' };
@@ -91,7 +91,7 @@ describe('sessions', () => {
     expect([bare.status, foreign.status, own.status]).toEqual([403, 403, 200]);
   });
 
-  test('a new password ends the other sessions and needs the old one', async () => {
+  test('a password change requires the current password and revokes other sessions', async () => {
     const cookie = await setUp();
     const other = await edge.ask('POST', '/api/v1/session', {
       body: { username: 'admin', password: PASSWORD },
@@ -111,7 +111,7 @@ describe('sessions', () => {
     expect(after.map(({ status }) => status)).toEqual([200, 401]);
   });
 
-  test('are kept alive by use', async () => {
+  test('activity extends a session', async () => {
     const cookie = await setUp();
     const session = (): { id: string; expiresAtMs: number } =>
       cluster.first.view((tx) => tx.list('session')[0]!);
@@ -121,7 +121,7 @@ describe('sessions', () => {
     await until('the session is extended', () => session().expiresAtMs > before);
   });
 
-  test('guessing is slowed down', async () => {
+  test('rate-limits failed sign-ins', async () => {
     await setUp();
     const tries: number[] = [];
     for (let index = 0; index < 8; index += 1) {
@@ -137,7 +137,7 @@ describe('sessions', () => {
     expect(tries).toContain(429);
   });
 
-  test('the present password cannot be guessed through a session either', async () => {
+  test('rate-limits wrong current passwords in a password change', async () => {
     const cookie = await setUp();
     const tries: number[] = [];
     for (let index = 0; index < 7; index += 1) {
@@ -151,7 +151,7 @@ describe('sessions', () => {
     expect(tries).toContain(429);
   });
 
-  test('an unknown name and a wrong password sound the same', async () => {
+  test('returns the same error for an unknown user and a wrong password', async () => {
     await setUp();
     const [unknown, wrong] = await Promise.all(
       ['nobody', 'admin'].map((username) =>
@@ -162,7 +162,7 @@ describe('sessions', () => {
   });
 });
 
-describe('people', () => {
+describe('users', () => {
   const NEW = 'a password of their own';
   const user = (name: string) => edge.local().call('getUser', { params: { user: name } });
   const choose = (token: string, password = NEW) =>
@@ -170,7 +170,7 @@ describe('people', () => {
   const signIn = (username: string, password: string) =>
     edge.ask('POST', '/api/v1/session', { body: { username, password } });
 
-  test('are told with their last sign-in and their open sessions', async () => {
+  test('reports the last sign-in and the number of open sessions', async () => {
     await edge.local().call('createUser', { body: { name: 'ada', role: 'viewer', password: PASSWORD } });
     const before = await user('ada');
     expect([before.sessions, before.signedInAtMs]).toEqual([0, undefined]);
@@ -181,7 +181,7 @@ describe('people', () => {
     expect(Date.now() - (items[0]?.signedInAtMs ?? 0)).toBeLessThan(60_000);
   });
 
-  test('choose a password by a link that works once', async () => {
+  test('a password link works once', async () => {
     await setUp();
     const client = edge.local();
     await client.call('createUser', { body: { name: 'ada', role: 'operator' } });
@@ -205,7 +205,7 @@ describe('people', () => {
   test.each([
     ['a new password', { password: PASSWORD }],
     ['disabling', { disabled: true }],
-  ])('%s ends the link', async (_, body) => {
+  ])('%s invalidates the password link', async (_, body) => {
     const client = edge.local();
     await client.call('createUser', { body: { name: 'ada', role: 'viewer' } });
     const { token } = await client.call('createPasswordLink', { params: { user: 'ada' } });
@@ -213,7 +213,7 @@ describe('people', () => {
     expect((await choose(token)).status).toBe(401);
   });
 
-  test('who are disabled get no link, and an old one lets nobody in', async () => {
+  test('rejects an expired link and creates no link for a disabled user', async () => {
     const client = edge.local();
     await client.call('createUser', { body: { name: 'ada', role: 'viewer' } });
     const { token } = await client.call('createPasswordLink', { params: { user: 'ada' } });
@@ -229,7 +229,7 @@ describe('people', () => {
     });
   });
 
-  test('are signed out everywhere, but for the session that asks', async () => {
+  test('revokes all sessions of a user except the requesting one', async () => {
     const cookie = await setUp();
     await signIn('admin', PASSWORD);
     await signIn('admin', PASSWORD);
@@ -243,13 +243,13 @@ describe('people', () => {
   });
 });
 
-test('roles are told as they are', async () => {
+test('lists the roles with their permissions', async () => {
   const { items } = await edge.client(await edge.bearer('viewer')).call('listRoles');
   expect(items).toEqual(Role.options.map((role) => ({ role, permissions: ROLE_PERMISSIONS[role] })));
 });
 
 describe('roles', () => {
-  test.each(Role.options)('%s may do what the table says and nothing else', async (role) => {
+  test.each(Role.options)('%s can call exactly the endpoints that its permissions allow', async (role) => {
     const headers = await edge.bearer(role);
     const held: readonly string[] = ROLE_PERMISSIONS[role];
     for (const [operation, endpoint] of Object.entries<Endpoint>(ENDPOINTS)) {
@@ -264,7 +264,7 @@ describe('roles', () => {
     }
   });
 
-  test('nobody does anything without a sign-in', async () => {
+  test('every non-public endpoint requires authentication', async () => {
     for (const endpoint of Object.values<Endpoint>(ENDPOINTS)) {
       if (endpoint.access !== 'public') {
         const answer = await edge.ask(endpoint.method, `/api/v1${endpoint.path.replace(/:\w+/g, 'x')}`);
@@ -273,7 +273,7 @@ describe('roles', () => {
     }
   });
 
-  test('the last administrator stays one', async () => {
+  test('the last administrator cannot be demoted or removed', async () => {
     await setUp();
     const client = edge.local();
     await expect(
@@ -286,7 +286,7 @@ describe('roles', () => {
 });
 
 describe('API tokens', () => {
-  test('hold no more than their owner, are listed by owner, and end at once', async () => {
+  test("cannot exceed their owner's role and stop working when removed", async () => {
     const deployer = await edge.bearer('deployer');
     const more = await edge.ask('POST', '/api/v1/tokens', {
       headers: deployer,
@@ -303,7 +303,7 @@ describe('API tokens', () => {
     expect((await edge.ask('GET', '/api/v1/me', { headers })).status).toBe(401);
   });
 
-  test('make no tokens and remove no other, whoever made them', async () => {
+  test('cannot create tokens or remove other tokens', async () => {
     const client = edge.local();
     const make = async (name: string, role: 'admin' | 'viewer') => {
       const { token, item } = await client.call('createToken', { body: { name, role, days: 1 } });
@@ -332,7 +332,7 @@ describe('API tokens', () => {
     expect(removed.map(({ status }) => status)).toEqual([404, 403, 200]);
   });
 
-  test('that share an owner in older data stay apart', async () => {
+  test('stay isolated when older data gives them the same owner', async () => {
     cluster.commit((tx) => {
       for (const [id, role] of [
         ['old-viewer', 'viewer'],
@@ -355,7 +355,7 @@ describe('API tokens', () => {
     });
   });
 
-  test('that have expired or are malformed are refused in words', async () => {
+  test('are rejected with a specific message when expired or malformed', async () => {
     const { token, item } = await edge
       .local()
       .call('createToken', { body: { name: 'old', role: 'viewer', days: 1 } });
@@ -367,7 +367,7 @@ describe('API tokens', () => {
   });
 });
 
-test('answers are not sniffed, and a page of another name gets none', async () => {
+test('sets nosniff and rejects an unknown Host header', async () => {
   const answer = await edge.ask('GET', '/api/v1/bootstrap');
   expect(answer.headers.get('x-content-type-options')).toBe('nosniff');
   expect(answer.headers.get('strict-transport-security')).toBeNull();
@@ -380,7 +380,7 @@ test('answers are not sniffed, and a page of another name gets none', async () =
   expect(status).toBe(403);
 });
 
-test('refused changes are on record', async () => {
+test('audits denied writes', async () => {
   const headers = await edge.bearer('viewer');
   await edge.ask('DELETE', '/api/v1/services/web', { headers });
   const records = () => cluster.first.historyAfter(0).map(({ record }) => record);

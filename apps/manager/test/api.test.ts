@@ -52,7 +52,7 @@ function modulesOf(module: Type): Type[] {
   return [...new Set([module, ...imports.flatMap(modulesOf)])];
 }
 
-test('every operation of the table has one handler', () => {
+test('every operation has exactly one handler', () => {
   const handled = modulesOf(AppModule)
     .flatMap(handlersOf)
     .map((handler): unknown => Reflect.getMetadata(OPERATION_KEY, handler))
@@ -81,7 +81,7 @@ test('no request matches routes of two modules, so the order of the modules does
   expect(conflicts).toEqual([]);
 });
 
-describe('bad input', () => {
+describe('invalid input', () => {
   const hostile: readonly (string | undefined)[] = [
     undefined,
     '',
@@ -96,7 +96,7 @@ describe('bad input', () => {
     '{"spec":{"name":[[[[]]]]},"replicas":-1,"source":5,"kind":"stack"}',
   ];
 
-  test.each(Object.keys(ENDPOINTS) as Operation[])('%s never answers 500', async (operation) => {
+  test.each(Object.keys(ENDPOINTS) as Operation[])('%s never returns 500', async (operation) => {
     const endpoint: Endpoint = ENDPOINTS[operation];
     const refs = ['nothing', '%00', '..%2f..%2fetc', 'ä'.repeat(80), "x' OR 1=1"];
     for (const [index, ref] of refs.slice(0, endpoint.path.includes(':') ? refs.length : 1).entries()) {
@@ -119,7 +119,7 @@ describe('bad input', () => {
     }
   });
 
-  test('malformed JSON is told with its place', async () => {
+  test('reports the line and column of malformed JSON', async () => {
     const answer = await edge.ask('POST', '/api/v1/services', {
       raw: '{"name": "web",\n  oops}',
       headers: admin,
@@ -128,7 +128,7 @@ describe('bad input', () => {
     expect(edge.problem(answer).detail).toMatch(/not valid JSON: line 2, column 3/);
   });
 
-  test('a body over 4 MiB is too large, and nothing of it is kept', async () => {
+  test('rejects a body over 4 MiB', async () => {
     const answer = await edge.ask('POST', '/api/v1/services', {
       raw: `"${'x'.repeat(10_000_000)}"`,
       headers: admin,
@@ -136,7 +136,7 @@ describe('bad input', () => {
     expect([answer.status, edge.problem(answer).code]).toEqual([413, 'too_large']);
   });
 
-  test('each refused field is named, unknown keys too', async () => {
+  test('names each invalid field, including unknown keys', async () => {
     const answer = await edge.ask('POST', '/api/v1/services', {
       headers: admin,
       body: { ...WEB, name: 'no spaces', replica: 1, mode: { type: 'replicated', replicas: -1 } },
@@ -149,14 +149,14 @@ describe('bad input', () => {
     ]);
   });
 
-  test('an unknown address is not found', async () => {
+  test('returns 404 for an unknown path', async () => {
     const answer = await edge.ask('GET', '/api/v1/nothing', { headers: admin });
     expect([answer.status, edge.problem(answer).code]).toEqual([404, 'not_found']);
   });
 });
 
 describe('services', () => {
-  test('are created, read, scaled, changed in part, rolled back and removed', async () => {
+  test('are created, read, scaled, patched, rolled back and removed', async () => {
     const client = edge.client(admin);
     const created = await client.call('createService', { body: WEB });
     expect(created.item.tasks).toEqual({ running: 0, desired: 3 });
@@ -182,7 +182,7 @@ describe('services', () => {
     });
   });
 
-  test('an update is paused and resumed by name, and the audit log says by whom', async () => {
+  test('pauses and resumes an update, and records who paused it', async () => {
     const client = edge.client(admin);
     await client.call('createService', { body: { ...WEB, name: 'paused' } });
     const params = { service: 'paused' };
@@ -201,7 +201,7 @@ describe('services', () => {
     await client.call('removeService', { params });
   });
 
-  test('tasks that a rollback leaves as they are count as up to date', async () => {
+  test('tasks that a rollback does not change count as up to date', async () => {
     const client = edge.client(admin);
     const { item } = await client.call('createService', { body: { ...WEB, name: 'kept' } });
     cluster.commit((tx) => {
@@ -232,7 +232,7 @@ describe('services', () => {
     await client.call('removeService', { params });
   });
 
-  test('what ran on a host that is down is not counted', async () => {
+  test('does not count tasks on a down node as running', async () => {
     const client = edge.client(admin);
     const { item } = await client.call('createService', { body: { ...WEB, name: 'lost' } });
     const setState = (state: 'ready' | 'down') =>
@@ -262,7 +262,7 @@ describe('services', () => {
     await client.call('removeService', { params });
   });
 
-  test('a service is told as a compose file, and what changes in that text changes in the service', async () => {
+  test('exports a service as a Compose file and applies edits of that file', async () => {
     const client = edge.client(admin);
     const params = { service: 'told' };
     const withEnv = (...env: string[]) => ({ container: { image: 'nginx:1.27', env } });
@@ -291,7 +291,7 @@ describe('services', () => {
     await client.call('removeService', { params });
   });
 
-  test('a name that is taken, a version that moved on and a port that clashes are told precisely', async () => {
+  test('reports name, version and port conflicts', async () => {
     const client = edge.client(admin);
     const port = { protocol: 'tcp', targetPort: 80, publishedPort: 8080, publishMode: 'ingress' } as const;
     const { item } = await client.call('createService', {
@@ -315,7 +315,7 @@ describe('services', () => {
     expect((await client.call('listServices', { query: { name: '=two' } })).items).toEqual([]);
   });
 
-  test('a plan tells what would happen and changes nothing', async () => {
+  test('a plan lists the changes without applying them', async () => {
     const client = edge.client(admin);
     await client.call('createService', { body: { ...WEB, name: 'planned' } });
     const rev = cluster.logIndex;
@@ -346,7 +346,7 @@ networks:
   back: {}
 `;
 
-  test('are deployed in one step, found again with their text, changed by plan and removed', async () => {
+  test('are deployed, exported, updated through a plan and removed', async () => {
     const client = edge.client(admin);
     const plan = await client.call('planStack', { params: { stack: 'shop' }, body: { source } });
     expect(plan.blockers).toEqual([]);
@@ -476,7 +476,7 @@ networks:
     }
   });
 
-  test('a new value of a secret reaches the services that are named, and the answer names the others', async () => {
+  test('rotates a secret for the selected services and lists the others', async () => {
     const client = edge.client(admin);
     const data = (text: string): string => Buffer.from(text).toString('base64');
     await client.call('createSecret', { body: { name: 'turned', data: data('1') } });
@@ -505,7 +505,7 @@ networks:
     }
   });
 
-  test('a plan holds whatever text a secret gets', async () => {
+  test("a plan ID stays valid when a secret's content changes", async () => {
     const client = edge.client(admin);
     const params = { stack: 'vault' };
     const withText = (text: string): { source: string } => ({
@@ -529,7 +529,7 @@ networks:
     await client.call('removeStack', { params });
   });
 
-  test('a secret says whether it has a value, but not to who asks for very many', async () => {
+  test('compares a secret with a value and rate-limits comparisons', async () => {
     const client = edge.client(admin);
     const data = (text: string): string => Buffer.from(text).toString('base64');
     await client.call('createSecret', { body: { name: 'guessed', data: data('right') } });
@@ -550,7 +550,7 @@ networks:
     expect(refused[0]).toMatchObject({ reason: { code: 'resource_exhausted' } });
   });
 
-  test('an image that was built is run by its digest, and comes back with its revision', async () => {
+  test('runs a built image by digest and restores it on rollback', async () => {
     const client = edge.client(admin);
     const params = { stack: 'built' };
     const source = 'services: {web: {build: {args: {TOKEN: "$TOKEN"}}}}\n';
@@ -579,7 +579,7 @@ networks:
     await client.call('removeStack', { params });
   });
 
-  test('a revision comes back without its files, with its former secret while that is kept', async () => {
+  test("rolls back without the revision's files and restores its secret while that is stored", async () => {
     const client = edge.client(admin);
     const params = { stack: 'past' };
     const text = (image: string): string => `# revision ${image}
@@ -647,7 +647,7 @@ secrets: {key: {file: key.txt}}
     await client.call('removeStack', { params });
   });
 
-  test('a former version that nobody needs after a scale is no change of the stack', async () => {
+  test('an unused config version after scaling does not appear in the plan', async () => {
     const client = edge.client(admin);
     const params = { stack: 'tidy' };
     const withText = (content: string) => ({
@@ -668,7 +668,7 @@ secrets: {key: {file: key.txt}}
     await client.call('removeStack', { params });
   });
 
-  test('errors of the text stand at line and column, and nothing is done', async () => {
+  test('reports source errors with line and column and deploys nothing', async () => {
     const bad = 'services:\n  web:\n    image: nginx\n    build: .\n   x: 1\n';
     const rev = cluster.logIndex;
     const answer = await edge.ask('PUT', '/api/v1/stacks/bad', { headers: admin, body: { source: bad } });
@@ -687,7 +687,7 @@ secrets: {key: {file: key.txt}}
     expect(cluster.logIndex - rev).toBeLessThanOrEqual(2);
   });
 
-  test('a text of 2 MiB is too large', async () => {
+  test('rejects a source of 2 MiB', async () => {
     const answer = await edge.ask('PUT', '/api/v1/stacks/big', {
       headers: admin,
       body: { source: `# ${'x'.repeat(2 * 1024 * 1024)}` },
@@ -696,8 +696,8 @@ secrets: {key: {file: key.txt}}
   });
 });
 
-describe('what must not leave', () => {
-  test('secrets, keys and hashes are in no answer and in no log line', async () => {
+describe('sensitive data', () => {
+  test('no response or log line contains secrets, keys or password hashes', async () => {
     const client = edge.client(admin);
     const canary = 'CANARY-secret-value';
     const password = 'CANARY-password-1';
@@ -721,8 +721,8 @@ describe('what must not leave', () => {
   });
 });
 
-describe('the typed client', () => {
-  test('throws what the manager answered', async () => {
+describe('typed client', () => {
+  test("throws the manager's error", async () => {
     const failure: unknown = await edge
       .client(admin)
       .call('getNode', { params: { node: 'nowhere' } })
@@ -730,13 +730,13 @@ describe('the typed client', () => {
     expect(isSwarmError(failure, 'not_found')).toBe(true);
   });
 
-  test('on the local socket is root of the host', async () => {
+  test("authenticates as the host's root on the local socket", async () => {
     const me = await edge.local().call('getMe');
     expect(me).toMatchObject({ principal: 'local:root@manager-1', role: 'admin', via: 'local' });
   });
 });
 
-test('nodes: labels by merge patch, drain, role', async () => {
+test('patches node labels, drains a node and rejects demoting the last manager', async () => {
   const client = edge.client(admin);
   await client.call('patchNode', { params: { node: 'self' }, body: { labels: { zone: 'a', disk: 'ssd' } } });
   const { item } = await client.call('patchNode', {
@@ -752,7 +752,7 @@ test('nodes: labels by merge patch, drain, role', async () => {
   });
 });
 
-test('health checks, metrics and the OpenAPI document', async () => {
+test('serves health checks, metrics and the OpenAPI document', async () => {
   expect((await edge.ask('GET', '/healthz')).text).toBe('ok\n');
   expect((await edge.ask('GET', '/readyz')).status).toBe(200);
   expect((await edge.ask('GET', '/metrics')).status).toBe(401);
@@ -762,7 +762,7 @@ test('health checks, metrics and the OpenAPI document', async () => {
   expect((await edge.ask('GET', '/api/v1/openapi.json')).json).toMatchObject({ openapi: '3.1.0' });
 });
 
-test('lists are paged by cursor', async () => {
+test('paginates lists with a cursor', async () => {
   const client = edge.client(admin);
   for (const name of ['p1', 'p2', 'p3']) {
     await client.call('createConfig', { body: { name, data: 'eA==' } });

@@ -51,7 +51,7 @@ const events = () =>
     .filter((record) => record.type === 'event')
     .map(({ action }) => action);
 
-test('what is set is tried, made at once, shown without secrets, and can be restored', async () => {
+test('a new schedule creates a readable backup immediately and never exposes the passphrase', async () => {
   const { item } = await admin.call('putBackupSchedule', { body: schedule() });
   expect(item).toMatchObject({ place: { path: dir }, keep: { last: 3 }, nextAtMs: item.setAtMs + HOUR });
   await until('the first backup is there', async () => (await made()).length === 1);
@@ -72,7 +72,7 @@ test('what is set is tried, made at once, shown without secrets, and can be rest
   expect(readdirSync(dir)).toHaveLength(1);
 });
 
-test('a place that cannot be used is refused, and nothing is changed', async () => {
+test('rejects a missing directory or passphrase and stores no schedule', async () => {
   await expect(admin.call('putBackupSchedule', { body: schedule(join(dir, 'missing')) })).rejects.toThrow(
     /directory .* does not exist/,
   );
@@ -83,7 +83,7 @@ test('a place that cannot be used is refused, and nothing is changed', async () 
   expect(readdirSync(dir)).toEqual([]);
 });
 
-test('the drill opens a backup, and finds a damaged one', async () => {
+test('a check opens a backup and detects corruption', async () => {
   await admin.call('putBackupSchedule', { body: schedule() });
   await until('the first backup is there', async () => (await made()).length === 1);
   const name = (await made())[0]?.name ?? '';
@@ -103,7 +103,7 @@ test('the drill opens a backup, and finds a damaged one', async () => {
   });
 });
 
-test('a backup is made without the history while there is no database, and says so', async () => {
+test('backs up without history while the database is unavailable, and reports it', async () => {
   const reason = 'the history database is still starting';
   const url = 'postgresql://never-asked';
   const database = new Database({
@@ -164,7 +164,7 @@ async function runJob(body: RequestOf<'startBackupJob'>['body']) {
   return item;
 }
 
-test('the copy of a lost volume outlives its backup, until a user deletes it', async () => {
+test('retains the last copy of a lost volume until a user deletes it', async () => {
   const volumes = new Map([
     ['manager-1/data', Buffer.from('one')],
     ['manager-2/data', Buffer.from('two')],
@@ -204,7 +204,7 @@ test('the copy of a lost volume outlives its backup, until a user deletes it', a
   expect(cluster.first.historyAfter(0).at(-1)?.record).toMatchObject({ action: 'backup.remove' });
 });
 
-test('a check marks the damaged volume only, and restores no longer see that copy', async () => {
+test('a check marks only the corrupt volume and excludes that copy from restores', async () => {
   withVolumes(new Map(['a', 'b'].map((name) => [`manager-1/${name}`, Buffer.from(name)])));
   upgradeAgents();
   await admin.call('putBackupSchedule', { body: { ...schedule(), volumes: 'all' } });
@@ -220,7 +220,7 @@ test('a check marks the damaged volume only, and restores no longer see that cop
   expect(await cluster.first.backups.listCopies()).toHaveLength(2);
 });
 
-test('requests that need something absent are rejected', async () => {
+test('rejects requests for a missing job, backup or image', async () => {
   await admin.call('putBackupSchedule', { body: schedule() });
   await admin.call('makeBackup', {});
   const notFound = { code: 'not_found' };
@@ -231,7 +231,7 @@ test('requests that need something absent are rejected', async () => {
   await expect(runJob({ type: 'restore-images' })).rejects.toThrow(/no backup with images/);
 });
 
-test('the images that only nodes have are listed in the backup', async () => {
+test('lists images that exist only on nodes in the backup', async () => {
   const digest = (char: string): string => `sha256:${char.repeat(64)}`;
   const image = (name: string, char: string, digests: string[]) => ({
     ...{ id: digest(char), manifest: digest(char), platform: 'linux/amd64', sizeBytes: 1 },

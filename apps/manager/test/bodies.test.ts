@@ -36,7 +36,7 @@ const ask = (operation: Operation, raw: string, headers?: Record<string, string>
   );
 };
 
-test.each(WITH_BODY)('%s reads no body of strangers beyond 16 KiB', async (operation) => {
+test.each(WITH_BODY)('%s reads at most 16 KiB of an unauthenticated body', async (operation) => {
   // The body is invalid JSON, so parsing it would give a different error.
   const answer = await ask(operation, `{${'x'.repeat(17 * 1024)}`);
   const isPublic = ENDPOINTS[operation].access === 'public';
@@ -45,7 +45,7 @@ test.each(WITH_BODY)('%s reads no body of strangers beyond 16 KiB', async (opera
   );
 });
 
-test('who may not do it is told so, whatever they send', async () => {
+test('checks permissions before it reads the body', async () => {
   for (const raw of [`"${'x'.repeat(100_000)}"`, '{oops', '{}']) {
     const answer = await ask('createService', raw, viewer);
     expect([answer.status, edge.problem(answer).code]).toEqual([403, 'permission_denied']);
@@ -57,7 +57,7 @@ test.each<[string, string]>([
   ['open lists', '['.repeat(100_000)],
   ['objects', '{"a":'.repeat(50_000) + '1' + '}'.repeat(50_000)],
   ['lists in a field', `{"name":${'['.repeat(100)}${']'.repeat(100)}}`],
-])('nested %s are refused with the limit', async (_name, raw) => {
+])('rejects deeply nested %s and states the limit', async (_name, raw) => {
   for (const operation of ['createService', 'createPlan', 'patchService'] as const) {
     const answer = await ask(operation, raw, admin);
     expect([answer.status, edge.problem(answer).detail]).toEqual([
@@ -67,12 +67,12 @@ test.each<[string, string]>([
   }
 });
 
-test('brackets in texts are no nesting', async () => {
+test('brackets in strings do not count as nesting', async () => {
   const answer = await ask('createConfig', JSON.stringify({ name: 'a', data: '[{"\\'.repeat(500) }), admin);
   expect(edge.problem(answer).errors).toMatchObject([{ path: 'data' }]);
 });
 
-test('remarks end at a hundred', async () => {
+test('limits field errors to 100 and values to 50000', async () => {
   const keys = Object.fromEntries(Array.from({ length: 5000 }, (_, index) => [`k${String(index)}`, 1]));
   const answer = await ask('createService', JSON.stringify(keys), admin);
   expect(answer.status).toBe(400);
@@ -82,7 +82,7 @@ test('remarks end at a hundred', async () => {
   expect(edge.problem(many).detail).toMatch(/60001 values; the limit is 50000/);
 });
 
-test('a long list of wrong values is a clear refusal', async () => {
+test('rejects a long list of invalid values with a field error', async () => {
   const answer = await ask('createService', `{"labels":{},"mode":[${'1,'.repeat(40_000)}1]}`, admin);
   expect(answer.status).toBe(400);
   expect(edge.problem(answer).errors?.map(({ path }) => path)).toContain('mode');

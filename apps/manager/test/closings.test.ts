@@ -65,7 +65,7 @@ const closed = (sockets: readonly TestSocket[]): Promise<void> =>
 const changeDan = (body: { role?: 'viewer'; disabled?: boolean; password?: string }): Promise<unknown> =>
   leader.local().call('patchUser', { params: { user: 'dan' }, body });
 
-describe('what somebody has open ends at once, on any manager,', () => {
+describe('the WebSockets of a user close immediately on every manager', () => {
   test.each<[string, (headers: Record<string, string>) => Promise<unknown>]>([
     ['when they are disabled', () => changeDan({ disabled: true })],
     ['when their role changes', () => changeDan({ role: 'viewer' })],
@@ -92,7 +92,7 @@ describe('what somebody has open ends at once, on any manager,', () => {
     expect(sockets[1]!.frames.at(-1)).toMatchObject({ t: 'error', code: 'unauthenticated' });
   });
 
-  test('and only then: others keep theirs, and so do the sessions a new password leaves', async () => {
+  test('except those of the session that changed the password', async () => {
     const [mine, other] = [await signIn(leader), await signIn(leader)];
     const [kept] = await openAll(mine);
     const lost = await follower.socket('/logs/stream', other).open();
@@ -105,7 +105,7 @@ describe('what somebody has open ends at once, on any manager,', () => {
     expect(kept!.closeCode).toBeUndefined();
   });
 
-  test('by token: its removal ends all, a smaller role of its owner what that does not hold', async () => {
+  test('when the token is removed or its owner loses the permission', async () => {
     const asDan = await signIn(leader);
     const make = async (name: string): Promise<Record<string, string>> => {
       const answer = await leader.ask('POST', '/api/v1/tokens', {
@@ -125,7 +125,7 @@ describe('what somebody has open ends at once, on any manager,', () => {
   });
 });
 
-test('a client that does not answer the close cannot go on typing', async () => {
+test('drops input from a client that ignores the close frame', async () => {
   const exec = await follower.socket('/tasks/t1/exec', await signIn(leader)).open();
   exec.send({ t: 'start' });
   await exec.frame('started');
@@ -139,8 +139,8 @@ test('a client that does not answer the close cannot go on typing', async () => 
   expect(shell.sent).toEqual([]);
 });
 
-describe('places', () => {
-  test('are limited for each person, and the last are for administrators', () => {
+describe('connection limits', () => {
+  test('apply per user and reserve the last slots for administrators', () => {
     const viewer = { kind: 'token', role: 'viewer' } as const;
     const admin = { kind: 'user', role: 'admin' } as const;
     expect(whyNoPlace(viewer, { all: 500, own: SOCKETS_PER_PERSON_MAX - 1 })).toBeUndefined();
@@ -152,7 +152,7 @@ describe('places', () => {
     expect(whyNoPlace(local, { all: 500, own: 400 })).toBeUndefined();
   });
 
-  test('taken by one person leave room for others, and a browser is told why', async () => {
+  test('a user at the limit gets an error frame and does not block others', async () => {
     const headers = await signIn(leader);
     await Promise.all(
       Array.from({ length: SOCKETS_PER_PERSON_MAX }, () => leader.socket('/logs/stream', headers).open()),

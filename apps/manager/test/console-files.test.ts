@@ -37,7 +37,7 @@ afterAll(async () => {
   rmSync(root, { recursive: true, force: true });
 });
 
-test('pages have clean addresses, a policy with their scripts, and are asked for anew', async () => {
+test('serves pages at clean URLs with a CSP and ETag revalidation', async () => {
   const page = await edge.ask('GET', '/services', { headers: { 'accept-encoding': 'identity' } });
   expect([page.status, page.text]).toEqual([200, FILES['out/services.html']]);
   expect(page.headers.get('cache-control')).toBe('no-cache');
@@ -49,7 +49,7 @@ test('pages have clean addresses, a policy with their scripts, and are asked for
   expect((await edge.ask('GET', '/')).text).toBe(FILES['out/index.html']);
 });
 
-test('what is not there is the page 404.html with the status 404', async () => {
+test('serves 404.html with status 404 for an unknown path', async () => {
   const missing = await edge.ask('GET', '/nowhere');
   expect([missing.status, missing.text]).toEqual([404, FILES['out/404.html']]);
 });
@@ -59,7 +59,7 @@ test.each([
   ['gzip', 'gzip'],
   ['br;q=0, gzip', 'gzip'],
   ['identity', null],
-])('for %s the compressed copy %s is sent', async (accepted, encoding) => {
+])('Accept-Encoding %s selects the encoding %s', async (accepted, encoding) => {
   const { request } = await import('node:http');
   const got = await new Promise<string | undefined>((resolve) => {
     request(`${edge.origin}/services`, { headers: { 'accept-encoding': accepted } }, (response) => {
@@ -70,7 +70,7 @@ test.each([
   expect(got ?? null).toBe(encoding);
 });
 
-test('built files are kept for ever, those of the build before too', async () => {
+test('serves static assets as immutable, including those of the previous build', async () => {
   const script = await edge.ask('GET', '/_next/static/app.js');
   expect(script.headers.get('cache-control')).toContain('immutable');
   expect((await edge.ask('GET', '/_next/static/old.js')).text).toBe('old()');
@@ -84,7 +84,7 @@ test.each([
   '/services/../../secret.txt',
   '/%00',
   '/%ff',
-])('no path leads out: %s', async (path) => {
+])('prevents path traversal: %s', async (path) => {
   const { request } = await import('node:http');
   const text = await new Promise<string>((resolve) => {
     request({ host: '127.0.0.1', port: edge.edge.port, path }, (response) => {
@@ -98,7 +98,7 @@ test.each([
   expect(text).not.toContain('CANARY');
 });
 
-test('the API is not hidden by the console, and the stream tells its build', async () => {
+test('the console does not shadow the API, and the stream reports the console build', async () => {
   expect((await edge.ask('GET', '/api/v1/bootstrap')).status).toBe(200);
   const socket = await edge.socket('/stream', await edge.bearer()).open();
   socket.send({ t: 'hello', v: 1, topics: [] });

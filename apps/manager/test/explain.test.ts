@@ -51,7 +51,7 @@ afterAll(async () => {
   await edge.stop();
 });
 
-test('a task that waits says why in the language of the request', async () => {
+test('explains a pending task in the language of the request', async () => {
   const params = { task: 'waits' };
   const { why } = await edge.client(admin).call('getTask', { params });
   expect(why).toMatchObject({
@@ -63,7 +63,7 @@ test('a task that waits says why in the language of the request', async () => {
   expect(french.why?.headline).toBe('Aucun nœud ne satisfait la contrainte node.labels.disk==nvme.');
 });
 
-test('lists and services say it too', async () => {
+test('task lists and services include the explanation', async () => {
   const client = edge.client(admin);
   const [tasks, service] = await Promise.all([
     client.call('listTasks', {}),
@@ -73,7 +73,7 @@ test('lists and services say it too', async () => {
   expect(service.why).toMatchObject({ code: 'service.unplaced' });
 });
 
-test('explaining names what each node lacks, and the smallest change', async () => {
+test('lists what each node lacks and suggests the smallest change', async () => {
   const explained = await edge.client(admin).call('explainService', { params: { service: 'web' } });
   expect(explained).toMatchObject({
     name: 'web',
@@ -94,7 +94,7 @@ test('explaining names what each node lacks, and the smallest change', async () 
   expect(await node()).toMatchObject({ why: { code: 'node.down' } });
 });
 
-test('events carry what it takes to tell them in another language', async () => {
+test('events carry the parameters needed for translation', async () => {
   const { items } = await edge.client(admin).call('listEvents', {});
   const reader = { texts: LANGUAGES.fr, time: String };
   expect(items.map((event) => describeEvent(event, reader))).toContainEqual(
@@ -102,7 +102,7 @@ test('events carry what it takes to tell them in another language', async () => 
   );
 });
 
-test('events are asked for by gravity, and by the node that they happened on', async () => {
+test('filters events by severity and node', async () => {
   const here = cluster.first.nodeId;
   cluster.commit((tx) => {
     const event = { type: 'event', atMs: tx.nowMs, message: '' } as const;
@@ -123,7 +123,7 @@ test('events are asked for by gravity, and by the node that they happened on', a
   await expect(actions({ severity: 'grave' as never })).rejects.toMatchObject({ code: 'invalid_argument' });
 });
 
-test('a task of a global service is for one node, and told of no other', async () => {
+test("explains a global service's task only for its assigned node", async () => {
   cluster.commit((tx) => {
     const waits = tx.get('task', 'waits');
     if (waits !== undefined) {

@@ -25,7 +25,7 @@ afterEach(async () => {
   await Promise.all([leader.stop(), follower.stop()]);
 });
 
-test('a follower sends changes to the leader as the same principal, and answers reads itself', async () => {
+test('a follower forwards writes as the same principal and serves reads locally', async () => {
   const headers = await leader.bearer('deployer');
   const created = await follower.ask('POST', '/api/v1/secrets', { headers, body: SECRET });
   expect(created.status).toBe(201);
@@ -45,7 +45,7 @@ test.each([
   ['a client with a version', { [CLIENT_VERSION_HEADER]: '0.3.0' }, PERMISSIONS],
   ['the console', { 'x-requested-with': 'console' }, PERMISSIONS],
 ])(
-  '%s gets the permission names it accepts, from a follower and through it',
+  '%s gets the permission names that it supports, in local and forwarded requests',
   async (_name, own, permissions) => {
     const headers = { ...(await leader.bearer('admin')), ...own };
     const expected = { permissions, allPermissions: PERMISSIONS };
@@ -55,7 +55,7 @@ test.each([
   },
 );
 
-test('refusals of the leader arrive as they are', async () => {
+test("passes the leader's errors through unchanged", async () => {
   const headers = await leader.bearer('deployer');
   await follower.ask('POST', '/api/v1/secrets', { headers, body: SECRET });
   const taken = await follower.ask('POST', '/api/v1/secrets', { headers, body: SECRET });
@@ -68,7 +68,7 @@ test('refusals of the leader arrive as they are', async () => {
   expect(denied.status).toBe(403);
 });
 
-test('a change that the leader is too old for names whom to upgrade', async () => {
+test('names the leader to upgrade if it does not support a request', async () => {
   const headers = await leader.bearer('deployer');
   const problem = { code: 'not_found', detail: 'no such address; GET /api/v1/openapi.json lists them' };
   const body = Buffer.from(JSON.stringify(problem));
@@ -93,7 +93,7 @@ test('sign-in works on any manager', async () => {
   expect(elsewhere.json).toMatchObject({ principal: 'user:ada' });
 });
 
-test('how much of the log each manager has is known to the leader, whom any manager asks', async () => {
+test('forwards requests for replication progress to the leader', async () => {
   const headers = await leader.bearer('viewer');
   const rev = cluster.logIndex;
   const raft = await follower.ask('GET', '/api/v1/cluster/raft/progress', { headers });
@@ -105,7 +105,7 @@ test('how much of the log each manager has is known to the leader, whom any mana
   expect([own.json, own.text.includes('matchIndex')]).toMatchObject([{ isLeader: false }, false]);
 });
 
-test('a client cannot pretend to be forwarded', async () => {
+test('a client cannot forge a forwarded request', async () => {
   const forged = Buffer.from(
     JSON.stringify({ kind: 'local', id: 'x', name: 'x', role: 'admin', from: 'x', via: 'api' }),
   );
@@ -119,7 +119,7 @@ test('a client cannot pretend to be forwarded', async () => {
   expect(internal.status).toBe(404);
 });
 
-test('without a leader changes are refused in a sentence within five seconds, and reads go on', async () => {
+test('without a leader, writes fail after five seconds and reads succeed', async () => {
   const headers = await leader.bearer('admin');
   cluster.elect(undefined);
   const start = performance.now();
@@ -134,7 +134,7 @@ test('without a leader changes are refused in a sentence within five seconds, an
   expect((await follower.ask('GET', '/readyz')).status).toBe(503);
 });
 
-test('without a leader nodes are not said to be what they were', async () => {
+test('without a leader, the status of other nodes is unknown', async () => {
   const headers = await leader.bearer('viewer');
   cluster.commit((tx) => {
     for (const { nodeId, raftId } of cluster.managers) {
@@ -169,7 +169,7 @@ test('without a leader nodes are not said to be what they were', async () => {
   expect(await known()).toEqual(before);
 });
 
-test('a change waits through an election', async () => {
+test('a write waits for an election to finish', async () => {
   const headers = await leader.bearer('admin');
   cluster.elect(undefined);
   const write = follower.ask('POST', '/api/v1/secrets', { headers, body: SECRET });
@@ -179,7 +179,7 @@ test('a change waits through an election', async () => {
   expect((await write).status).toBe(201);
 });
 
-test('a request that did not reach the leader is sent again; one that may have is not', async () => {
+test('retries a request that did not reach the leader, but not an in-doubt request', async () => {
   const headers = await leader.bearer('admin');
   const manager = cluster.managers[1]!;
   const forward = manager.forward.bind(manager);
@@ -202,7 +202,7 @@ test('a request that did not reach the leader is sent again; one that may have i
   expect(failures).toEqual([]);
 });
 
-test('a manager says of itself that its disk is full, and what to do', async () => {
+test('a manager reports its own full disk with advice', async () => {
   const headers = await leader.bearer('admin');
   cluster.managers[1]!.disk = 'full';
   const raft = await follower.ask('GET', '/api/v1/cluster/raft', { headers });
@@ -217,7 +217,7 @@ test('a manager says of itself that its disk is full, and what to do', async () 
   expect((await leader.ask('GET', '/api/v1/cluster/raft', { headers })).json).toMatchObject({ disk: 'ok' });
 });
 
-test('the local socket sets no end to a kept connection: its client does', async () => {
+test('the local socket sets no keep-alive timeout', async () => {
   const answer = await handleForwarded(leader.config.socketPath, {
     method: 'GET',
     path: '/api/v1/cluster/raft',

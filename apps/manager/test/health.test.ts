@@ -35,7 +35,7 @@ function pretend(status: Partial<ControlPlaneStatus>): void {
   vi.spyOn(cluster.first, 'status').mockReturnValue({ ...real, ...status });
 }
 
-test('a manager is ready while it can take changes', async () => {
+test('a manager is ready while it can accept writes', async () => {
   expect(await ready()).toEqual({ status: 200, text: 'ok\n' });
   cluster.elect(undefined);
   expect(await ready()).toEqual({ status: 503, text: 'no leader\n' });
@@ -48,7 +48,7 @@ test('a manager is ready while it can take changes', async () => {
   expect(await ready()).toEqual({ status: 503, text: 'left behind by the cluster\n' });
 });
 
-test('only what stays unapplied between two looks makes a manager late', () => {
+test('a manager lags only if an entry stays unapplied between two probes', () => {
   let nowMs = 0;
   const manager = cluster.first;
   const unused = undefined as never;

@@ -40,7 +40,7 @@ const TEXTS: Readonly<Record<string, string>> = {
   'merged mappings': `x-a: &a\n${lines(900, (i) => `  k${String(i)}: a`)}\nservices:\n${lines(90, (i) => `  s${String(i)}: {<<: *a, image: a}`)}`,
 };
 
-test('ten heavy plans at a time hold up nobody else', async () => {
+test('ten concurrent expensive plans do not block other requests', async () => {
   const delay = monitorEventLoopDelay({ resolution: 10 });
   const names = Object.keys(TEXTS);
   let left = 2 * names.length;

@@ -131,7 +131,7 @@ const told = (records: readonly unknown[]): string[] =>
     return `${String(logIndex)} ${record.type} ${String(what)}`;
   });
 
-test('all kinds of records come back as they were, once, however often it is tried', async () => {
+test('restores every record type unchanged, and a repeated restore is idempotent', async () => {
   const records: IndexedRecord[] = Array.from({ length: 1200 }, (_, index) => ({
     logIndex: 3 + index,
     seq: 0,
@@ -154,7 +154,7 @@ test('all kinds of records come back as they were, once, however often it is tri
   }
 });
 
-test('backups by hand and on a schedule have it, and the drill finds it', async () => {
+test('manual and scheduled backups include the history, and a check reads it', async () => {
   const cluster = new FakeCluster();
   const edge = await TestEdge.start(cluster.first, { database: after });
   try {
@@ -188,7 +188,7 @@ test('backups by hand and on a schedule have it, and the drill finds it', async 
   }
 });
 
-test('a restore goes on after an outage of the database, and new records do not wait for it', async () => {
+test('a restore resumes after a database outage and does not delay new records', async () => {
   const log = new Log();
   for (let index = 0; index < 3000; index += 1) {
     log.append(audit(`s${String(index)}`));
@@ -213,7 +213,7 @@ test('a restore goes on after an outage of the database, and new records do not 
   expect(await after.query((client) => client.auditEntry.count())).toBe(3001);
 });
 
-test('a database that outlived the cluster loses nothing that was done, and takes what comes next', async () => {
+test('a database that outlived the cluster retains its audit entries and events and accepts new records', async () => {
   const log = new Log();
   log.append(audit('one'), service(1, 1));
   log.append(audit('two'), event('two'), stack(1, 'first'));
@@ -242,7 +242,7 @@ test('a database that outlived the cluster loses nothing that was done, and take
   );
 });
 
-test('a backup without history leaves that of the database, and a damaged rest stops nothing', async () => {
+test('a backup with missing or corrupt history neither clears the database nor blocks projection', async () => {
   const log = new Log();
   log.append(audit('one'));
   await log.project(before);

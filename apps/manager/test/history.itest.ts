@@ -104,7 +104,7 @@ class History {
 describe('migrations', () => {
   const here = dirname(fileURLToPath(import.meta.url));
 
-  test('make the tables that the schema describes', async () => {
+  test('create the tables that the schema describes', async () => {
     const schema = readFileSync(join(findMigrationsDir(here), '..', 'schema.prisma'), 'utf8');
     const wanted = new Map<string, string[]>();
     for (const [, body = ''] of schema.matchAll(/^model \w+ \{\n([\s\S]*?)^\}/gm)) {
@@ -143,7 +143,7 @@ describe('migrations', () => {
     expect(wanted.size).toBe(5);
   });
 
-  test('run once, whoever else runs them at the same time, and refuse a file that was changed', async () => {
+  test('run once under concurrency and reject a modified file', async () => {
     const address = { host: join(place.dir, 'run'), user: 'skep', database: 'postgres' };
     const admin = await connect(address);
     await admin.query('CREATE DATABASE twice');
@@ -160,7 +160,7 @@ describe('migrations', () => {
     await Promise.all([...both, admin].map((client) => client.end()));
   });
 
-  test('that fail leave nothing behind', async () => {
+  test('roll back on failure', async () => {
     const address = { host: join(place.dir, 'run'), user: 'skep', database: 'postgres' };
     const admin = await connect(address);
     await admin.query('CREATE DATABASE broken');
@@ -173,7 +173,7 @@ describe('migrations', () => {
   });
 });
 
-describe('the projector', () => {
+describe('projector', () => {
   test('writes every record exactly once, in any number of runs', async () => {
     const history = new History();
     history.audit(1203);
@@ -187,7 +187,7 @@ describe('the projector', () => {
     expect(await history.rows()).toEqual(Array.from({ length: 1203 }, (_, index) => index + 1));
   });
 
-  test('loses and doubles nothing when it is killed between any two statements', async () => {
+  test('neither loses nor duplicates records when killed between statements', async () => {
     const history = new History();
     history.audit(40);
     // Terminating the connection aborts the transaction, as a crash of the projector would.
@@ -215,7 +215,7 @@ describe('the projector', () => {
     expect(await history.rows()).toEqual(Array.from({ length: 220 }, (_, index) => index + 1));
   });
 
-  test('of several managers on one database do not disturb each other', async () => {
+  test('runs concurrently on several managers with one database', async () => {
     const history = new History();
     history.audit(700);
     const other = place.external();
@@ -229,7 +229,7 @@ describe('the projector', () => {
     expect(await history.rows()).toHaveLength(700);
   });
 
-  test('keeps two clusters apart that had the same database', async () => {
+  test('separates two clusters that share a database', async () => {
     const [one, two] = [new History(), new History()];
     one.audit(3);
     two.audit(5);
@@ -238,7 +238,7 @@ describe('the projector', () => {
     expect([(await one.rows()).length, (await two.rows()).length]).toEqual([3, 5]);
   });
 
-  test('keeps the latest spec of a revision, and never an older one', async () => {
+  test('stores only the latest spec of a revision', async () => {
     const history = new History();
     const revision = (replicas: number): HistoryRecord => ({
       type: 'serviceRevision',
@@ -260,7 +260,7 @@ describe('the projector', () => {
   });
 });
 
-describe('texts of stacks that an earlier version wrote', () => {
+describe('stack sources written by an earlier version', () => {
   const revision = (stackId: string, text: string): HistoryRecord => ({
     type: 'stackRevision',
     atMs: 5,
@@ -276,7 +276,7 @@ describe('texts of stacks that an earlier version wrote', () => {
   const files = (): string =>
     [...readServerFiles(place.dataDir).values()].map((bytes) => bytes.toString('latin1')).join('');
 
-  test('lose their secrets, in the rows and in the files of the server', async () => {
+  test('have their secrets removed from the rows and the server files', async () => {
     const history = new History();
     history.append(revision('new', 'PLANTED-in-the-log'));
     const { source, variables } = revision('old', 'PLANTED-in-a-row') as {
@@ -309,7 +309,7 @@ describe('texts of stacks that an earlier version wrote', () => {
 });
 
 describe('through the API', () => {
-  test('audit and events are told by page, newest first, and filtered', async () => {
+  test('lists audit entries and events newest first, with filters and pagination', async () => {
     const cluster = new FakeCluster();
     const edge = await TestEdge.start(cluster.first, { database });
     try {
@@ -356,7 +356,7 @@ describe('through the API', () => {
     }
   });
 
-  test('text that PostgreSQL cannot hold does not stop the history', async () => {
+  test('text that PostgreSQL cannot store does not block projection', async () => {
     const cluster = new FakeCluster();
     const own = place.external();
     await own.start();
@@ -383,7 +383,7 @@ describe('through the API', () => {
     }
   });
 
-  test('an outage of the database costs the history only, and is caught up with', async () => {
+  test('a database outage affects only the history, which catches up afterwards', async () => {
     const own = doomed.embedded();
     await own.start();
     const cluster = new FakeCluster();
@@ -425,7 +425,7 @@ function signal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
-describe('hours of use', () => {
+describe('hourly usage', () => {
   const HOUR = 3_600_000;
 
   function replicaOf(history: UsageHistory): UsageReplica {
@@ -439,7 +439,7 @@ describe('hours of use', () => {
     return new UsageArchiver(ports, replica).reconcile();
   }
 
-  test('are written once, by however many managers, and go after 31 days', async () => {
+  test('is written once by concurrent managers and expires after 31 days', async () => {
     const nowMs = 500_000 * HOUR + 0.5 * HOUR;
     const clusterId = 'hours';
     const ports = { status: () => ({ clusterId }) as ControlPlaneStatus };
@@ -469,7 +469,7 @@ describe('hours of use', () => {
     expect(await read(31)).toEqual([]);
   });
 
-  test('that became known later are written as well', async () => {
+  test('includes backfilled hours', async () => {
     const nowMs = 500_000 * HOUR + 0.5 * HOUR;
     const hours = new UsageHours(
       { status: () => ({ clusterId: 'late-hours' }) as ControlPlaneStatus },
@@ -490,7 +490,7 @@ describe('hours of use', () => {
   });
 });
 
-describe('a connection that the server ends in a transaction', () => {
+describe('a connection terminated in a transaction', () => {
   const endings: Record<string, (tx: Executor) => Promise<unknown>> = {
     'during a statement': (tx) => tx.rows(sql`SELECT pg_terminate_backend(pg_backend_pid())`),
     'between two statements': async (tx) => {
@@ -502,7 +502,7 @@ describe('a connection that the server ends in a transaction', () => {
   };
 
   test.each(Object.entries(endings))(
-    '%s is an outage that passes, and no end of the manager',
+    '%s causes a temporary outage and no uncaught exception',
     async (_, end) => {
       const cut = place.external();
       await cut.start();
@@ -528,8 +528,8 @@ describe('a connection that the server ends in a transaction', () => {
   );
 });
 
-describe('the embedded server', () => {
-  test('that hangs counts as away until it answers again', async () => {
+describe('embedded server', () => {
+  test('is reported as down while it hangs and recovers without a restart', async () => {
     const hung = doomed.embedded();
     try {
       await hung.start();
@@ -558,7 +558,7 @@ describe('the embedded server', () => {
     }
   }, 60_000);
 
-  test('is adopted by the next manager when the one before was killed, and ends with it', async () => {
+  test('is adopted after its manager is killed, and stops with the new manager', async () => {
     const next = doomed.embedded();
     try {
       const child = spawn(
@@ -587,7 +587,7 @@ describe('the embedded server', () => {
     }
   }, 60_000);
 
-  test('an external server that does not answer is told in a sentence without its password', async () => {
+  test('reports an unavailable external server without its password', async () => {
     // Accepts connections but is not a database.
     const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
     await once(server, 'listening');

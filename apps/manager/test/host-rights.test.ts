@@ -60,7 +60,7 @@ const outcome = (asked: Promise<unknown>): Promise<string> =>
   );
 
 describe('in a new cluster', () => {
-  test('a deployer is refused what reaches into the hosts, with the remedy', async () => {
+  test('denies host access to a deployer and states the remedy', async () => {
     const asked = await edge.ask('POST', '/api/v1/services', {
       headers: await edge.bearer('deployer'),
       body: WITH_PATH,
@@ -86,14 +86,14 @@ describe('in a new cluster', () => {
   test.each([
     ['an administrator', () => admin],
     ['root on a manager, and the Docker API with it,', () => edge.local({ 'x-skep-via': 'docker' })],
-  ])('%s needs nobody', async (_, client) => {
+  ])('%s needs no grant', async (_, client) => {
     for (const [index, spec] of [WITH_PATH, WITH_CAPABILITY, WITH_NETWORK, PRIVILEGED].entries()) {
       const body = { ...spec, name: `web${String(index)}` };
       expect(await outcome(client().call('createService', { body }))).toBe('ok');
     }
   });
 
-  test('a service keeps what it has through changes of others, and goes on asking for more', async () => {
+  test('other roles can update a service with host access but cannot add more', async () => {
     await admin.call('createService', { body: WITH_PATH });
     const changed = { ...WITH_PATH, task: { container: { ...WITH_PATH.task.container, image: 'other' } } };
     expect(await outcome(deployer.call('putService', { params, body: changed }))).toBe('ok');
@@ -106,7 +106,7 @@ describe('in a new cluster', () => {
     expect(await outcome(deployer.call('removeService', { params }))).toBe('ok');
   });
 
-  test('what was taken away comes back only by an administrator', async () => {
+  test('only an administrator can roll back to a spec with host access', async () => {
     await admin.call('createService', { body: WITH_PATH });
     await deployer.call('putService', { params, body: web() });
     expect(await outcome(deployer.call('rollbackService', { params }))).toBe(REFUSAL);
@@ -116,7 +116,7 @@ describe('in a new cluster', () => {
     expect(await outcome(admin.call('rollbackService', { params }))).toBe('ok');
   });
 
-  test('a user has what their role has', async () => {
+  test('a user has the permissions of their role', async () => {
     const password = 'correct horse battery';
     await admin.call('createUser', { body: { name: 'dan', role: 'deployer', password } });
     const signedIn = await edge.ask('POST', '/api/v1/session', { body: { username: 'dan', password } });
@@ -126,10 +126,10 @@ describe('in a new cluster', () => {
   });
 });
 
-describe('a cluster of an earlier version', () => {
+describe('in a cluster created by an earlier version', () => {
   beforeEach(makeOld);
 
-  test('goes on as it was, but for what services could not ask for then', async () => {
+  test('allows existing kinds of host access but not privileged mode', async () => {
     for (const [index, spec] of [WITH_PATH, WITH_CAPABILITY, WITH_NETWORK].entries()) {
       const body = { ...spec, name: `web${String(index)}` };
       expect(await outcome(deployer.call('createService', { body }))).toBe('ok');
@@ -142,14 +142,14 @@ describe('a cluster of an earlier version', () => {
     expect(await outcome(operator.call('rollbackService', { params: { service: 'web0' } }))).toBe('ok');
   });
 
-  test('can be closed', async () => {
+  test('host access can be revoked', async () => {
     await give();
     expect(await outcome(deployer.call('createService', { body: WITH_PATH }))).toBe(REFUSAL);
   });
 });
 
-describe('the setting', () => {
-  test('gives deployers single rights, and nobody below them', async () => {
+describe('deployer permissions setting', () => {
+  test('grants individual permissions to deployers but not to lower roles', async () => {
     await give('host.paths');
     expect(await outcome(deployer.call('createService', { body: WITH_PATH }))).toBe('ok');
     expect(await outcome(deployer.call('createService', { body: { ...WITH_NETWORK, name: 'net' } }))).toMatch(
@@ -161,7 +161,7 @@ describe('the setting', () => {
     );
   });
 
-  test('is shown to everybody, changed by administrators, and on record', async () => {
+  test('is visible to all roles, changed only by administrators, and audited', async () => {
     await give('host.paths', 'host.network', 'host.paths');
     const viewer = edge.client(await edge.bearer('viewer'));
     expect(await viewer.call('getCluster')).toMatchObject({ deployerRights: ['host.network', 'host.paths'] });
@@ -174,7 +174,7 @@ describe('the setting', () => {
     expect(details).toContain('deployerPermissions [] -> ["host.network","host.paths"]');
   });
 
-  test('stays when others change, and takes known rights only', async () => {
+  test('survives other updates and accepts only known permissions', async () => {
     await give('host.paths');
     await admin.call('patchCluster', { body: { orchestration: { taskHistoryRetentionLimit: 2 } } });
     expect((await admin.call('getCluster')).deployerRights).toEqual(['host.paths']);
@@ -202,7 +202,7 @@ describe('a stack', () => {
   const sentence =
     'shop_web mounts host path /srv/data and mounts host path /srv/disk, which requires the permission host.paths';
 
-  test('is refused as a whole, and its plan says so before', async () => {
+  test('is rejected atomically, and its plan shows the blocker', async () => {
     const plan = await deployer.call('planStack', stack);
     expect(plan.blockers).toMatchObject([
       { message: expect.stringMatching(`^${sentence}: ask an administrator`) as string, line: 4, column: 15 },
@@ -212,7 +212,7 @@ describe('a stack', () => {
     expect((await admin.call('listServices')).items).toEqual([]);
   });
 
-  test('tells whoever may deploy it that others may not', async () => {
+  test('warns an administrator about host access, and deployers can then update it', async () => {
     const plan = await admin.call('planStack', stack);
     expect(plan.blockers).toEqual([]);
     expect(plan.warnings.map(({ message }) => message)).toContain(
@@ -226,7 +226,7 @@ describe('a stack', () => {
   });
 });
 
-test('a plan of one service names what stands in the way, or what it takes', async () => {
+test('a service plan lists host access as a blocker or a warning', async () => {
   const body = { kind: 'service', spec: WITH_PATH } as const;
   expect(await deployer.call('createPlan', { body })).toMatchObject({
     actions: [{ op: 'create', name: 'web' }],
@@ -275,7 +275,7 @@ test("a registry on the host's loopback needs host.network, except in an upgrade
   expect(await create('other', 'localhost:5000/app')).toBe('ok');
 });
 
-test('a limit is stated with its field and a remedy', async () => {
+test('a limit error names the field and a remedy', async () => {
   const headers = await edge.bearer('deployer');
   const body = web({ mounts: Array.from({ length: 5000 }, () => ({ type: 'tmpfs', target: '/a' })) });
   expect(edge.problem(await edge.ask('POST', '/api/v1/services', { headers, body })).detail).toMatch(

@@ -107,7 +107,7 @@ afterEach(async () => {
   await Promise.all([leader.stop(), follower.stop()]);
 });
 
-test('containers of all nodes are listed by any manager, with those nodes that cannot tell and why', async () => {
+test('any manager lists the containers of all nodes, and the missing nodes with a reason', async () => {
   addNode('old', { level: '5' });
   addNode('off', { state: 'down' });
   const labels = {
@@ -153,7 +153,7 @@ test('containers of all nodes are listed by any manager, with those nodes that c
   await expect(names({ node: ['three'] })).rejects.toMatchObject({ code: 'not_found' });
 });
 
-test('the last health checks of a task come from its node, by any manager; without a container there are none', async () => {
+test("fetches a task's recent health checks from its node, and none without a container", async () => {
   const probe = { startedAtMs: 1, finishedAtMs: 2, exitCode: 1, output: 'connection refused' };
   hosts = { one: () => [probe] };
   const client = follower.client(await leader.bearer('viewer'));
@@ -172,7 +172,7 @@ test('the last health checks of a task come from its node, by any manager; witho
   await expect(client.call('getTaskProbes', { params })).rejects.toMatchObject({ code: 'not_found' });
 });
 
-test('a node that fails costs its own things only', async () => {
+test('returns partial results when a node fails', async () => {
   hosts = {
     one: () => {
       throw new SwarmError('internal', 'the disk is gone');
@@ -184,7 +184,7 @@ test('a node that fails costs its own things only', async () => {
   expect(missing).toEqual([{ nodeId: 'one', node: 'one', code: 'failed', reason: 'the disk is gone' }]);
 });
 
-test('an image is one row, with who has it and who uses it', async () => {
+test('lists each image once, with its nodes and services', async () => {
   const nginx = { ...image, id: 'sha256:n', tags: ['nginx:1.27'], layers: [{ digest: 'l1', sizeBytes: 5 }] };
   const user = { containerId: 'a', name: 'web.1', isRunning: true, taskId: 't1' };
   const old = { ...image, id: 'sha256:o', tags: [], layers: [], usedBy: [] };
@@ -208,7 +208,7 @@ test('an image is one row, with who has it and who uses it', async () => {
   ]);
 });
 
-test('an image that no registry has is brought to others by its digest; of two under one name, that of the node that is named', async () => {
+test('copies a local-only image by digest and requires a source node for an ambiguous tag', async () => {
   const layers = { layers: [], usedBy: [] };
   const built = { ...image, ...layers, id: 'sha256:aa', manifest: 'sha256:m1', tags: ['app:1'] };
   const other = { ...image, ...layers, id: 'sha256:bb', manifest: 'sha256:m2', tags: ['app:1'] };
@@ -260,7 +260,7 @@ const audit = () =>
     .filter((record) => record.type === 'audit')
     .filter(({ action }) => !action.startsWith('token.'));
 
-test('containers are changed by administrators alone, on record, and refusals are those of the node', async () => {
+test('only administrators change containers, and node errors are returned and audited', async () => {
   hosts = {
     one: (question) => {
       if ('container' in question && question.container === 'web.1') {
@@ -290,7 +290,7 @@ test('containers are changed by administrators alone, on record, and refusals ar
   ]);
 });
 
-test('the logs of a container are followed through any manager, by those with the right to them', async () => {
+test('any manager streams container logs to callers with the permission', async () => {
   const source = new FakeStream();
   const opened: StreamRequest[] = [];
   cluster.managers[1]!.streams = (request) => {
@@ -312,7 +312,7 @@ test('the logs of a container are followed through any manager, by those with th
   await expect.poll(() => denied.refusal?.status).toBe(403);
 });
 
-test('a right that the cluster takes back closes the logs that it opened', async () => {
+test('revoking a permission closes the log streams that require it', async () => {
   const give = (deployerRights: 'host.privileges'[]): void => {
     cluster.commit((tx) => tx.patch('cluster', cluster.clusterId, { deployerRights }));
   };
@@ -325,7 +325,7 @@ test('a right that the cluster takes back closes the logs that it opened', async
   expect(await socket.frame('error')).toMatchObject({ code: 'permission_denied' });
 });
 
-test('deployers get what the cluster gives them by its rights on hosts', async () => {
+test('deployers get the host permissions that the cluster grants', async () => {
   hosts = { one: (question) => (question.ask === 'files' ? { files: [], isCut: false } : null) };
   const deployer = follower.client(await leader.bearer('deployer'));
   const look = () => deployer.call('listVolumeFiles', { params: { volume: 'data' }, query: { node: 'one' } });
@@ -341,7 +341,7 @@ test('deployers get what the cluster gives them by its rights on hosts', async (
   expect((await viewer.call('getMe')).permissions).not.toContain('volume.read');
 });
 
-test('a right that the cluster gives is one to long requests as well', async () => {
+test('a granted permission also applies to large request bodies', async () => {
   const name = 'n'.repeat(60);
   addNode(name);
   hosts[name] = () => {
@@ -354,7 +354,7 @@ test('a right that the cluster gives is one to long requests as well', async () 
   expect(nodes).toMatchObject([{ node: name, error: { code: 'not_found' } }]);
 });
 
-test('a plan says what nobody uses, and only what is still unused goes', async () => {
+test('plans a prune and removes only objects that are still unused', async () => {
   const stopped = { ...container, id: 'b', name: 'job', state: 'exited' };
   const images = [
     { ...image, id: 'sha256:j', tags: ['job:1', 'job:2'], layers: [], usedBy: [] },
@@ -438,7 +438,7 @@ function fileStreams(file: { content: Buffer; loseNode?: () => void }): void {
   };
 }
 
-test('files of a volume go out and in as they are, through any manager', async () => {
+test('downloads and uploads volume files unchanged through any manager', async () => {
   const file: Parameters<typeof fileStreams>[0] = { content: Buffer.from([0, 255, 10]) };
   fileStreams(file);
   const headers = await leader.bearer('admin');
@@ -469,7 +469,7 @@ test('files of a volume go out and in as they are, through any manager', async (
   ]);
 });
 
-test('whoever sends a file hears why the node does not take it, however much is still to come', async () => {
+test("returns the node's error while a large upload is in progress", async () => {
   fileStreams({ content: Buffer.alloc(0) });
   const refused = await fetch(`${follower.origin}/api/v1/volumes/data/file?node=one&path=/full`, {
     method: 'PUT',
@@ -479,7 +479,7 @@ test('whoever sends a file hears why the node does not take it, however much is 
   expect(await refused.json()).toMatchObject({ code: 'too_large', detail: 'the disk is full' });
 });
 
-test('going back brings the image that ran, also where its tag has another one now', async () => {
+test('a rollback pins the previous image if its tag has moved', async () => {
   const used = { ...image, id: 'i1', tags: [], layers: [], digests: ['nginx@sha256:ran'] };
   const usedBy = [{ containerId: 'c', name: 'web.1', isRunning: true, taskId: 't1' }];
   let now = 'sha256:ran';
@@ -495,7 +495,7 @@ test('going back brings the image that ran, also where its tag has another one n
   expect(await back()).toBe('nginx:1.27@sha256:ran');
 });
 
-test('a service is updated to what the registry has for its tag now, or told that it runs it', async () => {
+test('updates a service to the current digest of its tag, or reports that it is up to date', async () => {
   const digests = (digest: string): string[] => [`nginx@sha256:${digest}`];
   const used = { ...image, id: 'i1', tags: ['nginx:1.27'], layers: [], usedBy: [] };
   const usedBy = [{ containerId: 'c', name: 'web.1', isRunning: true, taskId: 't1' }];

@@ -56,7 +56,7 @@ const put = async (image: string, replicas?: number): Promise<string> =>
   (await api.call('putService', { params: { service: 'web' }, query: {}, body: specOf(image, replicas) }))
     .item.spec.task.container.image;
 
-test('a service runs what its name means when it is written, and a later build when it is written again', async () => {
+test('pins a tag to its current digest on each write', async () => {
   has('builder', '1');
   const first = await create('app');
   expect(first).toBe('app:latest@sha256:m1');
@@ -78,7 +78,7 @@ test('a service runs what its name means when it is written, and a later build w
   expect(await put('app', 2)).toBe('app:latest@sha256:m3');
 });
 
-test('a stack brings the latest build, and its plan says so', async () => {
+test('a stack deploys the latest build, and its plan shows the change', async () => {
   const source = 'services:\n  web:\n    image: app\n';
   const deploy = () => api.call('deployStack', { params: { stack: 'shop' }, body: { source } });
   has('builder', '1');
@@ -91,7 +91,7 @@ test('a stack brings the latest build, and its plan says so', async () => {
   expect((await deploy()).plan.planId).toBe(plan.planId);
 });
 
-test('a name of several images is refused before anything is written, but for a service that has it', async () => {
+test('rejects an ambiguous tag unless the service already uses it', async () => {
   await create('app');
   has('builder', '1');
   has('other', '2');
@@ -104,7 +104,7 @@ test('a name of several images is refused before anything is written, but for a 
   expect(manager.view((tx) => tx.count('service'))).toBe(1);
 });
 
-test('names stay as they are as long as an agent cannot find an image by its digest', async () => {
+test('does not pin tags while an agent cannot pull by digest', async () => {
   has('builder', '1');
   addNode('old', 6);
   expect(await create('app')).toBe('app');
