@@ -31,11 +31,11 @@ function cookieOf(headers: Headers): string {
 
 async function setUp(): Promise<string> {
   const { token } = await edge.local().call('createSetupToken');
-  const answer = await edge.ask('POST', '/api/v1/bootstrap/setup', {
+  const response = await edge.ask('POST', '/api/v1/bootstrap/setup', {
     body: { token, username: 'admin', password: PASSWORD },
   });
-  expect(answer.status).toBe(201);
-  return cookieOf(answer.headers);
+  expect(response.status).toBe(201);
+  return cookieOf(response.headers);
 }
 
 describe('setup link', () => {
@@ -55,26 +55,28 @@ describe('setup link', () => {
   });
 
   test('can be created only on a manager host', async () => {
-    const answer = await edge.ask('POST', '/api/v1/bootstrap/setup-token', { headers: await edge.bearer() });
-    expect(answer.status).toBe(403);
+    const response = await edge.ask('POST', '/api/v1/bootstrap/setup-token', {
+      headers: await edge.bearer(),
+    });
+    expect(response.status).toBe(403);
   });
 
   test('rejects a short password and names the field', async () => {
     const { token } = await edge.local().call('createSetupToken');
-    const answer = await edge.ask('POST', '/api/v1/bootstrap/setup', {
+    const response = await edge.ask('POST', '/api/v1/bootstrap/setup', {
       body: { token, username: 'admin', password: 'short' },
     });
-    expect(edge.problem(answer).errors).toMatchObject([{ path: 'password' }]);
-    expect(answer.text).not.toContain('short"');
+    expect(edge.problem(response).errors).toMatchObject([{ path: 'password' }]);
+    expect(response.text).not.toContain('short"');
   });
 });
 
 describe('sessions', () => {
   test('signing out invalidates the session on the server', async () => {
     const cookie = await setUp();
-    const gone = await edge.ask('DELETE', '/api/v1/session', { headers: { cookie, ...CONSOLE } });
-    expect(gone.status).toBe(204);
-    expect(gone.headers.get('set-cookie')).toContain('Max-Age=0');
+    const signOut = await edge.ask('DELETE', '/api/v1/session', { headers: { cookie, ...CONSOLE } });
+    expect(signOut.status).toBe(204);
+    expect(signOut.headers.get('set-cookie')).toContain('Max-Age=0');
     expect((await edge.ask('GET', '/api/v1/me', { headers: { cookie } })).status).toBe(401);
   });
 
@@ -123,32 +125,32 @@ describe('sessions', () => {
 
   test('rate-limits failed sign-ins', async () => {
     await setUp();
-    const tries: number[] = [];
+    const statuses: number[] = [];
     for (let index = 0; index < 8; index += 1) {
-      const answer = await edge.ask('POST', '/api/v1/session', {
+      const response = await edge.ask('POST', '/api/v1/session', {
         body: { username: 'admin', password: `wrong ${String(index)}` },
       });
-      tries.push(answer.status);
-      if (answer.status === 429) {
-        expect(Number(answer.headers.get('retry-after'))).toBeGreaterThan(0);
+      statuses.push(response.status);
+      if (response.status === 429) {
+        expect(Number(response.headers.get('retry-after'))).toBeGreaterThan(0);
       }
     }
-    expect(tries.slice(0, 5)).toEqual([401, 401, 401, 401, 401]);
-    expect(tries).toContain(429);
+    expect(statuses.slice(0, 5)).toEqual([401, 401, 401, 401, 401]);
+    expect(statuses).toContain(429);
   });
 
   test('rate-limits wrong current passwords in a password change', async () => {
     const cookie = await setUp();
-    const tries: number[] = [];
+    const statuses: number[] = [];
     for (let index = 0; index < 7; index += 1) {
-      const answer = await edge.ask('PATCH', '/api/v1/me', {
+      const response = await edge.ask('PATCH', '/api/v1/me', {
         headers: { cookie, ...CONSOLE },
         body: { password: { current: `wrong ${String(index)}`, new: 'another long password' } },
       });
-      tries.push(answer.status);
+      statuses.push(response.status);
     }
-    expect(tries.slice(0, 5)).toEqual([403, 403, 403, 403, 403]);
-    expect(tries).toContain(429);
+    expect(statuses.slice(0, 5)).toEqual([403, 403, 403, 403, 403]);
+    expect(statuses).toContain(429);
   });
 
   test('returns the same error for an unknown user and a wrong password', async () => {
@@ -163,9 +165,9 @@ describe('sessions', () => {
 });
 
 describe('users', () => {
-  const NEW = 'a password of their own';
+  const NEW_PASSWORD = 'a password of their own';
   const user = (name: string) => edge.local().call('getUser', { params: { user: name } });
-  const choose = (token: string, password = NEW) =>
+  const setPassword = (token: string, password = NEW_PASSWORD) =>
     edge.ask('POST', '/api/v1/session/password-link', { body: { token, password } });
   const signIn = (username: string, password: string) =>
     edge.ask('POST', '/api/v1/session', { body: { username, password } });
@@ -190,15 +192,15 @@ describe('users', () => {
     const first = await client.call('createPasswordLink', { params: { user: 'ada' } });
     const { token, url, expiresAtMs } = await client.call('createPasswordLink', { params: { user: 'ada' } });
     expect(url).toContain(`/welcome#token=${token}`);
-    const told = await user('ada');
-    expect(told.linkExpiresAtMs).toBe(expiresAtMs);
-    expect(JSON.stringify(told)).not.toContain(sha256Of(token));
-    expect((await choose(first.token)).status).toBe(401);
-    expect((await choose(token, 'short')).status).toBe(400);
-    const chosen = await choose(token);
+    const ada = await user('ada');
+    expect(ada.linkExpiresAtMs).toBe(expiresAtMs);
+    expect(JSON.stringify(ada)).not.toContain(sha256Of(token));
+    expect((await setPassword(first.token)).status).toBe(401);
+    expect((await setPassword(token, 'short')).status).toBe(400);
+    const chosen = await setPassword(token);
     expect([chosen.status, chosen.json]).toMatchObject([201, { principal: 'user:ada', role: 'operator' }]);
-    expect((await choose(token)).status).toBe(401);
-    expect((await signIn('ada', NEW)).status).toBe(201);
+    expect((await setPassword(token)).status).toBe(401);
+    expect((await signIn('ada', NEW_PASSWORD)).status).toBe(201);
     expect((await user('ada')).linkExpiresAtMs).toBeUndefined();
   });
 
@@ -210,7 +212,7 @@ describe('users', () => {
     await client.call('createUser', { body: { name: 'ada', role: 'viewer' } });
     const { token } = await client.call('createPasswordLink', { params: { user: 'ada' } });
     await client.call('patchUser', { params: { user: 'ada' }, body });
-    expect((await choose(token)).status).toBe(401);
+    expect((await setPassword(token)).status).toBe(401);
   });
 
   test('rejects an expired link and creates no link for a disabled user', async () => {
@@ -221,7 +223,7 @@ describe('users', () => {
       const ada = tx.byName('user', 'ada')!;
       tx.patch('user', ada.id, { link: { tokenSha256: sha256Of(token), expiresAtMs: Date.now() - 1 } });
     });
-    expect((await choose(token)).status).toBe(401);
+    expect((await setPassword(token)).status).toBe(401);
     expect((await user('ada')).linkExpiresAtMs).toBeUndefined();
     await client.call('patchUser', { params: { user: 'ada' }, body: { disabled: true } });
     await expect(client.call('createPasswordLink', { params: { user: 'ada' } })).rejects.toMatchObject({
@@ -234,8 +236,8 @@ describe('users', () => {
     await signIn('admin', PASSWORD);
     await signIn('admin', PASSWORD);
     const own = { headers: { cookie, ...CONSOLE } };
-    const answer = await edge.ask('DELETE', '/api/v1/users/admin/sessions', own);
-    expect([answer.status, answer.json]).toMatchObject([200, { item: { name: 'admin', sessions: 1 } }]);
+    const response = await edge.ask('DELETE', '/api/v1/users/admin/sessions', own);
+    expect([response.status, response.json]).toMatchObject([200, { item: { name: 'admin', sessions: 1 } }]);
     expect((await edge.ask('GET', '/api/v1/me', own)).status).toBe(200);
     const { item } = await edge.local().call('endUserSessions', { params: { user: 'admin' } });
     expect(item.sessions).toBe(0);
@@ -251,24 +253,24 @@ test('lists the roles with their permissions', async () => {
 describe('roles', () => {
   test.each(Role.options)('%s can call exactly the endpoints that its permissions allow', async (role) => {
     const headers = await edge.bearer(role);
-    const held: readonly string[] = ROLE_PERMISSIONS[role];
+    const granted: readonly string[] = ROLE_PERMISSIONS[role];
     for (const [operation, endpoint] of Object.entries<Endpoint>(ENDPOINTS)) {
       if (endpoint.access === 'public' || operation === 'createSetupToken') {
         continue;
       }
       const path = `/api/v1${endpoint.path.replace(/:\w+/g, 'none')}`;
       const body = endpoint.method === 'GET' ? {} : { raw: '"no"' };
-      const answer = await edge.ask(endpoint.method, path, { headers, ...body });
-      const isAllowed = endpoint.access === 'signed-in' || held.includes(endpoint.access);
-      expect([operation, answer.status === 403]).toEqual([operation, !isAllowed]);
+      const response = await edge.ask(endpoint.method, path, { headers, ...body });
+      const isAllowed = endpoint.access === 'signed-in' || granted.includes(endpoint.access);
+      expect([operation, response.status === 403]).toEqual([operation, !isAllowed]);
     }
   });
 
   test('every non-public endpoint requires authentication', async () => {
     for (const endpoint of Object.values<Endpoint>(ENDPOINTS)) {
       if (endpoint.access !== 'public') {
-        const answer = await edge.ask(endpoint.method, `/api/v1${endpoint.path.replace(/:\w+/g, 'x')}`);
-        expect([endpoint.path, answer.status]).toEqual([endpoint.path, 401]);
+        const response = await edge.ask(endpoint.method, `/api/v1${endpoint.path.replace(/:\w+/g, 'x')}`);
+        expect([endpoint.path, response.status]).toEqual([endpoint.path, 401]);
       }
     }
   });
@@ -305,25 +307,25 @@ describe('API tokens', () => {
 
   test('cannot create tokens or remove other tokens', async () => {
     const client = edge.local();
-    const make = async (name: string, role: 'admin' | 'viewer') => {
+    const createToken = async (name: string, role: 'admin' | 'viewer') => {
       const { token, item } = await client.call('createToken', { body: { name, role, days: 1 } });
       return { headers: { authorization: `Bearer ${token}` }, path: `/api/v1/tokens/${item.id}`, item };
     };
     const [admin, viewer, other] = [
-      await make('a', 'admin'),
-      await make('v', 'viewer'),
-      await make('o', 'viewer'),
+      await createToken('a', 'admin'),
+      await createToken('v', 'viewer'),
+      await createToken('o', 'viewer'),
     ];
     expect(new Set([admin, viewer, other].map(({ item }) => item.ownerId)).size).toBe(3);
     expect(viewer.item.ownerName).toBe('local');
-    await expect(make('V', 'viewer')).rejects.toMatchObject({ code: 'name_conflict' });
-    const made = await edge.ask('POST', '/api/v1/tokens', {
+    await expect(createToken('V', 'viewer')).rejects.toMatchObject({ code: 'name_conflict' });
+    const created = await edge.ask('POST', '/api/v1/tokens', {
       headers: admin.headers,
       body: { name: 'more', role: 'viewer', days: 1 },
     });
-    expect([made.status, edge.problem(made).code]).toEqual([403, 'permission_denied']);
-    const seen = await edge.ask('GET', '/api/v1/tokens', { headers: viewer.headers });
-    expect(seen.json).toMatchObject({ items: [{ name: 'v' }] });
+    expect([created.status, edge.problem(created).code]).toEqual([403, 'permission_denied']);
+    const listed = await edge.ask('GET', '/api/v1/tokens', { headers: viewer.headers });
+    expect(listed.json).toMatchObject({ items: [{ name: 'v' }] });
     const removed = [
       await edge.ask('DELETE', admin.path, { headers: viewer.headers }),
       await edge.ask('DELETE', viewer.path, { headers: admin.headers }),
@@ -368,9 +370,9 @@ describe('API tokens', () => {
 });
 
 test('sets nosniff and rejects an unknown Host header', async () => {
-  const answer = await edge.ask('GET', '/api/v1/bootstrap');
-  expect(answer.headers.get('x-content-type-options')).toBe('nosniff');
-  expect(answer.headers.get('strict-transport-security')).toBeNull();
+  const response = await edge.ask('GET', '/api/v1/bootstrap');
+  expect(response.headers.get('x-content-type-options')).toBe('nosniff');
+  expect(response.headers.get('strict-transport-security')).toBeNull();
   const status = await new Promise((resolve) => {
     get(`${edge.origin}/api/v1/bootstrap`, { headers: { host: 'rebound.example' } }, (response) => {
       response.resume();

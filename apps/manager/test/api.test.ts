@@ -82,7 +82,7 @@ test('no request matches routes of two modules, so the order of the modules does
 });
 
 describe('invalid input', () => {
-  const hostile: readonly (string | undefined)[] = [
+  const invalidBodies: readonly (string | undefined)[] = [
     undefined,
     '',
     'null',
@@ -101,8 +101,8 @@ describe('invalid input', () => {
     const refs = ['nothing', '%00', '..%2f..%2fetc', 'ä'.repeat(80), "x' OR 1=1"];
     for (const [index, ref] of refs.slice(0, endpoint.path.includes(':') ? refs.length : 1).entries()) {
       const path = `/api/v1${endpoint.path.replace(/:\w+/g, encodeURI(ref))}`;
-      for (const raw of endpoint.method === 'GET' || index > 0 ? [undefined] : hostile) {
-        const answer = await edge.ask(
+      for (const raw of endpoint.method === 'GET' || index > 0 ? [undefined] : invalidBodies) {
+        const response = await edge.ask(
           endpoint.method,
           `${path}?limit=zz&nope=1`,
           defined({
@@ -110,39 +110,39 @@ describe('invalid input', () => {
             raw,
           }),
         );
-        expect([answer.status, path, raw]).not.toEqual([500, path, raw]);
-        if (answer.status >= 400) {
-          expect(Problem.safeParse(answer.json).success).toBe(true);
-          expect(answer.headers.get('content-type')).toContain('application/problem+json');
+        expect([response.status, path, raw]).not.toEqual([500, path, raw]);
+        if (response.status >= 400) {
+          expect(Problem.safeParse(response.json).success).toBe(true);
+          expect(response.headers.get('content-type')).toContain('application/problem+json');
         }
       }
     }
   });
 
   test('reports the line and column of malformed JSON', async () => {
-    const answer = await edge.ask('POST', '/api/v1/services', {
+    const response = await edge.ask('POST', '/api/v1/services', {
       raw: '{"name": "web",\n  oops}',
       headers: admin,
     });
-    expect(answer.status).toBe(400);
-    expect(edge.problem(answer).detail).toMatch(/not valid JSON: line 2, column 3/);
+    expect(response.status).toBe(400);
+    expect(edge.problem(response).detail).toMatch(/not valid JSON: line 2, column 3/);
   });
 
   test('rejects a body over 4 MiB', async () => {
-    const answer = await edge.ask('POST', '/api/v1/services', {
+    const response = await edge.ask('POST', '/api/v1/services', {
       raw: `"${'x'.repeat(10_000_000)}"`,
       headers: admin,
     });
-    expect([answer.status, edge.problem(answer).code]).toEqual([413, 'too_large']);
+    expect([response.status, edge.problem(response).code]).toEqual([413, 'too_large']);
   });
 
   test('names each invalid field, including unknown keys', async () => {
-    const answer = await edge.ask('POST', '/api/v1/services', {
+    const response = await edge.ask('POST', '/api/v1/services', {
       headers: admin,
       body: { ...WEB, name: 'no spaces', replica: 1, mode: { type: 'replicated', replicas: -1 } },
     });
-    expect(answer.status).toBe(400);
-    expect(edge.problem(answer).errors?.map(({ path, code }) => [path, code])).toEqual([
+    expect(response.status).toBe(400);
+    expect(edge.problem(response).errors?.map(({ path, code }) => [path, code])).toEqual([
       ['name', 'invalid_format'],
       ['mode.replicas', 'too_small'],
       ['replica', 'unknown_key'],
@@ -150,8 +150,8 @@ describe('invalid input', () => {
   });
 
   test('returns 404 for an unknown path', async () => {
-    const answer = await edge.ask('GET', '/api/v1/nothing', { headers: admin });
-    expect([answer.status, edge.problem(answer).code]).toEqual([404, 'not_found']);
+    const response = await edge.ask('GET', '/api/v1/nothing', { headers: admin });
+    expect([response.status, edge.problem(response).code]).toEqual([404, 'not_found']);
   });
 });
 
@@ -171,8 +171,8 @@ describe('services', () => {
       mode: { replicas: 5 },
       task: { container: { image: 'nginx:1.28' } },
     });
-    const back = await client.call('rollbackService', { params: { service: 'web' } });
-    expect(back.item.spec.task.container.image).toBe('nginx:1.27');
+    const rolledBack = await client.call('rollbackService', { params: { service: 'web' } });
+    expect(rolledBack.item.spec.task.container.image).toBe('nginx:1.27');
     const { items } = await client.call('listServices', { query: { name: 'we', label: ['nope'] } });
     expect(items).toEqual([]);
     await client.call('removeService', { params: { service: 'web' } });
@@ -359,8 +359,8 @@ networks:
       'create service shop_app',
     ]);
     expect(deployed.item).toMatchObject({ name: 'shop', revision: 1, services: 1, tasks: { desired: 2 } });
-    const { items: told } = await client.call('listEvents', { query: { target: 'shop_app' } });
-    expect(told).toMatchObject([
+    const { items: reported } = await client.call('listEvents', { query: { target: 'shop_app' } });
+    expect(reported).toMatchObject([
       { action: 'service.created', target: { kind: 'service', name: 'shop_app' } },
     ]);
     const text = await client.call('getStackSource', { params: { stack: 'shop' } });
@@ -495,8 +495,8 @@ networks:
     expect(first.behind.map(({ name }) => name)).toEqual(['turned_b']);
     const second = await client.call('rotateSecret', { params, body: { services: ['turned_b'] } });
     expect(second.behind).toEqual([]);
-    const { items: told } = await client.call('listEvents', { query: { target: 'turned_b' } });
-    expect(told.map(({ action }) => action)).toEqual(['service.updated', 'service.created']);
+    const { items: reported } = await client.call('listEvents', { query: { target: 'turned_b' } });
+    expect(reported.map(({ action }) => action)).toEqual(['service.updated', 'service.created']);
     await expect(client.call('rotateSecret', { params, body: {} })).rejects.toMatchObject({
       code: 'invalid_argument',
     });
@@ -544,10 +544,10 @@ networks:
       code: 'invalid_argument',
     });
     const many = Array.from({ length: 60 }, () => compare({ data: data('wrong') }));
-    const refused = (await Promise.allSettled(many)).filter(({ status }) => status === 'rejected');
+    const rejected = (await Promise.allSettled(many)).filter(({ status }) => status === 'rejected');
     // The rate limit window may reset during these requests.
-    expect(refused.length).toBeGreaterThanOrEqual(20);
-    expect(refused[0]).toMatchObject({ reason: { code: 'resource_exhausted' } });
+    expect(rejected.length).toBeGreaterThanOrEqual(20);
+    expect(rejected[0]).toMatchObject({ reason: { code: 'resource_exhausted' } });
   });
 
   test('runs a built image by digest and restores it on rollback', async () => {
@@ -671,28 +671,28 @@ secrets: {key: {file: key.txt}}
   test('reports source errors with line and column and deploys nothing', async () => {
     const bad = 'services:\n  web:\n    image: nginx\n    build: .\n   x: 1\n';
     const rev = cluster.logIndex;
-    const answer = await edge.ask('PUT', '/api/v1/stacks/bad', { headers: admin, body: { source: bad } });
-    expect(answer.status).toBe(400);
-    const { errors } = edge.problem(answer);
+    const response = await edge.ask('PUT', '/api/v1/stacks/bad', { headers: admin, body: { source: bad } });
+    expect(response.status).toBe(400);
+    const { errors } = edge.problem(response);
     expect(errors?.[0]?.line).toBeGreaterThan(0);
     expect(errors?.[0]?.column).toBeGreaterThan(0);
-    const refused = await edge.ask('PUT', '/api/v1/stacks/bad', {
+    const rejected = await edge.ask('PUT', '/api/v1/stacks/bad', {
       headers: admin,
       body: { source: 'services:\n  web:\n    image: nginx\n    nonsense: 1\n' },
     });
-    expect(edge.problem(refused).errors).toMatchObject([{ line: 4, column: 5 }]);
-    expect(edge.problem(refused).detail).toMatch(/line 4, column 5/);
+    expect(edge.problem(rejected).errors).toMatchObject([{ line: 4, column: 5 }]);
+    expect(edge.problem(rejected).detail).toMatch(/line 4, column 5/);
     expect(cluster.first.view((tx) => tx.byName('stack', 'bad'))).toBeUndefined();
     // The only writes are the audit records of the two rejections.
     expect(cluster.logIndex - rev).toBeLessThanOrEqual(2);
   });
 
   test('rejects a source of 2 MiB', async () => {
-    const answer = await edge.ask('PUT', '/api/v1/stacks/big', {
+    const response = await edge.ask('PUT', '/api/v1/stacks/big', {
       headers: admin,
       body: { source: `# ${'x'.repeat(2 * 1024 * 1024)}` },
     });
-    expect([answer.status, edge.problem(answer).code]).toEqual([413, 'too_large']);
+    expect([response.status, edge.problem(response).code]).toEqual([413, 'too_large']);
   });
 });
 
@@ -706,14 +706,14 @@ describe('sensitive data', () => {
     });
     await client.call('createUser', { body: { name: 'grace', role: 'viewer', password } });
     await edge.ask('POST', '/api/v1/session', { body: { username: 'grace', password } });
-    const told: string[] = [];
+    const reported: string[] = [];
     for (const [operation, endpoint] of Object.entries<Endpoint>(ENDPOINTS)) {
       if (endpoint.method === 'GET' && operation !== 'getLogs') {
         const path = endpoint.path.replace(':secret', 'db').replace(':user', 'grace').replace(/:\w+/, 'self');
-        told.push((await edge.ask('GET', `/api/v1${path}`, { headers: admin })).text);
+        reported.push((await edge.ask('GET', `/api/v1${path}`, { headers: admin })).text);
       }
     }
-    const all = [...told, ...edge.logLines].join('\n');
+    const all = [...reported, ...edge.logLines].join('\n');
     expect(all).toContain('"name":"grace"');
     expect(all).not.toContain('CANARY');
     expect(all).not.toContain(Buffer.from(canary).toString('base64'));
@@ -744,8 +744,8 @@ test('patches node labels, drains a node and rejects demoting the last manager',
     body: { labels: { disk: null }, availability: 'drain' },
   });
   expect(item.spec).toMatchObject({ labels: { zone: 'a' }, availability: 'drain' });
-  const { items: told } = await client.call('listEvents', { query: { node: item.id } });
-  expect(told[0]).toMatchObject({ action: 'node.drain', target: { kind: 'node', name: 'manager-1' } });
+  const { items: reported } = await client.call('listEvents', { query: { node: item.id } });
+  expect(reported[0]).toMatchObject({ action: 'node.drain', target: { kind: 'node', name: 'manager-1' } });
   expect((await client.call('listNodes', { query: { nodeLabel: 'zone=a' } })).items).toHaveLength(1);
   await expect(client.call('demoteNode', { params: { node: 'self' } })).rejects.toMatchObject({
     code: 'failed_precondition',

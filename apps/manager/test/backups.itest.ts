@@ -43,7 +43,8 @@ const schedule = (path = dir, last = 3) => ({
   passphrase: PASSPHRASE,
 });
 
-const made = async () => (await admin.call('listBackups', {})).items.filter(({ rev }) => rev !== undefined);
+const completedBackups = async () =>
+  (await admin.call('listBackups', {})).items.filter(({ rev }) => rev !== undefined);
 const events = () =>
   cluster.first
     .historyAfter(0)
@@ -54,8 +55,8 @@ const events = () =>
 test('a new schedule creates a readable backup immediately and never exposes the passphrase', async () => {
   const { item } = await admin.call('putBackupSchedule', { body: schedule() });
   expect(item).toMatchObject({ place: { path: dir }, keep: { last: 3 }, nextAtMs: item.setAtMs + HOUR });
-  await until('the first backup is there', async () => (await made()).length === 1);
-  const [backup] = await made();
+  await until('the first backup is there', async () => (await completedBackups()).length === 1);
+  const [backup] = await completedBackups();
   expect(readdirSync(dir)).toEqual([backup?.name]);
   expect(backup?.contents).toMatchObject({ cluster: 1, node: 2 });
   const { header } = await openBackup(readFileSync(join(dir, backup!.name)), PASSPHRASE);
@@ -85,18 +86,18 @@ test('rejects a missing directory or passphrase and stores no schedule', async (
 
 test('a check opens a backup and detects corruption', async () => {
   await admin.call('putBackupSchedule', { body: schedule() });
-  await until('the first backup is there', async () => (await made()).length === 1);
-  const name = (await made())[0]?.name ?? '';
+  await until('the first backup is there', async () => (await completedBackups()).length === 1);
+  const name = (await completedBackups())[0]?.name ?? '';
   const { item } = await admin.call('checkBackup', { body: {} });
   expect(item).toMatchObject({ name, contents: { cluster: 1 } });
   await expect(admin.call('checkBackup', { body: { passphrase: 'another' } })).rejects.toThrow(
     /incorrect passphrase/,
   );
-  expect((await made())[0]).not.toHaveProperty('error');
+  expect((await completedBackups())[0]).not.toHaveProperty('error');
   const path = join(dir, name);
   writeFileSync(path, readFileSync(path).subarray(0, 500));
   await expect(admin.call('checkBackup', { body: { name } })).rejects.toThrow(/damaged/);
-  expect((await made())[0]?.error).toMatch(/damaged/);
+  expect((await completedBackups())[0]?.error).toMatch(/damaged/);
   expect(events()).toContain('backup.damaged');
   await expect(admin.call('checkBackup', { body: { name: 'x' } })).rejects.toMatchObject({
     code: 'not_found',
@@ -116,14 +117,14 @@ test('backs up without history while the database is unavailable, and reports it
   const { history } = await admin.call('backupCluster', { body: { passphrase: PASSPHRASE } });
   expect(history).toEqual({ records: 0, error: reason });
   await admin.call('putBackupSchedule', { body: schedule() });
-  await until('the first backup is there', async () => (await made()).length === 1);
-  expect(await made()).toMatchObject([{ history: { records: 0, error: reason } }]);
+  await until('the first backup is there', async () => (await completedBackups()).length === 1);
+  expect(await completedBackups()).toMatchObject([{ history: { records: 0, error: reason } }]);
   expect(events()).toEqual(['backup.made', 'backup.incomplete']);
   await admin.call('checkBackup', { body: {} });
 });
 
 /** Serves volumes, keyed by `node/name`, as 0.2.0 agents do. */
-function withVolumes(volumes: Map<string, Buffer>): void {
+function stubVolumes(volumes: Map<string, Buffer>): void {
   const { nodeId } = cluster.first;
   const nameOf = (id: string): string => (id === nodeId ? 'manager-1' : 'manager-2');
   cluster.first.volumes = {
@@ -169,7 +170,7 @@ test('retains the last copy of a lost volume until a user deletes it', async () 
     ['manager-1/data', Buffer.from('one')],
     ['manager-2/data', Buffer.from('two')],
   ]);
-  withVolumes(volumes);
+  stubVolumes(volumes);
   const body = { ...schedule(dir, 1), volumes: ['data'] };
   await expect(admin.call('putBackupSchedule', { body })).rejects.toThrow(/require a newer version of Skep/);
   upgradeAgents();
@@ -178,13 +179,13 @@ test('retains the last copy of a lost volume until a user deletes it', async () 
     writeFileSync(join(dir, name), '');
   });
   await admin.call('putBackupSchedule', { body });
-  await until('the first backup is there', async () => (await made()).length === 1);
-  const first = (await made())[0]?.name ?? '';
+  await until('the first backup is there', async () => (await completedBackups()).length === 1);
+  const first = (await completedBackups())[0]?.name ?? '';
   volumes.delete('manager-2/data');
   const job = await runJob({ type: 'backup' });
   expect(job).toMatchObject({ state: 'completed', bytes: 3 });
   const second = job.backup?.name ?? '';
-  expect(await made()).toMatchObject([
+  expect(await completedBackups()).toMatchObject([
     { name: second },
     { name: first, isKeptForVolumes: true, volumes: [{ node: 'manager-2', name: 'data' }] },
   ]);
@@ -200,21 +201,24 @@ test('retains the last copy of a lost volume until a user deletes it', async () 
   );
   await admin.call('removeBackup', { params, query: { force: true } });
   expect(readdirSync(dir).filter((name) => !name.startsWith(second))).toEqual(foreign);
-  expect(await made()).toMatchObject([{ name: second }]);
+  expect(await completedBackups()).toMatchObject([{ name: second }]);
   expect(cluster.first.historyAfter(0).at(-1)?.record).toMatchObject({ action: 'backup.remove' });
 });
 
 test('a check marks only the corrupt volume and excludes that copy from restores', async () => {
-  withVolumes(new Map(['a', 'b'].map((name) => [`manager-1/${name}`, Buffer.from(name)])));
+  stubVolumes(new Map(['a', 'b'].map((name) => [`manager-1/${name}`, Buffer.from(name)])));
   upgradeAgents();
   await admin.call('putBackupSchedule', { body: { ...schedule(), volumes: 'all' } });
-  await until('the first backup is there', async () => (await made()).length === 1);
-  const piece = join(dir, readdirSync(dir).find((name) => name.includes('~manager-1~a~')) ?? '');
-  const intact = readFileSync(piece);
-  writeFileSync(piece, intact.subarray(0, -1));
+  await until('the first backup is there', async () => (await completedBackups()).length === 1);
+  const volumeFile = join(dir, readdirSync(dir).find((name) => name.includes('~manager-1~a~')) ?? '');
+  const intact = readFileSync(volumeFile);
+  writeFileSync(volumeFile, intact.subarray(0, -1));
   expect(await runJob({ type: 'check' })).toMatchObject({ state: 'failed', error: { code: 'data_loss' } });
-  expect((await made())[0]?.volumes?.map(({ error }) => error !== undefined)).toEqual([true, false]);
-  writeFileSync(piece, intact);
+  expect((await completedBackups())[0]?.volumes?.map(({ error }) => error !== undefined)).toEqual([
+    true,
+    false,
+  ]);
+  writeFileSync(volumeFile, intact);
   expect(await cluster.first.backups.listCopies()).toMatchObject([{ name: 'b' }]);
   expect((await runJob({ type: 'check' })).backup).not.toHaveProperty('error');
   expect(await cluster.first.backups.listCopies()).toHaveLength(2);

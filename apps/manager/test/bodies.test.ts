@@ -24,7 +24,7 @@ const WITH_BODY = (Object.keys(ENDPOINTS) as Operation[]).filter(
   (operation) => ENDPOINTS[operation].method !== 'GET',
 );
 
-const ask = (operation: Operation, raw: string, headers?: Record<string, string>): Promise<Answer> => {
+const send = (operation: Operation, raw: string, headers?: Record<string, string>): Promise<Answer> => {
   const { method, path }: Endpoint = ENDPOINTS[operation];
   return edge.ask(
     method,
@@ -38,17 +38,17 @@ const ask = (operation: Operation, raw: string, headers?: Record<string, string>
 
 test.each(WITH_BODY)('%s reads at most 16 KiB of an unauthenticated body', async (operation) => {
   // The body is invalid JSON, so parsing it would give a different error.
-  const answer = await ask(operation, `{${'x'.repeat(17 * 1024)}`);
+  const response = await send(operation, `{${'x'.repeat(17 * 1024)}`);
   const isPublic = ENDPOINTS[operation].access === 'public';
-  expect([answer.status, edge.problem(answer).code]).toEqual(
+  expect([response.status, edge.problem(response).code]).toEqual(
     isPublic ? [413, 'too_large'] : [401, 'unauthenticated'],
   );
 });
 
 test('checks permissions before it reads the body', async () => {
   for (const raw of [`"${'x'.repeat(100_000)}"`, '{oops', '{}']) {
-    const answer = await ask('createService', raw, viewer);
-    expect([answer.status, edge.problem(answer).code]).toEqual([403, 'permission_denied']);
+    const response = await send('createService', raw, viewer);
+    expect([response.status, edge.problem(response).code]).toEqual([403, 'permission_denied']);
   }
 });
 
@@ -59,8 +59,8 @@ test.each<[string, string]>([
   ['lists in a field', `{"name":${'['.repeat(100)}${']'.repeat(100)}}`],
 ])('rejects deeply nested %s and states the limit', async (_name, raw) => {
   for (const operation of ['createService', 'createPlan', 'patchService'] as const) {
-    const answer = await ask(operation, raw, admin);
-    expect([answer.status, edge.problem(answer).detail]).toEqual([
+    const response = await send(operation, raw, admin);
+    expect([response.status, edge.problem(response).detail]).toEqual([
       400,
       'the request body is nested too deeply; the limit is 64 levels',
     ]);
@@ -68,22 +68,26 @@ test.each<[string, string]>([
 });
 
 test('brackets in strings do not count as nesting', async () => {
-  const answer = await ask('createConfig', JSON.stringify({ name: 'a', data: '[{"\\'.repeat(500) }), admin);
-  expect(edge.problem(answer).errors).toMatchObject([{ path: 'data' }]);
+  const response = await send(
+    'createConfig',
+    JSON.stringify({ name: 'a', data: '[{"\\'.repeat(500) }),
+    admin,
+  );
+  expect(edge.problem(response).errors).toMatchObject([{ path: 'data' }]);
 });
 
 test('limits field errors to 100 and values to 50000', async () => {
   const keys = Object.fromEntries(Array.from({ length: 5000 }, (_, index) => [`k${String(index)}`, 1]));
-  const answer = await ask('createService', JSON.stringify(keys), admin);
-  expect(answer.status).toBe(400);
-  expect(edge.problem(answer).errors).toHaveLength(100);
-  expect(answer.text.length).toBeLessThan(20_000);
-  const many = await ask('createService', `{"labels":[${'1,'.repeat(60_000)}1]}`, admin);
+  const response = await send('createService', JSON.stringify(keys), admin);
+  expect(response.status).toBe(400);
+  expect(edge.problem(response).errors).toHaveLength(100);
+  expect(response.text.length).toBeLessThan(20_000);
+  const many = await send('createService', `{"labels":[${'1,'.repeat(60_000)}1]}`, admin);
   expect(edge.problem(many).detail).toMatch(/60001 values; the limit is 50000/);
 });
 
 test('rejects a long list of invalid values with a field error', async () => {
-  const answer = await ask('createService', `{"labels":{},"mode":[${'1,'.repeat(40_000)}1]}`, admin);
-  expect(answer.status).toBe(400);
-  expect(edge.problem(answer).errors?.map(({ path }) => path)).toContain('mode');
+  const response = await send('createService', `{"labels":{},"mode":[${'1,'.repeat(40_000)}1]}`, admin);
+  expect(response.status).toBe(400);
+  expect(edge.problem(response).errors?.map(({ path }) => path)).toContain('mode');
 });

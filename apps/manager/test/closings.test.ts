@@ -43,8 +43,10 @@ afterEach(async () => {
 });
 
 async function signIn(edge: TestEdge): Promise<Record<string, string>> {
-  const answer = await edge.ask('POST', '/api/v1/session', { body: { username: 'dan', password: PASSWORD } });
-  return { cookie: answer.headers.getSetCookie()[0]!.split(';')[0]!, 'x-requested-with': 'test' };
+  const response = await edge.ask('POST', '/api/v1/session', {
+    body: { username: 'dan', password: PASSWORD },
+  });
+  return { cookie: response.headers.getSetCookie()[0]!.split(';')[0]!, 'x-requested-with': 'test' };
 }
 
 /** Opens an exec session, a log stream and the state stream of one user on the follower. */
@@ -59,7 +61,7 @@ async function openAll(headers: Record<string, string>): Promise<TestSocket[]> {
   return [exec, logs, stream];
 }
 
-const closed = (sockets: readonly TestSocket[]): Promise<void> =>
+const waitForClose = (sockets: readonly TestSocket[]): Promise<void> =>
   until('all are closed', () => sockets.every(({ closeCode }) => closeCode !== undefined), 2000);
 
 const changeDan = (body: { role?: 'viewer'; disabled?: boolean; password?: string }): Promise<unknown> =>
@@ -85,7 +87,7 @@ describe('the WebSockets of a user close immediately on every manager', () => {
     const headers = await signIn(leader);
     const sockets = await openAll(headers);
     await change(headers);
-    await closed(sockets);
+    await waitForClose(sockets);
     expect(shell.isClosed).toBe(true);
     expect(sockets.map(({ closeCode }) => closeCode)).toEqual([4401, 4401, 4401]);
     expect(sockets[0]!.frames.at(-1)).toMatchObject({ t: 'err', code: 'unauthenticated' });
@@ -94,33 +96,33 @@ describe('the WebSockets of a user close immediately on every manager', () => {
 
   test('except those of the session that changed the password', async () => {
     const [mine, other] = [await signIn(leader), await signIn(leader)];
-    const [kept] = await openAll(mine);
-    const lost = await follower.socket('/logs/stream', other).open();
-    const answer = await leader.ask('PATCH', '/api/v1/me', {
+    const [surviving] = await openAll(mine);
+    const revoked = await follower.socket('/logs/stream', other).open();
+    const response = await leader.ask('PATCH', '/api/v1/me', {
       headers: mine,
       body: { password: { current: PASSWORD, new: 'another long password' } },
     });
-    expect(answer.status).toBe(200);
-    await closed([lost]);
-    expect(kept!.closeCode).toBeUndefined();
+    expect(response.status).toBe(200);
+    await waitForClose([revoked]);
+    expect(surviving!.closeCode).toBeUndefined();
   });
 
   test('when the token is removed or its owner loses the permission', async () => {
     const asDan = await signIn(leader);
-    const make = async (name: string): Promise<Record<string, string>> => {
-      const answer = await leader.ask('POST', '/api/v1/tokens', {
+    const createToken = async (name: string): Promise<Record<string, string>> => {
+      const response = await leader.ask('POST', '/api/v1/tokens', {
         headers: asDan,
         body: { name, role: 'deployer', days: 1 },
       });
-      return { authorization: `Bearer ${(answer.json as { token: string }).token}` };
+      return { authorization: `Bearer ${(response.json as { token: string }).token}` };
     };
-    const first = await openAll(await make('one'));
+    const first = await openAll(await createToken('one'));
     await leader.local().call('removeToken', { params: { token: 'one' } });
-    await closed(first);
+    await waitForClose(first);
     expect(first.map(({ closeCode }) => closeCode)).toEqual([4401, 4401, 4401]);
-    const [exec, logs, stream] = await openAll(await make('two'));
+    const [exec, logs, stream] = await openAll(await createToken('two'));
     await changeDan({ role: 'viewer' });
-    await closed([exec!, stream!]);
+    await waitForClose([exec!, stream!]);
     expect([exec!.closeCode, logs!.closeCode, stream!.closeCode]).toEqual([4403, undefined, 4403]);
   });
 });
@@ -135,7 +137,7 @@ test('drops input from a client that ignores the close frame', async () => {
   await until('the shell ends', () => shell.isClosed);
   exec.send(Buffer.from('rm -rf /'));
   exec.ws.resume();
-  await closed([exec]);
+  await waitForClose([exec]);
   expect(shell.sent).toEqual([]);
 });
 
@@ -157,10 +159,10 @@ describe('connection limits', () => {
     await Promise.all(
       Array.from({ length: SOCKETS_PER_PERSON_MAX }, () => leader.socket('/logs/stream', headers).open()),
     );
-    const more = leader.socket('/logs/stream', headers);
-    await closed([more]);
-    expect(more.closeCode).toBe(SOCKET_CLOSE.full);
-    expect(more.frames).toMatchObject([{ t: 'error', code: 'resource_exhausted' }]);
+    const extra = leader.socket('/logs/stream', headers);
+    await waitForClose([extra]);
+    expect(extra.closeCode).toBe(SOCKET_CLOSE.full);
+    expect(extra.frames).toMatchObject([{ t: 'error', code: 'resource_exhausted' }]);
     await leader.socket('/logs/stream', await leader.bearer('viewer')).open();
   });
 });

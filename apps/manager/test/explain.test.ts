@@ -103,31 +103,34 @@ test('events carry the parameters needed for translation', async () => {
 });
 
 test('filters events by severity and node', async () => {
-  const here = cluster.first.nodeId;
+  const nodeId = cluster.first.nodeId;
   cluster.commit((tx) => {
     const event = { type: 'event', atMs: tx.nowMs, message: '' } as const;
-    const node = { ...event, target: { kind: 'node', id: here } };
+    const node = { ...event, target: { kind: 'node', id: nodeId } };
     const task = { ...event, target: { kind: 'task', id: 'ended' } };
     tx.record({ ...node, action: 'node.down', severity: 'error' });
     tx.record({ ...node, action: 'node.ready', severity: 'info' });
-    tx.record({ ...task, action: 'task.failed', severity: 'warning', attributes: { node: here } });
+    tx.record({ ...task, action: 'task.failed', severity: 'warning', attributes: { node: nodeId } });
     tx.record({ ...task, action: 'task.failed', severity: 'warning', attributes: { node: 'elsewhere' } });
   });
   const actions = async (query: QueryOf<'listEvents'>): Promise<string[]> => {
     const { items } = await edge.client(admin).call('listEvents', { query });
     return items.map(({ action }) => action);
   };
-  expect(await actions({ node: here })).toEqual(['task.failed', 'node.ready', 'node.down']);
-  expect(await actions({ node: here, severity: 'error' })).toEqual(['node.down']);
-  expect(await actions({ node: here, severity: ['warning', 'error'] })).toEqual(['task.failed', 'node.down']);
+  expect(await actions({ node: nodeId })).toEqual(['task.failed', 'node.ready', 'node.down']);
+  expect(await actions({ node: nodeId, severity: 'error' })).toEqual(['node.down']);
+  expect(await actions({ node: nodeId, severity: ['warning', 'error'] })).toEqual([
+    'task.failed',
+    'node.down',
+  ]);
   await expect(actions({ severity: 'grave' as never })).rejects.toMatchObject({ code: 'invalid_argument' });
 });
 
 test("explains a global service's task only for its assigned node", async () => {
   cluster.commit((tx) => {
-    const waits = tx.get('task', 'waits');
-    if (waits !== undefined) {
-      const { version: _version, createdAtMs: _created, updatedAtMs: _updated, ...task } = waits;
+    const pending = tx.get('task', 'waits');
+    if (pending !== undefined) {
+      const { version: _version, createdAtMs: _created, updatedAtMs: _updated, ...task } = pending;
       tx.create('task', { ...task, id: 'elsewhere', slot: 0, nodeId: 'gone' });
     }
   });

@@ -280,7 +280,10 @@ export class FakeManager implements ControlPlane {
     if (leader?.handler === undefined) {
       throw new SwarmError('unavailable', 'no leader is known');
     }
-    return leader.handler(JSON.parse(JSON.stringify(request, asIs), revive) as ForwardedRequest, this.nodeId);
+    return leader.handler(
+      JSON.parse(JSON.stringify(request, identity), revive) as ForwardedRequest,
+      this.nodeId,
+    );
   }
 
   onForwardedRequest(handler: ForwardedRequestHandler): void {
@@ -342,11 +345,11 @@ export class FakeManager implements ControlPlane {
 
   async backup(passphrase: string, history?: Uint8Array): Promise<Backup> {
     const { logIndex } = this.store;
-    const about = { clusterId: this.cluster.clusterId, logIndex, createdAtMs: Date.now() };
+    const header = { clusterId: this.cluster.clusterId, logIndex, createdAtMs: Date.now() };
     const more = history === undefined ? {} : { history };
     return {
       rev: logIndex,
-      file: await encryptBackup(this.store.snapshot(), { ...about, ...more }, passphrase),
+      file: await encryptBackup(this.store.snapshot(), { ...header, ...more }, passphrase),
     };
   }
 
@@ -375,7 +378,7 @@ export class FakeManager implements ControlPlane {
   }
 }
 
-function asIs(_key: string, value: unknown): unknown {
+function identity(_key: string, value: unknown): unknown {
   return value;
 }
 
@@ -390,31 +393,31 @@ export class FakeStream implements StreamChannel {
   readonly sent: StreamInput[] = [];
   isClosed = false;
   isPaused = false;
-  #item: ((item: StreamItem) => void) | undefined;
-  #close: ((error?: SwarmError) => void) | undefined;
-  #held: StreamItem[] = [];
+  #onItem: ((item: StreamItem) => void) | undefined;
+  #onClose: ((error?: SwarmError) => void) | undefined;
+  #buffered: StreamItem[] = [];
   #ended: { error?: SwarmError } | undefined;
 
   emit(item: StreamItem): void {
-    if (this.#item === undefined || this.isPaused) {
-      this.#held.push(item);
+    if (this.#onItem === undefined || this.isPaused) {
+      this.#buffered.push(item);
     } else {
-      this.#item(item);
+      this.#onItem(item);
     }
   }
 
   end(error?: SwarmError): void {
     this.#ended = error === undefined ? {} : { error };
-    this.#settle();
+    this.#flush();
   }
 
   onItem(callback: (item: StreamItem) => void): void {
-    this.#item = callback;
-    this.#settle();
+    this.#onItem = callback;
+    this.#flush();
   }
 
   onClose(callback: (error?: SwarmError) => void): void {
-    this.#close = callback;
+    this.#onClose = callback;
   }
 
   send(input: StreamInput): boolean {
@@ -432,23 +435,23 @@ export class FakeStream implements StreamChannel {
 
   resume(): void {
     this.isPaused = false;
-    this.#settle();
+    this.#flush();
   }
 
   close(): void {
     this.isClosed = true;
   }
 
-  #settle(): void {
-    if (this.#item === undefined || this.isPaused) {
+  #flush(): void {
+    if (this.#onItem === undefined || this.isPaused) {
       return;
     }
-    const held = this.#held;
-    this.#held = [];
-    held.forEach(this.#item);
+    const buffered = this.#buffered;
+    this.#buffered = [];
+    buffered.forEach(this.#onItem);
     if (this.#ended !== undefined) {
-      this.#close?.(this.#ended.error);
-      this.#close = undefined;
+      this.#onClose?.(this.#ended.error);
+      this.#onClose = undefined;
     }
   }
 }

@@ -58,9 +58,9 @@ test.each([
 test("passes the leader's errors through unchanged", async () => {
   const headers = await leader.bearer('deployer');
   await follower.ask('POST', '/api/v1/secrets', { headers, body: SECRET });
-  const taken = await follower.ask('POST', '/api/v1/secrets', { headers, body: SECRET });
-  expect([taken.status, follower.problem(taken).code]).toEqual([409, 'name_conflict']);
-  expect(taken.headers.get('content-type')).toContain('application/problem+json');
+  const conflict = await follower.ask('POST', '/api/v1/secrets', { headers, body: SECRET });
+  expect([conflict.status, follower.problem(conflict).code]).toEqual([409, 'name_conflict']);
+  expect(conflict.headers.get('content-type')).toContain('application/problem+json');
   const denied = await follower.ask('POST', '/api/v1/users', {
     headers,
     body: { name: 'x', role: 'admin', password: 'correct horse battery' },
@@ -73,8 +73,11 @@ test('names the leader to upgrade if it does not support a request', async () =>
   const problem = { code: 'not_found', detail: 'no such address; GET /api/v1/openapi.json lists them' };
   const body = Buffer.from(JSON.stringify(problem));
   cluster.managers[1]!.forward = () => Promise.resolve({ status: 404, headers: {}, body });
-  const answer = await follower.ask('POST', '/api/v1/secrets/s/rotate', { headers, body: { data: 'eA==' } });
-  expect(follower.problem(answer)).toMatchObject({
+  const response = await follower.ask('POST', '/api/v1/secrets/s/rotate', {
+    headers,
+    body: { data: 'eA==' },
+  });
+  expect(follower.problem(response)).toMatchObject({
     code: 'unimplemented',
     detail: 'the leader runs an older version that does not support this request; upgrade manager-1',
   });
@@ -109,10 +112,10 @@ test('a client cannot forge a forwarded request', async () => {
   const forged = Buffer.from(
     JSON.stringify({ kind: 'local', id: 'x', name: 'x', role: 'admin', from: 'x', via: 'api' }),
   );
-  const answer = await leader.ask('GET', '/api/v1/me', {
+  const response = await leader.ask('GET', '/api/v1/me', {
     headers: { 'x-skep-principal': forged.toString('base64url'), 'x-skep-from': '10.0.0.1' },
   });
-  expect(answer.status).toBe(401);
+  expect(response.status).toBe(401);
   const internal = await leader.ask('POST', '/internal/v1/audit/exec/t', {
     headers: { ...(await leader.bearer()), 'x-skep-from': '10.0.0.1' },
   });
@@ -147,26 +150,26 @@ test('without a leader, the status of other nodes is unknown', async () => {
       tx.patch('node', nodeId, { manager });
     }
   });
-  const known = async () => {
-    const { json, headers: told } = await follower.ask('GET', '/api/v1/nodes', { headers });
-    expect(told.has('x-skep-known-until')).toBe(cluster.leader === undefined);
+  const nodeStates = async () => {
+    const { json, headers: responseHeaders } = await follower.ask('GET', '/api/v1/nodes', { headers });
+    expect(responseHeaders.has('x-skep-known-until')).toBe(cluster.leader === undefined);
     return (json as { items: Node[] }).items
       .map(({ spec, status, manager }) => [spec.name, status.state, manager?.reachability, manager?.isLeader])
       .sort();
   };
-  const before = await known();
+  const before = await nodeStates();
   cluster.elect(undefined);
-  const meanwhile = await known();
+  const leaderless = await nodeStates();
   cluster.elect(cluster.managers[0]);
   expect(before).toEqual([
     ['manager-1', 'ready', 'reachable', true],
     ['manager-2', 'ready', 'reachable', false],
   ]);
-  expect(meanwhile).toEqual([
+  expect(leaderless).toEqual([
     ['manager-1', 'unknown', 'unknown', false],
     ['manager-2', 'ready', 'reachable', false],
   ]);
-  expect(await known()).toEqual(before);
+  expect(await nodeStates()).toEqual(before);
 });
 
 test('a write waits for an election to finish', async () => {
@@ -218,11 +221,11 @@ test('a manager reports its own full disk with advice', async () => {
 });
 
 test('the local socket sets no keep-alive timeout', async () => {
-  const answer = await handleForwarded(leader.config.socketPath, {
+  const response = await handleForwarded(leader.config.socketPath, {
     method: 'GET',
     path: '/api/v1/cluster/raft',
     headers: { connection: 'keep-alive' },
   });
-  expect(answer.headers).toMatchObject({ connection: 'keep-alive' });
-  expect(answer.headers).not.toHaveProperty('keep-alive');
+  expect(response.headers).toMatchObject({ connection: 'keep-alive' });
+  expect(response.headers).not.toHaveProperty('keep-alive');
 });

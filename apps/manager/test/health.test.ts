@@ -23,29 +23,29 @@ beforeEach(() => {
 });
 
 /** Returns the unauthenticated readiness response that a load balancer gets. */
-async function ready(): Promise<Pick<Answer, 'status' | 'text'>> {
+async function readiness(): Promise<Pick<Answer, 'status' | 'text'>> {
   const { status, text } = await edge.ask('GET', '/readyz');
   expect((await edge.ask('HEAD', '/readyz')).status).toBe(status);
   expect((await edge.ask('GET', '/healthz')).status, 'alive all the time').toBe(200);
   return { status, text };
 }
 
-function pretend(status: Partial<ControlPlaneStatus>): void {
+function stubStatus(status: Partial<ControlPlaneStatus>): void {
   const real = cluster.first.status();
   vi.spyOn(cluster.first, 'status').mockReturnValue({ ...real, ...status });
 }
 
 test('a manager is ready while it can accept writes', async () => {
-  expect(await ready()).toEqual({ status: 200, text: 'ok\n' });
+  expect(await readiness()).toEqual({ status: 200, text: 'ok\n' });
   cluster.elect(undefined);
-  expect(await ready()).toEqual({ status: 503, text: 'no leader\n' });
+  expect(await readiness()).toEqual({ status: 503, text: 'no leader\n' });
   cluster.elect(cluster.first);
-  expect(await ready()).toEqual({ status: 200, text: 'ok\n' });
-  pretend({ disk: 'full' });
-  expect(await ready()).toEqual({ status: 503, text: 'disk full\n' });
+  expect(await readiness()).toEqual({ status: 200, text: 'ok\n' });
+  stubStatus({ disk: 'full' });
+  expect(await readiness()).toEqual({ status: 503, text: 'disk full\n' });
   vi.restoreAllMocks();
-  pretend({ isLeftBehind: true });
-  expect(await ready()).toEqual({ status: 503, text: 'left behind by the cluster\n' });
+  stubStatus({ isLeftBehind: true });
+  expect(await readiness()).toEqual({ status: 503, text: 'left behind by the cluster\n' });
 });
 
 test('a manager lags only if an entry stays unapplied between two probes', () => {
@@ -64,18 +64,18 @@ test('a manager lags only if an entry stays unapplied between two probes', () =>
       monotonicMs: () => nowMs,
     },
   );
-  const look = (atMs: number, appliedRev: number, commitRev: number): string | undefined => {
+  const probe = (atMs: number, appliedRev: number, commitRev: number): string | undefined => {
     nowMs = atMs;
-    pretend({ appliedRev, commitRev });
+    stubStatus({ appliedRev, commitRev });
     const reason = health.unreadiness();
     vi.restoreAllMocks();
     return reason;
   };
   const { appliedRev } = manager.status();
   // Probes come once a minute under constant writes, so each one finds the newest entry unapplied.
-  expect(look(60_000, appliedRev + 9, appliedRev + 10)).toBeUndefined();
-  expect(look(120_000, appliedRev + 19, appliedRev + 20)).toBeUndefined();
-  expect(look(125_000, appliedRev + 19, appliedRev + 30)).toBeUndefined();
-  expect(look(135_000, appliedRev + 19, appliedRev + 30)).toBe('behind by 15000 ms');
-  expect(look(136_000, appliedRev + 30, appliedRev + 30)).toBeUndefined();
+  expect(probe(60_000, appliedRev + 9, appliedRev + 10)).toBeUndefined();
+  expect(probe(120_000, appliedRev + 19, appliedRev + 20)).toBeUndefined();
+  expect(probe(125_000, appliedRev + 19, appliedRev + 30)).toBeUndefined();
+  expect(probe(135_000, appliedRev + 19, appliedRev + 30)).toBe('behind by 15000 ms');
+  expect(probe(136_000, appliedRev + 30, appliedRev + 30)).toBeUndefined();
 });

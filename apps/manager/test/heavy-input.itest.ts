@@ -27,45 +27,45 @@ const lines = (count: number, line: (index: number) => string): string =>
 /** A quarter of the limit. tests/integration/api.itest.ts tests the full size in a lab. */
 const LENGTH = STACK_SOURCE_BYTES_MAX / 4;
 
-const full = (line: (index: number) => string, head = ''): string => {
+const fillToLength = (line: (index: number) => string, head = ''): string => {
   const text = head + lines(20_000, line);
   return text.slice(0, text.lastIndexOf('\n', LENGTH));
 };
 
 const TEXTS: Readonly<Record<string, string>> = {
-  'unknown keys': full((index) => `k${String(index)}: 1`),
-  'faulty services': full((index) => `  s${String(index)}: {imag: a}`, 'services:\n'),
+  'unknown keys': fillToLength((index) => `k${String(index)}: 1`),
+  'faulty services': fillToLength((index) => `  s${String(index)}: {imag: a}`, 'services:\n'),
   'as many services as may be': `services:\n${lines(999, (i) => `  s${String(i)}: {image: a, ports: ["${String(i + 1000)}:80"]}`)}`,
-  anchors: full((index) => `a${String(index)}: &a${String(index)} x`),
+  anchors: fillToLength((index) => `a${String(index)}: &a${String(index)} x`),
   'merged mappings': `x-a: &a\n${lines(900, (i) => `  k${String(i)}: a`)}\nservices:\n${lines(90, (i) => `  s${String(i)}: {<<: *a, image: a}`)}`,
 };
 
 test('ten concurrent expensive plans do not block other requests', async () => {
   const delay = monitorEventLoopDelay({ resolution: 10 });
   const names = Object.keys(TEXTS);
-  let left = 2 * names.length;
+  let remaining = 2 * names.length;
   delay.enable();
   const plans = [...names, ...names].map(async (name) => {
     const body = { source: TEXTS[name] };
-    const answer = await edge.ask('POST', '/api/v1/stacks/heavy/plan', { headers: deployer, body });
-    left -= 1;
-    return { name, answer };
+    const response = await edge.ask('POST', '/api/v1/stacks/heavy/plan', { headers: deployer, body });
+    remaining -= 1;
+    return { name, answer: response };
   });
-  let answered = 0;
-  while (left > 0) {
+  let served = 0;
+  while (remaining > 0) {
     const { status } = await edge.ask('GET', '/api/v1/services', { headers: viewer });
     expect(status).toBe(200);
-    answered += 1;
+    served += 1;
   }
   delay.disable();
-  for (const { name, answer } of await Promise.all(plans)) {
+  for (const { name, answer: response } of await Promise.all(plans)) {
     // A blocker, the time limit and a full queue each give a message.
-    expect([200, 413, 429], name).toContain(answer.status);
-    const { blockers = [], detail } = answer.json as { blockers?: { message: string }[]; detail?: string };
-    const isPlanned = name === 'as many services as may be' && answer.status === 200;
+    expect([200, 413, 429], name).toContain(response.status);
+    const { blockers = [], detail } = response.json as { blockers?: { message: string }[]; detail?: string };
+    const isPlanned = name === 'as many services as may be' && response.status === 200;
     expect(blockers[0]?.message ?? detail ?? '', name).toMatch(isPlanned ? /^$/ : /\w+ \w+/);
     expect(blockers.length).toBeLessThanOrEqual(100);
   }
-  expect(answered).toBeGreaterThan(100);
+  expect(served).toBeGreaterThan(100);
   expect(delay.max / 1e6).toBeLessThan(2000);
 }, 60_000);

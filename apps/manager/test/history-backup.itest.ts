@@ -22,24 +22,24 @@ import { TestEdge } from './test-edge.ts';
 
 const CLUSTER = 'cluster-1';
 const ACTOR = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;
-const place = new DatabasePlace();
-let folder: string;
+const fixture = new DatabasePlace();
+let restoreDir: string;
 /** Databases of the lost cluster and of the restored cluster. */
 let before: Database;
 let after: Database;
 
 beforeAll(async () => {
-  before = place.embedded();
+  before = fixture.embedded();
   await before.start();
 }, 60_000);
 
-afterAll(() => place.remove());
+afterAll(() => fixture.remove());
 
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'skep-restored-'));
+  restoreDir = mkdtempSync(join(tmpdir(), 'skep-restored-'));
   await before.query((client) => client.$executeRaw`DROP DATABASE IF EXISTS again WITH (FORCE)`);
   await before.query((client) => client.$executeRaw`CREATE DATABASE again`);
-  after = place.external('again');
+  after = fixture.external('again');
   await after.start();
   for (const table of [
     'audit_entry',
@@ -51,7 +51,7 @@ beforeEach(async () => {
     await before.query((client) => client.$executeRawUnsafe(`DELETE FROM ${table}`));
   }
   return () => {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(restoreDir, { recursive: true, force: true });
   };
 });
 
@@ -82,17 +82,17 @@ class Log {
       clusterId: () => CLUSTER,
       encryption: () => ENCRYPTED,
       logger: silent,
-      restoredIn: folder,
+      restoredIn: restoreDir,
     });
     projector.start();
-    const isThere = (): boolean =>
+    const isProjected = (): boolean =>
       (this.#isEmpty || projector.projectedIndex === this.#index) && !isRestoring();
-    await until('all is in the database', isThere, 60_000);
+    await until('all is in the database', isProjected, 60_000);
     await projector.stop();
   }
 }
 
-const isRestoring = (): boolean => readdirSync(folder).length > 0;
+const isRestoring = (): boolean => readdirSync(restoreDir).length > 0;
 
 const audit = (name: string): HistoryRecord => ({
   ...{ type: 'audit', atMs: 1000, actor: ACTOR, action: 'service.update', outcome: 'ok', requestId: 'r' },
@@ -125,10 +125,10 @@ async function recordsIn(database: Database): Promise<unknown[]> {
   return found;
 }
 
-const told = (records: readonly unknown[]): string[] =>
+const summarize = (records: readonly unknown[]): string[] =>
   (records as { logIndex: number; record: HistoryRecord }[]).map(({ logIndex, record }) => {
-    const what = record.type === 'audit' || record.type === 'event' ? record.target.name : record.revision;
-    return `${String(logIndex)} ${record.type} ${String(what)}`;
+    const subject = record.type === 'audit' || record.type === 'event' ? record.target.name : record.revision;
+    return `${String(logIndex)} ${record.type} ${String(subject)}`;
   });
 
 test('restores every record type unchanged, and a repeated restore is idempotent', async () => {
@@ -144,13 +144,13 @@ test('restores every record type unchanged, and a repeated restore is idempotent
   await before.write(toStatements(CLUSTER, records, cipher));
   const saved = await copy(before);
   expect(saved).toMatchObject({ records: 1204, isWhole: true });
-  const wanted = await recordsIn(before);
-  expect(told(wanted).at(0)).toBe('1202 audit s1199');
-  expect(wanted).toContainEqual({ logIndex: 1, seq: 1, record: event('web') });
+  const expected = await recordsIn(before);
+  expect(summarize(expected).at(0)).toBe('1202 audit s1199');
+  expect(expected).toContainEqual({ logIndex: 1, seq: 1, record: event('web') });
   for (let attempt = 0; attempt < 2; attempt += 1) {
-    await RestoredHistory.keep(folder, 1202, saved.file);
+    await RestoredHistory.keep(restoreDir, 1202, saved.file);
     await new Log(1202).project(after);
-    expect(await recordsIn(after)).toEqual(wanted);
+    expect(await recordsIn(after)).toEqual(expected);
   }
 });
 
@@ -173,14 +173,14 @@ test('manual and scheduled backups include the history, and a check reads it', a
     expect(JSON.stringify(records)).toContain('"action":"config.create"');
     await client.call('putBackupSchedule', {
       body: {
-        place: { type: 'folder', path: folder },
+        place: { type: 'folder', path: restoreDir },
         timing: { type: 'interval', everyMs: 3_600_000 },
         keep: { last: 1 },
         passphrase,
       },
     });
-    const made = async () => (await client.call('listBackups', {})).items;
-    await until('there is a backup', async () => (await made()).length === 1, 60_000);
+    const backups = async () => (await client.call('listBackups', {})).items;
+    await until('there is a backup', async () => (await backups()).length === 1, 60_000);
     const { item } = await client.call('checkBackup', { body: {} });
     expect(item.history?.records).toBeGreaterThan(records.length);
   } finally {
@@ -194,10 +194,10 @@ test('a restore resumes after a database outage and does not delay new records',
     log.append(audit(`s${String(index)}`));
   }
   await log.project(before);
-  await RestoredHistory.keep(folder, 3000, (await copy(before)).file);
+  await RestoredHistory.keep(restoreDir, 3000, (await copy(before)).file);
   const restored = new Log(3000);
   restored.append(audit('new'));
-  const victim = place.external('again');
+  const victim = fixture.external('again');
   await victim.start();
   const work = restored.project(victim);
   await until('some of it is back', () =>
@@ -222,13 +222,13 @@ test('a database that outlived the cluster retains its audit entries and events 
   log.append(audit('lost-b'), event('lost-b'), service(4, 3), stack(2, 'lost'));
   await log.project(before);
   for (const attempt of ['new', 'newer']) {
-    await RestoredHistory.keep(folder, 2, saved.file);
+    await RestoredHistory.keep(restoreDir, 2, saved.file);
     const restored = new Log(2);
     restored.append(audit(attempt), event(attempt), stack(2, attempt));
     await restored.project(before);
   }
   const records = await recordsIn(before);
-  expect(told(records)).toEqual([
+  expect(summarize(records)).toEqual([
     ...['3 audit newer', '3 event newer', '3 stackRevision 2'],
     ...['2 audit new', '2 audit lost-b', '2 audit lost-a', '2 audit two'],
     ...['2 event new', '2 event lost-b', '2 event two', '2 stackRevision 1'],
@@ -246,14 +246,14 @@ test('a backup with missing or corrupt history neither clears the database nor b
   const log = new Log();
   log.append(audit('one'));
   await log.project(before);
-  await RestoredHistory.keep(folder, 1);
+  await RestoredHistory.keep(restoreDir, 1);
   const restored = new Log(1);
   restored.append(audit('two'));
   await restored.project(before);
-  expect(told(await recordsIn(before))).toEqual(['2 audit two', '1 audit one']);
-  await RestoredHistory.keep(folder, 2, Buffer.from('no history at all'));
+  expect(summarize(await recordsIn(before))).toEqual(['2 audit two', '1 audit one']);
+  await RestoredHistory.keep(restoreDir, 2, Buffer.from('no history at all'));
   const again = new Log(2);
   again.append(audit('three'));
   await again.project(before);
-  expect(told(await recordsIn(before))).toHaveLength(3);
+  expect(summarize(await recordsIn(before))).toHaveLength(3);
 });

@@ -21,19 +21,19 @@ import { readServerFiles } from './server-files.ts';
 import { DatabasePlace, ENCRYPTED, cipher, silent } from './test-database.ts';
 import { TestEdge } from './test-edge.ts';
 
-const place = new DatabasePlace();
+const fixture = new DatabasePlace();
 const actor = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;
 let database: Database;
 
 beforeAll(async () => {
-  database = place.embedded();
+  database = fixture.embedded();
   await database.start();
 }, 60_000);
 
-afterAll(() => place.remove());
+afterAll(() => fixture.remove());
 
 /** Returns the files below a directory that contain the marker. */
-function filesWith(marker: string, directory = place.dataDir): string[] {
+function filesWith(marker: string, directory = fixture.dataDir): string[] {
   return [...readServerFiles(directory)].filter(([, bytes]) => bytes.includes(marker)).map(([path]) => path);
 }
 
@@ -43,7 +43,7 @@ function recordsWith(marker: string, count: number): IndexedRecord[] {
   const container = { image: 'web', env: [`PASSWORD=${marker}`] };
   const spec = { name: 'web', task: { container }, mode: { type: 'global' as const } };
   const stack = { stackId: 't', stackName: 'shop', deployedBy: 'ada', source: `# ${marker}\n` };
-  const of = (revision: number): HistoryRecord[] => [
+  const recordsOfRevision = (revision: number): HistoryRecord[] => [
     { type: 'audit', atMs, actor, action: 'a.b', target, outcome: 'ok', detail: marker, requestId: 'r' },
     {
       type: 'event',
@@ -57,7 +57,7 @@ function recordsWith(marker: string, count: number): IndexedRecord[] {
     { type: 'serviceRevision', atMs, actor, serviceId: 's', revision, spec, message },
     { type: 'stackRevision', atMs, ...stack, revision, message },
   ];
-  return Array.from({ length: count }, (_, at) => of(at + 1))
+  return Array.from({ length: count }, (_, at) => recordsOfRevision(at + 1))
     .flat()
     .map((record, at) => ({ logIndex: at + 1, seq: 0, record }))
     .reverse();
@@ -129,7 +129,7 @@ test('two managers encrypt the rows of a released version and leave no plaintext
   expect(await read('old')).toEqual(records);
   // The first manager crashes after one page.
   await new RowConverter(database, 'old', ENCRYPTED).step();
-  const other = place.external();
+  const other = fixture.external();
   await other.start();
   const projectors = [projectorOf('old', database), projectorOf('old', other)];
   projectors.forEach((projector) => {
@@ -164,9 +164,9 @@ test('an encrypted spec of any size is a valid spec that cannot replace its serv
 });
 
 test('the history of a restored backup is encrypted while it waits for a database', async () => {
-  const directory = mkdtempSync(join(place.dir, 'restored-'));
+  const directory = mkdtempSync(join(fixture.dir, 'restored-'));
   await RestoredHistory.keep(directory, 7, Buffer.from('MARKER-backup'));
-  const projector = projectorOf('restored', place.external(), directory);
+  const projector = projectorOf('restored', fixture.external(), directory);
   projector.start();
   await projector.stop();
   expect(readdirSync(directory)).toContain('restored-history.encrypted');

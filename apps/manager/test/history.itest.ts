@@ -26,22 +26,22 @@ import { readServerFiles } from './server-files.ts';
 import { DatabasePlace, ENCRYPTED, cipher, silent } from './test-database.ts';
 import { TestEdge } from './test-edge.ts';
 
-const place = new DatabasePlace();
+const fixture = new DatabasePlace();
 /** A second server, for the tests that stop and kill it. */
-const doomed = new DatabasePlace();
+const crashFixture = new DatabasePlace();
 const ACTOR = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;
 let database: Database;
 let clusters = 0;
 
 beforeAll(async () => {
-  database = place.embedded();
+  database = fixture.embedded();
   await database.start();
   expect(database.reason).toBeUndefined();
 }, 60_000);
 
 afterAll(async () => {
-  await doomed.remove();
-  await place.remove();
+  await crashFixture.remove();
+  await fixture.remove();
 });
 
 /** History log backed by a store, as in the control plane. */
@@ -106,7 +106,7 @@ describe('migrations', () => {
 
   test('create the tables that the schema describes', async () => {
     const schema = readFileSync(join(findMigrationsDir(here), '..', 'schema.prisma'), 'utf8');
-    const wanted = new Map<string, string[]>();
+    const expected = new Map<string, string[]>();
     for (const [, body = ''] of schema.matchAll(/^model \w+ \{\n([\s\S]*?)^\}/gm)) {
       const table = /@@map\("(\w+)"\)/.exec(body)?.[1] ?? '';
       const columns = body.split('\n').flatMap((line) => {
@@ -124,7 +124,7 @@ describe('migrations', () => {
         };
         return [`${name ?? ''} ${types[field[2] ?? ''] ?? 'unknown'}${field[3] === '?' ? ' null' : ''}`];
       });
-      wanted.set(table, columns.sort());
+      expected.set(table, columns.sort());
     }
     const rows = await database.query(
       (client) =>
@@ -139,12 +139,12 @@ describe('migrations', () => {
       const column = `${row.column_name} ${row.data_type}${row.is_nullable === 'YES' ? ' null' : ''}`;
       found.set(row.table_name, [...(found.get(row.table_name) ?? []), column].sort());
     }
-    expect(Object.fromEntries(found)).toEqual(Object.fromEntries(wanted));
-    expect(wanted.size).toBe(5);
+    expect(Object.fromEntries(found)).toEqual(Object.fromEntries(expected));
+    expect(expected.size).toBe(5);
   });
 
   test('run once under concurrency and reject a modified file', async () => {
-    const address = { host: join(place.dir, 'run'), user: 'skep', database: 'postgres' };
+    const address = { host: join(fixture.dir, 'run'), user: 'skep', database: 'postgres' };
     const admin = await connect(address);
     await admin.query('CREATE DATABASE twice');
     const both = await Promise.all([
@@ -161,7 +161,7 @@ describe('migrations', () => {
   });
 
   test('roll back on failure', async () => {
-    const address = { host: join(place.dir, 'run'), user: 'skep', database: 'postgres' };
+    const address = { host: join(fixture.dir, 'run'), user: 'skep', database: 'postgres' };
     const admin = await connect(address);
     await admin.query('CREATE DATABASE broken');
     const client = await connect({ ...address, database: 'broken' });
@@ -191,7 +191,7 @@ describe('projector', () => {
     const history = new History();
     history.audit(40);
     // Terminating the connection aborts the transaction, as a crash of the projector would.
-    const victim = place.external();
+    const victim = fixture.external();
     await victim.start();
     for (let round = 0; round < 6; round += 1) {
       history.audit(30);
@@ -218,7 +218,7 @@ describe('projector', () => {
   test('runs concurrently on several managers with one database', async () => {
     const history = new History();
     history.audit(700);
-    const other = place.external();
+    const other = fixture.external();
     await other.start();
     const run = async (projector: Projector): Promise<void> => {
       while ((await projector.projectBatch()) > 0) {
@@ -274,7 +274,7 @@ describe('stack sources written by an earlier version', () => {
 
   /** Returns the contents of all server files, including the WAL. */
   const files = (): string =>
-    [...readServerFiles(place.dataDir).values()].map((bytes) => bytes.toString('latin1')).join('');
+    [...readServerFiles(fixture.dataDir).values()].map((bytes) => bytes.toString('latin1')).join('');
 
   test('have their secrets removed from the rows and the server files', async () => {
     const history = new History();
@@ -358,7 +358,7 @@ describe('through the API', () => {
 
   test('text that PostgreSQL cannot store does not block projection', async () => {
     const cluster = new FakeCluster();
-    const own = place.external();
+    const own = fixture.external();
     await own.start();
     const edge = await TestEdge.start(cluster.first, { database: own });
     try {
@@ -384,7 +384,7 @@ describe('through the API', () => {
   });
 
   test('a database outage affects only the history, which catches up afterwards', async () => {
-    const own = doomed.embedded();
+    const own = crashFixture.embedded();
     await own.start();
     const cluster = new FakeCluster();
     const edge = await TestEdge.start(cluster.first, { database: own });
@@ -394,12 +394,12 @@ describe('through the API', () => {
         client.call('createConfig', { body: { name, data: 'eA==' } });
       await create('before');
       await until('it is projected', () => edge.projector.projectedIndex === cluster.logIndex);
-      const pid = Number(readFileSync(join(doomed.dataDir, 'postmaster.pid'), 'utf8').split('\n')[0]);
+      const pid = Number(readFileSync(join(crashFixture.dataDir, 'postmaster.pid'), 'utf8').split('\n')[0]);
       process.kill(pid, 'SIGKILL');
       await until('the loss is noticed', () => own.reason !== undefined);
       await create('during');
-      const refused: unknown = await client.call('listAudit', { query: {} }).catch((error: unknown) => error);
-      expect(refused).toMatchObject({
+      const failure: unknown = await client.call('listAudit', { query: {} }).catch((error: unknown) => error);
+      expect(failure).toMatchObject({
         code: 'unavailable',
         message: expect.stringContaining('history database'),
       });
@@ -477,21 +477,21 @@ describe('hourly usage', () => {
     );
     const history = new UsageHistory();
     const replica = replicaOf(history);
-    const known = async (): Promise<number> => {
+    const countHours = async (): Promise<number> => {
       await write(hours, replica, nowMs);
       const steps = await hours.read('node', 'n1', { fromMs: nowMs - 24 * HOUR, untilMs: nowMs });
       return steps.column(0, 0).filter((value) => value !== null).length;
     };
-    expect(await known()).toBe(0);
+    expect(await countHours()).toBe(0);
     history.record('node', 'n1', nowMs - 2 * HOUR, [1]);
-    expect(await known()).toBe(0);
+    expect(await countHours()).toBe(0);
     await replica.backfill({ untilMs: nowMs, widths: {}, series: [] });
-    expect(await known()).toBe(1);
+    expect(await countHours()).toBe(1);
   });
 });
 
 describe('a connection terminated in a transaction', () => {
-  const endings: Record<string, (tx: Executor) => Promise<unknown>> = {
+  const terminations: Record<string, (tx: Executor) => Promise<unknown>> = {
     'during a statement': (tx) => tx.rows(sql`SELECT pg_terminate_backend(pg_backend_pid())`),
     'between two statements': async (tx) => {
       const [own] = await tx.rows<{ pid: number }>(sql`SELECT pg_backend_pid() AS pid`);
@@ -501,28 +501,30 @@ describe('a connection terminated in a transaction', () => {
     },
   };
 
-  test.each(Object.entries(endings))(
+  test.each(Object.entries(terminations))(
     '%s causes a temporary outage and no uncaught exception',
     async (_, end) => {
-      const cut = place.external();
-      await cut.start();
+      const interrupted = fixture.external();
+      await interrupted.start();
       const uncaught: Error[] = [];
-      const note = (error: Error): number => uncaught.push(error);
-      process.on('uncaughtExceptionMonitor', note);
+      const recordError = (error: Error): number => uncaught.push(error);
+      process.on('uncaughtExceptionMonitor', recordError);
       try {
-        const failure: unknown = await cut
+        const failure: unknown = await interrupted
           .transaction(async (tx) => {
             await tx.rows(sql`CREATE TABLE half_done (id int)`);
             await end(tx);
           })
           .catch((error: unknown) => error);
         expect(failure).toMatchObject({ code: 'unavailable' });
-        await until('it is back', () => cut.state === 'ok', 30_000);
-        expect(await cut.rows(sql`SELECT to_regclass('half_done') AS found`)).toEqual([{ found: null }]);
+        await until('it is back', () => interrupted.state === 'ok', 30_000);
+        expect(await interrupted.rows(sql`SELECT to_regclass('half_done') AS found`)).toEqual([
+          { found: null },
+        ]);
         expect(uncaught).toEqual([]);
       } finally {
-        process.off('uncaughtExceptionMonitor', note);
-        await cut.stop();
+        process.off('uncaughtExceptionMonitor', recordError);
+        await interrupted.stop();
       }
     },
   );
@@ -530,10 +532,10 @@ describe('a connection terminated in a transaction', () => {
 
 describe('embedded server', () => {
   test('is reported as down while it hangs and recovers without a restart', async () => {
-    const hung = doomed.embedded();
+    const hung = crashFixture.embedded();
     try {
       await hung.start();
-      const pid = Number(readFileSync(join(doomed.dataDir, 'postmaster.pid'), 'utf8').split('\n')[0]);
+      const pid = Number(readFileSync(join(crashFixture.dataDir, 'postmaster.pid'), 'utf8').split('\n')[0]);
       // Stop the server first, so that it cannot reap or start children.
       process.kill(pid, 'SIGSTOP');
       const children = readFileSync(`/proc/${String(pid)}/task/${String(pid)}/children`, 'utf8')
@@ -552,14 +554,16 @@ describe('embedded server', () => {
         signal(one, 'SIGCONT');
       });
       await until('it is back', () => hung.state === 'ok', 30_000);
-      expect(Number(readFileSync(join(doomed.dataDir, 'postmaster.pid'), 'utf8').split('\n')[0])).toBe(pid);
+      expect(Number(readFileSync(join(crashFixture.dataDir, 'postmaster.pid'), 'utf8').split('\n')[0])).toBe(
+        pid,
+      );
     } finally {
       await hung.stop();
     }
   }, 60_000);
 
   test('is adopted after its manager is killed, and stops with the new manager', async () => {
-    const next = doomed.embedded();
+    const next = crashFixture.embedded();
     try {
       const child = spawn(
         process.execPath,
@@ -567,21 +571,23 @@ describe('embedded server', () => {
           '--import',
           'tsx',
           join(dirname(fileURLToPath(import.meta.url)), 'database-child.ts'),
-          doomed.dataDir,
-          join(doomed.dir, 'run'),
+          crashFixture.dataDir,
+          join(crashFixture.dir, 'run'),
         ],
         { stdio: ['ignore', 'pipe', 'inherit'] },
       );
-      const [said] = (await once(child.stdout, 'data')) as [Buffer];
-      expect(said.toString()).toBe('ready\n');
-      const pid = Number(readFileSync(join(doomed.dataDir, 'postmaster.pid'), 'utf8').split('\n')[0]);
+      const [output] = (await once(child.stdout, 'data')) as [Buffer];
+      expect(output.toString()).toBe('ready\n');
+      const pid = Number(readFileSync(join(crashFixture.dataDir, 'postmaster.pid'), 'utf8').split('\n')[0]);
       child.kill('SIGKILL');
       await once(child, 'exit');
       await next.start();
       expect(next.reason).toBeUndefined();
-      expect(Number(readFileSync(join(doomed.dataDir, 'postmaster.pid'), 'utf8').split('\n')[0])).toBe(pid);
+      expect(Number(readFileSync(join(crashFixture.dataDir, 'postmaster.pid'), 'utf8').split('\n')[0])).toBe(
+        pid,
+      );
       await next.stop();
-      expect(existsSync(join(doomed.dataDir, 'postmaster.pid'))).toBe(false);
+      expect(existsSync(join(crashFixture.dataDir, 'postmaster.pid'))).toBe(false);
     } finally {
       await next.stop();
     }

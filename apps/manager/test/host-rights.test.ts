@@ -45,27 +45,27 @@ const REFUSAL =
   'or grant it to deployers with "swarm update --deployer-permissions host.paths"';
 
 /** Makes the cluster look like one that an earlier version created. */
-function makeOld(): void {
+function simulateOldCluster(): void {
   cluster.commit((tx) => tx.patch('cluster', requireCluster(tx).id, { deployerRights: undefined }));
 }
 
-const give = (...rights: HostPermission[]): Promise<unknown> =>
-  admin.call('patchCluster', { body: { deployerRights: rights } });
+const grant = (...permissions: HostPermission[]): Promise<unknown> =>
+  admin.call('patchCluster', { body: { deployerRights: permissions } });
 
 /** Returns `ok` or the error message. */
-const outcome = (asked: Promise<unknown>): Promise<string> =>
-  asked.then(
+const outcome = (response: Promise<unknown>): Promise<string> =>
+  response.then(
     () => 'ok',
     (error: unknown) => (error as Error).message,
   );
 
 describe('in a new cluster', () => {
   test('denies host access to a deployer and states the remedy', async () => {
-    const asked = await edge.ask('POST', '/api/v1/services', {
+    const response = await edge.ask('POST', '/api/v1/services', {
       headers: await edge.bearer('deployer'),
       body: WITH_PATH,
     });
-    expect([asked.status, edge.problem(asked)]).toMatchObject([
+    expect([response.status, edge.problem(response)]).toMatchObject([
       403,
       {
         code: 'permission_denied',
@@ -127,7 +127,7 @@ describe('in a new cluster', () => {
 });
 
 describe('in a cluster created by an earlier version', () => {
-  beforeEach(makeOld);
+  beforeEach(simulateOldCluster);
 
   test('allows existing kinds of host access but not privileged mode', async () => {
     for (const [index, spec] of [WITH_PATH, WITH_CAPABILITY, WITH_NETWORK].entries()) {
@@ -143,14 +143,14 @@ describe('in a cluster created by an earlier version', () => {
   });
 
   test('host access can be revoked', async () => {
-    await give();
+    await grant();
     expect(await outcome(deployer.call('createService', { body: WITH_PATH }))).toBe(REFUSAL);
   });
 });
 
 describe('deployer permissions setting', () => {
   test('grants individual permissions to deployers but not to lower roles', async () => {
-    await give('host.paths');
+    await grant('host.paths');
     expect(await outcome(deployer.call('createService', { body: WITH_PATH }))).toBe('ok');
     expect(await outcome(deployer.call('createService', { body: { ...WITH_NETWORK, name: 'net' } }))).toMatch(
       /"swarm update --deployer-permissions host\.paths,host\.network"$/,
@@ -162,7 +162,7 @@ describe('deployer permissions setting', () => {
   });
 
   test('is visible to all roles, changed only by administrators, and audited', async () => {
-    await give('host.paths', 'host.network', 'host.paths');
+    await grant('host.paths', 'host.network', 'host.paths');
     const viewer = edge.client(await edge.bearer('viewer'));
     expect(await viewer.call('getCluster')).toMatchObject({ deployerRights: ['host.network', 'host.paths'] });
     await expect(
@@ -175,7 +175,7 @@ describe('deployer permissions setting', () => {
   });
 
   test('survives other updates and accepts only known permissions', async () => {
-    await give('host.paths');
+    await grant('host.paths');
     await admin.call('patchCluster', { body: { orchestration: { taskHistoryRetentionLimit: 2 } } });
     expect((await admin.call('getCluster')).deployerRights).toEqual(['host.paths']);
     for (const deployerRights of [['host.path'], null, 'host.paths']) {
@@ -199,13 +199,13 @@ describe('a stack', () => {
     '  disk: {driver_opts: {type: none, o: bind, device: /srv/disk}}',
   ].join('\n');
   const stack = { params: { stack: 'shop' }, body: { source } };
-  const sentence =
+  const message =
     'shop_web mounts host path /srv/data and mounts host path /srv/disk, which requires the permission host.paths';
 
   test('is rejected atomically, and its plan shows the blocker', async () => {
     const plan = await deployer.call('planStack', stack);
     expect(plan.blockers).toMatchObject([
-      { message: expect.stringMatching(`^${sentence}: ask an administrator`) as string, line: 4, column: 15 },
+      { message: expect.stringMatching(`^${message}: ask an administrator`) as string, line: 4, column: 15 },
     ]);
     expect(plan.actions.map(({ op, name }) => `${op} ${name}`)).toContain('create shop_quiet');
     expect(await outcome(deployer.call('deployStack', stack))).toBe(plan.blockers[0]?.message);
@@ -254,8 +254,8 @@ test("a registry on the host's loopback needs host.network, except in an upgrade
   }
   const source = 'services:\n  a: {image: localhost:5000/app}\n';
   for (const operation of ['planStack', 'deployStack'] as const) {
-    const asked = deployer.call(operation, { params: { stack: 'shop' }, body: { source } });
-    expect(await outcome(asked)).toContain('requires the permission host.network');
+    const response = deployer.call(operation, { params: { stack: 'shop' }, body: { source } });
+    expect(await outcome(response)).toContain('requires the permission host.network');
   }
   expect(await create('remote', 'outer.test/app')).toBe('ok');
   const update = (image: string) =>
@@ -271,7 +271,7 @@ test("a registry on the host's loopback needs host.network, except in an upgrade
     );
   expect(await mount('inner.test/site')).toContain('host.network');
   expect(await mount('outer.test/site')).toBe('ok');
-  await give('host.network');
+  await grant('host.network');
   expect(await create('other', 'localhost:5000/app')).toBe('ok');
 });
 

@@ -12,9 +12,9 @@ let cluster: FakeCluster;
 let leader: TestEdge;
 let follower: TestEdge;
 /** Requests sent to nodes. */
-let asked: { readonly nodeId: string; readonly question: HostRequest }[];
+let requests: { readonly nodeId: string; readonly question: HostRequest }[];
 /** Request handler of each node. A node without a handler never responds. */
-let hosts: Record<string, (question: HostRequest) => unknown>;
+let handlers: Record<string, (hostRequest: HostRequest) => unknown>;
 
 const container = {
   image: 'busybox',
@@ -42,11 +42,11 @@ function streamOf(request: StreamRequest): FakeStream {
     throw new SwarmError('unimplemented', 'not in this test');
   }
   const { nodeId, open } = request;
-  asked.push({ nodeId, question: open.question });
-  const answer = hosts[nodeId];
-  if (answer !== undefined) {
+  requests.push({ nodeId, question: open.question });
+  const handler = handlers[nodeId];
+  if (handler !== undefined) {
     try {
-      const text = JSON.stringify(answer(open.question));
+      const text = JSON.stringify(handler(open.question));
       stream.emit({ type: 'output', channel: 'stdout', data: Buffer.from(text) });
       stream.end();
     } catch (error) {
@@ -77,8 +77,8 @@ beforeEach(async () => {
   cluster = new FakeCluster(2);
   leader = await TestEdge.start(cluster.managers[0]!);
   follower = await TestEdge.start(cluster.managers[1]!);
-  asked = [];
-  hosts = {};
+  requests = [];
+  handlers = {};
   cluster.managers.forEach((manager) => {
     manager.streams = streamOf;
   });
@@ -115,7 +115,7 @@ test('any manager lists the containers of all nodes, and the missing nodes with 
     'com.docker.swarm.service.name': 'web',
     'com.docker.compose.project': 'x',
   };
-  hosts = {
+  handlers = {
     one: () => [{ ...container, id: 'a', name: 'web.1', taskId: 't1', labels }],
     two: () => [
       { ...container, id: 'b', name: 'db', addedLater: 1 },
@@ -143,7 +143,7 @@ test('any manager lists the containers of all nodes, and the missing nodes with 
     ['off', 'down'],
     ['old', 'version'],
   ]);
-  expect(asked.map(({ nodeId }) => nodeId).sort()).toEqual(['one', 'two']);
+  expect(requests.map(({ nodeId }) => nodeId).sort()).toEqual(['one', 'two']);
   const names = async (query: object): Promise<string[]> =>
     (await client.call('listContainers', { query })).items.map(({ name }) => name);
   expect(await names({ kind: 'compose' })).toEqual(['app-1']);
@@ -155,16 +155,16 @@ test('any manager lists the containers of all nodes, and the missing nodes with 
 
 test("fetches a task's recent health checks from its node, and none without a container", async () => {
   const probe = { startedAtMs: 1, finishedAtMs: 2, exitCode: 1, output: 'connection refused' };
-  hosts = { one: () => [probe] };
+  handlers = { one: () => [probe] };
   const client = follower.client(await leader.bearer('viewer'));
   const params = { task: 't1' };
   expect(await client.call('getTaskProbes', { params })).toEqual({ probes: [] });
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
   const status = { state: 'running', atMs: 1, message: '', container: { containerId: 'c1' } } as const;
   cluster.commit((tx) => tx.patch('task', 't1', { status }));
   expect(await client.call('getTaskProbes', { params })).toEqual({ probes: [probe] });
-  expect(asked).toEqual([{ nodeId: 'one', question: { ask: 'probes', container: 'c1' } }]);
-  hosts = {
+  expect(requests).toEqual([{ nodeId: 'one', question: { ask: 'probes', container: 'c1' } }]);
+  handlers = {
     one: () => {
       throw new SwarmError('not_found', 'there is no container c1');
     },
@@ -173,7 +173,7 @@ test("fetches a task's recent health checks from its node, and none without a co
 });
 
 test('returns partial results when a node fails', async () => {
-  hosts = {
+  handlers = {
     one: () => {
       throw new SwarmError('internal', 'the disk is gone');
     },
@@ -188,7 +188,7 @@ test('lists each image once, with its nodes and services', async () => {
   const nginx = { ...image, id: 'sha256:n', tags: ['nginx:1.27'], layers: [{ digest: 'l1', sizeBytes: 5 }] };
   const user = { containerId: 'a', name: 'web.1', isRunning: true, taskId: 't1' };
   const old = { ...image, id: 'sha256:o', tags: [], layers: [], usedBy: [] };
-  hosts = {
+  handlers = {
     one: () => [{ ...nginx, usedBy: [user] }],
     two: () => [{ ...nginx, tags: ['nginx:1.27', 'mine:1'], usedBy: [] }, old],
   };
@@ -212,11 +212,16 @@ test('copies a local-only image by digest and requires a source node for an ambi
   const layers = { layers: [], usedBy: [] };
   const built = { ...image, ...layers, id: 'sha256:aa', manifest: 'sha256:m1', tags: ['app:1'] };
   const other = { ...image, ...layers, id: 'sha256:bb', manifest: 'sha256:m2', tags: ['app:1'] };
-  const has = (images: object[]) => (question: HostRequest) =>
-    question.ask === 'images' ? images : { isDone: true, status: 'Pulled' };
+  const nodeWithImages = (images: object[]) => (hostRequest: HostRequest) =>
+    hostRequest.ask === 'images' ? images : { isDone: true, status: 'Pulled' };
   addNode('three', { level: '7' });
   addNode('four', { level: '7' });
-  hosts = { one: has([built]), two: has([]), three: has([]), four: has([built]) };
+  handlers = {
+    one: nodeWithImages([built]),
+    two: nodeWithImages([]),
+    three: nodeWithImages([]),
+    four: nodeWithImages([built]),
+  };
   const admin = follower.client(await leader.bearer('admin'));
   const body = { image: 'app:1', nodes: ['two', 'three'] };
   const { nodes } = await admin.call('pullImage', { body: { ...body, from: '*' } });
@@ -227,9 +232,10 @@ test('copies a local-only image by digest and requires a source node for an ambi
     },
     { node: 'three', isDone: true },
   ]);
-  const pulls = () => asked.flatMap(({ question }) => (question.ask === 'pullImage' ? [question] : []));
+  const pulls = () =>
+    requests.flatMap(({ question: hostRequest }) => (hostRequest.ask === 'pullImage' ? [hostRequest] : []));
   expect(pulls()).toEqual([{ ask: 'pullImage', image: 'app@sha256:m1', tag: 'app:1', logins: [] }]);
-  hosts['four'] = has([other]);
+  handlers['four'] = nodeWithImages([other]);
   await expect(admin.call('pullImage', { body: { ...body, from: '*' } })).rejects.toThrow(
     'app:1 refers to different images on different nodes: bb on four; aa on one. Select the source node with --from NODE',
   );
@@ -261,9 +267,9 @@ const audit = () =>
     .filter(({ action }) => !action.startsWith('token.'));
 
 test('only administrators change containers, and node errors are returned and audited', async () => {
-  hosts = {
-    one: (question) => {
-      if ('container' in question && question.container === 'web.1') {
+  handlers = {
+    one: (hostRequest) => {
+      if ('container' in hostRequest && hostRequest.container === 'web.1') {
         throw new SwarmError('failed_precondition', 'web.1 runs a task of the service web');
       }
       return null;
@@ -272,7 +278,7 @@ test('only administrators change containers, and node errors are returned and au
   const query = { node: 'one' };
   const admin = follower.client(await leader.bearer('admin'));
   await admin.call('stopContainer', { params: { container: 'db' }, query, body: { timeoutSeconds: 3 } });
-  expect(asked).toEqual([
+  expect(requests).toEqual([
     { nodeId: 'one', question: { ask: 'stopContainer', container: 'db', timeoutSeconds: 3 } },
   ]);
   await expect(
@@ -313,27 +319,28 @@ test('any manager streams container logs to callers with the permission', async 
 });
 
 test('revoking a permission closes the log streams that require it', async () => {
-  const give = (deployerRights: 'host.privileges'[]): void => {
+  const grant = (deployerRights: 'host.privileges'[]): void => {
     cluster.commit((tx) => tx.patch('cluster', cluster.clusterId, { deployerRights }));
   };
   cluster.managers[1]!.streams = () => new FakeStream();
-  give(['host.privileges']);
+  grant(['host.privileges']);
   const headers = await leader.bearer('deployer');
   const socket = await follower.socket('/nodes/one/containers/db/logs/stream', headers).open();
   socket.send({ t: 'start', select: {}, follow: true });
-  give([]);
+  grant([]);
   expect(await socket.frame('error')).toMatchObject({ code: 'permission_denied' });
 });
 
 test('deployers get the host permissions that the cluster grants', async () => {
-  hosts = { one: (question) => (question.ask === 'files' ? { files: [], isCut: false } : null) };
+  handlers = { one: (hostRequest) => (hostRequest.ask === 'files' ? { files: [], isCut: false } : null) };
   const deployer = follower.client(await leader.bearer('deployer'));
-  const look = () => deployer.call('listVolumeFiles', { params: { volume: 'data' }, query: { node: 'one' } });
-  await expect(look()).rejects.toThrow(
+  const listFiles = () =>
+    deployer.call('listVolumeFiles', { params: { volume: 'data' }, query: { node: 'one' } });
+  await expect(listFiles()).rejects.toThrow(
     /can grant it to deployers: swarm update --deployer-permissions host.paths$/,
   );
   cluster.commit((tx) => tx.patch('cluster', cluster.clusterId, { deployerRights: ['host.paths'] }));
-  expect(await look()).toEqual({ path: '/', items: [], isTruncated: false, isCut: false });
+  expect(await listFiles()).toEqual({ path: '/', items: [], isTruncated: false, isCut: false });
   expect((await deployer.call('getMe')).permissions).toContain('volume.read');
   const start = deployer.call('startContainer', { params: { container: 'db' }, query: { node: 'one' } });
   await expect(start).rejects.toThrow(/--deployer-permissions host.paths,host.privileges$/);
@@ -344,7 +351,7 @@ test('deployers get the host permissions that the cluster grants', async () => {
 test('a granted permission also applies to large request bodies', async () => {
   const name = 'n'.repeat(60);
   addNode(name);
-  hosts[name] = () => {
+  handlers[name] = () => {
     throw new SwarmError('not_found', 'no such image');
   };
   cluster.commit((tx) => tx.patch('cluster', cluster.clusterId, { deployerRights: ['host.privileges'] }));
@@ -364,13 +371,15 @@ test('plans a prune and removes only objects that are still unused', async () =>
     { ...volume, name: 'f00', isAnonymous: true, sizeBytes: 7 },
     { ...volume, name: 'data', sizeBytes: 9 },
   ];
-  hosts = {
-    one: (question) => {
-      if (question.ask === 'removeVolume') {
+  handlers = {
+    one: (hostRequest) => {
+      if (hostRequest.ask === 'removeVolume') {
         throw new SwarmError('failed_precondition', 'volume is in use');
       }
       const lists: Partial<Record<HostRequest['ask'], unknown>> = { containers: [stopped], images, volumes };
-      return question.ask === 'removeImage' ? { untagged: [], deleted: [] } : (lists[question.ask] ?? null);
+      return hostRequest.ask === 'removeImage'
+        ? { untagged: [], deleted: [] }
+        : (lists[hostRequest.ask] ?? null);
     },
   };
   const client = leader.local();
@@ -381,7 +390,7 @@ test('plans a prune and removes only objects that are still unused', async () =>
     ['volume', 'f00'],
   ]);
   expect(plan.freesBytes).toBe(7);
-  asked = [];
+  requests = [];
   const items = plan.items.map(({ kind, nodeId, id }) => ({ kind, nodeId, id }));
   const { items: results } = await client.call('pruneHosts', { body: { items } });
   expect(results.map(({ kind, error }) => [kind, error?.code])).toEqual([
@@ -389,7 +398,7 @@ test('plans a prune and removes only objects that are still unused', async () =>
     ['image', undefined],
     ['volume', 'failed_precondition'],
   ]);
-  expect(asked.map(({ question }) => question)).toMatchObject([
+  expect(requests.map(({ question: hostRequest }) => hostRequest)).toMatchObject([
     { ask: 'removeContainer', container: 'b', force: false },
     { ask: 'images' },
     { ask: 'removeImage', image: 'job:1', force: false },
@@ -403,7 +412,7 @@ test('plans a prune and removes only objects that are still unused', async () =>
 });
 
 /** Simulates a node with one file. */
-function fileStreams(file: { content: Buffer; loseNode?: () => void }): void {
+function stubFileStreams(file: { content: Buffer; loseNode?: () => void }): void {
   cluster.managers[1]!.streams = (request) => {
     const stream = new FakeStream();
     const open = request.kind === 'host' ? request.open : undefined;
@@ -439,26 +448,26 @@ function fileStreams(file: { content: Buffer; loseNode?: () => void }): void {
 }
 
 test('downloads and uploads volume files unchanged through any manager', async () => {
-  const file: Parameters<typeof fileStreams>[0] = { content: Buffer.from([0, 255, 10]) };
-  fileStreams(file);
+  const file: Parameters<typeof stubFileStreams>[0] = { content: Buffer.from([0, 255, 10]) };
+  stubFileStreams(file);
   const headers = await leader.bearer('admin');
-  const at = (path: string): string =>
+  const urlOf = (path: string): string =>
     `${follower.origin}/api/v1/volumes/data/file?node=one&path=${encodeURIComponent(path)}`;
-  const got = await fetch(at('a b.txt'), { headers });
-  expect(got.headers.get('content-disposition')).toBe("attachment; filename*=UTF-8''a%20b.txt");
-  expect(Buffer.from(await got.arrayBuffer())).toEqual(file.content);
-  const none = await fetch(at('/none'), { headers });
+  const download = await fetch(urlOf('a b.txt'), { headers });
+  expect(download.headers.get('content-disposition')).toBe("attachment; filename*=UTF-8''a%20b.txt");
+  expect(Buffer.from(await download.arrayBuffer())).toEqual(file.content);
+  const none = await fetch(urlOf('/none'), { headers });
   expect([none.status, ((await none.json()) as { code: string }).code]).toEqual([404, 'not_found']);
   // A truncated download must fail.
-  const half = await fetch(at('/half'), { headers });
+  const half = await fetch(urlOf('/half'), { headers });
   expect(half.status).toBe(200);
   file.loseNode?.();
   await expect(half.arrayBuffer()).rejects.toThrow();
   const body = Buffer.from('{"not": json');
-  const put = await fetch(at('/x'), { method: 'PUT', headers, body });
+  const put = await fetch(urlOf('/x'), { method: 'PUT', headers, body });
   expect([put.status, await put.json()]).toMatchObject([200, { path: '/x', sizeBytes: body.byteLength }]);
   expect(file.content).toEqual(body);
-  const viewer = await fetch(at('a b.txt'), { headers: await leader.bearer('viewer') });
+  const viewer = await fetch(urlOf('a b.txt'), { headers: await leader.bearer('viewer') });
   expect(viewer.status).toBe(403);
   await expect.poll(() => audit().length).toBe(4);
   expect(audit()).toMatchObject([
@@ -470,29 +479,29 @@ test('downloads and uploads volume files unchanged through any manager', async (
 });
 
 test("returns the node's error while a large upload is in progress", async () => {
-  fileStreams({ content: Buffer.alloc(0) });
-  const refused = await fetch(`${follower.origin}/api/v1/volumes/data/file?node=one&path=/full`, {
+  stubFileStreams({ content: Buffer.alloc(0) });
+  const rejected = await fetch(`${follower.origin}/api/v1/volumes/data/file?node=one&path=/full`, {
     method: 'PUT',
     headers: await leader.bearer('admin'),
     body: Buffer.alloc(8 * 1024 * 1024),
   });
-  expect(await refused.json()).toMatchObject({ code: 'too_large', detail: 'the disk is full' });
+  expect(await rejected.json()).toMatchObject({ code: 'too_large', detail: 'the disk is full' });
 });
 
 test('a rollback pins the previous image if its tag has moved', async () => {
   const used = { ...image, id: 'i1', tags: [], layers: [], digests: ['nginx@sha256:ran'] };
   const usedBy = [{ containerId: 'c', name: 'web.1', isRunning: true, taskId: 't1' }];
-  let now = 'sha256:ran';
-  hosts = { one: ({ ask }) => (ask === 'resolveImage' ? { digest: now } : [{ ...used, usedBy }]) };
+  let tagDigest = 'sha256:ran';
+  handlers = { one: ({ ask }) => (ask === 'resolveImage' ? { digest: tagDigest } : [{ ...used, usedBy }]) };
   const deployer = follower.client(await leader.bearer('deployer'));
   const params = { service: 'web' };
-  const back = async (): Promise<string> => {
+  const updateAndRollBack = async (): Promise<string> => {
     await deployer.call('patchService', { params, body: { task: { container: { image: 'nginx:broken' } } } });
     return (await deployer.call('rollbackService', { params })).item.spec.task.container.image;
   };
-  expect(await back()).toBe('nginx:1.27');
-  now = 'sha256:newer';
-  expect(await back()).toBe('nginx:1.27@sha256:ran');
+  expect(await updateAndRollBack()).toBe('nginx:1.27');
+  tagDigest = 'sha256:newer';
+  expect(await updateAndRollBack()).toBe('nginx:1.27@sha256:ran');
 });
 
 test('updates a service to the current digest of its tag, or reports that it is up to date', async () => {
@@ -500,7 +509,7 @@ test('updates a service to the current digest of its tag, or reports that it is 
   const used = { ...image, id: 'i1', tags: ['nginx:1.27'], layers: [], usedBy: [] };
   const usedBy = [{ containerId: 'c', name: 'web.1', isRunning: true, taskId: 't1' }];
   let running = 'new';
-  hosts = {
+  handlers = {
     one: ({ ask }) =>
       ask === 'resolveImage' ? { digest: 'sha256:new' } : [{ ...used, digests: digests(running), usedBy }],
   };
@@ -517,5 +526,5 @@ test('updates a service to the current digest of its tag, or reports that it is 
   ]);
   expect(await pull()).toMatchObject({ isNewer: false });
   // Only a node that runs the service is known to reach its registry.
-  expect(new Set(asked.map(({ nodeId }) => nodeId))).toEqual(new Set(['one']));
+  expect(new Set(requests.map(({ nodeId }) => nodeId))).toEqual(new Set(['one']));
 });

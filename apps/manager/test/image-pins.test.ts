@@ -39,7 +39,7 @@ function addNode(id: string, level = 7): void {
 }
 
 /** Reports this build of `app` as the node's only image. */
-function has(nodeId: string, build: string, names = ['docker.io/library/app:latest']): void {
+function reportImage(nodeId: string, build: string, names = ['docker.io/library/app:latest']): void {
   const image = { id: `sha256:${build}`, manifest: `sha256:m${build}`, names, digests: [] };
   const images = [{ ...image, platform: 'linux/amd64', sizeBytes: 1 }];
   manager.imageBook.take(nodeId, { t: 'images', port: 7946, images });
@@ -57,33 +57,33 @@ const put = async (image: string, replicas?: number): Promise<string> =>
     .item.spec.task.container.image;
 
 test('pins a tag to its current digest on each write', async () => {
-  has('builder', '1');
+  reportImage('builder', '1');
   const first = await create('app');
   expect(first).toBe('app:latest@sha256:m1');
-  has('builder', '2');
+  reportImage('builder', '2');
   expect(await put(first, 3)).toBe(first);
   expect(await put('app')).toBe('app:latest@sha256:m2');
-  has('builder', '3');
+  reportImage('builder', '3');
   const pull = () => api.call('pullService', { params: { service: 'web' }, query: {} });
   expect(await pull()).toMatchObject({ isNewer: true, image: 'app:latest@sha256:m3' });
   expect(await pull()).toMatchObject({ isNewer: false });
   await api.call('createService', { body: { ...specOf('other'), name: 'unnamed' } });
-  has('other', '4', ['docker.io/library/other:latest']);
+  reportImage('other', '4', ['docker.io/library/other:latest']);
   expect(await api.call('pullService', { params: { service: 'unnamed' }, query: {} })).toMatchObject({
     image: 'other:latest@sha256:m4',
   });
   // The builder is gone. Another node has the image without its tag.
   manager.imageBook.forget('builder');
-  has('other', '3', []);
+  reportImage('other', '3', []);
   expect(await put('app', 2)).toBe('app:latest@sha256:m3');
 });
 
 test('a stack deploys the latest build, and its plan shows the change', async () => {
   const source = 'services:\n  web:\n    image: app\n';
   const deploy = () => api.call('deployStack', { params: { stack: 'shop' }, body: { source } });
-  has('builder', '1');
+  reportImage('builder', '1');
   await deploy();
-  has('builder', '2');
+  reportImage('builder', '2');
   const plan = await api.call('planStack', { params: { stack: 'shop' }, body: { source } });
   expect(plan.actions.flatMap(({ changes }) => changes)).toEqual([
     { path: 'task.container.image', before: 'app:latest@sha256:m1', after: 'app:latest@sha256:m2' },
@@ -93,8 +93,8 @@ test('a stack deploys the latest build, and its plan shows the change', async ()
 
 test('rejects an ambiguous tag unless the service already uses it', async () => {
   await create('app');
-  has('builder', '1');
-  has('other', '2');
+  reportImage('builder', '1');
+  reportImage('other', '2');
   expect(await put('app', 2)).toBe('app');
   await expect(api.call('createService', { body: { ...specOf('app'), name: 'new' } })).rejects.toMatchObject({
     code: 'failed_precondition',
@@ -105,7 +105,7 @@ test('rejects an ambiguous tag unless the service already uses it', async () => 
 });
 
 test('does not pin tags while an agent cannot pull by digest', async () => {
-  has('builder', '1');
+  reportImage('builder', '1');
   addNode('old', 6);
   expect(await create('app')).toBe('app');
 });
