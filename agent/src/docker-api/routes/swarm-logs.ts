@@ -5,7 +5,7 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { writeAll } from '../http/streams.ts';
-import type { SwarmLogOptions } from '../swarm/swarm-api.ts';
+import type { SwarmLogOptions } from '../swarm/manager-logs.ts';
 import { streamType } from './container-streams.ts';
 
 export interface SwarmLogSelection {

@@ -9,14 +9,24 @@ import {
 import { SwarmError, defined } from '@skep/kernel';
 import { WebSocket } from 'ws';
 
-import type { SwarmApi, SwarmLogOptions } from './swarm-api.ts';
+export interface SwarmLogOptions {
+  readonly services?: readonly string[];
+  readonly tasks?: readonly string[];
+  readonly stdout: boolean;
+  readonly stderr: boolean;
+  readonly follow: boolean;
+  /** Number of most recent lines per task. Defaults to all. */
+  readonly tail?: number;
+  readonly sinceMs?: number;
+  readonly signal: AbortSignal;
+}
 
 /** The socket is paused when more frames than this wait for a slow reader. */
 const FRAMES_PENDING_MAX = 64;
 const HEARTBEAT_MS = 5000;
 
 /** Streams logs from the manager's WebSocket at `ws+unix://<manager.sock>:/api/v1/logs/stream`. */
-export function managerLogs(socketPath: string): SwarmApi['logs'] {
+export function managerLogs(socketPath: string): (options: SwarmLogOptions) => AsyncIterable<LogLine> {
   return (options) => readLogs(socketPath, options);
 }
 

@@ -1,19 +1,7 @@
 import { LINEARIZABLE, createClient, type Client, type LogLine } from '@skep/contract';
 
-import { managerLogs } from './manager-logs.ts';
+import { managerLogs, type SwarmLogOptions } from './manager-logs.ts';
 import { connectManager } from './manager-transport.ts';
-
-export interface SwarmLogOptions {
-  readonly services?: readonly string[];
-  readonly tasks?: readonly string[];
-  readonly stdout: boolean;
-  readonly stderr: boolean;
-  readonly follow: boolean;
-  /** Number of most recent lines per task. Defaults to all. */
-  readonly tail?: number;
-  readonly sinceMs?: number;
-  readonly signal: AbortSignal;
-}
 
 /** Client of the managers' REST API and log WebSocket. */
 export interface SwarmApi extends Client {

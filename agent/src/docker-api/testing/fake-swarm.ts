@@ -21,7 +21,8 @@ import {
   type Task,
 } from '@skep/model';
 
-import type { SwarmApi, SwarmLogOptions } from '../swarm/swarm-api.ts';
+import type { SwarmLogOptions } from '../swarm/manager-logs.ts';
+import type { SwarmApi } from '../swarm/swarm-api.ts';
 
 /** Handlers of the manager operations that the Docker routes call. */
 type Operations = {

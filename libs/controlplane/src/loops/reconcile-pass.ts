@@ -6,31 +6,15 @@ import {
   allocateTask,
   groupTasks,
   scheduleTasks,
-  type AddressAllocator,
 } from '@skep/orchestrator';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import type { PassContext } from './pass-context.ts';
 import { continueScaleUps, runSlotPass, runServicePass, type ServiceContext } from './service-pass.ts';
-import type { WakeTimes } from './wake-times.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 /** The maximum number of tasks scheduled per pass. */
 const PASS_SCHEDULE_MAX = 4000;
-
-export interface PassContext {
-  /** The maximum number of new tasks per pass, so that a huge service does not starve the others. */
-  readonly createMax: number;
-  readonly work: WorkQueue;
-  readonly wakeTimes: WakeTimes;
-  readonly allocator: AddressAllocator;
-  readonly newId: () => string;
-  /** Called for each allocation failure. */
-  readonly onProblem: (problem: {
-    readonly kind: string;
-    readonly id: string;
-    readonly message: string;
-  }) => void;
-}
 
 export interface PassResult {
   /** Services that need another pass immediately. */

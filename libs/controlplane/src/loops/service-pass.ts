@@ -17,7 +17,7 @@ import {
 } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
-import type { PassContext } from './reconcile-pass.ts';
+import type { PassContext } from './pass-context.ts';
 import { ROLLOUT_SLOT, slotKey } from './work-queue.ts';
 
 export type ServiceContext = PassContext & { readonly created: Task[]; readonly volumes: VolumeIndex };
