@@ -151,7 +151,8 @@ function toDiagnostic(
   const word = /^[\w.-]+/.exec(state.doc.sliceString(from, line.to))?.[0].length ?? 1;
   const actions = diagnostic.severity === 'error' ? fixesAt(state.doc.toString(), from, nameFix) : [];
   return {
-    ...{ from, actions },
+    from,
+    actions,
     to: Math.min(line.to, from + Math.max(1, word)),
     severity: diagnostic.severity,
     message: diagnostic.message,

@@ -31,7 +31,7 @@ const PAGES: Readonly<Record<string, readonly string[]>> = {
 function keysIn(source: string): readonly string[] {
   const lines = source.split('\n');
   return lines.flatMap((line, from) => {
-    if (!/\buseKeys\(|\bkeys=\{\{/.test(line)) {
+    if (!/\buseShortcuts\(|\bkeys=\{\{/.test(line)) {
       return [];
     }
     const depth = line.search(/\S/);

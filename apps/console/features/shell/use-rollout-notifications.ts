@@ -103,9 +103,9 @@ async function notify(due: readonly PendingRollout[], formatters: Formatters): P
     return;
   }
   // Loaded on demand, because this hook is on every page.
-  const { translateEvent: tellOrSay } = await import('../../live/translate-event.ts');
+  const { translateEvent } = await import('../../live/translate-event.ts');
   for (const event of found) {
-    const { message, target } = tellOrSay(event, () => undefined, formatters);
+    const { message, target } = translateEvent(event, () => undefined, formatters);
     const { id = '', name } = target;
     show(message, { tag: id, path: name === undefined ? routes.services() : routes.service({ name }) });
   }

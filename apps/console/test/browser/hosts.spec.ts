@@ -259,7 +259,10 @@ test('a network page lists attached standalone containers', async ({ page, manag
     if (network !== undefined) {
       tx.update('network', { ...network, spec: { ...network.spec, attachable: true } });
       tx.create('attachment', {
-        ...{ id: 'a'.repeat(25), containerId: 'c'.repeat(64), name: 'psql', isRunning: true },
+        id: 'a'.repeat(25),
+        containerId: 'c'.repeat(64),
+        name: 'psql',
+        isRunning: true,
         nodeId: world.node('worker-1').id,
         networks: [{ networkId: network.id, addresses: ['10.20.0.77/24'] }],
       });

@@ -63,7 +63,7 @@ function installRenderHook(): void {
         visit(root.current);
       },
     },
-    takeDrawings: (): Renders => {
+    takeRenders: (): Renders => {
       const taken = { commits, places: [...places] };
       commits = 0;
       places.clear();
@@ -88,6 +88,6 @@ export function takeRenders(page: Page): Promise<Renders> {
     await new Promise((resolve) => {
       requestAnimationFrame(() => requestAnimationFrame(resolve));
     });
-    return (window as unknown as { readonly takeDrawings: () => Renders }).takeDrawings();
+    return (window as unknown as { readonly takeRenders: () => Renders }).takeRenders();
   });
 }
