@@ -1,6 +1,6 @@
-import { SwarmError, newHexId } from '@skep/kernel';
+import { SwarmError, newHexId, type Timers } from '@skep/kernel';
 import { imageRepositoryOf, type Task, type TaskStatus } from '@skep/model';
-import type { AppliedEntry } from '@skep/store';
+import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import {
   failedStatus,
@@ -8,7 +8,7 @@ import {
   type ObservedContainer,
   type TaskSnapshot,
 } from '../../../../agent/src/worker/task/task-machine.ts';
-import type { World } from './world.ts';
+import type { FakeCluster } from '../../../manager/test/fake-cluster.ts';
 
 /** The duration of one step of a task. */
 const STEP_MS = 150;
@@ -16,6 +16,14 @@ const STEP_MS = 150;
 const BRIEF_MS = 2_000;
 /** The exit code for SIGKILL, which always means an OOM kill here. */
 const OOM_EXIT_CODE = 137;
+
+/** The parts of the simulated cluster that the agents use. */
+interface Environment extends Timers {
+  readonly cluster: FakeCluster;
+  readonly view: ReadTx;
+  readonly nowMs: number;
+  readonly changeInBatches: (fn: (tx: WriteTx) => void) => void;
+}
 
 interface LocalState {
   container: ObservedContainer;
@@ -33,13 +41,13 @@ interface Report {
  * `private/…` requires credentials.
  */
 export class Agents {
-  readonly #world: World;
+  readonly #world: Environment;
   readonly #states = new Map<string, LocalState>();
   readonly #queue = new Set<string>();
   readonly #silent = new Set<string>();
   #isScheduled = false;
 
-  constructor(world: World) {
+  constructor(world: Environment) {
     this.#world = world;
     world.cluster.first.store.onApplied((applied) => {
       this.#onApplied(applied);
