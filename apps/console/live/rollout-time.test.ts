@@ -7,12 +7,12 @@ import { minPlanMs, minRolloutMs } from './rollout-time.ts';
 const SECOND_NS = 1e9;
 
 test.each([
-  ['one by one it is only the last that is watched', 6, {}, 5_000],
-  ['the delay lies between batches', 6, { parallelism: 2, delayNs: 10 * SECOND_NS }, 25_000],
-  ['a batch that is not full counts as one', 5, { parallelism: 2, delayNs: 10 * SECOND_NS }, 25_000],
-  ['all at once', 6, { parallelism: 0, delayNs: 10 * SECOND_NS }, 5_000],
-  ['start-first each batch is watched', 4, { parallelism: 2, order: 'start-first' }, 10_000],
-  ['nothing to replace', 0, {}, 0],
+  ['stop-first waits only for the last monitor period', 6, {}, 5_000],
+  ['the delay applies between batches', 6, { parallelism: 2, delayNs: 10 * SECOND_NS }, 25_000],
+  ['a partial batch counts as a batch', 5, { parallelism: 2, delayNs: 10 * SECOND_NS }, 25_000],
+  ['parallelism 0 is a single batch', 6, { parallelism: 0, delayNs: 10 * SECOND_NS }, 5_000],
+  ['start-first monitors every batch', 4, { parallelism: 2, order: 'start-first' }, 10_000],
+  ['zero tasks take no time', 0, {}, 0],
 ] as const)('%s', (_name, tasks, policy, minMs) => {
   expect(minRolloutMs(tasks, effectiveUpdateConfig(policy))).toBe(minMs);
 });

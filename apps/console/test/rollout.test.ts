@@ -78,7 +78,7 @@ describe('a rollout', () => {
   test.each<[string, 'delay' | 'watching', UpdateConfig]>([
     ['the delay', 'delay', { parallelism: 2, delayNs: 10 * SECOND_NS }],
     [
-      'the new tasks to prove themselves',
+      'the monitor period',
       'watching',
       { parallelism: 2, order: 'start-first', delayNs: SECOND_NS, monitorNs: 10 * SECOND_NS },
     ],

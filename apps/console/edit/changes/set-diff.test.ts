@@ -12,9 +12,9 @@ test('reports only the differing entries of an unordered list', () => {
 });
 
 test.each([
-  ['the words of a command', 'task.container.args', ['-a', '-b'], ['-b', '-c']],
-  ['a list that is new', 'task.container.env', undefined, ['A=1']],
-  ['another order', 'task.container.env', ['A=1', 'B=2'], ['B=2', 'A=1']],
+  ['command arguments', 'task.container.args', ['-a', '-b'], ['-b', '-c']],
+  ['a new list', 'task.container.env', undefined, ['A=1']],
+  ['a reordered list', 'task.container.env', ['A=1', 'B=2'], ['B=2', 'A=1']],
 ])('returns undefined for %s', (_name, path, before, after) => {
   expect(diffSet(path, before, after)).toBeUndefined();
 });

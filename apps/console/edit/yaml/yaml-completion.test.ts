@@ -41,7 +41,7 @@ describe('keys', () => {
 
 test.each([
   ['an enumeration', `${WEB}    deploy:\n      mode: |\n`, 'global'],
-  ['yes or no', `${WEB}    read_only: |\n`, 'true'],
+  ['a boolean', `${WEB}    read_only: |\n`, 'true'],
   ['an image in use', 'services:\n  web:\n    image: re|\n', 'redis:8'],
   ['a network of the cluster', `${WEB}    networks: [|]\n`, 'proxy'],
   ['a secret of the cluster', `${WEB}    secrets:\n      - t|\n`, 'tls_key'],
@@ -65,12 +65,12 @@ describe('declares a cluster object as external', () => {
   test.each([
     ['without such a section', WEB, `${WEB}secrets:\n  tls_key:\n    external: true\n`],
     [
-      'beside others',
+      'in an existing section',
       'secrets:\n    a: {file: a}\n',
       'secrets:\n    tls_key:\n      external: true\n    a: {file: a}\n',
     ],
-    ['once', 'secrets:\n  tls_key: {file: a}\n', 'secrets:\n  tls_key: {file: a}\n'],
-    ['not in braces', 'secrets: {a: {file: a}}\n', 'secrets: {a: {file: a}}\n'],
+    ['not if it is already declared', 'secrets:\n  tls_key: {file: a}\n', 'secrets:\n  tls_key: {file: a}\n'],
+    ['not in an inline section', 'secrets: {a: {file: a}}\n', 'secrets: {a: {file: a}}\n'],
   ])('%s', (_name, text, expected) => {
     expect(apply(text)).toBe(expected);
   });

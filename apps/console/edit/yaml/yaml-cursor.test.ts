@@ -12,42 +12,42 @@ const WEB = 'services:\n  web:\n    image: nginx\n';
 
 describe('cursor in a key', () => {
   test.each([
-    ['on a line of its own', `${WEB}    rep|`, 'services.web', ['image']],
+    ['on a new line', `${WEB}    rep|`, 'services.web', ['image']],
     ['on an empty line', `${WEB}    |\n`, 'services.web', ['image']],
     [
-      'between others',
+      'between other keys',
       `services:\n  web:\n    im|\n    tty: true\n  db:\n    image: x\n`,
       'services.web',
       ['tty'],
     ],
-    ['deeper', `${WEB}    deploy:\n      |\n  db: {image: x}\n`, 'services.web.deploy', []],
+    ['in a nested mapping', `${WEB}    deploy:\n      |\n  db: {image: x}\n`, 'services.web.deploy', []],
     ['at the top', `${WEB}vol|`, '', ['services']],
     ['in an empty text', '|', '', []],
     ['in a list', `${WEB}    ports:\n      - target: 80\n        pu|\n`, 'services.web.ports.0', ['target']],
     ['in braces', 'services: {web: {image: nginx, rep|}}', 'services.web', ['image']],
-    ['in braces that are still open', 'services:\n  web: {image: nginx, rep|', 'services.web', ['image']],
+    ['in unclosed braces', 'services:\n  web: {image: nginx, rep|', 'services.web', ['image']],
     ['after a comment', `${WEB}    # how many\n    rep|`, 'services.web', ['image']],
     [
-      'with line ends of Windows',
+      'with CRLF line endings',
       `${WEB}    rep|\n    tty: true\n`.replaceAll('\n', '\r\n'),
       'services.web',
       ['image', 'tty'],
     ],
     ['in a second document', `${WEB}---\nservices:\n  web:\n    |\n`, 'services.web', []],
     [
-      'beside a merged mapping',
+      'next to a merge key',
       `x-base: &base {tty: true}\nservices:\n  web:\n    <<: *base\n    im|\n`,
       'services.web',
       ['<<'],
     ],
     [
-      'in a text with an anchor',
+      'in an anchored extension field',
       `x-base: &base\n  im|\nservices:\n  web:\n    <<: *base\n`,
       'services.web',
       [],
     ],
     [
-      'below such a text',
+      'in a nested anchor',
       `x-all:\n  deploy: &d\n    rep|\nservices:\n  web:\n    deploy: *d\n`,
       'services.web.deploy',
       [],
@@ -68,7 +68,7 @@ describe('cursor in a key', () => {
 describe('cursor in a value', () => {
   test.each([
     ['after its key', `${WEB}    restart: al|\n`, 'services.web.restart'],
-    ['not begun', `${WEB}    restart: |\n`, 'services.web.restart'],
+    ['when empty', `${WEB}    restart: |\n`, 'services.web.restart'],
     ['with colons and slashes', 'services:\n  web:\n    image: registry:5000/te|\n', 'services.web.image'],
     ['in quotes', `${WEB}    restart: "al|"\n`, 'services.web.restart'],
     ['in brackets', `${WEB}    networks: [front, ba|]\n`, 'services.web.networks.1'],
@@ -91,8 +91,8 @@ describe('cursor in a value', () => {
 test.each([
   ['a comment', `${WEB}    # rep|\n`],
   ['a comment after a value', 'services:\n  web:\n    image: nginx # st|\n'],
-  ['a block of text', 'configs:\n  page:\n    content: |-\n      im|\n'.replace('|-', '>-')],
-  ['the middle of a sentence', `${WEB}    command: nginx -g da|\n`],
+  ['a block scalar', 'configs:\n  page:\n    content: |-\n      im|\n'.replace('|-', '>-')],
+  ['the middle of a scalar', `${WEB}    command: nginx -g da|\n`],
 ])('returns undefined in %s', (_name, marked) => {
   expect(contextIn(marked)).toBeUndefined();
 });

@@ -13,8 +13,8 @@ test('toggles a row', () => {
 test.each([
   ['down', 'b', 'd', ['b', 'c', 'd']],
   ['up', 'c', 'a', ['a', 'b', 'c']],
-  ['from nowhere', undefined, 'c', ['c']],
-  ['from a row that is gone', 'x', 'c', []],
+  ['without an anchor', undefined, 'c', ['c']],
+  ['not at all from a removed row', 'x', 'c', []],
 ])('extends a selection %s', (_how, from, to, expected) => {
   expect([...extendSelection(new Set(), keys, { from, to })].sort()).toEqual(expected);
 });
