@@ -140,7 +140,7 @@ function DiagnosticLine({ remark: { line, column = 1, path, message }, family, o
 }
 
 export function Diagnostics({
-  remarks,
+  remarks: diagnostics,
   family,
   onGo,
 }: {
@@ -148,12 +148,12 @@ export function Diagnostics({
   readonly family: 'bad' | 'warn';
   readonly onGo?: PlanPanelProps['onGo'];
 }) {
-  return remarks.length === 0 ? null : (
+  return diagnostics.length === 0 ? null : (
     <ul className="space-y-1">
-      {remarks.map((remark) => (
+      {diagnostics.map((diagnostic) => (
         <DiagnosticLine
-          key={`${String(remark.line)} ${String(remark.column)} ${remark.path} ${remark.message}`}
-          remark={remark}
+          key={`${String(diagnostic.line)} ${String(diagnostic.column)} ${diagnostic.path} ${diagnostic.message}`}
+          remark={diagnostic}
           family={family}
           onGo={onGo}
         />

@@ -61,7 +61,7 @@ function Containers({ asked: query }: { readonly asked: PollingResult<ResponseOf
   const blockedOf = useContainerBlocked();
   const shell = useContainerShell();
   const containers = query.data?.items ?? NONE;
-  const factsOf = useCallback(
+  const fieldsOf = useCallback(
     (container: ContainerView): FilterFields => {
       const state = containerState(container);
       return {
@@ -79,7 +79,7 @@ function Containers({ asked: query }: { readonly asked: PollingResult<ResponseOf
     },
     [label],
   );
-  const list = useFiltered(containers, factsOf, FACETS);
+  const list = useFiltered(containers, fieldsOf, FACETS);
   const columns = useColumns();
   return (
     <HostList

@@ -68,7 +68,7 @@ export function ImagesScreen() {
   }>();
   const [removeTarget, setRemoveTarget] = useState<ImageView>();
   const images = query.data?.items ?? NONE;
-  const factsOf = useCallback(
+  const fieldsOf = useCallback(
     (image: ImageView): FilterFields => ({
       name: [...image.tags, ...image.digests],
       id: image.id,
@@ -79,7 +79,7 @@ export function ImagesScreen() {
     }),
     [t],
   );
-  const list = useFiltered(images, factsOf, FACETS);
+  const list = useFiltered(images, fieldsOf, FACETS);
   const columns = useColumns();
   const pullButton = (image: ImageView) => {
     const source = sourceOf(image);

@@ -29,7 +29,7 @@ interface NetworkItem {
   readonly users: readonly ServiceRow[];
 }
 
-function factsOf({ network, users }: NetworkItem): FilterFields {
+function fieldsOf({ network, users }: NetworkItem): FilterFields {
   return {
     name: network.spec.name,
     driver: network.spec.driver ?? 'overlay',
@@ -55,7 +55,7 @@ export function NetworksScreen() {
         .toSorted((a, b) => (a.network.spec.name < b.network.spec.name ? -1 : 1)),
     [networks, services],
   );
-  const list = useTextFilter(items, factsOf);
+  const list = useTextFilter(items, fieldsOf);
   const columns = useColumns();
   const removal = useConfirmation((target: NetworkRow) => ({
     title: t('removeTitle', { name: target.spec.name }),

@@ -187,7 +187,7 @@ function Nodes() {
   const describe = useExplainFinding();
   const canJoin = useCan('joinToken.read');
   const columns = useColumns(useNodeUsage(), useTrends('nodes', useCan('cluster.read')));
-  const factsOf = useCallback(
+  const fieldsOf = useCallback(
     (node: NodeRow): FilterFields => ({
       name: nodeName(node),
       state: stateFilterValues(nodeState(node), label(nodeState(node))),
@@ -197,7 +197,7 @@ function Nodes() {
     }),
     [label],
   );
-  const list = useFiltered(nodes, factsOf, FACETS);
+  const list = useFiltered(nodes, fieldsOf, FACETS);
   const shown = useMemo(
     () =>
       list.shown.toSorted(

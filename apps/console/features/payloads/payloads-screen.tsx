@@ -40,7 +40,7 @@ const VersionsDialog = lazy(() =>
   import('./versions-dialog.tsx').then((module) => ({ default: module.VersionsDialog })),
 );
 
-function factsOf(line: VersionedPayload): FilterFields {
+function fieldsOf(line: VersionedPayload): FilterFields {
   const { name, labels } = line.payload.spec;
   return { name, stack: stackOf(labels), service: allUsers(line).map((service) => service.spec.name) };
 }
@@ -66,7 +66,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
       ),
     [kind, payloads, services],
   );
-  const list = useTextFilter(all, factsOf);
+  const list = useTextFilter(all, fieldsOf);
   // A rotation changes the id, so the open dialog keeps its last known entry.
   const [last, setLast] = useState<VersionedPayload>();
   const found = opened === undefined ? undefined : all.find(({ payload }) => payload.id === opened.id);

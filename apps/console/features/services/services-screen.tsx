@@ -153,7 +153,7 @@ const FACETS = ['state', 'stack'];
 function useVisible(): Filtered<SummarisedService> {
   const all = useSummaries();
   const label = useStateLabel();
-  const factsOf = useCallback(
+  const fieldsOf = useCallback(
     ({ service, summary }: SummarisedService): FilterFields => ({
       name: service.spec.name,
       image: service.spec.task.container.image,
@@ -163,7 +163,7 @@ function useVisible(): Filtered<SummarisedService> {
     }),
     [label],
   );
-  const { shown: found, ...filtered } = useFiltered(all, factsOf, FACETS);
+  const { shown: found, ...filtered } = useFiltered(all, fieldsOf, FACETS);
   const shown = useMemo(
     () =>
       found.toSorted(

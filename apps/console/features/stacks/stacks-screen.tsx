@@ -83,7 +83,7 @@ export function StacksScreen() {
   const all = useStacks();
   const columns = useColumns();
   const label = useStateLabel();
-  const factsOf = useCallback(
+  const fieldsOf = useCallback(
     ({ name, state, services }: StackSummary): FilterFields => ({
       name,
       state: stateFilterValues(state, label(state)),
@@ -91,7 +91,7 @@ export function StacksScreen() {
     }),
     [label],
   );
-  const list = useFiltered(all, factsOf, FACETS);
+  const list = useFiltered(all, fieldsOf, FACETS);
   useShortcuts({ n: () => router.push(routes.newStack()) });
   return (
     <Page

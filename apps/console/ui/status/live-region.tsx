@@ -25,6 +25,6 @@ const Announcement = memo(
 
 /** Announces text to screen readers in a live region, throttled to once every five seconds. */
 export function LiveRegion({ text }: { readonly text: string }) {
-  const turn = useNow(THROTTLE_MS);
-  return <Announcement text={text} turn={turn} />;
+  const tick = useNow(THROTTLE_MS);
+  return <Announcement text={text} turn={tick} />;
 }
