@@ -54,10 +54,16 @@ export class GitSyncController<C extends Requester> implements Controller {
     this.#states.delete(name);
   }
 
-  /** Schedules a poll for a webhook. Repeated requests are debounced. */
-  requestPoll(name: string): void {
+  /**
+   * Schedules a poll for a webhook. Repeated requests are debounced. It resolves only after the leadership is confirmed:
+   * a later leader starts with a poll, but one that is already in office may have polled before the push.
+   * @throws SwarmError `not_leader` or `unavailable` if the webhook must be sent again.
+   */
+  async requestPoll(name: string): Promise<void> {
     this.#setState(name, { isAsked: true });
     this.#term.wake();
+    await this.#ports.confirmLeadership();
+    this.#abort.signal.throwIfAborted();
   }
 
   plan(...args: Parameters<GitDeployer<C>['plan']>): Promise<Plan> {
@@ -69,7 +75,10 @@ export class GitSyncController<C extends Requester> implements Controller {
     const { name, limitMs, settings } = order;
     const { clock } = this.#ports;
     return this.withLock(name, limitMs, async () => {
-      this.#setState(name, { isAsked: false });
+      // New settings may fail without a poll of the stored ones, so they do not satisfy a webhook.
+      if (settings === undefined) {
+        this.#setState(name, { isAsked: false });
+      }
       try {
         const deployed = await this.#deployer.deploy(order);
         this.#setState(name, { lookedAtMs: clock.nowMs(), failures: 0 });

@@ -12,6 +12,8 @@ export type Repository = Pick<GitRepository, 'find' | 'fetch' | 'read' | 'list' 
 
 export interface GitOpsPorts<C extends Requester> extends ChangesState, ControllerPorts {
   readonly stacks: StackDeployer<C>;
+  /** Resolves after a quorum has confirmed the current leader (ReadIndex). */
+  confirmLeadership(): Promise<void>;
   /** Opens a remote repository for the duration of `work`. */
   withRepository<T>(
     source: GitSource,

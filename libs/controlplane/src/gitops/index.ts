@@ -3,7 +3,7 @@ export type { GitSettings } from './git-deployer.ts';
 export { GitSyncController } from './git-sync-controller.ts';
 export type { AddressCheck } from './git/git-proxy.ts';
 export { GitRepository } from './git/git-repository.ts';
-export type { GitOpsPorts } from './gitops-ports.ts';
+export type { GitOpsPorts, Repository } from './gitops-ports.ts';
 export { refusedField } from './invalid-field.ts';
 export { NO_LOOKS, nextLookMs, type LookMemory } from './poll-schedule.ts';
 export { readStackText } from './stack-files.ts';

@@ -8,7 +8,7 @@ export { sourceMigration } from './source-migration.ts';
 export { withTextChange } from './spec-merge.ts';
 export { unpackTexts } from './stack-copy.ts';
 export { StackDeployer, type DeployResult } from './stack-deployer.ts';
-export type { StackAuthorizer, StackPorts } from './stack-ports.ts';
+export type { Requester, StackAuthorizer, StackPorts } from './stack-ports.ts';
 export { socketWarnings } from './stack-warnings.ts';
 export {
   assertNoBlockers,

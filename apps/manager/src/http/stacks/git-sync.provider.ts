@@ -32,6 +32,7 @@ export const gitSyncProvider: FactoryProvider<GitSync> = {
       ...duties.ports,
       stacks,
       audit,
+      confirmLeadership: () => controlPlane.catchUp(),
       withRepository: (source, signal, work) => GitRepository.use(source, { hostname, prefix, signal }, work),
       callerFor: (owner) => callerFor(owner, hostname, newId()),
       addressCheck: (caller, owner) => addressCheck(controlPlane, caller, owner, clock.nowMs()),

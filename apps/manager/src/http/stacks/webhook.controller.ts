@@ -72,7 +72,7 @@ export class WebhookController {
     });
     if (answer === undefined) {
       // Without a controller the poll is left to the next leader, which starts with one.
-      this.sync.current?.requestPoll(name);
+      await this.sync.current?.requestPoll(name);
     } else if (answer.status > 299) {
       throw new SwarmError('unavailable', 'the managers cannot sync the stack now; try again later');
     }

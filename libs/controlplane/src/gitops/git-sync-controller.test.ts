@@ -1,0 +1,207 @@
+import { SwarmError } from '@skep/kernel';
+import { globalTimers } from '@skep/kernel/testing';
+import type { Stack, StackGit } from '@skep/model';
+import type { ReadTx } from '@skep/store';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+
+import { ControllerLoop } from '../leadership/controller.ts';
+import type { FollowGit, StackDeployer } from '../stacks/stack-deployer.ts';
+import type { Requester } from '../stacks/stack-ports.ts';
+import { GitSyncController } from './git-sync-controller.ts';
+import type { GitOpsPorts, Repository } from './gitops-ports.ts';
+
+const CALLER: Requester = {
+  actor: { name: 'ada', from: 'test', via: 'api' },
+  requestId: 'request',
+  principal: { name: 'ada' },
+};
+const GIT: StackGit = {
+  address: 'https://git.example/shop.git',
+  paths: ['compose.yaml'],
+  webhookSecret: 'secret',
+  owner: { kind: 'local', actor: 'local:root', name: 'root' },
+  setAtMs: 0,
+  commit: { id: 'a', subject: '' },
+  deployedAtMs: 0,
+  revision: 1,
+};
+
+/** A leader with a fake store, repository and deployer. */
+class Fixture {
+  readonly stacks = new Map<string, Stack>();
+  readonly deployed: string[] = [];
+  head = 'a';
+  /** Runs between the fetch and the write. */
+  readonly parse = vi.fn(() => Promise.resolve({ errors: [], warnings: [], missing: [] }));
+  readonly confirmLeadership = vi.fn(() => Promise.resolve());
+  readonly find = vi.fn<Repository['find']>(() => Promise.resolve({ name: 'HEAD', commit: this.head }));
+  readonly loop: ControllerLoop<GitSyncController<Requester>>;
+
+  constructor(names: readonly string[] = ['shop'], git: StackGit = GIT) {
+    names.forEach((name) => this.setGit(name, git));
+    const ports = this.#ports();
+    this.loop = new ControllerLoop(ports, (term) => new GitSyncController(ports, term));
+    this.loop.start();
+  }
+
+  get controller(): GitSyncController<Requester> {
+    return this.loop.current!;
+  }
+
+  setGit(name: string, git: StackGit): void {
+    this.stacks.set(name, { name, git, revision: git.revision } as Stack);
+  }
+
+  /** Blocks the next sync after its fetch. Returns a function that releases it. */
+  holdNextSync(): () => void {
+    const { promise, resolve } = Promise.withResolvers<undefined>();
+    this.parse.mockImplementationOnce(() => promise.then(() => ({ errors: [], warnings: [], missing: [] })));
+    return () => resolve(undefined);
+  }
+
+  #ports(): GitOpsPorts<Requester> {
+    const tx = {
+      list: () => [...this.stacks.values()],
+      byName: (_: string, name: string) => this.stacks.get(name),
+    };
+    const file = { type: 'file', size: 0, data: new Uint8Array() } as const;
+    const repository: Repository = {
+      find: this.find,
+      fetch: ({ commit }) => Promise.resolve({ id: commit, subject: '' }),
+      read: () => Promise.resolve(new Map([['compose.yaml', file]])),
+      list: () => Promise.resolve(undefined),
+      hostKeys: () => Promise.resolve(undefined),
+    };
+    const deploy = (name: string, _body: unknown, _caller: unknown, follow: FollowGit): Promise<unknown> => {
+      const git = follow(this.stacks.get(name), Date.now());
+      this.setGit(name, git);
+      this.deployed.push(git.commit.id);
+      return Promise.resolve({ stack: this.stacks.get(name), plan: { warnings: [] } });
+    };
+    return {
+      clock: { nowMs: () => Date.now(), monotonicMs: () => Date.now() },
+      timers: globalTimers,
+      log: { debug: vi.fn(), info: vi.fn(), warn: vi.fn() },
+      view: (fn) => fn(tx as unknown as ReadTx),
+      update: () => Promise.resolve({ value: undefined as never, rev: 0 }),
+      stacks: { deploy, sources: { read: this.parse } } as unknown as StackDeployer<Requester>,
+      confirmLeadership: this.confirmLeadership,
+      withRepository: (_source, _signal, work) => work(repository),
+      callerFor: () => CALLER,
+      addressCheck: () => undefined,
+      audit: { credentialsUsed: () => Promise.resolve(), credentialsUsedAgain: () => Promise.resolve() },
+    };
+  }
+}
+
+const pass = (delayMs: number): Promise<unknown> => vi.advanceTimersByTimeAsync(delayMs);
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+test('polls at the start of a term, and then only after a webhook', async () => {
+  const sync = new Fixture();
+  sync.head = 'b';
+  await pass(0);
+  sync.head = 'c';
+  await pass(600_000);
+  expect(sync.deployed).toEqual(['b']);
+  await Promise.all([sync.controller.requestPoll('shop'), sync.controller.requestPoll('shop')]);
+  await pass(10_000);
+  expect(sync.deployed).toEqual(['b', 'c']);
+  expect(sync.find).toHaveBeenCalledTimes(2);
+});
+
+test('retries a failed poll with backoff', async () => {
+  const sync = new Fixture();
+  sync.find.mockRejectedValue(new SwarmError('failed_precondition', 'connection refused'));
+  const counts: number[] = [];
+  for (let minute = 0; minute < 4; minute += 1) {
+    await pass(59_000);
+    counts.push(sync.find.mock.calls.length);
+  }
+  expect(counts).toEqual([1, 2, 2, 3]);
+});
+
+test('runs at most four polls at a time', async () => {
+  const sync = new Fixture(['a', 'b', 'c', 'd', 'e', 'f']);
+  sync.head = 'b';
+  const releases = Array.from({ length: 4 }, () => sync.holdNextSync());
+  await pass(10_000);
+  expect(sync.find).toHaveBeenCalledTimes(4);
+  releases.forEach((release) => release());
+  await pass(2000);
+  expect(sync.deployed).toHaveLength(6);
+});
+
+test('a sync from an earlier term does not replace a newer commit', async () => {
+  const sync = new Fixture();
+  await pass(0);
+  sync.head = 'b';
+  const release = sync.holdNextSync();
+  const stale = sync.controller.deploy({ name: 'shop', caller: CALLER, limitMs: 1000, isWhole: true });
+  await pass(0);
+  sync.loop.stop();
+  sync.head = 'c';
+  sync.loop.start();
+  await pass(0);
+  release();
+  await expect(stale).rejects.toMatchObject({ code: 'not_leader' });
+  expect(sync.deployed).toEqual(['c']);
+});
+
+test('does not repeat a deploy that was in doubt and commits during the next poll', async () => {
+  const sync = new Fixture();
+  sync.head = 'b';
+  const release = sync.holdNextSync();
+  await pass(0);
+  sync.setGit('shop', { ...GIT, commit: { id: 'b', subject: '' } });
+  release();
+  await pass(600_000);
+  expect(sync.deployed).toEqual([]);
+});
+
+test('polls again for a webhook that arrives during a sync', async () => {
+  const sync = new Fixture();
+  sync.head = 'b';
+  const release = sync.holdNextSync();
+  await pass(0);
+  sync.head = 'c';
+  await sync.controller.requestPoll('shop');
+  release();
+  await pass(4000);
+  expect(sync.deployed).toEqual(['b', 'c']);
+});
+
+test('a failed change of the settings keeps a pending webhook', async () => {
+  const sync = new Fixture();
+  await pass(0);
+  sync.head = 'b';
+  await sync.controller.requestPoll('shop');
+  sync.find.mockRejectedValueOnce(new SwarmError('not_found', 'no such branch'));
+  const order = { name: 'shop', caller: CALLER, limitMs: 1000, settings: { ...GIT, ref: 'missing' } };
+  await expect(sync.controller.deploy(order)).rejects.toThrow('no such branch');
+  await pass(4000);
+  expect(sync.deployed).toEqual(['b']);
+});
+
+test('rejects a webhook unless this manager is confirmed as the leader', async () => {
+  const sync = new Fixture();
+  sync.confirmLeadership.mockRejectedValueOnce(new SwarmError('unavailable', 'no quorum'));
+  await expect(sync.controller.requestPoll('shop')).rejects.toMatchObject({ code: 'unavailable' });
+  // A follower can complete the ReadIndex through the new leader.
+  sync.confirmLeadership.mockImplementationOnce(() => Promise.resolve().then(() => sync.loop.stop()));
+  await expect(sync.controller.requestPoll('shop')).rejects.toMatchObject({ code: 'not_leader' });
+});
+
+test('a request times out while another sync holds the lock of the stack', async () => {
+  const sync = new Fixture();
+  sync.head = 'b';
+  sync.holdNextSync();
+  await pass(0);
+  const work = vi.fn(() => Promise.resolve());
+  const outcome = sync.controller.withLock('shop', 1000, work).catch((error: unknown) => error);
+  await pass(1000);
+  expect(await outcome).toMatchObject({ code: 'deadline_exceeded' });
+  expect(work).not.toHaveBeenCalled();
+});
