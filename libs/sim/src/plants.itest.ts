@@ -62,6 +62,10 @@ const FOUND: Readonly<Record<Plant, readonly [World, number, string]>> = {
   discardUsageBackfill: ['controllers', 2, 'eventually_usageIsReplicated'],
   forgetInstallation: ['controllers', 1, 'anytime_upgradeLimitHolds'],
   noTakeover: ['controllers', 1, 'eventually_upgradeCompletes'],
+  forgetDeployedCommit: ['controllers', 1, 'anytime_oneDeployPerCommit'],
+  fetchFromStaleMirror: ['controllers', 1, 'anytime_commitsDeployInOrder'],
+  deposedLeaderAcksWebhook: ['controllers', 1, 'anytime_webhookReachesLeader'],
+  dropWebhook: ['controllers', 1, 'eventually_headIsDeployed'],
 };
 
 describe('a planted mistake is found', () => {

@@ -55,6 +55,10 @@ export const CONTROLLERS_PLANTS = [
   'discardUsageBackfill',
   'forgetInstallation',
   'noTakeover',
+  'forgetDeployedCommit',
+  'fetchFromStaleMirror',
+  'deposedLeaderAcksWebhook',
+  'dropWebhook',
 ] as const;
 
 export type ControllersPlant = (typeof CONTROLLERS_PLANTS)[number];

@@ -38,6 +38,10 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
     upgradedHosts: 1,
     upgradeFailovers: 0,
     takeovers: 0,
+    gitDeploys: 1,
+    gitWebhooks: 0,
+    gitFailures: 1,
+    gitFailovers: 0,
   },
 };
 

@@ -1,6 +1,7 @@
 import { Prng } from '@skep/kernel';
 
 import { AlertsExtension } from '../alerts/alerts-extension.ts';
+import { GitOpsExtension } from '../gitops/gitops-extension.ts';
 import type { ControllersPlant } from '../plants.ts';
 import type { SwarmRun } from '../swarm/swarm-run.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
@@ -15,6 +16,7 @@ const EXTENSIONS: Readonly<Record<string, (context: ExtensionContext) => Control
   alerts: (context) => new AlertsExtension(context),
   usage: (context) => new UsageExtension(context),
   upgrade: (context) => new UpgradeExtension(context),
+  gitops: (context) => new GitOpsExtension(context),
 };
 
 /** A swarm scenario with frequent failovers. Few service changes keep a seed cheap. */

@@ -1,0 +1,307 @@
+import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
+import { GitSyncController, type GitOpsPorts, type GitSettings } from '@skep/controlplane/gitops';
+import { StackDeployer, type Requester } from '@skep/controlplane/stacks';
+import { SwarmError } from '@skep/kernel';
+import { deployStack } from '@skep/orchestrator/control/stacks/stack';
+import { Violation } from '@skep/orchestrator/checkers';
+import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
+
+import type { ControllersExtension, ExtensionContext } from '../controllers/extension.ts';
+import { FastTime } from '../controllers/fast-time.ts';
+import { sometimes } from '../poisson.ts';
+import type { Problem } from '../swarm/coming-right.ts';
+import { withOverrides } from '../swarm/swarm-plants.ts';
+import type { Duties, ManagerParts } from '../swarm/world-extension.ts';
+import { FakeRepository, commitOf } from './fake-repository.ts';
+import { stackPorts } from './stack-ports.ts';
+
+/** A poll times out after 6 simulated seconds, and a failed one is first retried after 6. */
+const SPEED = 10;
+const PUSHES_PER_MINUTE = 20;
+const WEBHOOK_RETRY_MS = 500;
+const CALLER: Requester = {
+  actor: { name: 'system', from: 'sim', via: 'system' },
+  requestId: 'gitops',
+  principal: { name: 'system' },
+};
+const BARRIER = { action: 'barrier', severity: 'info', target: { kind: 'cluster' }, message: '' } as const;
+
+interface SyncedStack {
+  readonly name: string;
+  readonly settings: GitSettings;
+  readonly repository: FakeRepository;
+  /** The latest committed revision, and the number of its commit. */
+  deployed: { readonly revision: number; readonly commit: number };
+}
+
+interface Manager extends ManagerParts {
+  readonly life: number;
+  readonly loop: ControllerLoop<GitSyncController<Requester>>;
+}
+
+/**
+ * Runs Git sync and the stack deployer for two stacks: one is polled, and one has only a webhook. Commits must be
+ * deployed at most once and in order, and each head must be deployed in the end.
+ */
+export class GitOpsExtension implements ControllersExtension {
+  readonly #context: ExtensionContext;
+  readonly #time: FastTime;
+  readonly #polled = syncedStack('polled', { everyMs: 30_000 });
+  readonly #hooked = syncedStack('hooked', { webhookSecret: 'secret' });
+  readonly #stacks = [this.#polled, this.#hooked];
+  /** The latest process of each manager. */
+  readonly #managers = new Map<string, Manager>();
+  readonly #figures = { gitDeploys: 0, gitWebhooks: 0, gitFailures: 0, gitFailovers: 0 };
+  /** Set in half of the runs only, because some checkers of other features need a leader that stays in office. */
+  readonly #hasFailovers: boolean;
+  #logIndex = 0;
+  /** The highest Raft term in which Git sync has started. */
+  #newestTerm = 0;
+
+  constructor(context: ExtensionContext) {
+    this.#context = context;
+    this.#time = new FastTime(context.world.queue, SPEED);
+    this.#hasFailovers = context.random.chance(0.5);
+  }
+
+  setUp(tx: WriteTx): void {
+    for (const { name, settings } of this.#stacks) {
+      const git = { ...settings, paths: ['compose.yaml'], commit: commitOf(0), deployedAtMs: 0, revision: 1 };
+      const objects = { networks: [], secrets: [], configs: [], services: [] };
+      deployStack(tx, { ...objects, name, git, deployedBy: 'system' }, { newId: () => `stack${name}` });
+    }
+  }
+
+  start(): void {
+    const { world, random } = this.#context;
+    const schedule = { queue: world.queue, random, isOn: () => world.isHarmful };
+    sometimes(schedule, PUSHES_PER_MINUTE, () => this.#polled.repository.push());
+    sometimes(schedule, PUSHES_PER_MINUTE, () => this.#pushWithWebhook());
+    sometimes(schedule, PUSHES_PER_MINUTE / 4, () => this.#syncManually(random.pick(this.#stacks)));
+  }
+
+  duties(manager: ManagerParts): Duties {
+    const state = { ...manager.ports, ...this.#state(manager) };
+    const ports: GitOpsPorts<Requester> = {
+      ...state,
+      ...this.#time.ports(manager.ports),
+      stacks: new StackDeployer(stackPorts(state, () => this.#delay(manager))),
+      confirmLeadership: () => this.#confirmLeadership(manager),
+      withRepository: ({ address }, signal, work) => {
+        const { repository } = address.url.includes('polled') ? this.#polled : this.#hooked;
+        // Planted fault: the repository is read from a mirror that lags behind.
+        const lag = this.#context.plant === 'fetchFromStaleMirror' ? this.#context.random.nextInt(3) : 0;
+        return work(repository.connect(() => this.#respond(manager, signal), lag));
+      },
+      callerFor: () => CALLER,
+      addressCheck: () => undefined,
+      audit: { credentialsUsed: () => Promise.resolve(), credentialsUsedAgain: () => Promise.resolve() },
+    };
+    const loop = new ControllerLoop(ports, (term) => {
+      this.#onTermStart(manager);
+      return new GitSyncController(ports, term);
+    });
+    this.#managers.set(manager.nodeId, { ...manager, life: manager.process.life, loop });
+    return { leader: [loop] };
+  }
+
+  /** Planted fault: a manager does not see which commits were deployed before it started. */
+  #state({ ports }: ManagerParts): Pick<ControlPlane, 'view' | 'update'> {
+    if (this.#context.plant !== 'forgetDeployedCommit') {
+      return ports;
+    }
+    const { revision } = this.#polled.deployed;
+    const forgetful = <T extends ReadTx>(tx: T): T => {
+      const byName = (kind: 'stack', name: string): unknown => {
+        const found = tx.byName(kind, name);
+        const isOld = found?.git !== undefined && name === 'polled' && found.revision <= revision;
+        return isOld ? { ...found, git: { ...found.git, commit: commitOf(-1) } } : found;
+      };
+      return withOverrides(tx, { byName } as Partial<T>);
+    };
+    return {
+      view: (fn) => ports.view((tx) => fn(forgetful(tx))),
+      update: (context, fn) => ports.update(context, (tx) => fn(forgetful(tx))),
+    };
+  }
+
+  /** Only a leader with a quorum commits an entry. Planted fault: a deposed leader acknowledges webhooks. */
+  async #confirmLeadership({ ports }: ManagerParts): Promise<void> {
+    if (this.#context.plant !== 'deposedLeaderAcksWebhook') {
+      await ports.update({ ...CALLER, events: [BARRIER] }, () => undefined);
+    }
+  }
+
+  #leaders(): Manager[] {
+    return [...this.#managers.values()].filter(
+      ({ process, life, isLeader }) => process.isUp && process.life === life && isLeader(),
+    );
+  }
+
+  /** While a deposed leader has not noticed its successor, it receives a webhook just after the successor's first poll. */
+  #onTermStart({ nodeId, raftStatus }: ManagerParts): void {
+    const { world } = this.#context;
+    this.#newestTerm = Math.max(this.#newestTerm, raftStatus().term);
+    const deposed = this.#leaders().find((leader) => leader.nodeId !== nodeId);
+    world.queue.after(100, () => {
+      if (deposed !== undefined && world.isHarmful) {
+        this.#pushWithWebhook(deposed);
+      }
+    });
+  }
+
+  /** Pushes only after the previous push was deployed, because a later webhook would hide a lost one. */
+  #pushWithWebhook(receiver?: Manager): void {
+    const { repository, deployed } = this.#hooked;
+    if (deployed.commit === repository.head) {
+      repository.push();
+      this.#sendWebhook(receiver);
+    }
+  }
+
+  /** Sends a webhook to a manager that considers itself the leader, and repeats it until it is acknowledged. */
+  #sendWebhook(receiver = this.#anyLeader()): void {
+    const { world, random } = this.#context;
+    const newestTerm = this.#newestTerm;
+    let isAcknowledged = false;
+    receiver?.process.post(1 + random.nextInt(20), () => {
+      const { term } = receiver.raftStatus();
+      // Planted fault: the request is acknowledged, but schedules no poll of the stack.
+      const name = this.#context.plant === 'dropWebhook' ? 'unknown' : this.#hooked.name;
+      receiver.loop.current?.requestPoll(name).then(
+        () => {
+          isAcknowledged = true;
+          this.#figures.gitWebhooks += 1;
+          world.check(() => assertCurrentTerm(term, newestTerm));
+        },
+        () => undefined,
+      );
+      if (random.chance(0.3)) {
+        this.#syncManually(this.#hooked);
+      }
+    });
+    world.queue.after(WEBHOOK_RETRY_MS, () => {
+      if (!isAcknowledged) {
+        this.#sendWebhook();
+      }
+    });
+  }
+
+  /** A user requests a sync, or tries to switch to a branch that does not exist. */
+  #syncManually({ name, settings }: SyncedStack): void {
+    const leader = this.#anyLeader();
+    const order = { name, caller: CALLER, limitMs: 20_000 };
+    const change = this.#context.random.chance(0.5) ? { settings: { ...settings, ref: 'missing' } } : {};
+    leader?.process.whenAwake(() => {
+      leader.loop.current?.deploy({ ...order, ...change }).catch(() => undefined);
+    });
+  }
+
+  #anyLeader(): Manager | undefined {
+    const leaders = this.#leaders();
+    return leaders.length === 0 ? undefined : this.#context.random.pick(leaders);
+  }
+
+  /** One round trip to the Git server. While faults are injected, it may fail or hang until it is aborted. */
+  async #respond(manager: ManagerParts, signal: AbortSignal): Promise<void> {
+    const { world, random } = this.#context;
+    const isFailing = world.isHarmful && random.chance(0.1);
+    const isHanging = isFailing && random.chance(0.3);
+    signal.throwIfAborted();
+    await new Promise<void>((resolve) => {
+      signal.addEventListener('abort', () => resolve(), { once: true });
+      if (!isHanging) {
+        void this.#delay(manager).then(resolve);
+      }
+    });
+    signal.throwIfAborted();
+    if (isFailing) {
+      this.#figures.gitFailures += 1;
+      throw new SwarmError('failed_precondition', 'the git server closed the connection');
+    }
+  }
+
+  /** The latency of one step of a sync. During some slow steps, the leadership moves away and returns. */
+  #delay({ nodeId, process }: ManagerParts): Promise<void> {
+    const { world, random } = this.#context;
+    const isSlow = world.isHarmful && random.chance(0.1);
+    const others = [...this.#managers.keys()].filter((other) => other !== nodeId);
+    if (this.#hasFailovers && isSlow && others.length > 0 && random.chance(0.3)) {
+      const other = random.pick(others);
+      this.#figures.gitFailovers += 1;
+      world.queue.after(0, () => this.#transferLeadership(nodeId, other));
+      world.queue.after(1_500, () => this.#transferLeadership(other, nodeId));
+    }
+    const delayMs = isSlow ? 2_000 + random.nextInt(1_000) : 1 + random.nextInt(50);
+    return new Promise((resolve) => process.post(delayMs, resolve));
+  }
+
+  #transferLeadership(from: string, to: string): void {
+    const { hosts } = this.#context.world;
+    const [source, target] = [from, to].map((id) => hosts.find(({ nodeId }) => nodeId === id)?.manager);
+    source?.process.whenAwake(() => {
+      source.member?.node?.transferLeadership(target?.member?.raftId ?? 0);
+      source.member?.pump();
+    });
+  }
+
+  onApplied(tx: ReadTx, { logIndex }: AppliedEntry): void {
+    if (logIndex <= this.#logIndex) {
+      return;
+    }
+    this.#logIndex = logIndex;
+    for (const stack of this.#stacks) {
+      const { revision = 0, git } = tx.byName('stack', stack.name) ?? {};
+      if (revision > stack.deployed.revision) {
+        this.#onDeploy(stack, { revision, commit: Number(git?.commit.id) });
+      }
+    }
+  }
+
+  #onDeploy(stack: SyncedStack, deployed: SyncedStack['deployed']): void {
+    const { queue, trace } = this.#context.world;
+    const previous = stack.deployed.commit;
+    const text = `stack ${stack.name} deployed commit ${String(deployed.commit)} after commit ${String(previous)}`;
+    trace.note(queue.nowMs, text);
+    if (deployed.commit === previous) {
+      throw new Violation('anytime_oneDeployPerCommit', text);
+    }
+    if (deployed.commit < previous) {
+      throw new Violation('anytime_commitsDeployInOrder', text);
+    }
+    stack.deployed = deployed;
+    this.#figures.gitDeploys += 1;
+  }
+
+  problem(): Problem | undefined {
+    const behind = this.#stacks.find(({ repository, deployed }) => deployed.commit !== repository.head);
+    return behind === undefined
+      ? undefined
+      : {
+          property: 'eventually_headIsDeployed',
+          text: `stack ${behind.name} runs commit ${String(behind.deployed.commit)}, not ${String(behind.repository.head)}`,
+        };
+  }
+
+  figures(): Record<string, number> {
+    return this.#figures;
+  }
+}
+
+function syncedStack(name: string, trigger: Pick<GitSettings, 'everyMs' | 'webhookSecret'>): SyncedStack {
+  const owner = { kind: 'local', actor: 'system', name: 'system' } as const;
+  return {
+    name,
+    settings: { ...trigger, address: `https://git.example/${name}.git`, owner, setAtMs: 0 },
+    repository: new FakeRepository(),
+    deployed: { revision: 1, commit: 0 },
+  };
+}
+
+/** A leader that was in office before the webhook was sent may have polled before the push, and will not poll again. */
+function assertCurrentTerm(term: number, newestTerm: number): void {
+  if (term < newestTerm) {
+    const text = `the leader of term ${String(term)} acknowledged a webhook that was sent in term ${String(newestTerm)}`;
+    throw new Violation('anytime_webhookReachesLeader', text);
+  }
+}

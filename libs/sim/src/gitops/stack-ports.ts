@@ -1,0 +1,36 @@
+import type { ControlPlane } from '@skep/controlplane';
+import { readCompose, type Requester, type StackPorts } from '@skep/controlplane/stacks';
+
+const NO_PROBLEMS = { warnings: [], blockers: [] };
+
+/** Ports of a stack deployer that allows everything and parses in process. `wait` is the latency of the parser. */
+export function stackPorts(
+  state: Pick<ControlPlane, 'view' | 'update'> & { readonly newId: () => string },
+  wait: () => Promise<void>,
+): StackPorts<Requester> {
+  const unused = (): Promise<never> => Promise.reject(new Error('not simulated'));
+  return {
+    ...state,
+    appliedRev: () => state.view((tx) => tx.logIndex),
+    compose: {
+      read: (text, kept) => wait().then(() => readCompose(text, kept)),
+      clean: unused,
+      export: () => Promise.resolve(''),
+    },
+    history: { stackSource: unused },
+    authorizer: {
+      assertMayDeploy: () => undefined,
+      withinHostRights: (tx, _caller, change) => change(tx),
+      reviewHostAccess: () => NO_PROBLEMS,
+      maskFor: () => undefined,
+    },
+    images: {
+      settle: () => Promise.resolve(),
+      pinned: (_tx, spec) => spec,
+      ofStack: () => new Map(),
+      outdatedBuild: () => [],
+      volumes: { prepare: unused, problems: () => NO_PROBLEMS },
+    },
+    writer: { write: ({ actor, requestId }, _change, fn) => state.update({ actor, requestId }, fn) },
+  };
+}
