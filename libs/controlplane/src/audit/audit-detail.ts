@@ -13,10 +13,10 @@ export type AuditDetail = string | readonly AuditDetailPart[];
 
 /** The audit entry and events of a change. Functions receive the result of the update. */
 export interface Change<T> {
-  /** Verb on a kind, such as `service.update`. */
+  /** The kind and a verb, such as `service.update`. */
   readonly action: string;
   readonly target: AuditDraft['target'] | ((value: T) => AuditDraft['target']);
-  /** Summary of the change for people. Never secret values. */
+  /** A summary of the change for users. It never contains secret values. */
   readonly detail?: AuditDetail | ((value: T) => AuditDetail | undefined);
   readonly events?: (value: T) => readonly EventDraft[];
 }

@@ -5,16 +5,16 @@ import { coded } from './audit-detail.ts';
 import type { FieldChange } from '@skep/contract';
 import { defined } from '@skep/kernel';
 
-/** Changes told at most; a spec has far fewer fields. */
+/** The most changes reported. A spec has far fewer fields. */
 const CHANGES_MAX = 200;
 
-/** Paths whose values are told in audit entries; others (environment, commands) may hold what should not be there. */
+/** Paths whose values appear in audit entries. Others, such as the environment and commands, may contain secrets. */
 const TOLD_VALUES =
   /^(?:task\.container\.image|mode\.\w+|name|deployerPermissions|volumeFailover|restrictLoopback|maskSensitiveValues|update\..*|rollback\..*|endpoint\.ports.*)$/;
 
 /**
- * Fields that differ between two JSON values, by path. Lists of texts are compared as sets of lines, other lists
- * entry by entry.
+ * Returns the fields that differ between two JSON values, by path. Lists of objects are compared entry by entry, and
+ * other lists as a unit.
  */
 export function fieldChanges(before: unknown, after: unknown): FieldChange[] {
   const changes: FieldChange[] = [];
@@ -47,7 +47,7 @@ function collect(before: unknown, after: unknown, path: string, changes: FieldCh
   );
 }
 
-/** The changes in one line for an audit entry. */
+/** Formats changes as one line for an audit entry. */
 export function summarize(changes: readonly FieldChange[]): AuditDetailPart[] {
   return changes.length === 0 ? coded('none') : coded('text', changes.map(summarizeOne).join(', '));
 }

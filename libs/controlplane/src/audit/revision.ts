@@ -2,8 +2,8 @@ import { isDeepEqual } from '@skep/kernel';
 import type { Service } from '@skep/model';
 
 /**
- * The number of a spec in the history. Changes in place make no new tasks and keep the version of those that run, but
- * are versions for people all the same; undefined when nothing changed.
+ * Returns the revision number of a spec in the history, or undefined if nothing changed. An in-place change creates no
+ * tasks and keeps the spec version, but is still a revision.
  */
 export function revisionOf(service: Service, logIndex: number): number | undefined {
   const { specVersion, previousSpec, previousSpecVersion } = service;

@@ -12,7 +12,7 @@ interface ChangedService {
   readonly id?: string | undefined;
 }
 
-/** The event of a change that somebody made to a service, by itself or with a stack, a secret or a config. */
+/** Returns the event for a user's change of a service, made directly or through a stack, a secret or a config. */
 export function changeEvent(
   change: ServiceChange,
   { name, id }: ChangedService,
@@ -27,7 +27,7 @@ export function changeEvent(
   };
 }
 
-/** Puts the spec into the history in the same entry, so that any of them can be gone back to. */
+/** Records the spec in the history in the same entry, so that any revision is a rollback target. */
 export function recordRevision(
   tx: WriteTx,
   service: Service,

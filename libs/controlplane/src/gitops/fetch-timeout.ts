@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 
 import type { ControllerPorts } from '../leadership/controller.ts';
 
-/** The time that a git server has. What this manager does itself in between does not count. */
+/** Timeout of a fetch. It counts only the time spent waiting for the Git server. */
 export class FetchTimeout {
   readonly #controller = new AbortController();
   readonly #message: string;
@@ -23,7 +23,7 @@ export class FetchTimeout {
     return this.#controller.signal;
   }
 
-  /** Stands still while `work` is done. */
+  /** Pauses the timeout while `work` runs. */
   async without<T>(work: () => Promise<T>): Promise<T> {
     this.stop();
     try {

@@ -3,13 +3,13 @@ import { ok, type Result } from '@skep/kernel';
 import { isMetadataAddress } from '../transport/metadata-address.ts';
 import { refusedField } from './invalid-field.ts';
 
-/** Where a repository is. `url` is what git is given: never with a password. */
+/** The address of a repository. `url` is passed to git and never contains a password. */
 export interface GitAddress {
   readonly protocol: 'https' | 'http' | 'ssh';
   readonly url: string;
-  /** With the port, where the address names one. */
+  /** Includes the port, if the address has one. */
   readonly host: string;
-  /** Who asks, where the address says so. */
+  /** The user name, if the address has one. */
   readonly user?: string;
 }
 
@@ -19,9 +19,9 @@ const NOT_REACHED = `must be a remote URL that the managers can reach, such as $
 /** `[user@]host:path`: the colon comes before any slash. */
 const SCP_LIKE = /^(?:([\w.+-]+)@)?([A-Za-z0-9][\w.-]*|\[[0-9a-fA-F:.]+\]):(?!\/\/)([^\s:].*)$/;
 
-/** Reads the address of a repository as people copy it from the page of one. */
+/** Parses a clone URL in the HTTP, SSH or scp-like form. */
 export function parseGitAddress(text: string): Result<GitAddress> {
-  // eslint-disable-next-line no-control-regex -- They would end a line of git's configuration.
+  // eslint-disable-next-line no-control-regex -- Control characters would end a line of git's configuration.
   if (/[\s\u0000-\u001f\u007f"\\]/.test(text)) {
     return refuse('must not contain whitespace, quotes or backslashes');
   }

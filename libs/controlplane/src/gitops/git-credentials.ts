@@ -4,7 +4,7 @@ import type { SecretSpec } from '@skep/model';
 import type { GitAddress } from './git-address.ts';
 import { refusedField } from './invalid-field.ts';
 
-/** What a server is told of who asks. */
+/** Credentials for a Git server. */
 export type GitCredentials =
   | {
       readonly type: 'password';
@@ -23,7 +23,7 @@ const KEY = /^-----BEGIN [A-Z ]*PRIVATE KEY-----\n/;
 /** On a secret: the git servers that managers may send it to, as `host` or `host:port`, separated by commas. */
 const GIT_HOSTS_LABEL = 'skep.git-hosts';
 
-/** Refuses a server that the secret's label does not list. Without the label, any server is allowed. */
+/** Rejects a server that the secret's label does not list. Without the label, any server is allowed. */
 export function checkSecretHost(
   { name, labels }: Pick<SecretSpec, 'name' | 'labels'>,
   { host }: Pick<GitAddress, 'host'>,
@@ -36,7 +36,7 @@ export function checkSecretHost(
       );
 }
 
-/** Reads a cluster secret: `user:token`, a token, or a private SSH key, as the address needs it. */
+/** Parses a cluster secret: `user:token`, a token, or a private SSH key, depending on the protocol of the address. */
 export function readCredentials(name: string, data: Uint8Array, address: GitAddress): Result<GitCredentials> {
   const text = Buffer.from(data).toString('utf8').replaceAll('\r\n', '\n').trim();
   const isKey = KEY.test(text);
@@ -53,7 +53,7 @@ export function readCredentials(name: string, data: Uint8Array, address: GitAddr
       `secret ${name} is an SSH key; use an SSH URL (git@${address.host}:...), or a token with this URL`,
     );
   }
-  // eslint-disable-next-line no-control-regex -- git reads them as the end of the value.
+  // eslint-disable-next-line no-control-regex -- A control character ends the value in git's credential protocol.
   if (text === '' || /[\u0000-\u001f]/.test(text)) {
     return refuse(`secret ${name} must contain a single line (user:token or a token) or a private SSH key`);
   }
@@ -84,7 +84,7 @@ function guessUser({ host }: GitAddress, token: string): string {
   return token.startsWith('ATAT') ? 'x-bitbucket-api-token-auth' : 'x-token-auth';
 }
 
-/** Whether a private key needs a passphrase: PEM says so in a line, OpenSSH's own form by the name of the cipher. */
+/** Reports whether a private key needs a passphrase. PEM has a header for it, and the OpenSSH format names a cipher. */
 function isSealed(key: string): boolean {
   if (/\nProc-Type: .*ENCRYPTED|^-----BEGIN ENCRYPTED/.test(key)) {
     return true;

@@ -10,10 +10,10 @@ import type { Requester } from '../stacks/stack-ports.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
 
 const ERROR_LENGTH_MAX = 2000;
-/** Conditions of the cluster, not of the repository: the next look tells. */
+/** Errors of the cluster, not of the repository. They are retried but not recorded on the stack. */
 const PASSING: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'cancelled', 'internal']);
 
-/** How a stack is to follow git, before anything of it is deployed. */
+/** The Git sync settings of a stack, without the state of its last deploy. */
 export type GitSettings = GitPlace &
   Pick<StackGit, 'everyMs' | 'webhookSecret' | 'isPruneOff' | 'owner' | 'setAtMs'>;
 
@@ -21,13 +21,13 @@ export interface GitOrder<C> {
   readonly name: string;
   readonly caller: C;
   readonly limitMs: number;
-  /** What it follows from now on, once that is deployed; absent: what it follows already. */
+  /** New settings, which are stored if the deploy succeeds. Default: the stored ones. */
   readonly settings?: GitSettings;
-  /** Deploys the commit that was deployed last as well. */
+  /** Deploys the head commit even if it is already deployed. */
   readonly isWhole?: boolean;
   /** The manager started it, on a schedule or after a webhook. */
   readonly isPoll?: boolean;
-  /** Undoes what others changed since. */
+  /** Reverts manual changes. */
   readonly reset?: boolean | undefined;
 }
 
@@ -59,7 +59,7 @@ export class GitDeployer<C extends Requester> {
     }
   }
 
-  /** What deploying from a repository would do. Nothing is remembered. */
+  /** Returns the plan of a deploy from a repository. Stores nothing. */
   async plan(
     { prune, reset, ...place }: GitPlace & { readonly prune?: boolean; readonly reset?: boolean },
     { name, caller, limitMs }: GitOrder<C>,
@@ -143,7 +143,7 @@ export class GitDeployer<C extends Requester> {
     }
   }
 
-  /** One entry and one event for an error, however often it is met. */
+  /** Records an error on the stack and emits an event, unless the same error is already recorded. */
   async #noteError({ name, caller }: GitOrder<C>, error: unknown): Promise<void> {
     const message = errorMessage(error).slice(0, ERROR_LENGTH_MAX);
     if (!isSwarmError(error) || PASSING.has(error.code) || this.#errorOf(name) === message) {
@@ -185,7 +185,7 @@ function gitState(
   });
 }
 
-/** It was removed or set anew while this was under way. */
+/** The error for settings that were removed or replaced during a sync. */
 function gone(name: string): SwarmError {
   return new SwarmError('cancelled', `stack ${name} no longer syncs from this repository`);
 }

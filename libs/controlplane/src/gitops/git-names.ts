@@ -3,14 +3,14 @@ import { ok, type Result } from '@skep/kernel';
 import { refusedField } from './invalid-field.ts';
 
 const COMMIT = /^(?:[0-9a-f]{40}|[0-9a-f]{64})$/;
-// eslint-disable-next-line no-control-regex -- What git itself refuses in names.
+// eslint-disable-next-line no-control-regex -- git forbids control characters in ref names.
 const NOT_IN_REF = /[\u0000-\u0020\u007f~^:?*[\\]|\.\.|@\{|^[-/.]|[/.]$|\/\/|\.lock$/;
 
 export function isCommitId(ref: string): boolean {
   return COMMIT.test(ref);
 }
 
-/** A branch, tag or commit as git would take it. */
+/** Validates a branch, tag or commit like `git check-ref-format`. */
 export function checkRef(ref: string): Result<string> {
   if (NOT_IN_REF.test(ref)) {
     return refusedField('ref', `"${ref}" is not a valid branch or tag name`);
@@ -18,10 +18,10 @@ export function checkRef(ref: string): Result<string> {
   return ok(ref);
 }
 
-/** A path in a repository, from its root, without `./`; empty for the root. */
+/** Validates and normalizes a path relative to the repository root. The root is the empty path. */
 export function checkPath(path: string): Result<string> {
   const steps = path.split('/').filter((step) => step !== '' && step !== '.');
-  // eslint-disable-next-line no-control-regex -- A line is one question to git.
+  // eslint-disable-next-line no-control-regex -- git reads one path per line.
   if (path.startsWith('/') || steps.includes('..') || /[\u0000-\u001f]/.test(path)) {
     return refusedField(
       'paths',
@@ -31,13 +31,13 @@ export function checkPath(path: string): Result<string> {
   return ok(steps.join('/'));
 }
 
-/** One of the names that a server has, and the commit that it stands for. */
+/** A ref on the server and the commit that it points to. */
 export interface RemoteRef {
   readonly name: string;
   readonly commit: string;
 }
 
-/** What to ask `git ls-remote` for. */
+/** Returns the patterns for `git ls-remote`. */
 export function refPatterns(ref: string | undefined): string[] {
   if (ref === undefined || ref === 'HEAD') {
     return ['HEAD'];
@@ -48,8 +48,8 @@ export function refPatterns(ref: string | undefined): string[] {
 }
 
 /**
- * Finds a reference in the answer of `git ls-remote`: a branch before a tag of the same name; of a tag with a text of its
- * own, the commit that it is for.
+ * Finds a ref in the output of `git ls-remote`. A branch wins over a tag of the same name, and an annotated tag is
+ * peeled.
  */
 export function findRef(answer: string, ref: string | undefined): RemoteRef | undefined {
   const commits = new Map(

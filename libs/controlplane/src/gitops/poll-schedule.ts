@@ -1,26 +1,26 @@
 import { backoffMs } from '@skep/kernel';
 import type { Stack, StackGit } from '@skep/model';
 
-/** What the leader remembers of its looks at a stack's repository; none of it is stored. */
+/** The leader's in-memory state of the polls of one stack. */
 export interface LookMemory {
   readonly lookedAtMs?: number;
-  /** Looks in a row that ended with an error. */
+  /** Consecutive failed polls. */
   readonly failures: number;
-  /** A webhook asked for a look that has not begun. */
+  /** A webhook has requested a poll that has not started yet. */
   readonly isAsked: boolean;
 }
 
 export const NO_LOOKS: LookMemory = { failures: 0, isAsked: false };
 
 const MINUTE_MS = 60_000;
-/** After failures the waits grow to this, or to what the schedule has anyway. */
+/** The longest backoff after failures, unless the poll interval is longer. */
 const RETRY_MS_MAX = 15 * MINUTE_MS;
-/** Between looks that webhooks ask for: a push of many branches calls often. */
+/** The minimum interval between polls for webhooks. A push of many branches sends many webhooks. */
 export const ASKED_GAP_MS = 2000;
 
 /**
- * When to look next; undefined when nobody asked for looks. A leader that is new looks at once: webhooks may have called
- * the one before.
+ * Returns the time of the next poll, or undefined if none is scheduled. A new leader polls at once, because its
+ * predecessor may have received webhooks.
  */
 export function nextLookMs(
   { everyMs, webhookSecret }: Pick<StackGit, 'everyMs' | 'webhookSecret'>,

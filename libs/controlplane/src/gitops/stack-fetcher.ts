@@ -11,7 +11,7 @@ import { readStackText, type StackText } from './stack-files.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
 
-/** What says where a stack's files are. */
+/** The location of a stack's files. */
 export type GitPlace = Pick<StackGit, 'address' | 'ref' | 'secret' | 'variables' | 'hostKeys'> & {
   readonly paths?: readonly string[] | undefined;
 };
@@ -24,17 +24,17 @@ export interface GitReading {
 
 export interface ReadOptions<C> {
   readonly caller: C;
-  /** Who chose the address, if not the caller. */
+  /** The user who configured the address, if that is not the caller. */
   readonly owner?: StackGitOwner | undefined;
   readonly signal: AbortSignal;
   readonly purpose: 'plan' | 'deploy' | 'poll';
   readonly limitMs: number;
-  /** Id of a commit that need not be read again. */
+  /** The ID of the deployed commit, which is not fetched again. */
   readonly known?: string | undefined;
   readonly parse: (text: ComposeText) => Promise<ComposeReading>;
 }
 
-/** Reads stacks from git repositories, each within a time limit. */
+/** Fetches the files of stacks from Git repositories, with a timeout. */
 export class StackFetcher<C extends Requester> {
   readonly #ports: GitOpsPorts<C>;
 
@@ -43,8 +43,8 @@ export class StackFetcher<C extends Requester> {
   }
 
   /**
-   * The stack's files in the newest commit; undefined when that is the one that is known.
-   * @throws SwarmError with a sentence for people: what is wrong, and what to do.
+   * Returns the stack's files in the head commit, or undefined if that commit is already deployed.
+   * @throws SwarmError with the cause and a remedy.
    */
   async read(name: string, place: GitPlace, options: ReadOptions<C>): Promise<GitReading | undefined> {
     const { caller, purpose } = options;

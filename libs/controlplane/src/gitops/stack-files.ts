@@ -17,11 +17,11 @@ import type { GitEntry } from './git/cat-file.ts';
 import { checkPath } from './git-names.ts';
 import type { ListedFile } from './git/git-repository.ts';
 
-/** Rounds of files that speak of further files. */
+/** The maximum depth of files that reference other files. */
 const ROUNDS_MAX = 20;
 const FILES_MAX = 1000;
 
-/** What is in one commit, by paths from its root. */
+/** The files of one commit, by path from the repository root. */
 export interface CommitFiles {
   read(paths: readonly string[]): Promise<ReadonlyMap<string, GitEntry>>;
   list(path: string): Promise<readonly ListedFile[] | undefined>;
@@ -29,25 +29,25 @@ export interface CommitFiles {
 
 export interface TextWish {
   readonly name: string;
-  /** Absent: the file that compose looks for. */
+  /** Default: the file that Compose looks for. */
   readonly paths?: readonly string[] | undefined;
   readonly variables?: Readonly<Record<string, string>> | undefined;
 }
 
-/** A stack's text with all that it speaks of, as the API takes it. */
+/** A Compose file with all the files that it references, in the form of a deploy request. */
 export interface StackText {
   readonly paths: readonly string[];
   readonly text: ComposeText & { readonly source: string };
-  /** About `.env`, which the text does not include. */
+  /** Warnings about `.env`, which is not part of the Compose file. */
   readonly warnings: readonly FieldProblem[];
-  /** Why it cannot be deployed. */
+  /** The error that prevents a deploy. */
   readonly problem?: SwarmError;
 }
 
 /**
- * Brings together what a stack is made of in a commit. Paths within the files are those from the first file's folder, and
- * `.env` beside it has the values that are not given.
- * @throws SwarmError `not_found` without a compose file.
+ * Collects the files of a stack from a commit. Relative paths start at the directory of the first Compose file, and the
+ * `.env` in that directory supplies missing variables.
+ * @throws SwarmError `not_found` without a Compose file.
  */
 export async function readStackText(
   wish: TextWish,
@@ -155,7 +155,8 @@ function usedOnly(
 }
 
 /**
- * Base64 by the path as written; with `/` behind a path, what lies there. What is outside of the repository is not there.
+ * Returns the Base64 content for each path as written, or a listing for a path that ends in `/`. Paths outside the
+ * repository are omitted.
  */
 async function readAll(
   folder: string,
@@ -188,7 +189,7 @@ function folderOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf('/')));
 }
 
-/** A path that a file speaks of, from the repository's root; undefined outside of it. */
+/** Resolves a referenced path against `folder`. Returns undefined if it leaves the repository. */
 function inFolder(folder: string, path: string): string | undefined {
   if (/^[/~]/.test(path)) {
     return undefined;
@@ -207,7 +208,7 @@ function inFolder(folder: string, path: string): string | undefined {
   return place.ok ? place.value : undefined;
 }
 
-/** A remark on the joined text names the file that it is about. */
+/** Converts a position in the joined text to one in the original file. */
 function inPlace(
   { path, code, message, line, column = 1 }: FieldProblem,
   texts: readonly NamedText[],

@@ -2,7 +2,7 @@ import type { ExportInput, StoredText } from '@skep/compose';
 
 import type { ComposeReading, ComposeText, KeptPayloads } from './parse-compose.ts';
 
-/** What the worker thread for compose texts is asked, and answers. */
+/** A request to the Compose worker thread. */
 export type ComposeJob =
   | { readonly kind: 'read'; readonly text: ComposeText; readonly kept: KeptPayloads }
   | {
@@ -13,7 +13,7 @@ export type ComposeJob =
   | { readonly kind: 'export'; readonly stack: ExportInput };
 
 export type ComposeAnswer =
-  /** Said once, before any job: the worker has loaded what it needs. */
+  /** Sent once, when the worker has loaded its modules. */
   | { readonly kind: 'ready' }
   | { readonly kind: 'read'; readonly reading: ComposeReading }
   | { readonly kind: 'clean'; readonly stored: StoredText }

@@ -8,16 +8,16 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { ComposeAnswer, ComposeJob } from './compose-job.ts';
 import type { ComposeReading, ComposeText, KeptPayloads } from './parse-compose.ts';
 
-/** Longest time that one text is read for. */
+/** The timeout of one job. */
 const READ_MS = 10_000;
-/** Loading the reader itself takes a second, and much more on a host that has just started or has a slow processor. */
+/** The worker takes a second to start, and much longer on a host that is booting or has a slow CPU. */
 const START_MS = 60_000;
-/** A follower waits 30 seconds for the leader's answer: reading and waiting together must stay below. */
+/** A follower waits 30 seconds for the leader's response. The queue timeout plus the job timeout must be shorter. */
 const WAIT_MS = 15_000;
 const WAITING_MAX = 32;
 /**
- * Texts up to this length are read in order of arrival. If the shortest always went first, later requests could overtake
- * an ordinary text until its wait timed out.
+ * Files up to this length are parsed in order of arrival. If the shortest always went first, later requests could
+ * starve an ordinary file until it timed out.
  */
 const ORDINARY_LENGTH = 64 * 1024;
 const HEAP_MIB = 384;
@@ -29,7 +29,7 @@ interface Waiting {
   readonly settle: (outcome: ComposeAnswer | SwarmError) => void;
 }
 
-/** Reads compose texts in a worker thread, one at a time, each within a time limit. Large texts wait for smaller ones. */
+/** Parses Compose files in a worker thread, one at a time and with a timeout. Large files wait for smaller ones. */
 export class ComposeReader {
   #worker: Worker | undefined;
   #present: Waiting | undefined;
@@ -42,7 +42,7 @@ export class ComposeReader {
     this.#logger = logger;
   }
 
-  /** @throws SwarmError `too_large` for a text that takes too long, `resource_exhausted` while too many wait. */
+  /** @throws SwarmError `too_large` if parsing times out, `resource_exhausted` if the queue is full. */
   async read(text: ComposeText, kept: KeptPayloads): Promise<ComposeReading> {
     const answer = await this.#ask({ kind: 'read', text, kept }, text.source.length);
     if (answer.kind !== 'read') {
@@ -51,7 +51,7 @@ export class ComposeReader {
     return answer.reading;
   }
 
-  /** What may be kept of a text that an earlier version stored. @throws SwarmError like {@link read}. */
+  /** Removes the secrets from a file that an earlier version stored. @throws SwarmError like {@link read}. */
   async clean(source: string, variables: Readonly<Record<string, string>>): Promise<StoredText> {
     const answer = await this.#ask({ kind: 'clean', source, variables }, source.length);
     if (answer.kind !== 'clean') {
@@ -60,7 +60,7 @@ export class ComposeReader {
     return answer.stored;
   }
 
-  /** A compose file that makes a stack as it is. @throws SwarmError like {@link read}. */
+  /** Generates a Compose file for the objects of a stack. @throws SwarmError like {@link read}. */
   async export(stack: ExportInput): Promise<string> {
     const answer = await this.#ask({ kind: 'export', stack }, 0);
     if (answer.kind !== 'export') {
@@ -112,7 +112,7 @@ export class ComposeReader {
     this.#worker.postMessage(next.job);
   }
 
-  /** The time for a text begins when the worker can read it. */
+  /** Arms the timeout. That of a job starts only when the worker is ready. */
   #watch(): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(
@@ -156,7 +156,7 @@ export class ComposeReader {
     return worker;
   }
 
-  /** Ends the worker with the text that it is stuck on; the next text gets a new one. */
+  /** Terminates the worker and fails its job. The next job starts a new worker. */
   #giveUp(error: SwarmError): void {
     this.#logger.warn(
       { reason: error.message, length: this.#present?.size },
@@ -186,7 +186,7 @@ export class ComposeReader {
 
 const rankOf = ({ size }: Waiting): number => Math.max(size, ORDINARY_LENGTH);
 
-/** What a worker that ended means for the text that it was reading. */
+/** Returns the error of the job that was running when the worker exited. */
 export function workerFailure(error: unknown): SwarmError {
   return error instanceof Error && 'code' in error && error.code === 'ERR_WORKER_OUT_OF_MEMORY'
     ? tooLarge('used too much memory')

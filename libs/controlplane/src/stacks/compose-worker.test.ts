@@ -7,7 +7,7 @@ import { ComposeReader, workerFailure } from './compose-reader.ts';
 
 const WORKER = new URL('./compose-worker.ts', import.meta.url).href;
 
-/** Gives a worker one text, and prints the kind of its answer or what ended it. */
+/** Sends one job to a worker, and prints the kind of its response or its error. */
 const SCRIPT = `
 import { Worker } from 'node:worker_threads';
 const worker = new Worker(new URL(process.argv[1]), { execArgv: [] });
@@ -18,7 +18,7 @@ worker.postMessage({ kind: 'clean', source: 'services: {}', variables: {} });
 `;
 
 test('texts are read by a manager that was started with less priority, and may not take more', () => {
-  // Root may take it, unless it gives that right away.
+  // Root may raise its priority unless it drops CAP_SYS_NICE.
   const humbled = process.getuid?.() === 0 ? ['setpriv', '--bounding-set', '-sys_nice'] : [];
   const node = ['nice', '-n', '15', process.execPath, '--input-type=module', '-e', SCRIPT, WORKER];
   const { stdout, stderr } = spawnSync('env', [...humbled, ...node], { encoding: 'utf8' });

@@ -8,8 +8,8 @@ import { readCompose } from './parse-compose.ts';
 import type { ComposeAnswer, ComposeJob } from './compose-job.ts';
 
 /*
- * A worker thread that reads compose texts. A large one takes seconds, in which the manager has to answer its agents
- * and everybody else.
+ * The worker thread that parses Compose files. A large file takes seconds, which must not block the manager's event
+ * loop.
  */
 
 const NICENESS = 5;
@@ -17,7 +17,7 @@ const NICENESS = 5;
 const port = parentPort;
 assert(port !== null, 'compose-worker must run as a worker thread');
 
-// On Linux this is the priority of the calling thread alone. A manager that has less already may not take more.
+// On Linux this sets the priority of the calling thread only. A process with a lower priority may not raise it.
 setPriority(Math.max(NICENESS, getPriority()));
 
 port.on('message', (job: ComposeJob) => {

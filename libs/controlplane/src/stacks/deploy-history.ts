@@ -9,7 +9,7 @@ import { changeEvent, recordRevision, type ServiceChange } from '../audit/servic
 import type { EventDraft } from '../state/state-access.ts';
 import type { Requester } from './stack-ports.ts';
 
-/** Services that a deploy keeps have nothing to tell. */
+/** Unchanged services get no event. */
 const CHANGES: Partial<Record<string, ServiceChange>> = {
   create: 'created',
   update: 'updated',
@@ -28,7 +28,7 @@ interface ObjectChange {
   readonly id?: string | undefined;
 }
 
-/** Records an event and a revision for each service that changes on the way to a revision of its stack. */
+/** Records an event and a revision for each service that a deploy changes. */
 export function recordServiceChanges(
   tx: WriteTx,
   stack: Pick<Stack, 'name' | 'revision' | 'message'>,
@@ -76,7 +76,7 @@ export function recordHistory(tx: WriteTx, { stack, actions }: Deployed, caller:
   );
 }
 
-/** What there is to tell of a stack that is removed with all that it has: its services end too. */
+/** Returns the events for the removal of a stack and its services. */
 export function removalEvents(
   name: string,
   removed: readonly { readonly kind: string; readonly id: string; readonly name: string }[],
@@ -97,7 +97,7 @@ export function removalEvents(
   ];
 }
 
-/** What a deploy did, for the audit log. */
+/** The operations of a deploy and their codes in the audit log. */
 const OPS: readonly [PlanAction['op'], string][] = [
   ['create', 'created'],
   ['update', 'updated'],

@@ -47,7 +47,7 @@ export function dryRunWithReview<C extends Requester, T>(
   });
 }
 
-/** What stands in the way of a plan: refusals of the request. Conditions of the cluster are thrown on. */
+/** Converts an error of the request to the blockers of a plan. Rethrows errors of the cluster. */
 export function toBlockers(error: unknown): FieldProblem[] {
   if (!isSwarmError(error) || !BLOCKING.has(error.code)) {
     throw error;

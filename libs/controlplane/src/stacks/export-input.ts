@@ -7,7 +7,7 @@ import type { ReadTx } from '@skep/store';
 import { withNetworkNames } from './readable-spec.ts';
 
 /**
- * What a stack has now, with names in place of ids. Former versions of secrets and configs are not part of it.
+ * Returns the current objects of a stack, with names instead of IDs. Old versions of secrets and configs are omitted.
  * @throws SwarmError `not_found` "Nothing found in stack: x".
  */
 export function exportInput(tx: ReadTx, name: string): ExportInput {

@@ -2,18 +2,18 @@ import { parseStack, type Diagnostic, type StackSpecs } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 
-/** A compose text as the API receives it. */
+/** A Compose file as the API receives it. */
 export interface ComposeText {
   readonly name: string;
   readonly source: string;
-  /** The one service that the text is of; `name` is that of its stack then. */
+  /** Set if the file describes a single service. `name` is then the name of its stack. */
   readonly service?: string | undefined;
   readonly variables?: Readonly<Record<string, string>> | undefined;
-  /** Base64, by the path as written in the text. */
+  /** Base64 content, by the path as written in the Compose file. */
   readonly files?: Readonly<Record<string, string>> | undefined;
 }
 
-/** Names of the secrets and configs that a stack has, each with the file that it was made of. */
+/** The existing secrets and configs of a stack: the path of the source file, by name. */
 export type KeptPayloads = ReadonlyMap<string, string | undefined>;
 
 export interface ComposeReading {
@@ -21,13 +21,13 @@ export interface ComposeReading {
   readonly stack?: StackSpecs;
   readonly errors: readonly FieldProblem[];
   readonly warnings: readonly FieldProblem[];
-  /** Paths of files that the text speaks of and that did not come along; some may not be needed. */
+  /** Referenced files that the request did not include. Some may be optional. */
   readonly missing: readonly string[];
 }
 
 /**
- * Reads a compose text; every remark has its line and column.
- * Takes seconds for large texts: see compose-reader.ts.
+ * Parses a Compose file. Each diagnostic has a line and column. A large file takes seconds, so the manager calls this
+ * through `ComposeReader`.
  */
 export function readCompose(text: ComposeText, kept: KeptPayloads): ComposeReading {
   const files =
@@ -54,7 +54,7 @@ export function readCompose(text: ComposeText, kept: KeptPayloads): ComposeReadi
   };
 }
 
-/** The refusal of a text, with all its errors. */
+/** Returns the error for an invalid Compose file, with all its diagnostics. */
 export function composeError(errors: readonly FieldProblem[]): SwarmError {
   const [first] = errors;
   const place =
@@ -73,7 +73,7 @@ export function composeError(errors: readonly FieldProblem[]): SwarmError {
   );
 }
 
-/** A place in another file than the stack's text is told in words: whoever has the text would look there. */
+/** A position in another file goes into the message, because clients apply `line` and `column` to the main file. */
 function toFieldProblem({ path, message, file, line, column }: Diagnostic): FieldProblem {
   return file === undefined
     ? { path, code: 'compose', message, line, column }

@@ -24,7 +24,7 @@ export interface ObjectChange {
   readonly wanted?: ServiceSpec | undefined;
 }
 
-/** What a change would do to one object, and to the tasks of a service. */
+/** Returns the effect of a change on one object and, for a service, on its tasks. */
 export function toPlanAction(tx: WriteTx, change: ObjectChange): PlanAction {
   const { kind, id, name, before, after } = change;
   const present = toReadable(tx, after);
@@ -49,7 +49,7 @@ export function toPlanAction(tx: WriteTx, change: ObjectChange): PlanAction {
   };
 }
 
-/** Docker's clients write out what stands for itself when they send a service back. */
+/** Docker clients send these defaults explicitly when they update a service. */
 const DEFAULTS: Readonly<Record<string, unknown>> = {
   'endpoint.mode': 'vip',
   'task.restart.condition': 'any',
@@ -78,7 +78,7 @@ type TaskImpact = Pick<PlanAction, 'tasksStarted' | 'tasksRestarted' | 'tasksSto
 
 const NO_TASKS: TaskImpact = { tasksStarted: 0, tasksRestarted: 0, tasksStopped: 0 };
 
-/** What is free on the nodes and where volumes are, for all services of one plan: each is placed before the next. */
+/** Free resources and volume locations, shared by the services of one plan, so that each is placed before the next. */
 const placements = new WeakMap<WriteTx, { readonly nodes: NodeSet; readonly index: VolumeIndex }>();
 
 function taskImpact(tx: WriteTx, before: Service | undefined, after: Service | undefined): TaskImpact {
@@ -108,8 +108,8 @@ function waitingWarnings(actions: readonly PlanAction[]): FieldProblem[] {
 }
 
 /**
- * What the actions do to objects. How many tasks that moves depends on the moment, and must not make a plan stale. Nor may
- * the new text of a secret, which a plan cannot foresee: it would tell who guesses.
+ * Returns the parts of the actions that determine the plan ID. Task counts vary over time and must not make a plan
+ * stale. New secret values are excluded, because the ID would otherwise confirm a guess.
  */
 function lasting(actions: readonly PlanAction[]): unknown[] {
   const secrets = new Set(actions.flatMap(({ kind, name }) => (kind === 'secret' ? [name] : [])));
@@ -134,7 +134,7 @@ export interface PlanParts {
   readonly missingFiles?: readonly string[];
 }
 
-/** A plan with its impact. Its id is a digest of what would happen, so it needs no memory and holds on every manager. */
+/** Builds a plan. Its ID is a digest of the actions, so it needs no state and is valid on every manager. */
 export function toPlan(parts: PlanParts): Plan {
   const { baseRev, actions, warnings = [], blockers = [], missingFiles = [] } = parts;
   const sum = (key: 'tasksStarted' | 'tasksRestarted' | 'tasksStopped'): number =>

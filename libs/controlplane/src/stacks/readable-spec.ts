@@ -10,7 +10,7 @@ import {
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import type { ReadTx } from '@skep/store';
 
-/** A service's spec with the names of its networks in place of their ids. */
+/** Returns a service spec with network names instead of IDs. */
 export function withNetworkNames(tx: ReadTx, spec: ServiceSpec): ServiceSpec {
   const networks = spec.task.networks?.map((network) => ({
     ...network,
@@ -20,8 +20,8 @@ export function withNetworkNames(tx: ReadTx, spec: ServiceSpec): ServiceSpec {
 }
 
 /**
- * The spec as people compare it: names in place of ids, for new objects get other ids at each rehearsal, and nothing that
- * the cluster notes for itself.
+ * Returns a spec for comparison, without internal labels. It has names instead of IDs, because each dry run generates
+ * new IDs.
  */
 export function readableSpec(tx: ReadTx, spec: ServiceSpec): unknown {
   const { labels = {}, task, ...rest } = canonicalSpec(withNetworkNames(tx, spec));
@@ -41,7 +41,7 @@ export function readableSpec(tx: ReadTx, spec: ServiceSpec): unknown {
   };
 }
 
-/** Of a secret's text not even a digest is told, only that it is a former one. */
+/** Marks a reference to an old version of a secret. Not even a digest of the value is revealed. */
 function withVersion(tx: ReadTx, { secretId, ...reference }: SecretReference): unknown {
   const secret = tx.get('secret', secretId);
   return secret === undefined || originalNameOf(secret) === undefined
@@ -49,7 +49,7 @@ function withVersion(tx: ReadTx, { secretId, ...reference }: SecretReference): u
     : { ...reference, version: secret.spec.name };
 }
 
-/** Other content under the same name is a change. A reference that is not yet resolved has no id. */
+/** Adds a digest, so that new content under the same name is a change. An unresolved reference has no ID. */
 function withContent(tx: ReadTx, { configId, ...reference }: ConfigReference): unknown {
   const config = configId === '' ? tx.byName('config', reference.configName) : tx.get('config', configId);
   const digest = createHash('sha256').update(config?.data ?? '');

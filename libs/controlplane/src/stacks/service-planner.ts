@@ -21,7 +21,7 @@ const NOT_COMPARED: FieldProblem = {
   message: 'masked values are not compared; if they differ, the change also restarts the tasks',
 };
 
-/** Plans of single changes: what would happen, and what stands in the way. */
+/** Plans the creation, update or scaling of one service. */
 export class ServicePlanner<C extends Requester> {
   readonly #ports: StackPorts<C>;
 

@@ -8,7 +8,7 @@ import { withTextChange } from './spec-merge.ts';
 const file = { name: 'key', uid: '0', gid: '0', mode: 0o400 };
 const DIGEST = `sha256:${'a'.repeat(64)}`;
 
-/** As `docker service create` makes it: with a digest, ids, and fields that no compose file has. */
+/** A spec from `docker service create`: it has a digest, IDs, and fields that Compose lacks. */
 const WEB: ServiceSpec = {
   name: 'web',
   labels: { team: 'front' },
@@ -48,7 +48,7 @@ function read(spec: ServiceSpec, text: string): ServiceSpec {
   return service;
 }
 
-/** `spec` as it is after somebody changed its text, and others changed it to `now` meanwhile. */
+/** Returns `spec` after a user has edited its Compose file while others have changed it to `current`. */
 function edit(spec: ServiceSpec, change: (text: string) => string, now = spec): unknown {
   const text = exportStack(stackOfOne(spec));
   const changed = change(text);

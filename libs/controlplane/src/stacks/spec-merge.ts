@@ -3,15 +3,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { STACK_IMAGE_LABEL } from '@skep/compose';
 import { STACK_LABEL, type ServiceSpec } from '@skep/model';
 
-/** What a text gave before somebody changed it, and what it gives now. */
+/** The specs that a Compose file yields before and after an edit. */
 interface TextChange {
   readonly opened: ServiceSpec;
   readonly written: ServiceSpec;
 }
 
 /**
- * The service with what was changed in its text, and nothing else: what the text does not say stays, and so does what
- * others changed meanwhile. The result is not checked.
+ * Applies an edit of a service's Compose file as a three-way merge. Fields that the file omits and concurrent changes
+ * are preserved. The result is not validated.
  */
 export function withTextChange(now: ServiceSpec, { opened, written }: TextChange): unknown {
   const isInStack = now.labels?.[STACK_LABEL] !== undefined;
@@ -19,7 +19,7 @@ export function withTextChange(now: ServiceSpec, { opened, written }: TextChange
   return carry('', { now, before, after });
 }
 
-/** The reader marks all that it makes as parts of a stack. */
+/** Removes the stack labels, which the parser adds to every object. */
 function outsideStack(spec: ServiceSpec): unknown {
   return JSON.parse(JSON.stringify(spec), (key, value: unknown) =>
     key === STACK_LABEL || key === STACK_IMAGE_LABEL ? undefined : value,
@@ -34,7 +34,7 @@ interface Versions<T> {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** `now` with what differs between `before` and `after`; `field` is the name of what they are values of. */
+/** Applies the difference between `before` and `after` to `now`. `field` is the name of the merged field. */
 function carry(field: string, { now, before, after }: Versions<unknown>): unknown {
   if (isDeepStrictEqual(before, after)) {
     return now;
@@ -69,7 +69,7 @@ function carryFields({ now, before, after }: Versions<Fields>): Fields {
   );
 }
 
-/** Undefined for a list that is one value. */
+/** Returns undefined for a list that must be replaced as a unit. */
 function carryEntries(field: string, lists: Versions<readonly unknown[]>): readonly unknown[] | undefined {
   const now = byName(field, lists.now);
   const before = byName(field, lists.before);
@@ -79,7 +79,7 @@ function carryEntries(field: string, lists: Versions<readonly unknown[]>): reado
   }
   const wanted = [...after].flatMap(([name, entry]) => {
     const versions = { now: now.get(name), before: before.get(name), after: entry };
-    // What others took out meanwhile stays out, unless it was changed here.
+    // An entry that others removed stays removed, unless the edit changed it.
     const isOut = versions.now === undefined && isDeepStrictEqual(versions.before, entry);
     return isOut ? [] : [carry('', versions)];
   });
@@ -87,7 +87,7 @@ function carryEntries(field: string, lists: Versions<readonly unknown[]>): reado
   return [...wanted, ...others.map(([, entry]) => entry)];
 }
 
-/** Undefined where an entry has no name, or two have the same. */
+/** Returns undefined if an entry has no key, or two have the same key. */
 function byName(field: string, list: readonly unknown[]): ReadonlyMap<string, unknown> | undefined {
   const named = new Map(list.map((entry) => [nameOf(field, entry), entry] as const));
   return named.has(undefined) || named.size < list.length
@@ -95,7 +95,7 @@ function byName(field: string, list: readonly unknown[]): ReadonlyMap<string, un
     : (named as ReadonlyMap<string, unknown>);
 }
 
-/** What tells apart the entries of lists in which several people may change different ones. */
+/** The keys of the lists that are merged entry by entry. */
 const NAMES: Readonly<Record<string, (entry: Fields) => readonly unknown[]>> = {
   mounts: ({ target }) => [target],
   networks: ({ target }) => [target],

@@ -8,7 +8,7 @@ import { dryRun } from './dry-run.ts';
 import { changeParts } from './deploy-history.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 
-/** Objects per batch at first. Each may take two writes, and a Raft entry holds 200. */
+/** The initial number of objects per batch. Each may take two writes, and a Raft entry holds 200. */
 const BATCH_SIZE = 64;
 
 interface BatchedChange<T, R> {
@@ -24,7 +24,7 @@ interface BatchedChange<T, R> {
 
 /**
  * Applies changes of a stack that are too large for one Raft entry. The complete change is validated before the first
- * write. Each batch is authorized and audited by itself, and repeating the request completes an interrupted change.
+ * write. Each batch is authorized and audited separately, and repeating the request completes an interrupted change.
  */
 export class StackBatches<C extends Requester> {
   /** Names of the stacks with a change in progress. Only the leader writes, so a local lock is enough. */
@@ -103,7 +103,7 @@ export class StackBatches<C extends Requester> {
   }
 }
 
-/** Room in an entry for everything but the object itself. */
+/** The space in an entry for everything but the object itself. */
 const OVERHEAD_BYTES = 32 * 1024;
 
 /**

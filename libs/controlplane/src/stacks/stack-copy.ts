@@ -2,11 +2,11 @@ import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 
 import type { StoredText } from '@skep/compose';
 
-/** Texts of one revision of a stack, without the secrets in them. */
+/** The Compose files of one revision of a stack, without secrets. */
 export interface StackTexts {
-  /** As people wrote it. */
+  /** The file as the user wrote it. */
   readonly stored: StoredText;
-  /** The same in one file that needs no other. */
+  /** An equivalent, self-contained file. */
   readonly whole: string;
 }
 

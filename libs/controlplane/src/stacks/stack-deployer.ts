@@ -42,10 +42,10 @@ type HowToDeploy = Pick<
   'prune' | 'isReset' | 'isBlind' | 'message' | 'packed' | 'git' | 'deployed'
 >;
 
-/** Code of the warning that the next commit takes the place of a text. */
+/** The code of the warning that the next commit will overwrite a manual deploy. */
 export const FOLLOWS_GIT = 'follows_git';
 
-/** What a stack that is deployed from git remembers of it, from what it was. */
+/** Returns the Git state to store with a deploy. It runs in the transaction, and throws to cancel the deploy. */
 export type FollowGit = (former: Stack | undefined, nowMs: number) => StackGit;
 
 export interface DeployResult extends Omit<ResponseOf<'deployStack'>, 'item'> {
@@ -53,7 +53,7 @@ export interface DeployResult extends Omit<ResponseOf<'deployStack'>, 'item'> {
 }
 
 interface Outcome extends Deployed {
-  /** What is known of the cluster and may keep tasks from starting. */
+  /** Warnings about conditions of the cluster that may prevent tasks from starting. */
   readonly doubts: readonly FieldProblem[];
   readonly volumes: VolumeProblems;
 }
@@ -115,7 +115,7 @@ export class StackDeployer<C extends Requester> {
     }
   }
 
-  /** @throws SwarmError `invalid_argument` with all errors at line and column; `version_conflict` for an outdated plan. */
+  /** @throws SwarmError `invalid_argument` with the position of each error, or `version_conflict` for a stale plan. */
   async deploy(name: string, body: DeployBody, caller: C, follow?: FollowGit): Promise<DeployResult> {
     const { prune, reset, revision } = body;
     const message =
@@ -255,7 +255,7 @@ export class StackDeployer<C extends Requester> {
     return { rev };
   }
 
-  /** For a text that comes from elsewhere than the repository that the stack follows. */
+  /** Warns about a manual deploy of a stack that syncs from Git. */
   #gitWarnings(name: string): FieldProblem[] {
     const git = this.#ports.view((tx) => tx.byName('stack', name)?.git);
     const message = `stack ${name} syncs from ${git?.address ?? ''}: the next commit will overwrite this deploy; run "swarm stack git ${name} --stop" to stop syncing`;
@@ -286,7 +286,7 @@ export class StackDeployer<C extends Requester> {
     stack: WantedStack,
     { how, caller }: { readonly how: HowToDeploy; readonly caller: C },
   ): Outcome {
-    // Reading the text took its time, in which rights may have ended.
+    // The caller may have lost the permission while the file was parsed.
     this.#ports.authorizer.assertMayDeploy(tx, caller);
     const before = snapshotOf(tx, stack.name);
     const result = deployStack(tx, this.#input(tx, stack, { how, caller }), this.#ports);
@@ -324,14 +324,16 @@ export class StackDeployer<C extends Requester> {
   }
 }
 
-/** Everything of the stack by id, before the deploy; objects it takes over from outside are found by name. */
+/** Returns the objects of the stack before the deploy, by ID. Objects that it adopts are found by name. */
 function snapshotOf(tx: WriteTx, name: string): ReadonlyMap<string, PlannedObject> {
   const { services, networks, secrets, configs } = objectsOfStack(tx, name);
   const objects: PlannedObject[] = [...services, ...networks, ...secrets, ...configs];
   return new Map(objects.map((object) => [object.id, object]));
 }
 
-/** A secret or config that has a newer version. It goes when nobody needs it, and the stack stays what it is. */
+/**
+ * Reports whether a secret or config has a newer version. Its removal, once it is unused, is not a change of the stack.
+ */
 function isFormerVersion(object: PlannedObject | undefined): boolean {
   return object !== undefined && 'data' in object && originalNameOf(object) !== undefined;
 }
@@ -349,7 +351,7 @@ function ownPayloads(
   );
 }
 
-/** A plan cannot say whether the data given for a secret is what the cluster has: that would tell who guesses. */
+/** A plan does not compare the data of a secret with the stored value, because that would confirm a guess. */
 function secretWarnings({ secrets }: StackSpecs, actions: readonly PlanAction[]): FieldProblem[] {
   const given = new Set(secrets.flatMap(({ name, data }) => (data === undefined ? [] : [name])));
   const names = actions
@@ -362,7 +364,7 @@ function secretWarnings({ secrets }: StackSpecs, actions: readonly PlanAction[])
   return names.slice(0, 1).map((path) => ({ path, code: 'secret_exists', message }));
 }
 
-/** A host may have an address beyond the networks that it tells of, so this stands in the way of nothing. */
+/** A host may have addresses that it does not report, so these are warnings and not blockers. */
 function addressDoubts(tx: WriteTx, name: string): FieldProblem[] {
   return objectsOfStack(tx, name).services.flatMap(({ spec }) =>
     unknownHostAddresses(tx, spec).map((address) => ({

@@ -4,7 +4,7 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 
 import { toBlockers } from './dry-run.ts';
 
-/** The blockers for an error of a deploy, with the service and its line where one service caused it. */
+/** Converts an error of a deploy to blockers. If one service caused it, they name the service and its line. */
 export function stackBlockers(error: unknown, stack: StackSpecs): FieldProblem[] {
   const service = serviceOf(error);
   return toBlockers(error).map((blocker) =>
@@ -18,7 +18,7 @@ export function stackBlockers(error: unknown, stack: StackSpecs): FieldProblem[]
   );
 }
 
-/** The same for a deploy that fails. */
+/** Adds the service and its line to an error of a deploy. */
 export function stackError(error: unknown, stack: StackSpecs): unknown {
   const service = serviceOf(error);
   if (service === undefined || !isSwarmError(error)) {
@@ -40,7 +40,7 @@ function serviceOf(error: unknown): string | undefined {
 const placeOf = (service: string, path: string, places: StackSpecs['fieldPlaces']) =>
   places.get(`${service} ${path.split('[')[0] ?? ''}`) ?? places.get(`${service} `);
 
-/** The command that creates a missing external object. */
+/** Returns a hint with the command that creates a missing external object. */
 function remedyOf(
   service: string,
   field: Pick<FieldProblem, 'code' | 'path'> | undefined,

@@ -20,9 +20,9 @@ import type { StackPorts } from './stack-ports.ts';
 type SourcePorts = Pick<StackPorts<unknown>, 'view' | 'compose' | 'history'>;
 type PlanBody = RequestOf<'planStack'>['body'];
 
-/** What a stack is to be. */
+/** The desired state of a stack. */
 export interface WantedStack extends StackSpecs {
-  /** Of a revision that it goes back to: see StackSnapshot. */
+  /** The snapshot of the target revision, in a rollback. */
   readonly former?: Pick<StackSnapshot, 'packed' | 'payloads'>;
 }
 
@@ -30,10 +30,10 @@ export interface WantedReading extends ComposeReading {
   readonly stack?: WantedStack;
 }
 
-/** Longest packed copy of a revision: several travel in one entry. */
+/** The longest snapshot of a revision. One Raft entry contains several. */
 const PACKED_LENGTH_MAX = 128 * 1024;
 
-/** Finds out what people want of a stack: from a text, or from a revision of it. */
+/** Resolves the desired state of a stack from a Compose file or from an earlier revision. */
 export class StackSources {
   readonly #ports: SourcePorts;
 
@@ -41,12 +41,12 @@ export class StackSources {
     this.#ports = ports;
   }
 
-  /** A compose file that makes the stack as it is. @throws SwarmError `not_found`. */
+  /** Generates a Compose file for the current state of a stack. @throws SwarmError `not_found`. */
   export(name: string): Promise<string> {
     return this.#ports.compose.export(this.#ports.view((tx) => exportInput(tx, name)));
   }
 
-  /** The text of a revision as it was written; one of its objects where a client sent those and no text. */
+  /** Returns the Compose file of a revision. For a stack that was deployed without one, it is generated. */
   async source(name: string, revision?: number): Promise<StackSourceView> {
     const stack = this.#ports.view((tx) => resolveStack(tx, name));
     const view: StackSourceView =
@@ -61,11 +61,13 @@ export class StackSources {
             deployedAtMs: stack.deployedAtMs ?? stack.updatedAtMs,
             message: stack.message,
           });
-    // Earlier versions stored texts with the secrets in them.
+    // Earlier versions stored files with their secrets.
     return { ...view, ...(await this.#ports.compose.clean(view.source, view.variables ?? {})) };
   }
 
-  /** @throws SwarmError `too_large` for a text, `not_found` for a stack or revision, `unavailable` without the history. */
+  /**
+   * @throws SwarmError `too_large` for a file, `not_found` for a stack or revision, `unavailable` without the history.
+   */
   async read(name: string, body: PlanBody): Promise<WantedReading> {
     const { revision, source = '', variables, files } = body;
     if (revision === undefined) {
@@ -98,7 +100,7 @@ export class StackSources {
       : { ...reading, stack: { ...reading.stack, stored, former: { packed, payloads } } };
   }
 
-  /** Older revisions have their text alone, which may speak of files. */
+  /** A revision without a snapshot has only its Compose file, which may reference missing files. */
   async #readOld(name: string, revision: number): Promise<WantedReading> {
     try {
       const { source, variables } = await this.source(name, revision);
@@ -119,7 +121,7 @@ export class StackSources {
     );
   }
 
-  /** What is kept for a way back to this revision; nothing where that would be too long, or the reader has no time. */
+  /** Returns the snapshot for a rollback to this revision, or undefined if it is too long or the parser is busy. */
   async pack(stack: WantedStack): Promise<string | undefined> {
     if (stack.former !== undefined) {
       return stack.former.packed;
@@ -152,10 +154,10 @@ export class StackSources {
 
 type Payload = StackSpecs['secrets'][number];
 
-/** Whether a secret or config is of the stack, and not one that has to be there. */
+/** Reports whether the stack manages a secret or config, which is false for an external one. */
 export const isOwn = ({ data, isKept }: Payload): boolean => data !== undefined || isKept === true;
 
-/** Secrets and configs of a former revision whose text of then is there no more. */
+/** Returns the secrets and configs of an earlier revision whose values are no longer stored. */
 function goneTexts(tx: ReadTx, stack: StackSpecs, payloads: StackSnapshot['payloads']): string[] {
   return (['secret', 'config'] as const).flatMap((kind) =>
     stack[`${kind}s`]
@@ -176,7 +178,7 @@ function keptPayloads(tx: ReadTx, name: string): KeptPayloads {
   );
 }
 
-/** Those that another revision has replaced or left out are there still, under a name of their own. */
+/** Returns the secrets and configs of a snapshot that still exist. Replaced ones have a versioned name. */
 function livingPayloads(tx: ReadTx, payloads: StackSnapshot['payloads']): KeptPayloads {
   return new Map(
     Object.entries(payloads).flatMap(([key, id]): [string, string | undefined][] => {
@@ -187,7 +189,7 @@ function livingPayloads(tx: ReadTx, payloads: StackSnapshot['payloads']): KeptPa
   );
 }
 
-/** Nobody has the text of a revision before them: places in it say nothing. */
+/** Drops the position of an error, because the user does not see the file of a revision. */
 function ofRevision({ path, code, message }: FieldProblem, revision: number): FieldProblem {
   return { path, code, message: `revision ${String(revision)}: ${path === '' ? '' : `${path}: `}${message}` };
 }

@@ -12,7 +12,7 @@ const HARMLESS: ReadonlySet<string> = new Set([
 
 const isDangerous = ({ code }: FieldProblem): boolean => code.startsWith('volume_') && !HARMLESS.has(code);
 
-/** The warnings of a compose file and of the cluster in one list: risks to data, changed values, then the rest. */
+/** Merges the warnings of a Compose file and of the cluster: risks to data, changed values, then the rest. */
 export function orderWarnings(
   warnings: readonly FieldProblem[],
   ofCluster: readonly FieldProblem[],

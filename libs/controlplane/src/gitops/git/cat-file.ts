@@ -1,11 +1,11 @@
-/** What is at a path of a commit. */
+/** A file or directory in a commit. */
 export type GitEntry =
   | { readonly type: 'file'; readonly size: number; readonly data: Uint8Array }
   | { readonly type: 'folder' };
 
 /**
- * Reads the answer of `git cat-file --batch --follow-symlinks`, one part for each path; those that are not there are left
- * out. That of `--batch-check` is the same without the data.
+ * Parses the output of `git cat-file --batch --follow-symlinks`, which has one record per path. Missing paths are
+ * omitted. The output of `--batch-check` is the same without the data.
  */
 export function parseBatch(
   output: Buffer,
@@ -25,7 +25,7 @@ export function parseBatch(
     const odd = /^(?:symlink|dangling|loop|notdir) (\d+)$/.exec(head);
     const size = Number(object?.[2] ?? odd?.[1] ?? -1);
     if (size === -1) {
-      // `<name> missing`, and nothing after it.
+      // `<name> missing` has no body.
       continue;
     }
     const length = hasData || odd !== null ? size : -1;

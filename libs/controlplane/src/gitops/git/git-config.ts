@@ -1,7 +1,7 @@
 import type { GitAddress } from '../git-address.ts';
 import type { GitCredentials } from '../git-credentials.ts';
 
-/** Files of an empty repository that knows one remote, `origin`, and nothing of this host. */
+/** Returns the files of an empty bare repository with the remote `origin`. It uses no configuration of the host. */
 export function repositoryFiles(
   { protocol, url, host }: GitAddress,
   objectFormat: 'sha1' | 'sha256' = 'sha1',
@@ -50,7 +50,7 @@ export interface GitRoute {
   readonly ssh?: { readonly address: string; readonly keyName: string };
 }
 
-/** The environment that git gets, and nothing besides. Credentials are for the host of the address alone. */
+/** Returns the complete environment of git. Credentials are sent only to the host of the address. */
 export function gitEnvironment(
   folder: string,
   {
@@ -85,7 +85,7 @@ export function gitEnvironment(
 export const SSH_KEY_FILE = 'ssh-key';
 export const HOST_KEYS_FILE = 'host-keys';
 
-/** A server's first key is kept; afterwards only that one will do. */
+/** Returns the SSH command, which trusts a host key on first use and requires that key afterwards. */
 function sshCommand(
   folder: string,
   {

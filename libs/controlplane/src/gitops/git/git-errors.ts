@@ -1,13 +1,13 @@
 import type { GitAddress } from '../git-address.ts';
 
-/** What git was asked for, as far as a sentence about its failure names it. */
+/** The details of a Git operation that its error message may mention. */
 export interface GitQuestion {
   readonly address: Pick<GitAddress, 'protocol' | 'host'>;
   /** Name of the secret with the credentials. */
   readonly secret?: string | undefined;
   /** The secret is a token without a user name. */
   readonly isUserGuessed?: boolean | undefined;
-  /** Name of the manager that asks. */
+  /** The name of the manager that runs git. */
   readonly hostname: string;
 }
 
@@ -32,11 +32,11 @@ const unknownHost: Sentence = ({ address: { host }, hostname }) =>
 const unreachable: Sentence = ({ address: { host }, hostname }) =>
   `manager ${hostname} cannot connect to ${host}: check that the server is up and reachable from the managers`;
 
-/** The message for a connection that the manager itself failed to make for git. */
+/** Returns the message for a connection that the manager failed to open on behalf of git. */
 export const connectionProblem = (step: 'resolve' | 'connect', question: GitQuestion): string =>
   (step === 'resolve' ? unknownHost : unreachable)(question);
 
-/** The first that fits says what happened. git's words are those of the C locale. */
+/** The first match wins. git runs in the C locale. */
 const SENTENCES: readonly (readonly [RegExp, Sentence])[] = [
   [
     /failed to execute git/,
@@ -83,9 +83,9 @@ const SENTENCES: readonly (readonly [RegExp, Sentence])[] = [
   ],
 ];
 
-/** What git's last words mean, with a remedy; never the credentials. */
+/** Turns git's stderr into a message with a remedy. It never contains credentials. */
 export function gitProblem(said: string, question: GitQuestion): string {
-  // git quotes the address, whose words are no diagnosis.
+  // git quotes the URL, which must not match a pattern.
   const reason = said.replaceAll(/'\w+:\/\/[^']*'/g, "''");
   const known = SENTENCES.find(([pattern]) => pattern.test(reason));
   if (known !== undefined) {

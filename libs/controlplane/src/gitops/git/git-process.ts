@@ -1,7 +1,7 @@
 import { run } from '@skep/io/process';
 import { SwarmError, formatBytes, isSwarmError } from '@skep/kernel';
 
-/** Largest file that git may write: a pack with what was asked for. */
+/** The largest file that git may write, which is the fetched pack. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
 const SAID_BYTES_MAX = 8192;
 
@@ -10,7 +10,7 @@ export interface GitCall {
   readonly env: Readonly<Record<string, string>>;
   readonly input?: string;
   readonly outputBytesMax: number;
-  /** Ends git, with all that it started. */
+  /** Kills git and its children. */
   readonly signal: AbortSignal;
 }
 
@@ -21,8 +21,8 @@ export interface GitOutcome {
 }
 
 /**
- * Runs git with no more than the environment it is given; it ends with this process.
- * @throws SwarmError `failed_precondition` without git, `too_large`, and the reason of the signal.
+ * Runs git with only the given environment. It is killed when this process exits.
+ * @throws SwarmError `failed_precondition` without git, `too_large`, or the reason of the signal.
  */
 export async function runGit({
   args,

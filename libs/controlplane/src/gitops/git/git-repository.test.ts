@@ -54,7 +54,7 @@ test('reads files of the newest commit, and leaves nothing behind', async () => 
 
 test('asks for all files at once', () => {
   const asked = server.asked.filter((line) => line.startsWith('POST'));
-  // Names, their commit, and its files; each in two steps of the protocol.
+  // Refs, the commit and its files take two protocol round trips each.
   expect(asked.length).toBeLessThanOrEqual(6);
 });
 

@@ -21,15 +21,15 @@ import {
 } from './git-config.ts';
 
 const TOLD_BYTES_MAX = 1024 * 1024;
-/** All files that a stack can have, with room for git's own lines. */
+/** The total size of a stack's files, including git's headers. */
 export const FILES_BYTES_MAX = 4 * 1024 * 1024;
 const SHA256_DIGITS = 64;
 const FETCHED = 'refs/skep/fetched';
-/** Trees alone: files are fetched when it is known which. */
+/** Fetches trees only. Blobs are fetched on demand. */
 const FETCH = ['fetch', '--quiet', '--no-tags', '--filter=blob:none'];
 const FETCH_MISSING = ['-c', 'fetch.negotiationAlgorithm=noop', ...FETCH, '--no-write-fetch-head'];
 
-/** Files told of a folder: more than a stack may bring. */
+/** The most files listed for a directory. It exceeds the number that a stack may mount. */
 const LISTED_MAX = 200;
 
 interface TreeFile {
@@ -38,7 +38,7 @@ interface TreeFile {
   readonly path: string;
 }
 
-/** A file from the folder that was asked for; empty path: that itself. */
+/** A file in a listed directory. The path is empty if the listed path is a file. */
 export interface ListedFile {
   readonly path: string;
   readonly size: number;
@@ -50,7 +50,7 @@ type GitCallOptions = Partial<Pick<GitCall, 'input' | 'outputBytesMax'>>;
 export interface GitSource {
   readonly address: GitAddress;
   readonly credentials?: GitCredentials | undefined;
-  /** Name of the secret that they are from. */
+  /** The name of the secret that holds the credentials. */
   readonly secret?: string | undefined;
   /** Lines of `known_hosts`. */
   readonly hostKeys?: string | undefined;
@@ -58,10 +58,10 @@ export interface GitSource {
   readonly checkAddress?: AddressCheck | undefined;
 }
 
-/** Who asks, and for how long at most. */
+/** The manager that runs git, and the signal that aborts it. */
 export interface GitAsker {
   readonly hostname: string;
-  /** What the folders of this manager begin with. */
+  /** The prefix of this manager's temporary directories. */
   readonly prefix: string;
   readonly signal: AbortSignal;
 }
@@ -72,17 +72,14 @@ interface Workspace {
   readonly proxy: GitProxy | undefined;
 }
 
-/**
- * A repository elsewhere, seen through a bare one in a folder that is removed afterwards: one commit deep, with files as
- * they are asked for. Nothing of it is ever run or checked out.
- */
+/** Reads a remote repository through a temporary shallow, partial, bare clone. Nothing in it is run or checked out. */
 export class GitRepository {
   readonly #source: GitSource;
   readonly #asker: GitAsker;
   readonly #folder: string;
   readonly #env: Record<string, string>;
   readonly #proxy: GitProxy | undefined;
-  /** Whether files come when they are asked for; some servers send all at once. */
+  /** False if the server does not support filters, and so has sent all blobs. */
   #isPartial = true;
   readonly #brought = new Set<string>();
 
@@ -98,7 +95,10 @@ export class GitRepository {
     });
   }
 
-  /** Opens one for as long as `work` takes. @throws SwarmError `failed_precondition` with a sentence for people. */
+  /**
+   * Opens a repository for the duration of `work`. @throws SwarmError `failed_precondition` with the cause and a
+   * remedy.
+   */
   static async use<T>(
     source: GitSource,
     asker: GitAsker,
@@ -128,7 +128,7 @@ export class GitRepository {
     }
   }
 
-  /** Removes what a manager that was killed has left. */
+  /** Removes the temporary directories that a killed manager left behind. */
   static async tidy(prefix: string): Promise<void> {
     for (const name of await readdir(tmpdir())) {
       if (name.startsWith(prefix)) {
@@ -137,7 +137,7 @@ export class GitRepository {
     }
   }
 
-  /** What a branch or tag stands for now. @throws SwarmError `not_found`. */
+  /** Resolves a branch or tag on the server. @throws SwarmError `not_found`. */
   async find(ref: string | undefined): Promise<RemoteRef> {
     if (ref !== undefined && isCommitId(ref)) {
       return { name: ref, commit: ref };
@@ -157,7 +157,7 @@ export class GitRepository {
     return found;
   }
 
-  /** Fetches what a name stands for: by then perhaps a newer commit. */
+  /** Fetches a ref, which may point to a newer commit by now. */
   async fetch({ name, commit }: RemoteRef): Promise<GitCommit> {
     if (commit.length === SHA256_DIGITS) {
       // Both sides must use the same object format.
@@ -171,7 +171,7 @@ export class GitRepository {
     return { id, subject: subject.slice(0, 200) };
   }
 
-  /** Files of a commit by their paths, links within the repository followed; a folder is told as such. */
+  /** Reads files and directories of a commit by path. It follows symbolic links within the repository. */
   async read(commit: string, paths: readonly string[]): Promise<Map<string, GitEntry>> {
     if (paths.length === 0) {
       return new Map();
@@ -200,7 +200,7 @@ export class GitRepository {
     );
   }
 
-  /** The files that lie at a path: the one that is there, or those of the folder; undefined where nothing is. */
+  /** Lists the file at a path, or the files below it. Returns undefined if there are none. */
   async list(commit: string, path: string): Promise<ListedFile[] | undefined> {
     const tree = await this.#tree(['-r', '-z', commit, ...(path === '' ? [] : ['--', path])]);
     const files = tree.slice(0, LISTED_MAX);
@@ -232,7 +232,7 @@ export class GitRepository {
       });
   }
 
-  /** Fetches files together, as git itself fetches what is missing. What this does not bring, it fetches one by one. */
+  /** Fetches blobs in one request, like git's lazy fetch. If that fails, git fetches them one by one on access. */
   async #bring(files: readonly TreeFile[]): Promise<void> {
     const ids = new Set(files.map(({ id }) => id).filter((id) => !this.#brought.has(id)));
     if (this.#isPartial && ids.size > 0) {
@@ -241,7 +241,7 @@ export class GitRepository {
     }
   }
 
-  /** The keys that the SSH server showed, to be asked for from now on. */
+  /** Returns the host keys of the SSH server, which later connections must match. */
   async hostKeys(): Promise<string | undefined> {
     const text = await readFile(join(this.#folder, HOST_KEYS_FILE), 'utf8').catch(() => '');
     return text === '' ? undefined : text;
