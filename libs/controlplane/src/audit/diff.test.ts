@@ -14,7 +14,7 @@ test.each([
   expect(fieldChanges(before, after).map(({ path }) => path)).toEqual(paths);
 });
 
-test('the summary tells harmless values and keeps others to itself', () => {
+test('the summary shows safe values and omits all others', () => {
   const before = { task: { container: { image: 'a:1', env: ['KEY=old-secret'] } }, mode: { replicas: 1 } };
   const after = { task: { container: { image: 'a:2', env: ['KEY=new-secret'] } }, mode: { replicas: 3 } };
   const text = summarize(fieldChanges(before, after))[0]?.params?.['what'];

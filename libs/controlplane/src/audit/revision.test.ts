@@ -19,17 +19,17 @@ const service = (part: Partial<Service>): Service => ({
   ...part,
 });
 
-test('a new service and a rollout are named by the version of their tasks', () => {
+test('a new service and a rollout use the spec version as their revision', () => {
   expect(revisionOf(service({}), 19)).toBe(20);
   expect(revisionOf(service({ previousSpec: spec(1), previousSpecVersion: 12 }), 19)).toBe(20);
 });
 
-test('a change in place is a version too, later than all before it', () => {
+test('an in-place change gets a revision above all earlier ones', () => {
   const scaled = service({ previousSpec: spec(1), previousSpecVersion: 20 });
   expect(revisionOf(scaled, 41)).toBe(42);
   expect(revisionOf(scaled, 12)).toBe(21);
 });
 
-test('what changed nothing is no version', () => {
+test('an update without changes gets no revision', () => {
   expect(revisionOf(service({ previousSpec: spec(2), previousSpecVersion: 20 }), 41)).toBeUndefined();
 });

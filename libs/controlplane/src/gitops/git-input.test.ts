@@ -14,7 +14,7 @@ import { NO_LOOKS, nextLookMs } from './poll-schedule.ts';
 const messageOf = (result: { ok: boolean; error?: Error }) =>
   result.ok ? '' : (result.error?.message ?? '');
 
-describe('an address', () => {
+describe('parseGitAddress', () => {
   test.each([
     [
       'https://git.example/team/shop.git',
@@ -40,7 +40,7 @@ describe('an address', () => {
       'git.example:2222',
       'git',
     ],
-  ])('%s is one', (text, protocol, url, host, user) => {
+  ])('accepts %s', (text, protocol, url, host, user) => {
     expect(unwrap(parseGitAddress(text))).toEqual({ protocol, url, host, ...(user && { user }) });
   });
 
@@ -61,21 +61,21 @@ describe('an address', () => {
     ['https://git.example/a"b', /not contain whitespace, quotes/],
     ['http://169.254.169.254/latest', /which is a cloud metadata service/],
     ['git@[fd00:ec2::254]:x', /which is a cloud metadata service/],
-  ])('%s is none', (text, why) => {
+  ])('rejects %s', (text, why) => {
     const result = parseGitAddress(text);
     expect(messageOf(result)).toMatch(why);
     expect(result.ok ? [] : result.error.fields).toMatchObject([{ path: 'address' }]);
   });
 });
 
-describe('credentials', () => {
+describe('readCredentials', () => {
   const https = unwrap(parseGitAddress('https://git.example/shop'));
   const ssh = unwrap(parseGitAddress('git@git.example:shop'));
   const read = (text: string, address = https) => readCredentials('repo', Buffer.from(text), address);
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
 
-  test('are user and token, a token, or a key', () => {
+  test('parses user:token, a token and an SSH key', () => {
     expect(unwrap(read('ann:to:ken\n'))).toEqual({ type: 'password', user: 'ann', password: 'to:ken' });
     expect(unwrap(read('token'))).toMatchObject({ user: 'git', password: 'token', isUserGuessed: true });
     const ann = unwrap(parseGitAddress('https://ann@git.example/shop'));
@@ -83,7 +83,7 @@ describe('credentials', () => {
     expect(unwrap(read(key.replaceAll('\n', '\r\n'), ssh))).toEqual({ type: 'key', key });
   });
 
-  test('that do not fit the address say so, and never what they are', () => {
+  test('rejects credentials that do not fit the address, without revealing them', () => {
     const sealed = privateKey.export({
       type: 'pkcs8',
       format: 'pem',
@@ -107,7 +107,7 @@ describe('credentials', () => {
   });
 });
 
-test('names and paths that git would take for something else are refused', () => {
+test('rejects refs and paths that git could misinterpret', () => {
   expect(
     ['main', 'release/1.2', 'refs/tags/v1', 'v1.0-rc.1', 'HEAD'].filter((ref) => !checkRef(ref).ok),
   ).toEqual([]);
@@ -117,7 +117,7 @@ test('names and paths that git would take for something else are refused', () =>
   expect(['/etc/passwd', '../x', 'a/../../x', 'a\nb'].filter((path) => checkPath(path).ok)).toEqual([]);
 });
 
-test('a branch comes before a tag of its name, and a tag stands for its commit', () => {
+test('prefers a branch to a tag of the same name, and peels annotated tags', () => {
   const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((digit) => digit.repeat(40)) as [
     string,
     string,
@@ -132,7 +132,7 @@ test('a branch comes before a tag of its name, and a tag stands for its commit',
   expect(findRef(answer, 'three')).toBeUndefined();
 });
 
-test('files are told apart from what is not there', () => {
+test('parses files, directories and missing paths in the output of git cat-file', () => {
   const id = 'a'.repeat(40);
   const text = `${id}:no missing\n${id} blob 3\na\nb\n${id} tree 2\nxy\nloop 1\nl\n${id} blob 0\n\n`;
   const found = parseBatch(Buffer.from(text), ['no', 'ab', 'folder', 'round', 'empty', 'cut']);
@@ -146,16 +146,16 @@ test('files are told apart from what is not there', () => {
   expect([...sizes.values()]).toMatchObject([{ size: 3 }, { size: 4 }]);
 });
 
-describe('the next look', () => {
+describe('nextPollMs', () => {
   const at = (git: Parameters<typeof nextLookMs>[0], more: object) =>
     nextLookMs(git, { ...NO_LOOKS, ...more });
   const MINUTE = 60_000;
 
-  test('is never made for those who did not ask for any', () => {
+  test('schedules no poll without an interval or a webhook', () => {
     expect(at({}, { lookedAtMs: 5, failures: 3, isAsked: true })).toBeUndefined();
   });
 
-  test('is made at once by a new leader, on schedule, and soon after a call', () => {
+  test('polls at once on a new leader, at the interval, and soon after a webhook', () => {
     const five = { everyMs: 5 * MINUTE };
     expect([at(five, {}), at({ webhookSecret: 'x' }, {})]).toEqual([0, 0]);
     expect(at(five, { lookedAtMs: MINUTE })).toBe(6 * MINUTE);
@@ -163,7 +163,7 @@ describe('the next look', () => {
     expect(at({ webhookSecret: 'x' }, { lookedAtMs: MINUTE })).toBeUndefined();
   });
 
-  test('comes later and later after failures, but at least every quarter of an hour or as the schedule has it', () => {
+  test('backs off after failures, up to 15 minutes or the poll interval', () => {
     const waits = [1, 2, 5, 50].map(
       (failures) => at({ webhookSecret: 'x' }, { lookedAtMs: 0, failures })! / MINUTE,
     );
@@ -212,7 +212,7 @@ test.each([
     undefined,
     /could not read from git\.example: the remote end hung up$/,
   ],
-])('%s becomes a sentence with a remedy', (said, secret, sentence) => {
+])('turns %s into a message with a remedy', (said, secret, sentence) => {
   const address = { protocol: 'https', host: 'git.example' } as const;
   expect(gitProblem(said, { address, secret, hostname: 'm1' })).toMatch(sentence);
 });
@@ -224,7 +224,7 @@ test.each([
   ['https://bitbucket.org/team/shop.git', 'ann:ATATtoken', 'ann'],
   ['https://gitlab.example/team/shop.git', 'deploy-1:gldt-token', 'deploy-1'],
   ['https://gitlab.example/team/shop.git', 'gldt-token', expect.stringContaining('store name:token')],
-])('the user for %s and %s', (address, token, user) => {
+])('chooses the user name for %s and %s', (address, token, user) => {
   const read = readCredentials('repo', Buffer.from(token), unwrap(parseGitAddress(address)));
   expect(read.ok ? read.value.type === 'password' && read.value.user : read.error.message).toEqual(user);
 });
@@ -237,7 +237,7 @@ test.each([
   ['SSL certificate problem: self-signed certificate', /does not trust/],
   ['server verification failed: certificate signer not trusted.', /does not trust/],
   ['The requested URL returned error: 404', /repository not found/],
-])('the cause of "%s" is named', (said, message) => {
+])('identifies the cause of "%s"', (said, message) => {
   const address = { protocol: 'https', host: 'git.example' } as const;
   const question = { address, secret: 'repo', hostname: 'm1', isUserGuessed: true };
   expect(gitProblem(`fatal: unable to access 'https://git.example/TLS.git/': ${said}`, question)).toMatch(

@@ -17,7 +17,7 @@ worker.on('message', ({ kind }) => kind === 'ready' || end(kind));
 worker.postMessage({ kind: 'clean', source: 'services: {}', variables: {} });
 `;
 
-test('texts are read by a manager that was started with less priority, and may not take more', () => {
+test('starts in a manager with a low priority that it may not raise', () => {
   // Root may raise its priority unless it drops CAP_SYS_NICE.
   const humbled = process.getuid?.() === 0 ? ['setpriv', '--bounding-set', '-sys_nice'] : [];
   const node = ['nice', '-n', '15', process.execPath, '--input-type=module', '-e', SCRIPT, WORKER];
@@ -25,13 +25,13 @@ test('texts are read by a manager that was started with less priority, and may n
   expect(stdout.trim(), stderr).toBe('clean');
 });
 
-test('only a text that took too much memory is said to be too large', () => {
+test('reports too_large only if the worker ran out of memory', () => {
   const full = Object.assign(new Error('limit'), { code: 'ERR_WORKER_OUT_OF_MEMORY' });
   const refused = Object.assign(new Error('uv_os_setpriority'), { code: 'ERR_SYSTEM_ERROR' });
   expect([full, refused].map((error) => workerFailure(error).code)).toEqual(['too_large', 'internal']);
 });
 
-test('ordinary texts are read in order of arrival, before large ones, and the queue is bounded', async () => {
+test('parses ordinary files in order of arrival and before large ones, and bounds the queue', async () => {
   const reader = new ComposeReader(pino({ level: 'silent' }));
   onTestFinished(() => reader.close());
   const finished: number[] = [];

@@ -67,11 +67,11 @@ const withContainer = (spec: ServiceSpec, container: Partial<ServiceSpec['task']
   task: { ...spec.task, container: { ...spec.task.container, ...container } },
 });
 
-test.each([WEB, SHOP])('a text that nobody changed changes nothing', (spec) => {
+test.each([WEB, SHOP])('an unedited file changes nothing', (spec) => {
   expect(edit(spec, (text) => `# a remark\n${text}`)).toEqual(spec);
 });
 
-test('only what was changed in the text changes', () => {
+test('applies only the edited fields', () => {
   expect(edit(WEB, replacing('A=1\n      - B=2', 'A=3'))).toEqual(
     withContainer(WEB, { env: ['A=3', 'ODD'] }),
   );
@@ -88,7 +88,7 @@ test('only what was changed in the text changes', () => {
   });
 });
 
-test('a whole part goes with its lines', () => {
+test('removes a section whose lines were deleted', () => {
   const { healthcheck: _gone, ...container } = WEB.task.container;
   expect(edit(WEB, (text) => text.replace(/ {4}healthcheck:\n(?: {6}.*\n)+/, ''))).toEqual({
     ...WEB,
@@ -96,7 +96,7 @@ test('a whole part goes with its lines', () => {
   });
 });
 
-test('what others changed meanwhile stays, entry by entry', () => {
+test('preserves concurrent changes, entry by entry', () => {
   const now = withContainer(WEB, { env: ['A=1', 'ODD', 'C=3'], args: ['serve'] });
   expect(edit(WEB, replacing('A=1\n      - B=2', 'A=3\n      - B=2'), now)).toEqual(
     withContainer(now, { env: ['A=3', 'ODD', 'C=3'] }),

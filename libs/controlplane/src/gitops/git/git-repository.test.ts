@@ -30,7 +30,7 @@ const source = (more: Partial<GitSource> = {}): GitSource => ({
   ...more,
 });
 
-test('reads files of the newest commit, and leaves nothing behind', async () => {
+test('reads the files of the head commit and removes its temporary directory', async () => {
   server.commit({ 'deploy/compose.yaml': 'services: {}\n', 'app.env': 'A=1\n' }, 'First');
   const id = server.commit({ 'app.env': 'A=2\n' }, 'Set A to two');
   const { commit, files } = await GitRepository.use(source(), asker(), async (repository) => {
@@ -52,7 +52,7 @@ test('reads files of the newest commit, and leaves nothing behind', async () => 
   expect(readdirSync(tmpdir()).filter((name) => name.startsWith(PREFIX))).toEqual([]);
 });
 
-test('asks for all files at once', () => {
+test('fetches all files in one request', () => {
   const asked = server.asked.filter((line) => line.startsWith('POST'));
   // Refs, the commit and its files take two protocol round trips each.
   expect(asked.length).toBeLessThanOrEqual(6);

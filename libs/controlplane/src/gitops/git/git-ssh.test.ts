@@ -49,7 +49,7 @@ function start(): void {
   });
 }
 
-test('a key opens the repository, and a server with another key than at first is refused', async () => {
+test('authenticates with an SSH key, and rejects a changed host key', async () => {
   const address = unwrap(parseGitAddress(`ssh://root@127.0.0.1:${String(port)}${server.dir}/shop.git`));
   const credentials = unwrap(readCredentials('key', readFileSync(file('key')), address));
   const read = (hostKeys?: string, checkAddress?: () => void) =>
