@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import type { Client } from '@skep/contract';
 import { readStackText } from '@skep/controlplane/gitops';
-import { readCompose, socketWarnings } from '@skep/controlplane/stacks';
+import { parseCompose, socketWarnings } from '@skep/controlplane/stacks';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
@@ -71,7 +71,7 @@ test('a missing external network is reported with service, line and command', as
 test('docker.sock gets a warning if the node is left to chance', () => {
   const base = 'image: a, volumes: [/var/run/docker.sock:/s]';
   const source = `services: {a: {${base}}, b: {${base}, deploy: {mode: global}}, c: {${base}, deploy: {placement: {constraints: [node.id==a]}}}}`;
-  const services = readCompose({ name: 'shop', source }, new Map()).stack?.services ?? [];
+  const services = parseCompose({ name: 'shop', source }, new Map()).stack?.services ?? [];
   expect(socketWarnings(services, 2)[0]?.message).toMatch(/^shop_a: docker.sock/);
   expect(socketWarnings(services, 1)).toEqual([]);
 });
@@ -95,7 +95,7 @@ test.each([
   );
   const commit = { read: () => Promise.resolve(entries), list: () => Promise.resolve([]) };
   const stack = await readStackText({ name: 'shop' }, commit, (input) =>
-    Promise.resolve(readCompose(input, new Map())),
+    Promise.resolve(parseCompose(input, new Map())),
   );
   expect(stack.paths).toEqual(paths);
   expect(stack.warnings[0]?.message).toContain('$b in A (.env:1)');

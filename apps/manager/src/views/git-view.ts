@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 
 import { API_PREFIX, type StackGitSummary, type StackGitView } from '@skep/contract';
-import { nextLookMs, type LookMemory } from '@skep/controlplane/gitops';
+import { nextPollMs, type PollState } from '@skep/controlplane/gitops';
 import { defined } from '@skep/kernel';
 import type { Stack, StackGit } from '@skep/model';
 
@@ -17,9 +17,9 @@ export function webhookPath(stack: string): string {
 export function toGitView(
   { name, revision }: Pick<Stack, 'name' | 'revision'>,
   git: StackGit,
-  { memory, nowMs }: { readonly memory: LookMemory; readonly nowMs: number },
+  { memory, nowMs }: { readonly memory: PollState; readonly nowMs: number },
 ): StackGitView {
-  const nextMs = nextLookMs(git, memory);
+  const nextMs = nextPollMs(git, memory);
   return defined({
     ...toGitSummary(git),
     paths: git.paths,

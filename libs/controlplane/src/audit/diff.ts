@@ -9,7 +9,7 @@ import { defined } from '@skep/kernel';
 const CHANGES_MAX = 200;
 
 /** Paths whose values appear in audit entries. Others, such as the environment and commands, may contain secrets. */
-const TOLD_VALUES =
+const SAFE_PATHS =
   /^(?:task\.container\.image|mode\.\w+|name|deployerPermissions|volumeFailover|restrictLoopback|maskSensitiveValues|update\..*|rollback\..*|endpoint\.ports.*)$/;
 
 /**
@@ -53,8 +53,8 @@ export function summarize(changes: readonly FieldChange[]): AuditDetailPart[] {
 }
 
 function summarizeOne({ path, before, after }: FieldChange): string {
-  const isTold = TOLD_VALUES.test(path) && !isRecord(before) && !isRecord(after);
-  return isTold ? `${path} ${toText(before)} -> ${toText(after)}` : path;
+  const isSafe = SAFE_PATHS.test(path) && !isRecord(before) && !isRecord(after);
+  return isSafe ? `${path} ${toText(before)} -> ${toText(after)}` : path;
 }
 
 function toText(value: unknown): string {

@@ -6,17 +6,17 @@ import type { ControllerPorts } from '../leadership/controller.ts';
 export class FetchTimeout {
   readonly #controller = new AbortController();
   readonly #message: string;
-  #leftMs: number;
+  #remainingMs: number;
   #sinceMs = 0;
   #cancel: (() => void) | undefined;
   readonly #ports: ControllerPorts;
 
-  constructor(ports: ControllerPorts, limitMs: number, host: string) {
+  constructor(ports: ControllerPorts, timeoutMs: number, host: string) {
     this.#ports = ports;
-    const seconds = String(limitMs / 1000);
+    const seconds = String(timeoutMs / 1000);
     this.#message = `fetching the stack's files from ${host} timed out after ${seconds}s: the server may be slow, or the repository very large`;
-    this.#leftMs = limitMs;
-    this.#run();
+    this.#remainingMs = timeoutMs;
+    this.#resume();
   }
 
   get signal(): AbortSignal {
@@ -29,18 +29,18 @@ export class FetchTimeout {
     try {
       return await work();
     } finally {
-      this.#run();
+      this.#resume();
     }
   }
 
   stop(): void {
     this.#cancel?.();
-    this.#leftMs -= this.#ports.clock.monotonicMs() - this.#sinceMs;
+    this.#remainingMs -= this.#ports.clock.monotonicMs() - this.#sinceMs;
   }
 
-  #run(): void {
+  #resume(): void {
     this.#sinceMs = this.#ports.clock.monotonicMs();
-    this.#cancel = this.#ports.timers.after(Math.max(1, this.#leftMs), () => {
+    this.#cancel = this.#ports.timers.after(Math.max(1, this.#remainingMs), () => {
       this.#controller.abort(new SwarmError('deadline_exceeded', this.#message));
     });
   }

@@ -1,7 +1,7 @@
 import { ok, type Result } from '@skep/kernel';
 
 import { isMetadataAddress } from '../transport/metadata-address.ts';
-import { refusedField } from './invalid-field.ts';
+import { invalidField } from './invalid-field.ts';
 
 /** The address of a repository. `url` is passed to git and never contains a password. */
 export interface GitAddress {
@@ -13,9 +13,9 @@ export interface GitAddress {
   readonly user?: string;
 }
 
-const SECRET_FIRST = 'store user:token in a cluster secret and set it as the Git secret of the stack';
-const FORMS = 'https://git.example/team/shop.git or git@git.example:team/shop.git';
-const NOT_REACHED = `must be a remote URL that the managers can reach, such as ${FORMS}`;
+const SECRET_HINT = 'store user:token in a cluster secret and set it as the Git secret of the stack';
+const EXAMPLES = 'https://git.example/team/shop.git or git@git.example:team/shop.git';
+const NOT_REMOTE = `must be a remote URL that the managers can reach, such as ${EXAMPLES}`;
 /** `[user@]host:path`: the colon comes before any slash. */
 const SCP_LIKE = /^(?:([\w.+-]+)@)?([A-Za-z0-9][\w.-]*|\[[0-9a-fA-F:.]+\]):(?!\/\/)([^\s:].*)$/;
 
@@ -23,14 +23,14 @@ const SCP_LIKE = /^(?:([\w.+-]+)@)?([A-Za-z0-9][\w.-]*|\[[0-9a-fA-F:.]+\]):(?!\/
 export function parseGitAddress(text: string): Result<GitAddress> {
   // eslint-disable-next-line no-control-regex -- Control characters would end a line of git's configuration.
   if (/[\s\u0000-\u001f\u007f"\\]/.test(text)) {
-    return refuse('must not contain whitespace, quotes or backslashes');
+    return invalidAddress('must not contain whitespace, quotes or backslashes');
   }
   const scp = SCP_LIKE.exec(text);
   if (scp !== null && !text.includes('://')) {
     const [, user = 'git', host = '', path = ''] = scp;
-    return safe(host, { protocol: 'ssh', url: `${user}@${host}:${path}`, host, user });
+    return rejectMetadataHost(host, { protocol: 'ssh', url: `${user}@${host}:${path}`, host, user });
   }
-  return URL.canParse(text) ? ofUrl(new URL(text)) : refuse(NOT_REACHED);
+  return URL.canParse(text) ? fromUrl(new URL(text)) : invalidAddress(NOT_REMOTE);
 }
 
 const PROTOCOLS: Readonly<Record<string, GitAddress['protocol']>> = {
@@ -39,25 +39,25 @@ const PROTOCOLS: Readonly<Record<string, GitAddress['protocol']>> = {
   'ssh:': 'ssh',
 };
 
-function ofUrl(url: URL): Result<GitAddress> {
+function fromUrl(url: URL): Result<GitAddress> {
   const protocol = PROTOCOLS[url.protocol];
   if (protocol === undefined) {
-    return refuse(
+    return invalidAddress(
       url.protocol === 'git:'
         ? 'must not use git://, which has no authentication; use https:// or SSH'
-        : NOT_REACHED,
+        : NOT_REMOTE,
     );
   }
   if (url.password !== '') {
-    return refuse(`must not contain a password or token: ${SECRET_FIRST}`);
+    return invalidAddress(`must not contain a password or token: ${SECRET_HINT}`);
   }
   if (url.search !== '' || url.hash !== '' || url.pathname.length < 2 || url.hostname.startsWith('-')) {
-    return refuse(`must end with the repository path, as in ${FORMS}`);
+    return invalidAddress(`must end with the repository path, as in ${EXAMPLES}`);
   }
-  const named = url.username === '' ? undefined : decodeURIComponent(url.username);
-  const user = protocol === 'ssh' ? (named ?? 'git') : named;
+  const urlUser = url.username === '' ? undefined : decodeURIComponent(url.username);
+  const user = protocol === 'ssh' ? (urlUser ?? 'git') : urlUser;
   url.username = protocol === 'ssh' ? (user ?? '') : '';
-  return safe(url.hostname, {
+  return rejectMetadataHost(url.hostname, {
     protocol,
     url: url.href,
     host: url.host,
@@ -65,12 +65,12 @@ function ofUrl(url: URL): Result<GitAddress> {
   });
 }
 
-function safe(name: string, address: GitAddress): Result<GitAddress> {
+function rejectMetadataHost(name: string, address: GitAddress): Result<GitAddress> {
   return isMetadataAddress(name)
-    ? refuse(`must not point to ${name}, which is a cloud metadata service`)
+    ? invalidAddress(`must not point to ${name}, which is a cloud metadata service`)
     : ok(address);
 }
 
-function refuse(problem: string): Result<never> {
-  return refusedField('address', `the repository URL ${problem}`);
+function invalidAddress(problem: string): Result<never> {
+  return invalidField('address', `the repository URL ${problem}`);
 }

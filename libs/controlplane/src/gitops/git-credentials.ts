@@ -2,7 +2,7 @@ import { ok, type Result } from '@skep/kernel';
 import type { SecretSpec } from '@skep/model';
 
 import type { GitAddress } from './git-address.ts';
-import { refusedField } from './invalid-field.ts';
+import { invalidField } from './invalid-field.ts';
 
 /** Credentials for a Git server. */
 export type GitCredentials =
@@ -31,7 +31,7 @@ export function checkSecretHost(
   const hosts = labels?.[GIT_HOSTS_LABEL]?.split(',').map((each) => each.trim().toLowerCase());
   return hosts === undefined || hosts.includes(host.toLowerCase())
     ? ok(undefined)
-    : refuse(
+    : invalidSecret(
         `secret ${name} may not be sent to ${host}: its label ${GIT_HOSTS_LABEL} does not list that server`,
       );
 }
@@ -42,20 +42,24 @@ export function readCredentials(name: string, data: Uint8Array, address: GitAddr
   const isKey = KEY.test(text);
   if (address.protocol === 'ssh') {
     if (!isKey) {
-      return refuse(`secret ${name} is not a private SSH key, which an SSH URL for ${address.host} requires`);
+      return invalidSecret(
+        `secret ${name} is not a private SSH key, which an SSH URL for ${address.host} requires`,
+      );
     }
-    return isSealed(text)
-      ? refuse(`the SSH key in secret ${name} is protected by a passphrase; use a key without one`)
+    return isEncrypted(text)
+      ? invalidSecret(`the SSH key in secret ${name} is protected by a passphrase; use a key without one`)
       : ok({ type: 'key', key: `${text}\n` });
   }
   if (isKey) {
-    return refuse(
+    return invalidSecret(
       `secret ${name} is an SSH key; use an SSH URL (git@${address.host}:...), or a token with this URL`,
     );
   }
   // eslint-disable-next-line no-control-regex -- A control character ends the value in git's credential protocol.
   if (text === '' || /[\u0000-\u001f]/.test(text)) {
-    return refuse(`secret ${name} must contain a single line (user:token or a token) or a private SSH key`);
+    return invalidSecret(
+      `secret ${name} must contain a single line (user:token or a token) or a private SSH key`,
+    );
   }
   const colon = text.indexOf(':');
   const password = text.slice(colon + 1);
@@ -64,7 +68,7 @@ export function readCredentials(name: string, data: Uint8Array, address: GitAddr
     return ok({ type: 'password', user, password });
   }
   if (password.startsWith('gldt-')) {
-    return refuse(
+    return invalidSecret(
       `secret ${name} is a GitLab deploy token, which works only with its user name: store name:token, such as gitlab+deploy-token-1:gldt-...`,
     );
   }
@@ -85,7 +89,7 @@ function guessUser({ host }: GitAddress, token: string): string {
 }
 
 /** Reports whether a private key needs a passphrase. PEM has a header for it, and the OpenSSH format names a cipher. */
-function isSealed(key: string): boolean {
+function isEncrypted(key: string): boolean {
   if (/\nProc-Type: .*ENCRYPTED|^-----BEGIN ENCRYPTED/.test(key)) {
     return true;
   }
@@ -99,6 +103,6 @@ function isSealed(key: string): boolean {
   return body.subarray(start, start + length).toString('latin1') !== 'none';
 }
 
-function refuse(message: string): Result<never> {
-  return refusedField('secret', message);
+function invalidSecret(message: string): Result<never> {
+  return invalidField('secret', message);
 }

@@ -4,20 +4,20 @@ import type { GitCommit, StackGit } from '@skep/model';
 import { changeStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
 import { FOLLOWS_GIT, type DeployResult } from '../stacks/stack-deployer.ts';
-import type { ComposeReading, ComposeText } from '../stacks/parse-compose.ts';
-import { StackFetcher, type GitPlace, type GitReading } from './stack-fetcher.ts';
+import type { ParsedCompose, ComposeText } from '../stacks/parse-compose.ts';
+import { StackFetcher, type GitLocation, type FetchedStack } from './stack-fetcher.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
 
 const ERROR_LENGTH_MAX = 2000;
 /** Errors of the cluster, not of the repository. They are retried but not recorded on the stack. */
-const PASSING: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'cancelled', 'internal']);
+const TRANSIENT_CODES: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'cancelled', 'internal']);
 
 /** The Git sync settings of a stack, without the state of its last deploy. */
-export type GitSettings = GitPlace &
+export type GitSettings = GitLocation &
   Pick<StackGit, 'everyMs' | 'webhookSecret' | 'isPruneOff' | 'owner' | 'setAtMs'>;
 
-export interface GitOrder<C> {
+export interface GitDeployRequest<C> {
   readonly name: string;
   readonly caller: C;
   readonly limitMs: number;
@@ -43,17 +43,17 @@ export class GitDeployer<C extends Requester> {
     this.#signal = signal;
   }
 
-  readonly #parse = ({ name, source, variables, files }: ComposeText): Promise<ComposeReading> =>
+  readonly #parse = ({ name, source, variables, files }: ComposeText): Promise<ParsedCompose> =>
     this.#ports.stacks.sources.read(name, { source, ...defined({ variables, files }) });
 
   /** Deploys the head commit. Returns undefined if it is already deployed. */
-  async deploy(order: GitOrder<C>): Promise<DeployResult | undefined> {
+  async deploy(request: GitDeployRequest<C>): Promise<DeployResult | undefined> {
     try {
-      return await this.#deploy(order);
+      return await this.#deploy(request);
     } catch (error) {
       // New settings that fail are not stored, and neither is their error.
-      if (order.settings === undefined) {
-        await this.#noteError(order, error);
+      if (request.settings === undefined) {
+        await this.#recordError(request, error);
       }
       throw error;
     }
@@ -61,69 +61,69 @@ export class GitDeployer<C extends Requester> {
 
   /** Returns the plan of a deploy from a repository. Stores nothing. */
   async plan(
-    { prune, reset, ...place }: GitPlace & { readonly prune?: boolean; readonly reset?: boolean },
-    { name, caller, limitMs }: GitOrder<C>,
+    { prune, reset, ...location }: GitLocation & { readonly prune?: boolean; readonly reset?: boolean },
+    { name, caller, limitMs }: GitDeployRequest<C>,
   ): Promise<Plan> {
-    const reading = await this.#fetcher.read(name, place, {
+    const fetched = await this.#fetcher.read(name, location, {
       caller,
       purpose: 'plan',
       limitMs,
       parse: this.#parse,
       signal: this.#signal,
     });
-    assert(reading !== undefined, 'without a known commit there are files');
-    const { source, variables, files } = reading.stack.text;
+    assert(fetched !== undefined, 'without a known commit there are files');
+    const { source, variables, files } = fetched.stack.text;
     const body = { source, ...defined({ variables, files, prune, reset }) };
     const plan = await this.#ports.stacks.plan(name, body, caller);
     return {
       ...plan,
-      warnings: [...reading.stack.warnings, ...plan.warnings.filter(({ code }) => code !== FOLLOWS_GIT)],
+      warnings: [...fetched.stack.warnings, ...plan.warnings.filter(({ code }) => code !== FOLLOWS_GIT)],
     };
   }
 
-  async #deploy(order: GitOrder<C>): Promise<DeployResult | undefined> {
-    const { name, caller, limitMs, settings, isWhole, reset } = order;
-    const former = this.#ports.view((tx) => tx.byName('stack', name)?.git);
-    const wanted = settings ?? former;
-    if (wanted === undefined) {
-      throw gone(name);
+  async #deploy(request: GitDeployRequest<C>): Promise<DeployResult | undefined> {
+    const { name, caller, limitMs, settings, isWhole, reset } = request;
+    const stored = this.#ports.view((tx) => tx.byName('stack', name)?.git);
+    const effective = settings ?? stored;
+    if (effective === undefined) {
+      throw settingsChanged(name);
     }
-    const known = settings === undefined && isWhole !== true ? former?.commit.id : undefined;
-    const purpose = order.isPoll === true ? 'poll' : 'deploy';
-    const reading = await this.#fetcher.read(name, wanted, {
+    const known = settings === undefined && isWhole !== true ? stored?.commit.id : undefined;
+    const purpose = request.isPoll === true ? 'poll' : 'deploy';
+    const fetched = await this.#fetcher.read(name, effective, {
       caller,
-      owner: wanted.owner,
+      owner: effective.owner,
       purpose,
       limitMs,
       known,
       parse: this.#parse,
       signal: this.#signal,
     });
-    if (reading === undefined) {
+    if (fetched === undefined) {
       await this.#clearError(name, caller);
       return undefined;
     }
-    const { commit, stack } = reading;
+    const { commit, stack } = fetched;
     if (stack.problem !== undefined) {
       throw stack.problem;
     }
     const body = {
       source: stack.text.source,
       ...defined({ variables: stack.text.variables, files: stack.text.files, reset }),
-      prune: wanted.isPruneOff !== true,
+      prune: effective.isPruneOff !== true,
       message: `commit ${commit.id.slice(0, 7)}: ${commit.subject}`,
     };
-    const deployed = await this.#ports.stacks.deploy(name, body, caller, (present, nowMs) => {
+    const deployed = await this.#ports.stacks.deploy(name, body, caller, (current, nowMs) => {
       // Another leader may have deployed a newer commit since this term ended.
       this.#signal.throwIfAborted();
-      if (settings === undefined && present?.git?.setAtMs !== former?.setAtMs) {
-        throw gone(name);
+      if (settings === undefined && current?.git?.setAtMs !== stored?.setAtMs) {
+        throw settingsChanged(name);
       }
       // An earlier deploy that timed out may have been committed during the fetch.
-      if (known !== undefined && present?.git?.commit.id !== known) {
+      if (known !== undefined && current?.git?.commit.id !== known) {
         throw new SwarmError('cancelled', `stack ${name} was deployed during the sync; try again`);
       }
-      return gitState(wanted, reading, { deployedAtMs: nowMs, revision: (present?.revision ?? 0) + 1 });
+      return gitState(effective, fetched, { deployedAtMs: nowMs, revision: (current?.revision ?? 0) + 1 });
     });
     return {
       ...deployed,
@@ -144,9 +144,9 @@ export class GitDeployer<C extends Requester> {
   }
 
   /** Records an error on the stack and emits an event, unless the same error is already recorded. */
-  async #noteError({ name, caller }: GitOrder<C>, error: unknown): Promise<void> {
+  async #recordError({ name, caller }: GitDeployRequest<C>, error: unknown): Promise<void> {
     const message = errorMessage(error).slice(0, ERROR_LENGTH_MAX);
-    if (!isSwarmError(error) || PASSING.has(error.code) || this.#errorOf(name) === message) {
+    if (!isSwarmError(error) || TRANSIENT_CODES.has(error.code) || this.#errorOf(name) === message) {
       return;
     }
     const { actor, requestId } = caller;
@@ -172,7 +172,7 @@ export class GitDeployer<C extends Requester> {
 
 function gitState(
   settings: GitSettings,
-  { stack, hostKeys, commit }: GitReading,
+  { stack, hostKeys, commit }: FetchedStack,
   deployed: { readonly deployedAtMs: number; readonly revision: number },
 ): StackGit {
   const { address, ref, secret, everyMs, webhookSecret, variables, isPruneOff, owner, setAtMs } = settings;
@@ -186,6 +186,6 @@ function gitState(
 }
 
 /** The error for settings that were removed or replaced during a sync. */
-function gone(name: string): SwarmError {
+function settingsChanged(name: string): SwarmError {
   return new SwarmError('cancelled', `stack ${name} no longer syncs from this repository`);
 }

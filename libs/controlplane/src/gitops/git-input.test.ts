@@ -8,8 +8,8 @@ import { parseBatch } from './git/cat-file.ts';
 import { parseGitAddress } from './git-address.ts';
 import { readCredentials } from './git-credentials.ts';
 import { checkPath, checkRef, findRef } from './git-names.ts';
-import { gitProblem } from './git/git-errors.ts';
-import { NO_LOOKS, nextLookMs } from './poll-schedule.ts';
+import { gitErrorMessage } from './git/git-errors.ts';
+import { INITIAL_POLL_STATE, nextPollMs } from './poll-schedule.ts';
 
 const messageOf = (result: { ok: boolean; error?: Error }) =>
   result.ok ? '' : (result.error?.message ?? '');
@@ -61,9 +61,9 @@ describe('parseGitAddress', () => {
     ['https://git.example/a"b', /not contain whitespace, quotes/],
     ['http://169.254.169.254/latest', /which is a cloud metadata service/],
     ['git@[fd00:ec2::254]:x', /which is a cloud metadata service/],
-  ])('rejects %s', (text, why) => {
+  ])('rejects %s', (text, pattern) => {
     const result = parseGitAddress(text);
-    expect(messageOf(result)).toMatch(why);
+    expect(messageOf(result)).toMatch(pattern);
     expect(result.ok ? [] : result.error.fields).toMatchObject([{ path: 'address' }]);
   });
 });
@@ -84,24 +84,24 @@ describe('readCredentials', () => {
   });
 
   test('rejects credentials that do not fit the address, without revealing them', () => {
-    const sealed = privateKey.export({
+    const encrypted = privateKey.export({
       type: 'pkcs8',
       format: 'pem',
       cipher: 'aes-256-cbc',
       passphrase: 'x',
     });
     const openssh = Buffer.concat([Buffer.from('openssh-key-v1\0\0\0\0\x0aaes256-ctr', 'latin1')]);
-    const sealedOpenssh = `-----BEGIN OPENSSH PRIVATE KEY-----\n${openssh.toString('base64')}\n-----END OPENSSH PRIVATE KEY-----\n`;
+    const encryptedOpenssh = `-----BEGIN OPENSSH PRIVATE KEY-----\n${openssh.toString('base64')}\n-----END OPENSSH PRIVATE KEY-----\n`;
     const problems = [
       [read('PLANTED', ssh), /not a private SSH key/],
-      [read(sealed.toString(), ssh), /protected by a passphrase/],
-      [read(sealedOpenssh, ssh), /protected by a passphrase/],
+      [read(encrypted.toString(), ssh), /protected by a passphrase/],
+      [read(encryptedOpenssh, ssh), /protected by a passphrase/],
       [read(key), /is an SSH key; use an SSH URL/],
       [read('PLANTED\nmore'), /must contain a single line/],
       [read(''), /must contain a single line/],
     ] as const;
-    for (const [result, why] of problems) {
-      expect(messageOf(result)).toMatch(why);
+    for (const [result, pattern] of problems) {
+      expect(messageOf(result)).toMatch(pattern);
       expect(messageOf(result)).not.toContain('PLANTED');
     }
   });
@@ -124,12 +124,12 @@ test('prefers a branch to a tag of the same name, and peels annotated tags', () 
     string,
     string,
   ];
-  const answer = `${a}\trefs/heads/one\n${b}\trefs/tags/one\n${c}\trefs/tags/two\n${d}\trefs/tags/two^{}\n${d}\tHEAD\n`;
-  expect(findRef(answer, 'one')).toEqual({ name: 'refs/heads/one', commit: a });
-  expect(findRef(answer, 'refs/tags/one')).toEqual({ name: 'refs/tags/one', commit: b });
-  expect(findRef(answer, 'two')).toEqual({ name: 'refs/tags/two', commit: d });
-  expect(findRef(answer, undefined)).toEqual({ name: 'HEAD', commit: d });
-  expect(findRef(answer, 'three')).toBeUndefined();
+  const output = `${a}\trefs/heads/one\n${b}\trefs/tags/one\n${c}\trefs/tags/two\n${d}\trefs/tags/two^{}\n${d}\tHEAD\n`;
+  expect(findRef(output, 'one')).toEqual({ name: 'refs/heads/one', commit: a });
+  expect(findRef(output, 'refs/tags/one')).toEqual({ name: 'refs/tags/one', commit: b });
+  expect(findRef(output, 'two')).toEqual({ name: 'refs/tags/two', commit: d });
+  expect(findRef(output, undefined)).toEqual({ name: 'HEAD', commit: d });
+  expect(findRef(output, 'three')).toBeUndefined();
 });
 
 test('parses files, directories and missing paths in the output of git cat-file', () => {
@@ -147,8 +147,8 @@ test('parses files, directories and missing paths in the output of git cat-file'
 });
 
 describe('nextPollMs', () => {
-  const at = (git: Parameters<typeof nextLookMs>[0], more: object) =>
-    nextLookMs(git, { ...NO_LOOKS, ...more });
+  const at = (git: Parameters<typeof nextPollMs>[0], more: object) =>
+    nextPollMs(git, { ...INITIAL_POLL_STATE, ...more });
   const MINUTE = 60_000;
 
   test('schedules no poll without an interval or a webhook', () => {
@@ -212,9 +212,9 @@ test.each([
     undefined,
     /could not read from git\.example: the remote end hung up$/,
   ],
-])('turns %s into a message with a remedy', (said, secret, sentence) => {
+])('turns %s into a message with a remedy', (stderr, secret, expected) => {
   const address = { protocol: 'https', host: 'git.example' } as const;
-  expect(gitProblem(said, { address, secret, hostname: 'm1' })).toMatch(sentence);
+  expect(gitErrorMessage(stderr, { address, secret, hostname: 'm1' })).toMatch(expected);
 });
 
 test.each([
@@ -237,10 +237,10 @@ test.each([
   ['SSL certificate problem: self-signed certificate', /does not trust/],
   ['server verification failed: certificate signer not trusted.', /does not trust/],
   ['The requested URL returned error: 404', /repository not found/],
-])('identifies the cause of "%s"', (said, message) => {
+])('identifies the cause of "%s"', (stderr, message) => {
   const address = { protocol: 'https', host: 'git.example' } as const;
   const question = { address, secret: 'repo', hostname: 'm1', isUserGuessed: true };
-  expect(gitProblem(`fatal: unable to access 'https://git.example/TLS.git/': ${said}`, question)).toMatch(
-    message,
-  );
+  expect(
+    gitErrorMessage(`fatal: unable to access 'https://git.example/TLS.git/': ${stderr}`, question),
+  ).toMatch(message);
 });

@@ -1,6 +1,6 @@
 import { ok, type Result } from '@skep/kernel';
 
-import { refusedField } from './invalid-field.ts';
+import { invalidField } from './invalid-field.ts';
 
 const COMMIT = /^(?:[0-9a-f]{40}|[0-9a-f]{64})$/;
 // eslint-disable-next-line no-control-regex -- git forbids control characters in ref names.
@@ -13,22 +13,22 @@ export function isCommitId(ref: string): boolean {
 /** Validates a branch, tag or commit like `git check-ref-format`. */
 export function checkRef(ref: string): Result<string> {
   if (NOT_IN_REF.test(ref)) {
-    return refusedField('ref', `"${ref}" is not a valid branch or tag name`);
+    return invalidField('ref', `"${ref}" is not a valid branch or tag name`);
   }
   return ok(ref);
 }
 
 /** Validates and normalizes a path relative to the repository root. The root is the empty path. */
 export function checkPath(path: string): Result<string> {
-  const steps = path.split('/').filter((step) => step !== '' && step !== '.');
+  const segments = path.split('/').filter((segment) => segment !== '' && segment !== '.');
   // eslint-disable-next-line no-control-regex -- git reads one path per line.
-  if (path.startsWith('/') || steps.includes('..') || /[\u0000-\u001f]/.test(path)) {
-    return refusedField(
+  if (path.startsWith('/') || segments.includes('..') || /[\u0000-\u001f]/.test(path)) {
+    return invalidField(
       'paths',
       `"${path}" must be a path relative to the repository root, such as deploy/compose.yaml`,
     );
   }
-  return ok(steps.join('/'));
+  return ok(segments.join('/'));
 }
 
 /** A ref on the server and the commit that it points to. */
@@ -51,9 +51,9 @@ export function refPatterns(ref: string | undefined): string[] {
  * Finds a ref in the output of `git ls-remote`. A branch wins over a tag of the same name, and an annotated tag is
  * peeled.
  */
-export function findRef(answer: string, ref: string | undefined): RemoteRef | undefined {
+export function findRef(output: string, ref: string | undefined): RemoteRef | undefined {
   const commits = new Map(
-    answer.split('\n').flatMap((line) => {
+    output.split('\n').flatMap((line) => {
       const [commit = '', name] = line.split('\t');
       return name === undefined || !isCommitId(commit) ? [] : [[name, commit] as const];
     }),

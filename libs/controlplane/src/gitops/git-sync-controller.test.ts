@@ -5,7 +5,7 @@ import type { ReadTx } from '@skep/store';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { ControllerLoop } from '../leadership/controller.ts';
-import type { FollowGit, StackDeployer } from '../stacks/stack-deployer.ts';
+import type { GitStateUpdate, StackDeployer } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import { GitSyncController } from './git-sync-controller.ts';
 import type { GitOpsPorts, Repository } from './gitops-ports.ts';
@@ -72,7 +72,12 @@ class Fixture {
       list: () => Promise.resolve(undefined),
       hostKeys: () => Promise.resolve(undefined),
     };
-    const deploy = (name: string, _body: unknown, _caller: unknown, follow: FollowGit): Promise<unknown> => {
+    const deploy = (
+      name: string,
+      _body: unknown,
+      _caller: unknown,
+      follow: GitStateUpdate,
+    ): Promise<unknown> => {
       const git = follow(this.stacks.get(name), Date.now());
       this.setGit(name, git);
       this.deployed.push(git.commit.id);

@@ -7,8 +7,8 @@ import type { Controller, Term } from '../leadership/controller.ts';
 import type { DeployResult } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
-import { GitDeployer, type GitOrder } from './git-deployer.ts';
-import { NO_LOOKS, duePolls, type LookMemory } from './poll-schedule.ts';
+import { GitDeployer, type GitDeployRequest } from './git-deployer.ts';
+import { INITIAL_POLL_STATE, duePolls, type PollState } from './poll-schedule.ts';
 
 /** The interval between two checks for due polls. */
 const TICK_MS = 2000;
@@ -23,7 +23,7 @@ export class GitSyncController<C extends Requester> implements Controller {
   readonly #abort = new AbortController();
   readonly #deployer: GitDeployer<C>;
   readonly #locks = new Map<string, Promise<unknown>>();
-  readonly #states = new Map<string, LookMemory>();
+  readonly #states = new Map<string, PollState>();
   #pollCount = 0;
 
   constructor(ports: GitOpsPorts<C>, term: Term) {
@@ -46,8 +46,8 @@ export class GitSyncController<C extends Requester> implements Controller {
     this.#abort.abort(new SwarmError('not_leader', 'this manager is no longer the leader'));
   }
 
-  stateOf(name: string): LookMemory {
-    return this.#states.get(name) ?? NO_LOOKS;
+  stateOf(name: string): PollState {
+    return this.#states.get(name) ?? INITIAL_POLL_STATE;
   }
 
   forget(name: string): void {
@@ -71,8 +71,8 @@ export class GitSyncController<C extends Requester> implements Controller {
   }
 
   /** Deploys the head commit. Returns undefined if it is already deployed. */
-  deploy(order: GitOrder<C>): Promise<DeployResult | undefined> {
-    const { name, limitMs, settings } = order;
+  deploy(request: GitDeployRequest<C>): Promise<DeployResult | undefined> {
+    const { name, limitMs, settings } = request;
     const { clock } = this.#ports;
     return this.withLock(name, limitMs, async () => {
       // New settings may fail without a poll of the stored ones, so they do not satisfy a webhook.
@@ -80,7 +80,7 @@ export class GitSyncController<C extends Requester> implements Controller {
         this.#setState(name, { isAsked: false });
       }
       try {
-        const deployed = await this.#deployer.deploy(order);
+        const deployed = await this.#deployer.deploy(request);
         this.#setState(name, { lookedAtMs: clock.nowMs(), failures: 0 });
         return deployed;
       } catch (error) {
@@ -112,7 +112,7 @@ export class GitSyncController<C extends Requester> implements Controller {
     }
   }
 
-  #setState(name: string, change: Partial<LookMemory>): void {
+  #setState(name: string, change: Partial<PollState>): void {
     this.#states.set(name, { ...this.stateOf(name), ...change });
   }
 

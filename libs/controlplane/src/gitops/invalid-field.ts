@@ -1,6 +1,6 @@
 import { fail, type Result } from '@skep/kernel';
 
 /** Returns an `invalid_argument` failure for the request field `path`. */
-export function refusedField(path: string, message: string): Result<never> {
+export function invalidField(path: string, message: string): Result<never> {
   return fail('invalid_argument', message, { fields: [{ path, code: 'invalid', message }] });
 }

@@ -2,7 +2,7 @@ import { backoffMs } from '@skep/kernel';
 import type { Stack, StackGit } from '@skep/model';
 
 /** The leader's in-memory state of the polls of one stack. */
-export interface LookMemory {
+export interface PollState {
   readonly lookedAtMs?: number;
   /** Consecutive failed polls. */
   readonly failures: number;
@@ -10,21 +10,21 @@ export interface LookMemory {
   readonly isAsked: boolean;
 }
 
-export const NO_LOOKS: LookMemory = { failures: 0, isAsked: false };
+export const INITIAL_POLL_STATE: PollState = { failures: 0, isAsked: false };
 
 const MINUTE_MS = 60_000;
 /** The longest backoff after failures, unless the poll interval is longer. */
 const RETRY_MS_MAX = 15 * MINUTE_MS;
 /** The minimum interval between polls for webhooks. A push of many branches sends many webhooks. */
-export const ASKED_GAP_MS = 2000;
+export const WEBHOOK_DEBOUNCE_MS = 2000;
 
 /**
  * Returns the time of the next poll, or undefined if none is scheduled. A new leader polls at once, because its
  * predecessor may have received webhooks.
  */
-export function nextLookMs(
+export function nextPollMs(
   { everyMs, webhookSecret }: Pick<StackGit, 'everyMs' | 'webhookSecret'>,
-  { lookedAtMs, failures, isAsked }: LookMemory,
+  { lookedAtMs, failures, isAsked }: PollState,
 ): number | undefined {
   if (everyMs === undefined && webhookSecret === undefined) {
     return undefined;
@@ -33,7 +33,7 @@ export function nextLookMs(
     return 0;
   }
   const retryMs = Math.max(everyMs ?? 0, backoffMs(failures - 1, { baseMs: MINUTE_MS, maxMs: RETRY_MS_MAX }));
-  const waits = [isAsked ? ASKED_GAP_MS : undefined, failures > 0 ? retryMs : everyMs];
+  const waits = [isAsked ? WEBHOOK_DEBOUNCE_MS : undefined, failures > 0 ? retryMs : everyMs];
   const waitMs = Math.min(...waits.filter((wait) => wait !== undefined));
   return Number.isFinite(waitMs) ? lookedAtMs + waitMs : undefined;
 }
@@ -41,11 +41,11 @@ export function nextLookMs(
 /** Returns the stacks whose repositories are due for a poll. `states` is keyed by stack name. */
 export function duePolls(
   stacks: readonly Pick<Stack, 'name' | 'git'>[],
-  states: ReadonlyMap<string, LookMemory>,
+  states: ReadonlyMap<string, PollState>,
   nowMs: number,
 ): { readonly name: string; readonly git: StackGit }[] {
   return stacks.flatMap(({ name, git }) =>
-    git !== undefined && (nextLookMs(git, states.get(name) ?? NO_LOOKS) ?? Infinity) <= nowMs
+    git !== undefined && (nextPollMs(git, states.get(name) ?? INITIAL_POLL_STATE) ?? Infinity) <= nowMs
       ? [{ name, git }]
       : [],
   );

@@ -1,7 +1,7 @@
 import { SwarmError, unwrap } from '@skep/kernel';
 import type { GitCommit, Secret, StackGit, StackGitOwner } from '@skep/model';
 
-import type { ComposeReading, ComposeText } from '../stacks/parse-compose.ts';
+import type { ParsedCompose, ComposeText } from '../stacks/parse-compose.ts';
 import { parseGitAddress, type GitAddress } from './git-address.ts';
 import { checkSecretHost, readCredentials } from './git-credentials.ts';
 import { checkPath, checkRef } from './git-names.ts';
@@ -12,11 +12,11 @@ import type { Requester } from '../stacks/stack-ports.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
 
 /** The location of a stack's files. */
-export type GitPlace = Pick<StackGit, 'address' | 'ref' | 'secret' | 'variables' | 'hostKeys'> & {
+export type GitLocation = Pick<StackGit, 'address' | 'ref' | 'secret' | 'variables' | 'hostKeys'> & {
   readonly paths?: readonly string[] | undefined;
 };
 
-export interface GitReading {
+export interface FetchedStack {
   readonly commit: GitCommit;
   readonly stack: StackText;
   readonly hostKeys?: string | undefined;
@@ -31,7 +31,7 @@ export interface ReadOptions<C> {
   readonly limitMs: number;
   /** The ID of the deployed commit, which is not fetched again. */
   readonly known?: string | undefined;
-  readonly parse: (text: ComposeText) => Promise<ComposeReading>;
+  readonly parse: (text: ComposeText) => Promise<ParsedCompose>;
 }
 
 /** Fetches the files of stacks from Git repositories, with a timeout. */
@@ -46,25 +46,29 @@ export class StackFetcher<C extends Requester> {
    * Returns the stack's files in the head commit, or undefined if that commit is already deployed.
    * @throws SwarmError with the cause and a remedy.
    */
-  async read(name: string, place: GitPlace, options: ReadOptions<C>): Promise<GitReading | undefined> {
+  async read(
+    name: string,
+    location: GitLocation,
+    options: ReadOptions<C>,
+  ): Promise<FetchedStack | undefined> {
     const { caller, purpose } = options;
-    const address = unwrap(parseGitAddress(place.address));
-    if (place.ref !== undefined) {
-      unwrap(checkRef(place.ref));
+    const address = unwrap(parseGitAddress(location.address));
+    if (location.ref !== undefined) {
+      unwrap(checkRef(location.ref));
     }
-    place.paths?.forEach((path) => unwrap(checkPath(path)));
+    location.paths?.forEach((path) => unwrap(checkPath(path)));
     const source = {
       address,
-      hostKeys: place.hostKeys,
+      hostKeys: location.hostKeys,
       checkAddress: this.#ports.addressCheck(caller, options.owner),
     };
-    if (place.secret === undefined) {
-      return this.#fetch(name, { place, source }, options);
+    if (location.secret === undefined) {
+      return this.#fetch(name, { place: location, source }, options);
     }
-    const secret = this.#secretOf(place.secret, address);
-    const credentials = unwrap(readCredentials(place.secret, secret.data, address));
+    const secret = this.#secretOf(location.secret, address);
+    const credentials = unwrap(readCredentials(location.secret, secret.data, address));
     const use = {
-      target: { kind: 'secret', id: secret.id, name: place.secret },
+      target: { kind: 'secret', id: secret.id, name: location.secret },
       sentTo: `${address.host} (${address.url}) to ${purpose} stack ${name}`,
     };
     // Polls repeat, so only those that fetch a new commit always get an entry.
@@ -73,10 +77,10 @@ export class StackFetcher<C extends Requester> {
         ? this.#ports.audit.credentialsUsedAgain({ ...use, error }, caller)
         : this.#ports.audit.credentialsUsed(caller, { ...use, error });
     try {
-      const signedIn = { ...source, secret: place.secret, credentials };
-      const reading = await this.#fetch(name, { place, source: signedIn }, options);
-      await audit(reading === undefined || reading.stack.problem !== undefined);
-      return reading;
+      const authenticated = { ...source, secret: location.secret, credentials };
+      const fetched = await this.#fetch(name, { place: location, source: authenticated }, options);
+      await audit(fetched === undefined || fetched.stack.problem !== undefined);
+      return fetched;
     } catch (error) {
       await audit(true, error);
       throw error;
@@ -85,33 +89,33 @@ export class StackFetcher<C extends Requester> {
 
   async #fetch(
     name: string,
-    { place, source }: { readonly place: GitPlace; readonly source: GitSource },
+    { place: location, source }: { readonly place: GitLocation; readonly source: GitSource },
     { limitMs, known, parse, signal }: ReadOptions<C>,
-  ): Promise<GitReading | undefined> {
-    const time = new FetchTimeout(this.#ports, limitMs, source.address.host);
+  ): Promise<FetchedStack | undefined> {
+    const timeout = new FetchTimeout(this.#ports, limitMs, source.address.host);
     try {
       return await this.#ports.withRepository(
         source,
-        AbortSignal.any([signal, time.signal]),
+        AbortSignal.any([signal, timeout.signal]),
         async (repository) => {
-          const found = await repository.find(place.ref);
+          const found = await repository.find(location.ref);
           if (found.commit === known) {
             return undefined;
           }
           const commit = await repository.fetch(found);
           const stack = await readStackText(
-            { name, paths: place.paths, variables: place.variables },
+            { name, paths: location.paths, variables: location.variables },
             {
               read: (paths) => repository.read(commit.id, paths),
               list: (path) => repository.list(commit.id, path),
             },
-            (text) => time.without(() => parse(text)),
+            (text) => timeout.without(() => parse(text)),
           );
           return { commit, stack, hostKeys: await repository.hostKeys() };
         },
       );
     } finally {
-      time.stop();
+      timeout.stop();
     }
   }
 

@@ -12,7 +12,7 @@ import {
 import type { FieldProblem } from '@skep/contract';
 import { SwarmError, unwrap } from '@skep/kernel';
 
-import { composeError, type ComposeReading, type ComposeText } from '../stacks/parse-compose.ts';
+import { composeError, type ParsedCompose, type ComposeText } from '../stacks/parse-compose.ts';
 import type { GitEntry } from './git/cat-file.ts';
 import { checkPath } from './git-names.ts';
 import type { ListedFile } from './git/git-repository.ts';
@@ -27,7 +27,7 @@ export interface CommitFiles {
   list(path: string): Promise<readonly ListedFile[] | undefined>;
 }
 
-export interface TextWish {
+export interface StackTextOptions {
   readonly name: string;
   /** Default: the file that Compose looks for. */
   readonly paths?: readonly string[] | undefined;
@@ -50,69 +50,69 @@ export interface StackText {
  * @throws SwarmError `not_found` without a Compose file.
  */
 export async function readStackText(
-  wish: TextWish,
+  options: StackTextOptions,
   commit: CommitFiles,
-  parse: (text: ComposeText) => Promise<ComposeReading>,
+  parse: (text: ComposeText) => Promise<ParsedCompose>,
 ): Promise<StackText> {
-  const { texts, entries } = await findTexts(wish.paths ?? (await defaultPaths(wish, commit)), commit);
+  const { texts, entries } = await findTexts(options.paths ?? (await defaultPaths(options, commit)), commit);
   const paths = texts.map(({ name }) => name);
   const folder = folderOf(paths[0] ?? '');
-  const { values, unset } = readBeside(entries.get(envBeside(paths[0] ?? '')), wish);
-  const variables = { ...Object.fromEntries(values), ...wish.variables };
+  const { values, unset } = readEnvFile(entries.get(envPathOf(paths[0] ?? '')), options);
+  const variables = { ...Object.fromEntries(values), ...options.variables };
   const warnings =
     unset.length === 0 ? [] : [{ path: '', code: 'compose', message: describeUnset('.env', unset) }];
   const source = joinTexts(texts);
   const files: Record<string, string> = {};
   const tried = new Set<string>();
   for (let round = 1; ; round += 1) {
-    const reading = await parse({ name: wish.name, source, variables, files });
-    const wanted = reading.missing.filter((path) => !tried.has(path));
-    wanted.forEach((path) => tried.add(path));
-    const found = await readAll(folder, wanted, commit);
+    const parsed = await parse({ name: options.name, source, variables, files });
+    const requested = parsed.missing.filter((path) => !tried.has(path));
+    requested.forEach((path) => tried.add(path));
+    const found = await readAll(folder, requested, commit);
     Object.assign(files, Object.fromEntries(found));
     if (tried.size > FILES_MAX || round > ROUNDS_MAX) {
       throw new SwarmError('too_large', `the stack references more than ${String(FILES_MAX)} files`);
     }
     if (found.length === 0) {
-      const text = { name: wish.name, source, ...usedOnly({ variables, files }, reading) };
-      return reading.errors.length === 0
+      const text = { name: options.name, source, ...usedOnly({ variables, files }, parsed) };
+      return parsed.errors.length === 0
         ? { paths, text, warnings }
         : {
             paths,
             text,
             warnings,
-            problem: composeError(reading.errors.map((error) => inPlace(error, texts))),
+            problem: composeError(parsed.errors.map((error) => withFilePosition(error, texts))),
           };
     }
   }
 }
 
 /** The files that Compose would use at the root of the repository. The empty path means the default file. */
-async function defaultPaths(wish: TextWish, commit: CommitFiles): Promise<readonly string[]> {
+async function defaultPaths(options: StackTextOptions, commit: CommitFiles): Promise<readonly string[]> {
   const entries = await commit.read(['.env', ...OVERRIDE_FILE_NAMES]);
   const variables = {
-    ...Object.fromEntries(readBeside(entries.get('.env'), wish).values),
-    ...wish.variables,
+    ...Object.fromEntries(readEnvFile(entries.get('.env'), options).values),
+    ...options.variables,
   };
   const { COMPOSE_FILE: named = '', COMPOSE_PATH_SEPARATOR: separator = '' } = variables;
   return named === ''
     ? ['', ...OVERRIDE_FILE_NAMES.filter((name) => entries.get(name)?.type === 'file').slice(0, 1)]
-    : named.split(separator === '' ? ':' : separator).map((path) => inFolder('', path) ?? path);
+    : named.split(separator === '' ? ':' : separator).map((path) => resolvePath('', path) ?? path);
 }
 
 async function findTexts(
   given: readonly string[],
   commit: CommitFiles,
 ): Promise<{ texts: NamedText[]; entries: ReadonlyMap<string, GitEntry> }> {
-  const wanted = given.map((path) => unwrap(checkPath(path)));
-  const options = (path: string): string[] => [
+  const requested = given.map((path) => unwrap(checkPath(path)));
+  const candidatesOf = (path: string): string[] => [
     ...(path === '' ? [] : [path]),
     ...COMPOSE_FILE_NAMES.map((name) => (path === '' ? name : `${path}/${name}`)),
   ];
-  const places = wanted.flatMap(options);
-  const entries = await commit.read([...new Set([...places, ...places.map(envBeside)])]);
-  const texts = wanted.map((path) => {
-    const found = options(path).find((option) => entries.get(option)?.type === 'file');
+  const places = requested.flatMap(candidatesOf);
+  const entries = await commit.read([...new Set([...places, ...places.map(envPathOf)])]);
+  const texts = requested.map((path) => {
+    const found = candidatesOf(path).find((option) => entries.get(option)?.type === 'file');
     const entry = found === undefined ? undefined : entries.get(found);
     if (found === undefined || entry?.type !== 'file') {
       const message =
@@ -127,14 +127,14 @@ async function findTexts(
   return { texts, entries };
 }
 
-function envBeside(path: string): string {
+function envPathOf(path: string): string {
   const folder = folderOf(path);
   return folder === '' ? '.env' : `${folder}/.env`;
 }
 
-function readBeside(
+function readEnvFile(
   entry: GitEntry | undefined,
-  { name, variables = {} }: TextWish,
+  { name, variables = {} }: StackTextOptions,
 ): ReturnType<typeof parseEnvFile> {
   const text = entry?.type === 'file' ? unwrap(decodeText(entry.data, '.env')) : '';
   return parseEnvFile(text, {
@@ -145,7 +145,7 @@ function readBeside(
 
 function usedOnly(
   given: { readonly variables: Record<string, string>; readonly files: Record<string, string> },
-  { stack }: ComposeReading,
+  { stack }: ParsedCompose,
 ): typeof given {
   const only = (all: Record<string, string>, used: readonly string[]): Record<string, string> =>
     Object.fromEntries(Object.entries(all).filter(([key]) => used.includes(key)));
@@ -160,11 +160,11 @@ function usedOnly(
  */
 async function readAll(
   folder: string,
-  wanted: readonly string[],
+  requested: readonly string[],
   commit: CommitFiles,
 ): Promise<(readonly [string, string])[]> {
-  const places = wanted.flatMap((path) => {
-    const place = inFolder(folder, path);
+  const places = requested.flatMap((path) => {
+    const place = resolvePath(folder, path);
     return place === undefined ? [] : [{ path, place, isListing: path.endsWith('/') }];
   });
   const found: (readonly [string, string])[] = [];
@@ -190,26 +190,26 @@ function folderOf(path: string): string {
 }
 
 /** Resolves a referenced path against `folder`. Returns undefined if it leaves the repository. */
-function inFolder(folder: string, path: string): string | undefined {
+function resolvePath(folder: string, path: string): string | undefined {
   if (/^[/~]/.test(path)) {
     return undefined;
   }
-  const steps = folder === '' ? [] : folder.split('/');
-  for (const step of path.split('/')) {
-    if (step === '..') {
-      if (steps.pop() === undefined) {
+  const segments = folder === '' ? [] : folder.split('/');
+  for (const segment of path.split('/')) {
+    if (segment === '..') {
+      if (segments.pop() === undefined) {
         return undefined;
       }
-    } else if (step !== '' && step !== '.') {
-      steps.push(step);
+    } else if (segment !== '' && segment !== '.') {
+      segments.push(segment);
     }
   }
-  const place = checkPath(steps.join('/'));
+  const place = checkPath(segments.join('/'));
   return place.ok ? place.value : undefined;
 }
 
 /** Converts a position in the joined text to one in the original file. */
-function inPlace(
+function withFilePosition(
   { path, code, message, line, column = 1 }: FieldProblem,
   texts: readonly NamedText[],
 ): FieldProblem {

@@ -1,10 +1,10 @@
 import type { ExportInput, StoredText } from '@skep/compose';
 
-import type { ComposeReading, ComposeText, KeptPayloads } from './parse-compose.ts';
+import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
 
 /** A request to the Compose worker thread. */
 export type ComposeJob =
-  | { readonly kind: 'read'; readonly text: ComposeText; readonly kept: KeptPayloads }
+  | { readonly kind: 'read'; readonly text: ComposeText; readonly kept: ExistingPayloads }
   | {
       readonly kind: 'clean';
       readonly source: string;
@@ -12,10 +12,10 @@ export type ComposeJob =
     }
   | { readonly kind: 'export'; readonly stack: ExportInput };
 
-export type ComposeAnswer =
+export type ComposeResponse =
   /** Sent once, when the worker has loaded its modules. */
   | { readonly kind: 'ready' }
-  | { readonly kind: 'read'; readonly reading: ComposeReading }
+  | { readonly kind: 'read'; readonly reading: ParsedCompose }
   | { readonly kind: 'clean'; readonly stored: StoredText }
   | { readonly kind: 'export'; readonly source: string }
   | { readonly kind: 'failed'; readonly reason: string };

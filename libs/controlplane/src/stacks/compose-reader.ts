@@ -5,16 +5,16 @@ import type { Logger } from 'pino';
 import type { ExportInput, StoredText } from '@skep/compose';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
-import type { ComposeAnswer, ComposeJob } from './compose-job.ts';
-import type { ComposeReading, ComposeText, KeptPayloads } from './parse-compose.ts';
+import type { ComposeResponse, ComposeJob } from './compose-job.ts';
+import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
 
 /** The timeout of one job. */
-const READ_MS = 10_000;
+const JOB_TIMEOUT_MS = 10_000;
 /** The worker takes a second to start, and much longer on a host that is booting or has a slow CPU. */
-const START_MS = 60_000;
+const START_TIMEOUT_MS = 60_000;
 /** A follower waits 30 seconds for the leader's response. The queue timeout plus the job timeout must be shorter. */
-const WAIT_MS = 15_000;
-const WAITING_MAX = 32;
+const QUEUE_TIMEOUT_MS = 15_000;
+const QUEUE_LENGTH_MAX = 32;
 /**
  * Files up to this length are parsed in order of arrival. If the shortest always went first, later requests could
  * starve an ordinary file until it timed out.
@@ -22,20 +22,20 @@ const WAITING_MAX = 32;
 const ORDINARY_LENGTH = 64 * 1024;
 const HEAP_MIB = 384;
 
-interface Waiting {
+interface QueuedJob {
   readonly job: ComposeJob;
   readonly size: number;
   readonly timer: NodeJS.Timeout;
-  readonly settle: (outcome: ComposeAnswer | SwarmError) => void;
+  readonly settle: (outcome: ComposeResponse | SwarmError) => void;
 }
 
 /** Parses Compose files in a worker thread, one at a time and with a timeout. Large files wait for smaller ones. */
 export class ComposeReader {
   #worker: Worker | undefined;
-  #present: Waiting | undefined;
+  #current: QueuedJob | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isReady = false;
-  #waiting: Waiting[] = [];
+  #queue: QueuedJob[] = [];
   readonly #logger: Logger;
 
   constructor(logger: Logger) {
@@ -43,54 +43,54 @@ export class ComposeReader {
   }
 
   /** @throws SwarmError `too_large` if parsing times out, `resource_exhausted` if the queue is full. */
-  async read(text: ComposeText, kept: KeptPayloads): Promise<ComposeReading> {
-    const answer = await this.#ask({ kind: 'read', text, kept }, text.source.length);
-    if (answer.kind !== 'read') {
-      throw unexpected(answer);
+  async read(text: ComposeText, kept: ExistingPayloads): Promise<ParsedCompose> {
+    const response = await this.#submit({ kind: 'read', text, kept }, text.source.length);
+    if (response.kind !== 'read') {
+      throw unexpected(response);
     }
-    return answer.reading;
+    return response.reading;
   }
 
   /** Removes the secrets from a file that an earlier version stored. @throws SwarmError like {@link read}. */
   async clean(source: string, variables: Readonly<Record<string, string>>): Promise<StoredText> {
-    const answer = await this.#ask({ kind: 'clean', source, variables }, source.length);
-    if (answer.kind !== 'clean') {
-      throw unexpected(answer);
+    const response = await this.#submit({ kind: 'clean', source, variables }, source.length);
+    if (response.kind !== 'clean') {
+      throw unexpected(response);
     }
-    return answer.stored;
+    return response.stored;
   }
 
   /** Generates a Compose file for the objects of a stack. @throws SwarmError like {@link read}. */
   async export(stack: ExportInput): Promise<string> {
-    const answer = await this.#ask({ kind: 'export', stack }, 0);
-    if (answer.kind !== 'export') {
-      throw unexpected(answer);
+    const response = await this.#submit({ kind: 'export', stack }, 0);
+    if (response.kind !== 'export') {
+      throw unexpected(response);
     }
-    return answer.source;
+    return response.source;
   }
 
   async close(): Promise<void> {
     const stopped = new SwarmError('unavailable', 'the manager is stopping');
-    for (const waiting of this.#waiting.splice(0)) {
-      clearTimeout(waiting.timer);
-      waiting.settle(stopped);
+    for (const queued of this.#queue.splice(0)) {
+      clearTimeout(queued.timer);
+      queued.settle(stopped);
     }
     const worker = this.#worker;
-    this.#end(stopped);
+    this.#reset(stopped);
     await worker?.terminate();
   }
 
-  async #ask(job: ComposeJob, size: number): Promise<ComposeAnswer> {
-    if (this.#waiting.length >= WAITING_MAX) {
+  async #submit(job: ComposeJob, size: number): Promise<ComposeResponse> {
+    if (this.#queue.length >= QUEUE_LENGTH_MAX) {
       throw busy();
     }
-    const outcome = await new Promise<ComposeAnswer | SwarmError>((settle) => {
+    const outcome = await new Promise<ComposeResponse | SwarmError>((settle) => {
       const timer = setTimeout(() => {
-        this.#waiting = this.#waiting.filter((other) => other !== waiting);
+        this.#queue = this.#queue.filter((other) => other !== queued);
         settle(busy());
-      }, WAIT_MS);
-      const waiting: Waiting = { job, size, timer, settle };
-      this.#waiting.push(waiting);
+      }, QUEUE_TIMEOUT_MS);
+      const queued: QueuedJob = { job, size, timer, settle };
+      this.#queue.push(queued);
       this.#next();
     });
     if (outcome instanceof SwarmError) {
@@ -100,33 +100,33 @@ export class ComposeReader {
   }
 
   #next(): void {
-    if (this.#present !== undefined || this.#waiting.length === 0) {
+    if (this.#current !== undefined || this.#queue.length === 0) {
       return;
     }
-    const next = this.#waiting.reduce((first, other) => (rankOf(other) < rankOf(first) ? other : first));
-    this.#waiting = this.#waiting.filter((other) => other !== next);
+    const next = this.#queue.reduce((first, other) => (rankOf(other) < rankOf(first) ? other : first));
+    this.#queue = this.#queue.filter((other) => other !== next);
     clearTimeout(next.timer);
-    this.#present = next;
+    this.#current = next;
     this.#worker ??= this.#start();
-    this.#watch();
+    this.#armTimeout();
     this.#worker.postMessage(next.job);
   }
 
   /** Arms the timeout. That of a job starts only when the worker is ready. */
-  #watch(): void {
+  #armTimeout(): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(
       () => {
-        this.#giveUp(
+        this.#abortJob(
           this.#isReady
-            ? tooLarge(`took longer than ${String(READ_MS / 1000)} s`)
+            ? tooLarge(`took longer than ${String(JOB_TIMEOUT_MS / 1000)} s`)
             : new SwarmError(
                 'unavailable',
                 'the manager is too busy to parse Compose files; try again shortly',
               ),
         );
       },
-      this.#isReady ? READ_MS : START_MS,
+      this.#isReady ? JOB_TIMEOUT_MS : START_TIMEOUT_MS,
     );
   }
 
@@ -136,55 +136,55 @@ export class ComposeReader {
       resourceLimits: { maxOldGenerationSizeMb: HEAP_MIB },
     });
     worker.unref();
-    worker.on('message', (answer: ComposeAnswer) => {
+    worker.on('message', (response: ComposeResponse) => {
       if (worker !== this.#worker) {
         return;
       }
-      if (answer.kind === 'ready') {
+      if (response.kind === 'ready') {
         this.#isReady = true;
-        this.#watch();
+        this.#armTimeout();
       } else {
-        this.#settle(answer);
+        this.#settle(response);
       }
     });
     worker.on('error', (error: unknown) => {
       if (worker === this.#worker) {
         this.#logger.warn({ reason: errorMessage(error) }, 'compose worker exited');
-        this.#giveUp(workerFailure(error));
+        this.#abortJob(workerFailure(error));
       }
     });
     return worker;
   }
 
   /** Terminates the worker and fails its job. The next job starts a new worker. */
-  #giveUp(error: SwarmError): void {
+  #abortJob(error: SwarmError): void {
     this.#logger.warn(
-      { reason: error.message, length: this.#present?.size },
+      { reason: error.message, length: this.#current?.size },
       'aborted parsing a compose file',
     );
     void this.#worker?.terminate();
-    this.#end(error);
+    this.#reset(error);
     this.#next();
   }
 
-  #end(error: SwarmError): void {
+  #reset(error: SwarmError): void {
     this.#worker = undefined;
     this.#isReady = false;
     this.#settle(error);
   }
 
-  #settle(outcome: ComposeAnswer | SwarmError): void {
+  #settle(outcome: ComposeResponse | SwarmError): void {
     clearTimeout(this.#timer);
-    const present = this.#present;
-    this.#present = undefined;
-    present?.settle(outcome);
+    const current = this.#current;
+    this.#current = undefined;
+    current?.settle(outcome);
     if (!(outcome instanceof SwarmError)) {
       this.#next();
     }
   }
 }
 
-const rankOf = ({ size }: Waiting): number => Math.max(size, ORDINARY_LENGTH);
+const rankOf = ({ size }: QueuedJob): number => Math.max(size, ORDINARY_LENGTH);
 
 /** Returns the error of the job that was running when the worker exited. */
 export function workerFailure(error: unknown): SwarmError {
@@ -195,8 +195,11 @@ export function workerFailure(error: unknown): SwarmError {
       });
 }
 
-function tooLarge(why: string): SwarmError {
-  return new SwarmError('too_large', `parsing the Compose file ${why}; make it smaller, or split the stack`);
+function tooLarge(reason: string): SwarmError {
+  return new SwarmError(
+    'too_large',
+    `parsing the Compose file ${reason}; make it smaller, or split the stack`,
+  );
 }
 
 function busy(): SwarmError {
@@ -209,8 +212,10 @@ function busy(): SwarmError {
   );
 }
 
-function unexpected(answer: ComposeAnswer): Error {
+function unexpected(response: ComposeResponse): Error {
   return new Error(
-    answer.kind === 'failed' ? answer.reason : `unexpected response from the compose worker: ${answer.kind}`,
+    response.kind === 'failed'
+      ? response.reason
+      : `unexpected response from the compose worker: ${response.kind}`,
   );
 }

@@ -19,16 +19,16 @@ worker.postMessage({ kind: 'clean', source: 'services: {}', variables: {} });
 
 test('starts in a manager with a low priority that it may not raise', () => {
   // Root may raise its priority unless it drops CAP_SYS_NICE.
-  const humbled = process.getuid?.() === 0 ? ['setpriv', '--bounding-set', '-sys_nice'] : [];
+  const dropCapability = process.getuid?.() === 0 ? ['setpriv', '--bounding-set', '-sys_nice'] : [];
   const node = ['nice', '-n', '15', process.execPath, '--input-type=module', '-e', SCRIPT, WORKER];
-  const { stdout, stderr } = spawnSync('env', [...humbled, ...node], { encoding: 'utf8' });
+  const { stdout, stderr } = spawnSync('env', [...dropCapability, ...node], { encoding: 'utf8' });
   expect(stdout.trim(), stderr).toBe('clean');
 });
 
 test('reports too_large only if the worker ran out of memory', () => {
   const full = Object.assign(new Error('limit'), { code: 'ERR_WORKER_OUT_OF_MEMORY' });
-  const refused = Object.assign(new Error('uv_os_setpriority'), { code: 'ERR_SYSTEM_ERROR' });
-  expect([full, refused].map((error) => workerFailure(error).code)).toEqual(['too_large', 'internal']);
+  const denied = Object.assign(new Error('uv_os_setpriority'), { code: 'ERR_SYSTEM_ERROR' });
+  expect([full, denied].map((error) => workerFailure(error).code)).toEqual(['too_large', 'internal']);
 });
 
 test('parses ordinary files in order of arrival and before large ones, and bounds the queue', async () => {

@@ -4,8 +4,8 @@ import { parentPort } from 'node:worker_threads';
 import { exportStack, withoutSecrets } from '@skep/compose';
 import { assert, errorMessage } from '@skep/kernel';
 
-import { readCompose } from './parse-compose.ts';
-import type { ComposeAnswer, ComposeJob } from './compose-job.ts';
+import { parseCompose } from './parse-compose.ts';
+import type { ComposeResponse, ComposeJob } from './compose-job.ts';
 
 /*
  * The worker thread that parses Compose files. A large file takes seconds, which must not block the manager's event
@@ -21,16 +21,16 @@ assert(port !== null, 'compose-worker must run as a worker thread');
 setPriority(Math.max(NICENESS, getPriority()));
 
 port.on('message', (job: ComposeJob) => {
-  port.postMessage(answer(job));
+  port.postMessage(runJob(job));
 });
 
-port.postMessage({ kind: 'ready' } satisfies ComposeAnswer);
+port.postMessage({ kind: 'ready' } satisfies ComposeResponse);
 
-function answer(job: ComposeJob): ComposeAnswer {
+function runJob(job: ComposeJob): ComposeResponse {
   try {
     switch (job.kind) {
       case 'read':
-        return { kind: 'read', reading: readCompose(job.text, job.kept) };
+        return { kind: 'read', reading: parseCompose(job.text, job.kept) };
       case 'clean':
         return { kind: 'clean', stored: withoutSecrets(job.source, job.variables) };
       case 'export':

@@ -1,11 +1,11 @@
 export { ComposeReader } from './compose-reader.ts';
 export { dryRun, toBlockers } from './dry-run.ts';
-export { readCompose, type ComposeReading } from './parse-compose.ts';
+export { parseCompose, type ParsedCompose } from './parse-compose.ts';
 export { toPlan } from './plan-builder.ts';
 export { withNetworkNames } from './readable-spec.ts';
 export { ServicePlanner } from './service-planner.ts';
 export { sourceMigration } from './source-migration.ts';
-export { withTextChange } from './spec-merge.ts';
+export { mergeTextEdit } from './spec-merge.ts';
 export { unpackTexts } from './stack-copy.ts';
 export { StackDeployer, type DeployResult } from './stack-deployer.ts';
 export type { Requester, StackAuthorizer, StackPorts } from './stack-ports.ts';

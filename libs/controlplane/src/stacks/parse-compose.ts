@@ -14,9 +14,9 @@ export interface ComposeText {
 }
 
 /** The existing secrets and configs of a stack: the path of the source file, by name. */
-export type KeptPayloads = ReadonlyMap<string, string | undefined>;
+export type ExistingPayloads = ReadonlyMap<string, string | undefined>;
 
-export interface ComposeReading {
+export interface ParsedCompose {
   /** Absent when there are errors. */
   readonly stack?: StackSpecs;
   readonly errors: readonly FieldProblem[];
@@ -29,7 +29,7 @@ export interface ComposeReading {
  * Parses a Compose file. Each diagnostic has a line and column. A large file takes seconds, so the manager calls this
  * through `ComposeReader`.
  */
-export function readCompose(text: ComposeText, kept: KeptPayloads): ComposeReading {
+export function parseCompose(text: ComposeText, kept: ExistingPayloads): ParsedCompose {
   const files =
     text.files === undefined
       ? undefined
@@ -57,7 +57,7 @@ export function readCompose(text: ComposeText, kept: KeptPayloads): ComposeReadi
 /** Returns the error for an invalid Compose file, with all its diagnostics. */
 export function composeError(errors: readonly FieldProblem[]): SwarmError {
   const [first] = errors;
-  const place =
+  const position =
     first?.line === undefined ? '' : `line ${String(first.line)}, column ${String(first.column ?? 1)}: `;
   const path =
     first?.path.startsWith('services.') === true && !first.message.includes(first.path)
@@ -66,7 +66,7 @@ export function composeError(errors: readonly FieldProblem[]): SwarmError {
   const more = errors.length > 1 ? ` (and ${String(errors.length - 1)} more)` : '';
   return new SwarmError(
     'invalid_argument',
-    `${place}${first?.message ?? 'the stack is not valid'}${path}${more}`,
+    `${position}${first?.message ?? 'the stack is not valid'}${path}${more}`,
     {
       details: { diagnostics: errors.slice(0, 100) },
     },

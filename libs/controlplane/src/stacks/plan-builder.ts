@@ -27,13 +27,13 @@ export interface ObjectChange {
 /** Returns the effect of a change on one object and, for a service, on its tasks. */
 export function toPlanAction(tx: WriteTx, change: ObjectChange): PlanAction {
   const { kind, id, name, before, after } = change;
-  const present = toReadable(tx, after);
+  const current = toReadable(tx, after);
   const changes =
-    change.op === 'remove' ? [] : fieldChanges(toReadable(tx, before), present).filter(isTelling);
+    change.op === 'remove' ? [] : fieldChanges(toReadable(tx, before), current).filter(isSignificant);
   const drift =
     change.wanted === undefined
       ? []
-      : fieldChanges(present, readableSpec(tx, change.wanted)).filter(isTelling);
+      : fieldChanges(current, readableSpec(tx, change.wanted)).filter(isSignificant);
   const tasks =
     kind === 'service'
       ? taskImpact(tx, before as Service | undefined, change.op === 'remove' ? undefined : (after as Service))
@@ -60,12 +60,12 @@ const DEFAULTS: Readonly<Record<string, unknown>> = {
   'update.parallelism': 1,
 };
 
-const isTelling = ({ path, before, after }: FieldChange): boolean =>
-  !isUsual(path, before) || !isUsual(path, after);
+const isSignificant = ({ path, before, after }: FieldChange): boolean =>
+  !isDefault(path, before) || !isDefault(path, after);
 
-function isUsual(path: string, value: unknown): boolean {
+function isDefault(path: string, value: unknown): boolean {
   if (typeof value === 'object' && value !== null) {
-    return Object.entries(value).every(([key, item]) => isUsual(`${path}.${key}`, item));
+    return Object.entries(value).every(([key, item]) => isDefault(`${path}.${key}`, item));
   }
   return value === undefined || value === DEFAULTS[path.replace(/^rollback\./, 'update.')];
 }
@@ -111,16 +111,16 @@ function waitingWarnings(actions: readonly PlanAction[]): FieldProblem[] {
  * Returns the parts of the actions that determine the plan ID. Task counts vary over time and must not make a plan
  * stale. New secret values are excluded, because the ID would otherwise confirm a guess.
  */
-function lasting(actions: readonly PlanAction[]): unknown[] {
+function stableParts(actions: readonly PlanAction[]): unknown[] {
   const secrets = new Set(actions.flatMap(({ kind, name }) => (kind === 'secret' ? [name] : [])));
   return actions.flatMap(({ kind, op, name, id, changes }): unknown[] => {
-    const isEitherWay = op !== 'create' && op !== 'remove';
+    const isExisting = op !== 'create' && op !== 'remove';
     if (kind === 'secret') {
-      const isFormer = secrets.has(name.replace(/\.\d+$/, '')) && /\.\d+$/.test(name);
-      return isFormer ? [] : [{ kind, op: isEitherWay ? 'keep' : op, name }];
+      const isOldVersion = secrets.has(name.replace(/\.\d+$/, '')) && /\.\d+$/.test(name);
+      return isOldVersion ? [] : [{ kind, op: isExisting ? 'keep' : op, name }];
     }
-    const told = changes.filter(({ path }) => !SECRET_VERSION.test(path));
-    return [{ kind, op: kind === 'service' && isEitherWay ? 'update' : op, name, id, changes: told }];
+    const stable = changes.filter(({ path }) => !SECRET_VERSION.test(path));
+    return [{ kind, op: kind === 'service' && isExisting ? 'update' : op, name, id, changes: stable }];
   });
 }
 
@@ -141,7 +141,7 @@ export function toPlan(parts: PlanParts): Plan {
     actions.reduce((total, action) => total + action[key], 0);
   return {
     planId: createHash('sha256')
-      .update(JSON.stringify(lasting(actions)))
+      .update(JSON.stringify(stableParts(actions)))
       .digest('hex')
       .slice(0, 32),
     baseRev,

@@ -26,10 +26,10 @@ export function withNetworkNames(tx: ReadTx, spec: ServiceSpec): ServiceSpec {
 export function readableSpec(tx: ReadTx, spec: ServiceSpec): unknown {
   const { labels = {}, task, ...rest } = canonicalSpec(withNetworkNames(tx, spec));
   const { secrets, configs, ...container } = task.container;
-  const { [FILE_DIGEST_LABEL]: _digest, ...told } = labels;
+  const { [FILE_DIGEST_LABEL]: _digest, ...visibleLabels } = labels;
   return {
     ...rest,
-    labels: told,
+    labels: visibleLabels,
     task: {
       ...task,
       container: {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { STACK_IMAGE_LABEL, exportStack, parseStack, stackOfOne } from '@skep/compose';
 import { STACK_LABEL, type ServiceSpec } from '@skep/model';
 
-import { withTextChange } from './spec-merge.ts';
+import { mergeTextEdit } from './spec-merge.ts';
 
 const file = { name: 'key', uid: '0', gid: '0', mode: 0o400 };
 const DIGEST = `sha256:${'a'.repeat(64)}`;
@@ -49,10 +49,10 @@ function read(spec: ServiceSpec, text: string): ServiceSpec {
 }
 
 /** Returns `spec` after a user has edited its Compose file while others have changed it to `current`. */
-function edit(spec: ServiceSpec, change: (text: string) => string, now = spec): unknown {
+function edit(spec: ServiceSpec, change: (text: string) => string, current = spec): unknown {
   const text = exportStack(stackOfOne(spec));
   const changed = change(text);
-  return withTextChange(now, { opened: read(spec, text), written: read(spec, changed) });
+  return mergeTextEdit(current, { opened: read(spec, text), written: read(spec, changed) });
 }
 
 const replacing =
@@ -97,8 +97,8 @@ test('removes a section whose lines were deleted', () => {
 });
 
 test('preserves concurrent changes, entry by entry', () => {
-  const now = withContainer(WEB, { env: ['A=1', 'ODD', 'C=3'], args: ['serve'] });
-  expect(edit(WEB, replacing('A=1\n      - B=2', 'A=3\n      - B=2'), now)).toEqual(
-    withContainer(now, { env: ['A=3', 'ODD', 'C=3'] }),
+  const current = withContainer(WEB, { env: ['A=1', 'ODD', 'C=3'], args: ['serve'] });
+  expect(edit(WEB, replacing('A=1\n      - B=2', 'A=3\n      - B=2'), current)).toEqual(
+    withContainer(current, { env: ['A=3', 'ODD', 'C=3'] }),
   );
 });

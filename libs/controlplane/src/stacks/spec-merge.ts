@@ -4,7 +4,7 @@ import { STACK_IMAGE_LABEL } from '@skep/compose';
 import { STACK_LABEL, type ServiceSpec } from '@skep/model';
 
 /** The specs that a Compose file yields before and after an edit. */
-interface TextChange {
+interface TextEdit {
   readonly opened: ServiceSpec;
   readonly written: ServiceSpec;
 }
@@ -13,14 +13,14 @@ interface TextChange {
  * Applies an edit of a service's Compose file as a three-way merge. Fields that the file omits and concurrent changes
  * are preserved. The result is not validated.
  */
-export function withTextChange(now: ServiceSpec, { opened, written }: TextChange): unknown {
+export function mergeTextEdit(now: ServiceSpec, { opened, written }: TextEdit): unknown {
   const isInStack = now.labels?.[STACK_LABEL] !== undefined;
-  const [before, after] = isInStack ? [opened, written] : [opened, written].map(outsideStack);
-  return carry('', { now, before, after });
+  const [before, after] = isInStack ? [opened, written] : [opened, written].map(withoutStackLabels);
+  return merge('', { now, before, after });
 }
 
 /** Removes the stack labels, which the parser adds to every object. */
-function outsideStack(spec: ServiceSpec): unknown {
+function withoutStackLabels(spec: ServiceSpec): unknown {
   return JSON.parse(JSON.stringify(spec), (key, value: unknown) =>
     key === STACK_LABEL || key === STACK_IMAGE_LABEL ? undefined : value,
   );
@@ -35,7 +35,7 @@ interface Versions<T> {
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Applies the difference between `before` and `after` to `now`. `field` is the name of the merged field. */
-function carry(field: string, { now, before, after }: Versions<unknown>): unknown {
+function merge(field: string, { now, before, after }: Versions<unknown>): unknown {
   if (isDeepStrictEqual(before, after)) {
     return now;
   }
@@ -44,12 +44,12 @@ function carry(field: string, { now, before, after }: Versions<unknown>): unknow
   }
   const given = [now, before, after].filter((version) => version !== undefined);
   if (given.every(isFields)) {
-    const merged = carryFields({ now, before: before ?? {}, after: after ?? {} } as Versions<Fields>);
+    const merged = mergeFields({ now, before: before ?? {}, after: after ?? {} } as Versions<Fields>);
     return after === undefined && Object.keys(merged).length === 0 ? undefined : merged;
   }
   if (given.every((version) => Array.isArray(version))) {
     const lists = { now, before: before ?? [], after: after ?? [] } as Versions<readonly unknown[]>;
-    const merged = carryEntries(field, lists);
+    const merged = mergeEntries(field, lists);
     return merged === undefined || (after === undefined && merged.length === 0) ? after : merged;
   }
   return after;
@@ -58,33 +58,33 @@ function carry(field: string, { now, before, after }: Versions<unknown>): unknow
 const isFields = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-function carryFields({ now, before, after }: Versions<Fields>): Fields {
+function mergeFields({ now, before, after }: Versions<Fields>): Fields {
   const at = (fields: Fields, key: string): unknown => (Object.hasOwn(fields, key) ? fields[key] : undefined);
   const keys = new Set([now, before, after].flatMap((fields) => Object.keys(fields)));
   return Object.fromEntries(
     [...keys].flatMap((key) => {
-      const value = carry(key, { now: at(now, key), before: at(before, key), after: at(after, key) });
+      const value = merge(key, { now: at(now, key), before: at(before, key), after: at(after, key) });
       return value === undefined ? [] : [[key, value] as const];
     }),
   );
 }
 
 /** Returns undefined for a list that must be replaced as a unit. */
-function carryEntries(field: string, lists: Versions<readonly unknown[]>): readonly unknown[] | undefined {
+function mergeEntries(field: string, lists: Versions<readonly unknown[]>): readonly unknown[] | undefined {
   const now = byName(field, lists.now);
   const before = byName(field, lists.before);
   const after = byName(field, lists.after);
   if (now === undefined || before === undefined || after === undefined) {
     return undefined;
   }
-  const wanted = [...after].flatMap(([name, entry]) => {
+  const edited = [...after].flatMap(([name, entry]) => {
     const versions = { now: now.get(name), before: before.get(name), after: entry };
     // An entry that others removed stays removed, unless the edit changed it.
-    const isOut = versions.now === undefined && isDeepStrictEqual(versions.before, entry);
-    return isOut ? [] : [carry('', versions)];
+    const isRemoved = versions.now === undefined && isDeepStrictEqual(versions.before, entry);
+    return isRemoved ? [] : [merge('', versions)];
   });
   const others = [...now].filter(([name]) => !before.has(name) && !after.has(name));
-  return [...wanted, ...others.map(([, entry]) => entry)];
+  return [...edited, ...others.map(([, entry]) => entry)];
 }
 
 /** Returns undefined if an entry has no key, or two have the same key. */

@@ -31,13 +31,13 @@ import {
   type Deployed,
 } from './deploy-history.ts';
 import { StackBatches, fitsInBatches } from './stack-batches.ts';
-import { StackSources, isOwn, type WantedStack } from './stack-sources.ts';
+import { StackSources, isManaged, type DesiredStack } from './stack-sources.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 
 type DeployBody = RequestOf<'deployStack'>['body'];
 type PlanBody = RequestOf<'planStack'>['body'];
 
-type HowToDeploy = Pick<
+type DeployOptions = Pick<
   DeployStackInput,
   'prune' | 'isReset' | 'isBlind' | 'message' | 'packed' | 'git' | 'deployed'
 >;
@@ -46,7 +46,7 @@ type HowToDeploy = Pick<
 export const FOLLOWS_GIT = 'follows_git';
 
 /** Returns the Git state to store with a deploy. It runs in the transaction, and throws to cancel the deploy. */
-export type FollowGit = (former: Stack | undefined, nowMs: number) => StackGit;
+export type GitStateUpdate = (former: Stack | undefined, nowMs: number) => StackGit;
 
 export interface DeployResult extends Omit<ResponseOf<'deployStack'>, 'item'> {
   readonly stack: Stack;
@@ -59,11 +59,11 @@ interface Outcome extends Deployed {
 }
 
 interface DeployRequest<C> {
-  readonly stack: WantedStack;
-  readonly how: HowToDeploy;
+  readonly stack: DesiredStack;
+  readonly how: DeployOptions;
   readonly packed: string | undefined;
   readonly planId: string | undefined;
-  readonly follow: FollowGit | undefined;
+  readonly follow: GitStateUpdate | undefined;
   readonly caller: C;
 }
 
@@ -81,13 +81,13 @@ export class StackDeployer<C extends Requester> {
 
   async plan(name: string, body: PlanBody, caller: C): Promise<Plan> {
     const { stack, errors, warnings, missing } = await this.sources.read(name, body);
-    const told = { baseRev: this.#ports.appliedRev(), warnings, missingFiles: missing };
+    const base = { baseRev: this.#ports.appliedRev(), warnings, missingFiles: missing };
     if (stack === undefined) {
-      return toPlan({ ...told, actions: [], blockers: errors });
+      return toPlan({ ...base, actions: [], blockers: errors });
     }
     try {
       await this.#ports.images.settle(stack.services, caller, 'plan');
-      const { value, ...remarks } = await dryRunWithReview(
+      const { value, ...review } = await dryRunWithReview(
         this.#ports,
         caller,
         (tx) =>
@@ -99,24 +99,24 @@ export class StackDeployer<C extends Requester> {
       );
       const { actions, doubts, volumes } = value;
       return toPlan({
-        ...told,
+        ...base,
         actions,
         warnings: orderWarnings(warnings, [
           ...secretWarnings(stack, actions),
           ...doubts,
           ...volumes.warnings,
-          ...remarks.warnings,
+          ...review.warnings,
           ...this.#gitWarnings(name),
         ]),
-        blockers: [...volumes.blockers, ...remarks.blockers],
+        blockers: [...volumes.blockers, ...review.blockers],
       });
     } catch (error: unknown) {
-      return toPlan({ ...told, actions: [], blockers: stackBlockers(error, stack) });
+      return toPlan({ ...base, actions: [], blockers: stackBlockers(error, stack) });
     }
   }
 
   /** @throws SwarmError `invalid_argument` with the position of each error, or `version_conflict` for a stale plan. */
-  async deploy(name: string, body: DeployBody, caller: C, follow?: FollowGit): Promise<DeployResult> {
+  async deploy(name: string, body: DeployBody, caller: C, follow?: GitStateUpdate): Promise<DeployResult> {
     const { prune, reset, revision } = body;
     const message =
       body.message ?? (revision === undefined ? undefined : `rollback to revision ${String(revision)}`);
@@ -127,8 +127,8 @@ export class StackDeployer<C extends Requester> {
     const baseRev = this.#ports.appliedRev();
     const packed = await this.sources.pack(stack);
     await this.#ports.images.settle(stack.services, caller);
-    const told = follow === undefined ? [...warnings, ...this.#gitWarnings(name)] : warnings;
-    const how = defined<HowToDeploy>({ prune: prune !== false, isReset: reset === true, message });
+    const allWarnings = follow === undefined ? [...warnings, ...this.#gitWarnings(name)] : warnings;
+    const how = defined<DeployOptions>({ prune: prune !== false, isReset: reset === true, message });
     const request = { stack, how, packed, planId: body.planId, follow, caller };
     this.#batches.assertUnlocked(name);
     const { value, rev } = await this.#write(request)
@@ -141,14 +141,14 @@ export class StackDeployer<C extends Requester> {
       .catch((error: unknown) => {
         throw stackError(error, stack);
       });
-    const messages = orderWarnings(told, value.volumes.warnings).map(sentenceOf);
+    const messages = orderWarnings(allWarnings, value.volumes.warnings).map(formatProblem);
     return {
       rev,
       stack: value.stack,
       plan: toPlan({
         baseRev,
         actions: value.actions,
-        warnings: orderWarnings(told, [...value.doubts, ...value.volumes.warnings]),
+        warnings: orderWarnings(allWarnings, [...value.doubts, ...value.volumes.warnings]),
       }),
       ...(messages.length === 0 ? {} : { warnings: messages }),
     };
@@ -158,7 +158,7 @@ export class StackDeployer<C extends Requester> {
   #write(request: DeployRequest<C>, validated?: Outcome): Promise<UpdateResult<Outcome>> {
     const { stack, packed, follow, caller } = request;
     const { name } = stack;
-    const write = (how: HowToDeploy) =>
+    const write = (how: DeployOptions) =>
       this.#ports.writer.write<Outcome>(
         caller,
         {
@@ -196,7 +196,7 @@ export class StackDeployer<C extends Requester> {
   #writeInBatches(request: DeployRequest<C>, tooLarge: unknown): Promise<UpdateResult<Outcome>> {
     const { stack, how, caller } = request;
     const { name } = stack;
-    const after = (done: readonly StackChange[]): HowToDeploy => {
+    const after = (done: readonly StackChange[]): DeployOptions => {
       const services = done.filter(({ kind, op }) => kind === 'service' && op !== 'remove');
       return { ...how, deployed: new Map(services.map((service) => [service.name, service.id])) };
     };
@@ -264,14 +264,14 @@ export class StackDeployer<C extends Requester> {
 
   #input(
     tx: WriteTx,
-    stack: WantedStack,
+    stack: DesiredStack,
     { how, caller }: Pick<DeployRequest<C>, 'how' | 'caller'>,
   ): DeployStackInput {
     return {
       name: stack.name,
       networks: stack.networks.filter(({ isExternal }) => !isExternal).map(({ spec }) => spec),
-      secrets: ownPayloads('secret', stack),
-      configs: ownPayloads('config', stack),
+      secrets: managedPayloads('secret', stack),
+      configs: managedPayloads('config', stack),
       services: stack.services,
       images: this.#ports.images.ofStack(tx, stack.services),
       oneShotCandidates: stack.oneShotCandidates,
@@ -283,15 +283,15 @@ export class StackDeployer<C extends Requester> {
 
   #deploy(
     tx: WriteTx,
-    stack: WantedStack,
-    { how, caller }: { readonly how: HowToDeploy; readonly caller: C },
+    stack: DesiredStack,
+    { how, caller }: { readonly how: DeployOptions; readonly caller: C },
   ): Outcome {
     // The caller may have lost the permission while the file was parsed.
     this.#ports.authorizer.assertMayDeploy(tx, caller);
     const before = snapshotOf(tx, stack.name);
     const result = deployStack(tx, this.#input(tx, stack, { how, caller }), this.#ports);
     const actions = result.changes
-      .filter(({ op, id }) => op !== 'remove' || !isFormerVersion(before.get(id)))
+      .filter(({ op, id }) => op !== 'remove' || !isOldVersion(before.get(id)))
       .map((change) =>
         toPlanAction(tx, {
           ...change,
@@ -318,7 +318,7 @@ export class StackDeployer<C extends Requester> {
     return {
       stack: result.stack,
       actions,
-      doubts: [...sockets, ...addressDoubts(tx, stack.name), ...builds],
+      doubts: [...sockets, ...addressWarnings(tx, stack.name), ...builds],
       volumes,
     };
   }
@@ -334,15 +334,15 @@ function snapshotOf(tx: WriteTx, name: string): ReadonlyMap<string, PlannedObjec
 /**
  * Reports whether a secret or config has a newer version. Its removal, once it is unused, is not a change of the stack.
  */
-function isFormerVersion(object: PlannedObject | undefined): boolean {
+function isOldVersion(object: PlannedObject | undefined): boolean {
   return object !== undefined && 'data' in object && originalNameOf(object) !== undefined;
 }
 
-function ownPayloads(
+function managedPayloads(
   kind: 'secret' | 'config',
-  { former, ...stack }: WantedStack,
+  { former, ...stack }: DesiredStack,
 ): StackPayload<ConfigSpec>[] {
-  return stack[`${kind}s`].filter(isOwn).map(({ name, labels, data, templating }) =>
+  return stack[`${kind}s`].filter(isManaged).map(({ name, labels, data, templating }) =>
     defined({
       spec: defined({ name, labels: { ...labels }, templating }),
       data,
@@ -365,7 +365,7 @@ function secretWarnings({ secrets }: StackSpecs, actions: readonly PlanAction[])
 }
 
 /** A host may have addresses that it does not report, so these are warnings and not blockers. */
-function addressDoubts(tx: WriteTx, name: string): FieldProblem[] {
+function addressWarnings(tx: WriteTx, name: string): FieldProblem[] {
   return objectsOfStack(tx, name).services.flatMap(({ spec }) =>
     unknownHostAddresses(tx, spec).map((address) => ({
       path: 'endpoint.ports',
@@ -379,18 +379,18 @@ function assertPlan(planId: string | undefined, actions: readonly PlanAction[]):
   if (planId === undefined) {
     return;
   }
-  const now = toPlan({ baseRev: 0, actions });
-  if (now.planId !== planId) {
+  const current = toPlan({ baseRev: 0, actions });
+  if (current.planId !== planId) {
     throw new SwarmError(
       'version_conflict',
       'the cluster changed after the plan was created; review the new plan',
       {
-        details: { reason: 'plan.stale', planId: now.planId },
+        details: { reason: 'plan.stale', planId: current.planId },
       },
     );
   }
 }
 
-function sentenceOf({ line, column, message }: FieldProblem): string {
+function formatProblem({ line, column, message }: FieldProblem): string {
   return line === undefined ? message : `line ${String(line)}, column ${String(column ?? 1)}: ${message}`;
 }

@@ -12,7 +12,7 @@ import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
 import type { ReadTx } from '@skep/store';
 
-import type { ComposeReading, ComposeText, KeptPayloads } from './parse-compose.ts';
+import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
 import { exportInput } from './export-input.ts';
 import { packTexts, unpackTexts } from './stack-copy.ts';
 import type { StackPorts } from './stack-ports.ts';
@@ -21,13 +21,13 @@ type SourcePorts = Pick<StackPorts<unknown>, 'view' | 'compose' | 'history'>;
 type PlanBody = RequestOf<'planStack'>['body'];
 
 /** The desired state of a stack. */
-export interface WantedStack extends StackSpecs {
+export interface DesiredStack extends StackSpecs {
   /** The snapshot of the target revision, in a rollback. */
   readonly former?: Pick<StackSnapshot, 'packed' | 'payloads'>;
 }
 
-export interface WantedReading extends ComposeReading {
-  readonly stack?: WantedStack;
+export interface ParsedStack extends ParsedCompose {
+  readonly stack?: DesiredStack;
 }
 
 /** The longest snapshot of a revision. One Raft entry contains several. */
@@ -68,23 +68,25 @@ export class StackSources {
   /**
    * @throws SwarmError `too_large` for a file, `not_found` for a stack or revision, `unavailable` without the history.
    */
-  async read(name: string, body: PlanBody): Promise<WantedReading> {
+  async read(name: string, body: PlanBody): Promise<ParsedStack> {
     const { revision, source = '', variables, files } = body;
     if (revision === undefined) {
       assertSize(source);
       return this.#read({ name, source, variables, files });
     }
-    const copies = this.#ports.view((tx) => resolveStack(tx, name)).copies ?? [];
-    const copy = copies.find((one) => one.revision === revision);
-    const reading =
-      copy === undefined ? await this.#readOld(name, revision) : await this.#readCopy(name, copy);
-    const { stack } = reading;
-    const gone =
-      stack === undefined ? [] : this.#ports.view((tx) => goneTexts(tx, stack, copy?.payloads ?? {}));
+    const snapshots = this.#ports.view((tx) => resolveStack(tx, name)).copies ?? [];
+    const snapshot = snapshots.find((one) => one.revision === revision);
+    const parsed =
+      snapshot === undefined
+        ? await this.#readFromHistory(name, revision)
+        : await this.#readSnapshot(name, snapshot);
+    const { stack } = parsed;
+    const lost =
+      stack === undefined ? [] : this.#ports.view((tx) => lostPayloads(tx, stack, snapshot?.payloads ?? {}));
     return {
-      ...reading,
-      errors: reading.errors.map((error) => ofRevision(error, revision)),
-      warnings: gone.map((what) => ({
+      ...parsed,
+      errors: parsed.errors.map((error) => withRevision(error, revision)),
+      warnings: lost.map((what) => ({
         path: what,
         code: 'text_gone',
         message: `${what} keeps its current value, because the value of revision ${String(revision)} is no longer stored`,
@@ -92,16 +94,16 @@ export class StackSources {
     };
   }
 
-  async #readCopy(name: string, { packed, payloads }: StackSnapshot): Promise<WantedReading> {
-    const { whole, stored } = unpackTexts(packed);
-    const reading = { ...(await this.#read({ name, source: whole }, payloads)), missing: [] };
-    return reading.stack === undefined
-      ? reading
-      : { ...reading, stack: { ...reading.stack, stored, former: { packed, payloads } } };
+  async #readSnapshot(name: string, { packed, payloads }: StackSnapshot): Promise<ParsedStack> {
+    const { whole: standalone, stored } = unpackTexts(packed);
+    const parsed = { ...(await this.#read({ name, source: standalone }, payloads)), missing: [] };
+    return parsed.stack === undefined
+      ? parsed
+      : { ...parsed, stack: { ...parsed.stack, stored, former: { packed, payloads } } };
   }
 
   /** A revision without a snapshot has only its Compose file, which may reference missing files. */
-  async #readOld(name: string, revision: number): Promise<WantedReading> {
+  async #readFromHistory(name: string, revision: number): Promise<ParsedStack> {
     try {
       const { source, variables } = await this.source(name, revision);
       return await this.#read({ name, source, variables });
@@ -114,34 +116,36 @@ export class StackSources {
     }
   }
 
-  #read(text: ComposeText, payloads: StackSnapshot['payloads'] = {}): Promise<ComposeReading> {
+  #read(text: ComposeText, payloads: StackSnapshot['payloads'] = {}): Promise<ParsedCompose> {
     return this.#ports.compose.read(
       text,
-      this.#ports.view((tx) => new Map([...livingPayloads(tx, payloads), ...keptPayloads(tx, text.name)])),
+      this.#ports.view(
+        (tx) => new Map([...survivingPayloads(tx, payloads), ...currentPayloads(tx, text.name)]),
+      ),
     );
   }
 
   /** Returns the snapshot for a rollback to this revision, or undefined if it is too long or the parser is busy. */
-  async pack(stack: WantedStack): Promise<string | undefined> {
+  async pack(stack: DesiredStack): Promise<string | undefined> {
     if (stack.former !== undefined) {
       return stack.former.packed;
     }
     try {
-      const whole = await this.#ports.compose.export({
+      const standalone = await this.#ports.compose.export({
         name: stack.name,
         services: stack.services,
         networks: stack.networks.filter(({ isExternal }) => !isExternal).map(({ spec }) => spec),
         secrets: stack.secrets
-          .filter(isOwn)
+          .filter(isManaged)
           .map(({ name, labels, templating }) => ({ name, labels, templating })),
         configs: this.#ports.view((tx) =>
-          stack.configs.filter(isOwn).map(({ name, labels, data, templating }) => ({
+          stack.configs.filter(isManaged).map(({ name, labels, data, templating }) => ({
             ...{ name, labels, templating },
             data: data ?? tx.byName('config', name)?.data,
           })),
         ),
       });
-      const packed = packTexts({ stored: stack.stored, whole });
+      const packed = packTexts({ stored: stack.stored, whole: standalone });
       return packed.length <= PACKED_LENGTH_MAX ? packed : undefined;
     } catch (error: unknown) {
       if (isSwarmError(error)) {
@@ -155,10 +159,10 @@ export class StackSources {
 type Payload = StackSpecs['secrets'][number];
 
 /** Reports whether the stack manages a secret or config, which is false for an external one. */
-export const isOwn = ({ data, isKept }: Payload): boolean => data !== undefined || isKept === true;
+export const isManaged = ({ data, isKept }: Payload): boolean => data !== undefined || isKept === true;
 
 /** Returns the secrets and configs of an earlier revision whose values are no longer stored. */
-function goneTexts(tx: ReadTx, stack: StackSpecs, payloads: StackSnapshot['payloads']): string[] {
+function lostPayloads(tx: ReadTx, stack: StackSpecs, payloads: StackSnapshot['payloads']): string[] {
   return (['secret', 'config'] as const).flatMap((kind) =>
     stack[`${kind}s`]
       .filter(
@@ -169,7 +173,7 @@ function goneTexts(tx: ReadTx, stack: StackSpecs, payloads: StackSnapshot['paylo
   );
 }
 
-function keptPayloads(tx: ReadTx, name: string): KeptPayloads {
+function currentPayloads(tx: ReadTx, name: string): ExistingPayloads {
   const { secrets, configs } = objectsOfStack(tx, name);
   return new Map(
     [...secrets, ...configs]
@@ -179,7 +183,7 @@ function keptPayloads(tx: ReadTx, name: string): KeptPayloads {
 }
 
 /** Returns the secrets and configs of a snapshot that still exist. Replaced ones have a versioned name. */
-function livingPayloads(tx: ReadTx, payloads: StackSnapshot['payloads']): KeptPayloads {
+function survivingPayloads(tx: ReadTx, payloads: StackSnapshot['payloads']): ExistingPayloads {
   return new Map(
     Object.entries(payloads).flatMap(([key, id]): [string, string | undefined][] => {
       const [kind, name = ''] = key.split('/');
@@ -190,7 +194,7 @@ function livingPayloads(tx: ReadTx, payloads: StackSnapshot['payloads']): KeptPa
 }
 
 /** Drops the position of an error, because the user does not see the file of a revision. */
-function ofRevision({ path, code, message }: FieldProblem, revision: number): FieldProblem {
+function withRevision({ path, code, message }: FieldProblem, revision: number): FieldProblem {
   return { path, code, message: `revision ${String(revision)}: ${path === '' ? '' : `${path}: `}${message}` };
 }
 

@@ -15,9 +15,9 @@ const isDangerous = ({ code }: FieldProblem): boolean => code.startsWith('volume
 /** Merges the warnings of a Compose file and of the cluster: risks to data, changed values, then the rest. */
 export function orderWarnings(
   warnings: readonly FieldProblem[],
-  ofCluster: readonly FieldProblem[],
+  clusterWarnings: readonly FieldProblem[],
 ): FieldProblem[] {
-  const grouped = groupByRemedy(ofCluster);
+  const grouped = groupByRemedy(clusterWarnings);
   return [...grouped.filter(isDangerous), ...warnings, ...grouped.filter((warning) => !isDangerous(warning))];
 }
 

@@ -30,9 +30,9 @@ export function volumeProblems(
     ),
   );
   const unique = [...new Map(all.map((each) => [each.message, each])).values()];
-  const select = (isWanted: boolean): FieldProblem[] =>
+  const select = (blockers: boolean): FieldProblem[] =>
     unique
-      .filter(({ isBlocker = false }) => isBlocker === isWanted)
+      .filter(({ isBlocker = false }) => isBlocker === blockers)
       .map(({ code, message }) => ({ path: 'task.container.mounts', code, message }));
   return { warnings: select(false), blockers: select(true) };
 }

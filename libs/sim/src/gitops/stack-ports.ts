@@ -1,5 +1,5 @@
 import type { ControlPlane } from '@skep/controlplane';
-import { readCompose, type Requester, type StackPorts } from '@skep/controlplane/stacks';
+import { parseCompose, type Requester, type StackPorts } from '@skep/controlplane/stacks';
 
 const NO_PROBLEMS = { warnings: [], blockers: [] };
 
@@ -13,7 +13,7 @@ export function stackPorts(
     ...state,
     appliedRev: () => state.view((tx) => tx.logIndex),
     compose: {
-      read: (text, kept) => wait().then(() => readCompose(text, kept)),
+      read: (text, kept) => wait().then(() => parseCompose(text, kept)),
       clean: unused,
       export: () => Promise.resolve(''),
     },

@@ -11,8 +11,8 @@ import {
   toBlockers,
   toPlan,
   withNetworkNames,
-  withTextChange,
-  type ComposeReading,
+  mergeTextEdit,
+  type ParsedCompose,
 } from '@skep/controlplane/stacks';
 import { ServiceSpec } from '@skep/model';
 import { resolveService } from '@skep/orchestrator/control/resolve';
@@ -63,7 +63,7 @@ export class ServiceTexts {
       return { ...toPlan({ baseRev, actions: [], warnings, blockers }), version };
     }
     try {
-      const changed = withTextChange(now, { opened: before, written: after });
+      const changed = mergeTextEdit(now, { opened: before, written: after });
       const spec = isDeepStrictEqual(changed, now) ? now : validateValue(ServiceSpec, changed);
       const plan = await this.plans.plan({ kind: 'service', service: id, spec }, caller);
       return { ...plan, warnings: [...warnings, ...plan.warnings], version, spec };
@@ -79,7 +79,7 @@ export class ServiceTexts {
     });
   }
 
-  #read(spec: ServiceSpec, source: string): Promise<ComposeReading> {
+  #read(spec: ServiceSpec, source: string): Promise<ParsedCompose> {
     return this.reader.read({ name: stackOfOne(spec).name, source, service: spec.name }, new Map());
   }
 }

@@ -1,7 +1,7 @@
 import type { ControlPlane } from '@skep/controlplane';
 import { isLoopbackHost, unwrap } from '@skep/kernel';
 import { isMetadataAddress } from '@skep/controlplane';
-import { refusedField, type AddressCheck } from '@skep/controlplane/gitops';
+import { invalidField, type AddressCheck } from '@skep/controlplane/gitops';
 import type { StackGitOwner } from '@skep/model';
 
 import { localPrincipal, type Principal } from '../../access/principal.ts';
@@ -52,7 +52,7 @@ export function addressCheck(
       throw controlPlane.view((tx) => loopbackDeniedError(tx, `the git server ${host}`, 'address'));
     }
     if (isMetadataAddress(address)) {
-      unwrap(refusedField('address', `the git server ${host} has the address of a cloud metadata service`));
+      unwrap(invalidField('address', `the git server ${host} has the address of a cloud metadata service`));
     }
   };
 }

@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { Plan, RequestOf, ResponseOf, StackGitDeployed, StackGitView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { NO_LOOKS, type GitSettings, type GitSyncController } from '@skep/controlplane/gitops';
+import { INITIAL_POLL_STATE, type GitSettings, type GitSyncController } from '@skep/controlplane/gitops';
 import type { DeployResult } from '@skep/controlplane/stacks';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
@@ -37,7 +37,10 @@ export class StackGitService {
 
   get(name: string): StackGitView | null {
     const { git, ...stack } = this.controlPlane.view((tx) => resolveStack(tx, name));
-    const about = { memory: this.sync.current?.stateOf(name) ?? NO_LOOKS, nowMs: this.clock.nowMs() };
+    const about = {
+      memory: this.sync.current?.stateOf(name) ?? INITIAL_POLL_STATE,
+      nowMs: this.clock.nowMs(),
+    };
     return git === undefined ? null : toGitView(stack, git, about);
   }
 

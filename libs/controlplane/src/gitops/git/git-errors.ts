@@ -1,7 +1,7 @@
 import type { GitAddress } from '../git-address.ts';
 
 /** The details of a Git operation that its error message may mention. */
-export interface GitQuestion {
+export interface GitErrorContext {
   readonly address: Pick<GitAddress, 'protocol' | 'host'>;
   /** Name of the secret with the credentials. */
   readonly secret?: string | undefined;
@@ -11,33 +11,33 @@ export interface GitQuestion {
   readonly hostname: string;
 }
 
-type Sentence = (question: GitQuestion) => string;
+type MessageBuilder = (context: GitErrorContext) => string;
 
-const HOW_TO_SECRET =
+const SECRET_HINT =
   'store user:token, a token or an SSH key in a cluster secret and set it as the Git secret of the stack';
 
-const userHint = ({ isUserGuessed }: GitQuestion): string =>
+const userHint = ({ isUserGuessed }: GitErrorContext): string =>
   isUserGuessed === true
     ? '; some tokens work only with their user name, so try a secret with name:token'
     : '';
 
-const refused: Sentence = ({ address: { host }, secret }) =>
+const unauthorized: MessageBuilder = ({ address: { host }, secret }) =>
   secret === undefined
-    ? `${host} requires authentication, or the repository does not exist: ${HOW_TO_SECRET}`
+    ? `${host} requires authentication, or the repository does not exist: ${SECRET_HINT}`
     : `${host} rejected the credentials in secret ${secret}: check that they are still valid and have read access to the repository`;
 
-const unknownHost: Sentence = ({ address: { host }, hostname }) =>
+const unknownHost: MessageBuilder = ({ address: { host }, hostname }) =>
   `manager ${hostname} cannot resolve ${host}: check the repository URL`;
 
-const unreachable: Sentence = ({ address: { host }, hostname }) =>
+const unreachable: MessageBuilder = ({ address: { host }, hostname }) =>
   `manager ${hostname} cannot connect to ${host}: check that the server is up and reachable from the managers`;
 
 /** Returns the message for a connection that the manager failed to open on behalf of git. */
-export const connectionProblem = (step: 'resolve' | 'connect', question: GitQuestion): string =>
-  (step === 'resolve' ? unknownHost : unreachable)(question);
+export const connectionErrorMessage = (step: 'resolve' | 'connect', context: GitErrorContext): string =>
+  (step === 'resolve' ? unknownHost : unreachable)(context);
 
 /** The first match wins. git runs in the C locale. */
-const SENTENCES: readonly (readonly [RegExp, Sentence])[] = [
+const MESSAGES: readonly (readonly [RegExp, MessageBuilder])[] = [
   [
     /failed to execute git/,
     ({ hostname }) => `git is not installed on manager ${hostname}: install it (apt install git)`,
@@ -53,9 +53,9 @@ const SENTENCES: readonly (readonly [RegExp, Sentence])[] = [
   ],
   [
     /could not read (?:Username|Password)|Authentication failed|Access denied|error: 40[13]/i,
-    (question) => refused(question) + userHint(question),
+    (context) => unauthorized(context) + userHint(context),
   ],
-  [/Permission denied \(/, refused],
+  [/Permission denied \(/, unauthorized],
   [/Could not resolve host/i, unknownHost],
   [
     /(?:certificate|server) verification failed|SSL certificate (?:problem|OpenSSL verify)|certificate verify failed|certificate subject name|Problem with the SSL CA cert/i,
@@ -68,8 +68,8 @@ const SENTENCES: readonly (readonly [RegExp, Sentence])[] = [
   ],
   [
     /not found|does not appear to be a git repository|does not exist|error: 404/i,
-    (question) =>
-      `repository not found on ${question.address.host}${question.secret === undefined ? `, or it requires authentication: ${HOW_TO_SECRET}` : `, or secret ${question.secret} has no access to it${userHint(question)}`}`,
+    (context) =>
+      `repository not found on ${context.address.host}${context.secret === undefined ? `, or it requires authentication: ${SECRET_HINT}` : `, or secret ${context.secret} has no access to it${userHint(context)}`}`,
   ],
   [
     /not our ref|unadvertised object|no such remote ref/i,
@@ -84,16 +84,16 @@ const SENTENCES: readonly (readonly [RegExp, Sentence])[] = [
 ];
 
 /** Turns git's stderr into a message with a remedy. It never contains credentials. */
-export function gitProblem(said: string, question: GitQuestion): string {
+export function gitErrorMessage(stderr: string, context: GitErrorContext): string {
   // git quotes the URL, which must not match a pattern.
-  const reason = said.replaceAll(/'\w+:\/\/[^']*'/g, "''");
-  const known = SENTENCES.find(([pattern]) => pattern.test(reason));
-  if (known !== undefined) {
-    return known[1](question);
+  const reason = stderr.replaceAll(/'\w+:\/\/[^']*'/g, "''");
+  const match = MESSAGES.find(([pattern]) => pattern.test(reason));
+  if (match !== undefined) {
+    return match[1](context);
   }
-  const lines = said
+  const lines = stderr
     .split('\n')
     .map((line) => line.replace(/^(?:fatal|error|remote|ssh): */i, '').trim())
     .filter((line) => line !== '');
-  return `git could not read from ${question.address.host}: ${(lines.at(-1) ?? 'no error message').slice(0, 300)}`;
+  return `git could not read from ${context.address.host}: ${(lines.at(-1) ?? 'no error message').slice(0, 300)}`;
 }

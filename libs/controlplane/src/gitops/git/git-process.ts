@@ -3,7 +3,7 @@ import { SwarmError, formatBytes, isSwarmError } from '@skep/kernel';
 
 /** The largest file that git may write, which is the fetched pack. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
-const SAID_BYTES_MAX = 8192;
+const STDERR_BYTES_MAX = 8192;
 
 export interface GitCall {
   readonly args: readonly string[];
@@ -14,7 +14,7 @@ export interface GitCall {
   readonly signal: AbortSignal;
 }
 
-export interface GitOutcome {
+export interface GitResult {
   readonly isOk: boolean;
   readonly output: Buffer;
   readonly said: string;
@@ -24,13 +24,7 @@ export interface GitOutcome {
  * Runs git with only the given environment. It is killed when this process exits.
  * @throws SwarmError `failed_precondition` without git, `too_large`, or the reason of the signal.
  */
-export async function runGit({
-  args,
-  env,
-  input = '',
-  outputBytesMax,
-  signal,
-}: GitCall): Promise<GitOutcome> {
+export async function runGit({ args, env, input = '', outputBytesMax, signal }: GitCall): Promise<GitResult> {
   const limits = ['--pdeathsig', 'KILL', '--', 'prlimit', `--fsize=${String(FILE_BYTES_MAX)}`, '--core=0'];
   const { exitCode, stdout, stderr } = await run('setpriv', [...limits, '--', 'git', ...args], {
     env: { PATH: process.env['PATH'] ?? '/usr/bin:/bin', ...env },
@@ -48,5 +42,5 @@ export async function runGit({
     }
     throw error;
   });
-  return { isOk: exitCode === 0, output: stdout, said: stderr.slice(-SAID_BYTES_MAX) };
+  return { isOk: exitCode === 0, output: stdout, said: stderr.slice(-STDERR_BYTES_MAX) };
 }

@@ -14,7 +14,7 @@ import { GitServer } from '../../testing/git-server.ts';
 
 const server = new GitServer();
 const PREFIX = `skep-git-test-${String(process.pid)}-`;
-const asker = () => ({ hostname: 'manager-1', prefix: PREFIX, signal: AbortSignal.timeout(20_000) });
+const context = () => ({ hostname: 'manager-1', prefix: PREFIX, signal: AbortSignal.timeout(20_000) });
 
 beforeAll(async () => {
   await server.start();
@@ -33,7 +33,7 @@ const source = (more: Partial<GitSource> = {}): GitSource => ({
 test('reads the files of the head commit and removes its temporary directory', async () => {
   server.commit({ 'deploy/compose.yaml': 'services: {}\n', 'app.env': 'A=1\n' }, 'First');
   const id = server.commit({ 'app.env': 'A=2\n' }, 'Set A to two');
-  const { commit, files } = await GitRepository.use(source(), asker(), async (repository) => {
+  const { commit, files } = await GitRepository.use(source(), context(), async (repository) => {
     const ref = await repository.find('main');
     expect(ref).toEqual({ name: 'refs/heads/main', commit: id });
     const fetched = await repository.fetch(ref);
@@ -53,13 +53,13 @@ test('reads the files of the head commit and removes its temporary directory', a
 });
 
 test('fetches all files in one request', () => {
-  const asked = server.asked.filter((line) => line.startsWith('POST'));
+  const posts = server.asked.filter((line) => line.startsWith('POST'));
   // Refs, the commit and its files take two protocol round trips each.
-  expect(asked.length).toBeLessThanOrEqual(6);
+  expect(posts.length).toBeLessThanOrEqual(6);
 });
 
 const readFiles = (from: GitSource, paths: readonly string[]) =>
-  GitRepository.use(from, asker(), async (repository) => {
+  GitRepository.use(from, context(), async (repository) => {
     const { id } = await repository.fetch(await repository.find(undefined));
     return { id, files: await repository.read(id, paths) };
   });
@@ -89,18 +89,18 @@ test('checks the address of a redirect before connecting to it', async () => {
   await once(front.listen(0, '127.0.0.2'), 'listening');
   onTestFinished(() => void front.close());
   const address = `http://127.0.0.2:${String((front.address() as AddressInfo).port)}/shop.git`;
-  const refusing = (refused: string): GitSource =>
+  const blocking = (blocked: string): GitSource =>
     at(address, {
       checkAddress: (_host, ip) => {
-        if (ip === refused) {
+        if (ip === blocked) {
           throw new Error(`${ip} is refused`);
         }
       },
     });
   const requests = server.asked.length;
-  await expect(readFiles(refusing('127.0.0.1'), [])).rejects.toThrow('127.0.0.1 is refused');
+  await expect(readFiles(blocking('127.0.0.1'), [])).rejects.toThrow('127.0.0.1 is refused');
   expect(server.asked).toHaveLength(requests);
-  expect((await readFiles(refusing(''), ['app.env'])).files.size).toBe(1);
+  expect((await readFiles(blocking(''), ['app.env'])).files.size).toBe(1);
   front.close();
-  await expect(readFiles(refusing(''), [])).rejects.toThrow('manager manager-1 cannot connect to');
+  await expect(readFiles(blocking(''), [])).rejects.toThrow('manager manager-1 cannot connect to');
 });

@@ -9,8 +9,8 @@ import { parseBatch, type GitEntry } from './cat-file.ts';
 import type { GitAddress } from '../git-address.ts';
 import type { GitCredentials } from '../git-credentials.ts';
 import { findRef, isCommitId, refPatterns, type RemoteRef } from '../git-names.ts';
-import { connectionProblem, gitProblem, type GitQuestion } from './git-errors.ts';
-import { runGit, type GitCall, type GitOutcome } from './git-process.ts';
+import { connectionErrorMessage, gitErrorMessage, type GitErrorContext } from './git-errors.ts';
+import { runGit, type GitCall, type GitResult } from './git-process.ts';
 import { GitProxy, checkedAddresses, type AddressCheck } from './git-proxy.ts';
 import {
   HOST_KEYS_FILE,
@@ -20,7 +20,7 @@ import {
   type GitRoute,
 } from './git-config.ts';
 
-const TOLD_BYTES_MAX = 1024 * 1024;
+const OUTPUT_BYTES_MAX = 1024 * 1024;
 /** The total size of a stack's files, including git's headers. */
 export const FILES_BYTES_MAX = 4 * 1024 * 1024;
 const SHA256_DIGITS = 64;
@@ -59,7 +59,7 @@ export interface GitSource {
 }
 
 /** The manager that runs git, and the signal that aborts it. */
-export interface GitAsker {
+export interface GitContext {
   readonly hostname: string;
   /** The prefix of this manager's temporary directories. */
   readonly prefix: string;
@@ -75,18 +75,18 @@ interface Workspace {
 /** Reads a remote repository through a temporary shallow, partial, bare clone. Nothing in it is run or checked out. */
 export class GitRepository {
   readonly #source: GitSource;
-  readonly #asker: GitAsker;
+  readonly #context: GitContext;
   readonly #folder: string;
   readonly #env: Record<string, string>;
   readonly #proxy: GitProxy | undefined;
   /** False if the server does not support filters, and so has sent all blobs. */
   #isPartial = true;
-  readonly #brought = new Set<string>();
+  readonly #prefetched = new Set<string>();
 
-  private constructor(source: GitSource, asker: GitAsker, { folder, route, proxy }: Workspace) {
+  private constructor(source: GitSource, context: GitContext, { folder, route, proxy }: Workspace) {
     this.#proxy = proxy;
     this.#source = source;
-    this.#asker = asker;
+    this.#context = context;
     this.#folder = folder;
     this.#env = gitEnvironment(folder, {
       credentials: source.credentials,
@@ -101,17 +101,17 @@ export class GitRepository {
    */
   static async use<T>(
     source: GitSource,
-    asker: GitAsker,
+    context: GitContext,
     work: (repository: GitRepository) => Promise<T>,
   ): Promise<T> {
-    const folder = await mkdtemp(join(tmpdir(), asker.prefix));
+    const folder = await mkdtemp(join(tmpdir(), context.prefix));
     let proxy: GitProxy | undefined;
     try {
       const { address, credentials, hostKeys, checkAddress } = source;
       if (checkAddress !== undefined && address.protocol !== 'ssh') {
         proxy = await GitProxy.start(checkAddress);
       }
-      const route = proxy === undefined ? await sshRoute(source, asker) : { proxy: proxy.url };
+      const route = proxy === undefined ? await sshRoute(source, context) : { proxy: proxy.url };
       const files = {
         ...repositoryFiles(source.address),
         ...(credentials?.type === 'key' ? { [SSH_KEY_FILE]: credentials.key } : {}),
@@ -121,7 +121,7 @@ export class GitRepository {
       for (const [name, text] of Object.entries(files)) {
         await writeFile(join(folder, name), text, { mode: 0o600 });
       }
-      return await work(new GitRepository(source, asker, { folder, route, proxy }));
+      return await work(new GitRepository(source, context, { folder, route, proxy }));
     } finally {
       proxy?.close();
       await rm(folder, { recursive: true, force: true, maxRetries: 3 });
@@ -166,8 +166,8 @@ export class GitRepository {
     }
     const { said } = await this.#run([...FETCH, '--depth=1', 'origin', `+${name}:${FETCHED}`]);
     this.#isPartial = !said.includes('filtering not recognized');
-    const told = await this.#run(['log', '-1', '--format=%H%n%s', FETCHED]);
-    const [id = '', subject = ''] = told.output.toString('utf8').split('\n');
+    const log = await this.#run(['log', '-1', '--format=%H%n%s', FETCHED]);
+    const [id = '', subject = ''] = log.output.toString('utf8').split('\n');
     return { id, subject: subject.slice(0, 200) };
   }
 
@@ -176,9 +176,9 @@ export class GitRepository {
     if (paths.length === 0) {
       return new Map();
     }
-    await this.#bring(await this.#tree(['-z', commit, '--', ...paths]));
+    await this.#prefetch(await this.#tree(['-z', commit, '--', ...paths]));
     const { output } = await this.#run(['cat-file', '--batch', '--follow-symlinks'], {
-      input: questions(commit, paths),
+      input: batchInput(commit, paths),
       outputBytesMax: FILES_BYTES_MAX,
     }).catch(async (error: unknown) => {
       throw isSwarmError(error, 'too_large') ? await this.#tooLarge(commit, paths) : error;
@@ -189,7 +189,7 @@ export class GitRepository {
   /** The error for files that exceed the limit together. It names the largest one. */
   async #tooLarge(commit: string, paths: readonly string[]): Promise<SwarmError> {
     const { output } = await this.#run(['cat-file', '--batch-check', '--follow-symlinks'], {
-      input: questions(commit, paths),
+      input: batchInput(commit, paths),
     });
     const [{ path, size } = { path: '', size: 0 }] = [...parseBatch(output, paths, { hasData: false })]
       .flatMap(([name, entry]) => (entry.type === 'file' ? [{ path: name, size: entry.size }] : []))
@@ -207,12 +207,12 @@ export class GitRepository {
     if (files.length === 0) {
       return undefined;
     }
-    await this.#bring(files);
-    const places = files.map((file) => file.path);
+    await this.#prefetch(files);
+    const paths = files.map((file) => file.path);
     const { output } = await this.#run(['cat-file', '--batch-check', '--follow-symlinks'], {
-      input: questions(commit, places),
+      input: batchInput(commit, paths),
     });
-    const entries = parseBatch(output, places, { hasData: false });
+    const entries = parseBatch(output, paths, { hasData: false });
     return files.flatMap((file) => {
       const entry = entries.get(file.path);
       const inner = file.path === path ? '' : file.path.slice(path === '' ? 0 : path.length + 1);
@@ -233,10 +233,10 @@ export class GitRepository {
   }
 
   /** Fetches blobs in one request, like git's lazy fetch. If that fails, git fetches them one by one on access. */
-  async #bring(files: readonly TreeFile[]): Promise<void> {
-    const ids = new Set(files.map(({ id }) => id).filter((id) => !this.#brought.has(id)));
+  async #prefetch(files: readonly TreeFile[]): Promise<void> {
+    const ids = new Set(files.map(({ id }) => id).filter((id) => !this.#prefetched.has(id)));
     if (this.#isPartial && ids.size > 0) {
-      ids.forEach((id) => this.#brought.add(id));
+      ids.forEach((id) => this.#prefetched.add(id));
       await this.#call([...FETCH_MISSING, 'origin', ...ids]);
     }
   }
@@ -247,38 +247,43 @@ export class GitRepository {
     return text === '' ? undefined : text;
   }
 
-  async #run(args: readonly string[], how?: GitCallOptions): Promise<GitOutcome> {
-    const outcome = await this.#call(args, how);
-    if (!outcome.isOk) {
+  async #run(args: readonly string[], options?: GitCallOptions): Promise<GitResult> {
+    const result = await this.#call(args, options);
+    if (!result.isOk) {
       const failure = this.#proxy?.failure;
       if (failure instanceof Error) {
         throw failure;
       }
-      const question = questionOf(this.#source, this.#asker);
+      const errorContext = errorContextOf(this.#source, this.#context);
       const message =
-        failure === undefined ? gitProblem(outcome.said, question) : connectionProblem(failure, question);
+        failure === undefined
+          ? gitErrorMessage(result.said, errorContext)
+          : connectionErrorMessage(failure, errorContext);
       throw new SwarmError('failed_precondition', message);
     }
-    return outcome;
+    return result;
   }
 
-  #call(args: readonly string[], how: GitCallOptions = {}): Promise<GitOutcome> {
-    const { signal } = this.#asker;
-    return runGit({ args, env: this.#env, outputBytesMax: TOLD_BYTES_MAX, signal, ...how });
+  #call(args: readonly string[], options: GitCallOptions = {}): Promise<GitResult> {
+    const { signal } = this.#context;
+    return runGit({ args, env: this.#env, outputBytesMax: OUTPUT_BYTES_MAX, signal, ...options });
   }
 }
 
-function questions(commit: string, paths: readonly string[]): string {
+function batchInput(commit: string, paths: readonly string[]): string {
   return paths.map((path) => `${commit}:${path}\n`).join('');
 }
 
-function questionOf({ address, secret, credentials }: GitSource, { hostname }: GitAsker): GitQuestion {
+function errorContextOf(
+  { address, secret, credentials }: GitSource,
+  { hostname }: GitContext,
+): GitErrorContext {
   const isUserGuessed = credentials?.type === 'password' && credentials.isUserGuessed;
   return { address, secret, hostname, isUserGuessed };
 }
 
 /** Resolves and checks an SSH server here, so that ssh connects to the address that was checked. */
-async function sshRoute(source: GitSource, asker: GitAsker): Promise<GitRoute> {
+async function sshRoute(source: GitSource, context: GitContext): Promise<GitRoute> {
   if (source.checkAddress === undefined) {
     return {};
   }
@@ -287,7 +292,10 @@ async function sshRoute(source: GitSource, asker: GitAsker): Promise<GitRoute> {
     /^([\w.-]+|\[[\da-f:.]+\])(?::(\d+))?$/.exec(source.address.host.toLowerCase()) ?? [];
   const [address] = name === undefined ? [] : await checkedAddresses(name, source.checkAddress);
   if (name === undefined || address === undefined) {
-    throw new SwarmError('failed_precondition', connectionProblem('resolve', questionOf(source, asker)));
+    throw new SwarmError(
+      'failed_precondition',
+      connectionErrorMessage('resolve', errorContextOf(source, context)),
+    );
   }
   const bare = name.replace(/^\[|\]$/g, '');
   return { ssh: { address, keyName: port === '22' ? bare : `[${bare}]:${port}` } };

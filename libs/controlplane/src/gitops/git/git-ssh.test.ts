@@ -15,7 +15,7 @@ const server = new GitServer();
 const file = (name: string): string => join(server.dir, name);
 let port = 0;
 let sshd: ChildProcess;
-let said = '';
+let stderr = '';
 
 /**
  * A real sshd on loopback that accepts only the test's key. It ignores a locked root account, and its logins do not run
@@ -29,7 +29,7 @@ beforeAll(async () => {
   writeFileSync(file('shadow'), 'root:*:20000:0:99999:7:::\n', { mode: 0o600 });
   port = await reservePort();
   start();
-  await until('sshd listens', () => said.includes('Server listening'));
+  await until('sshd listens', () => stderr.includes('Server listening'));
 });
 
 afterAll(() => {
@@ -41,11 +41,11 @@ function start(): void {
   const script = `mount --bind "$1/shadow" /etc/shadow && mount -t tmpfs none /run && mkdir /run/sshd &&
     exec /usr/sbin/sshd -D -e -f /dev/null -h "$1/host" -o ListenAddress=127.0.0.1:"$2" -o PidFile=none \\
       -o StrictModes=no -o "AuthorizedKeysFile=$1/key.pub" -o "SetEnv=HOME=$1" -o PermitUserRC=no`;
-  said = '';
+  stderr = '';
   const args = ['--mount', '--propagation', 'private', 'sh', '-c', script, 'sh', server.dir, String(port)];
   sshd = spawn('unshare', args, { stdio: ['ignore', 'ignore', 'pipe'] });
   sshd.stderr?.on('data', (text: Buffer) => {
-    said += text.toString();
+    stderr += text.toString();
   });
 }
 
