@@ -6,7 +6,7 @@ export { withNetworkNames } from './readable-spec.ts';
 export { ServicePlanner } from './service-planner.ts';
 export { sourceMigration } from './source-migration.ts';
 export { mergeTextEdit } from './spec-merge.ts';
-export { unpackTexts } from './stack-copy.ts';
+export { unpackTexts } from './stack-snapshot.ts';
 export { StackDeployer, type DeployResult } from './stack-deployer.ts';
 export type { Requester, StackAuthorizer, StackPorts } from './stack-ports.ts';
 export { socketWarnings } from './stack-warnings.ts';

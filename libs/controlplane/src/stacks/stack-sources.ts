@@ -14,7 +14,7 @@ import type { ReadTx } from '@skep/store';
 
 import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
 import { exportInput } from './export-input.ts';
-import { packTexts, unpackTexts } from './stack-copy.ts';
+import { packTexts, unpackTexts } from './stack-snapshot.ts';
 import type { StackPorts } from './stack-ports.ts';
 
 type SourcePorts = Pick<StackPorts<unknown>, 'view' | 'compose' | 'history'>;
