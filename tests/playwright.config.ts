@@ -1,6 +1,9 @@
 import { defineConfig } from '@playwright/test';
 
-/** Browser tests against the real console of a real lab swarm. e2e/run.ts brings the lab up and runs this inside its client namespace. */
+/**
+ * Browser tests of the real console on a lab swarm. e2e/run.ts starts the lab and runs these tests in its client
+ * namespace.
+ */
 export default defineConfig({
   testDir: './e2e',
   testMatch: '**/*.spec.ts',
@@ -9,7 +12,7 @@ export default defineConfig({
   retries: 0,
   // Node runs TypeScript itself. Playwright would send every imported file through Babel first.
   build: { external: ['**/*.ts'] },
-  // Longer than the waits of any test together: the suite shares its machine with other jobs.
+  // Exceeds the sum of the waits in any test, because the suite shares its machine with other jobs.
   timeout: 240_000,
   expect: { timeout: 15_000 },
   outputDir: `../test-results/browser-${process.env['SKEP_LAB'] ?? 'e2e'}`,

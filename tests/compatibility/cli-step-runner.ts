@@ -17,7 +17,7 @@ const VARIABLES: Readonly<Record<string, (lab: ClientLab) => string | Promise<st
   $UNLOCK_KEY: lockManager,
 };
 
-/** The id of the task of `web`. */
+/** Returns the ID of the running task of `web`. */
 export async function runningTaskId({ manager }: ClientLab): Promise<string> {
   const { items } = (await get(
     manager,

@@ -25,7 +25,7 @@ export interface LabResponse extends HttpResponse {
   readonly cookie: string | undefined;
 }
 
-/** What the clients need around today's manager on h1: a route to its TLS port, input files and local servers. */
+/** Client environment for the current manager on h1: a route to its TLS port, input files and local servers. */
 export class ClientLab {
   readonly fixture: LabFixture;
   readonly #agent = new Agent({ keepAlive: true, timeout: 2_000 });

@@ -445,7 +445,7 @@ networks:
     const params = { stack: 'scaled' };
     const body = { source: 'services: {web: {image: a, deploy: {replicas: 2}}}' };
     await client.call('deployStack', { params, body });
-    // As docker service scale does: the whole service, with what goes without saying written out.
+    // Like docker service scale: sends the full spec with explicit defaults.
     const { spec, version } = await client.call('getService', { params: { service: 'scaled_web' } });
     await client.call('putService', {
       params: { service: 'scaled_web' },

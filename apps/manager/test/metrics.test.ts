@@ -38,7 +38,7 @@ afterAll(async () => {
   await edge.stop();
 });
 
-/** The series of one scrape. */
+/** Scrapes `/metrics` and returns the value of each series. */
 async function scrape(): Promise<ReadonlyMap<string, number>> {
   const { status, text } = await edge.ask('GET', '/metrics', { headers: viewer });
   expect(status).toBe(200);
@@ -169,7 +169,7 @@ test('failures are counted once, by reason', async () => {
   end(third, { state: 'complete' });
   end(fourth, { state: 'shutdown' });
   end(first, { state: 'failed', reason: { code: 'run.oom', params: { limit: '1 MiB' } } });
-  // As the log tells it once more to a manager that has just started.
+  // Simulates an old entry that a restarted manager replays.
   const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() - 3_600_000);
   end(old, { state: 'failed', reason: { code: 'run.oom' } });
   clock.mockRestore();
@@ -208,7 +208,7 @@ test('500 nodes, 10,000 tasks and thousands of services stay a small answer', as
   const task = { container: { image: 'nginx' } };
   for (let index = 0; index < 2500;) {
     cluster.commit((tx) => {
-      // One change may touch 200 objects.
+      // A transaction can change at most 200 objects.
       for (const end = index + 40; index < end && index < 2500; index += 1) {
         const name = `many-${String(index)}`;
         const spec = { name, task, mode: { type: 'replicated', replicas: 4 } } as const;

@@ -53,7 +53,7 @@ test('rules and dashboard ask for metrics that there are', () => {
 
 test('promtool finds nothing to say of our metrics', ({ skip }) => {
   skip(isMissing, WHY);
-  // Names that stem from prom-client are those that dashboards for Node.js know, conventional or not.
+  // prom-client's metric names are unconventional, but Node.js dashboards depend on them.
   const told = promtool(['check', 'metrics'], metrics).split('\n');
   expect(told.filter((line) => !/^(nodejs|process)_/.test(line)).join('\n')).toMatch(/^\s*ended with [03]$/);
 });

@@ -26,7 +26,7 @@ const PASSWORD = 'correct horse battery';
 const filter = { least: 'info', language: 'en' } as const;
 const randomBytes = (count: number): Uint8Array => crypto.getRandomValues(new Uint8Array(count));
 
-/** A webhook on loopback. */
+/** Webhook receiver on loopback. */
 class Hook {
   answer: 'ok' | 'fail' | 'repeat' | 'redirect' = 'ok';
   readonly got: { readonly path: string; readonly signature: unknown; readonly body: string }[] = [];

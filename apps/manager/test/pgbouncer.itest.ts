@@ -19,7 +19,7 @@ const poolDir = join(place.dir, 'pool');
 const POOLED = `postgresql://skep@/pooled?host=${encodeURIComponent(poolDir)}&port=6432`;
 let pool: ChildProcess;
 
-/** A pool as it is usually set up: a connection of the server belongs to a client for one transaction only. */
+/** Starts PgBouncer in transaction pooling mode, where a client holds a server connection for one transaction only. */
 beforeAll(async () => {
   const embedded = place.embedded();
   await embedded.start();

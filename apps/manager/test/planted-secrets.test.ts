@@ -7,7 +7,7 @@ import { UserRole } from '@skep/model';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 
-/** Each secret that is planted has this in it, in whatever form it leaves. */
+/** Every planted secret contains this marker. FORMS lists the encodings in which it could leak. */
 const PLANT = 'PLANTED';
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const FORMS = [PLANT, base64(PLANT).slice(0, 8), base64(`x${PLANT}`).slice(2, 10), '$argon2', 'PRIVATE KEY'];
@@ -42,7 +42,7 @@ afterAll(async () => {
 const deploy = (source: string, more: object = {}) =>
   edge.ask('PUT', '/api/v1/stacks/shop', { headers: admin, body: { source, ...more } });
 
-/** Everything that a manager tells to a role, and what it tells nobody but keeps beside the secrets themselves. */
+/** Returns every GET response and state stream frame that a role receives. */
 async function everythingTold(role: UserRole): Promise<string> {
   const headers = await edge.bearer(role);
   const names: Record<string, string> = {
@@ -53,7 +53,7 @@ async function everythingTold(role: UserRole): Promise<string> {
   };
   const told: string[] = [];
   for (const [operation, endpoint] of Object.entries<Endpoint>(ENDPOINTS)) {
-    // Two answers are secrets: those who join a node or unlock a manager ask for them.
+    // Join tokens and the unlock key are secrets that these endpoints return by design.
     if (endpoint.method === 'GET' && !['getLogs', 'getUnlockKey', 'getJoinTokens'].includes(operation)) {
       const path = endpoint.path.replace(/:(\w+)/g, (_, name: string) => names[name] ?? 'self');
       told.push((await edge.ask('GET', `/api/v1${path}`, { headers })).text);

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 
-/** How long common proxies keep a connection that nothing goes over: nginx 60 s and 75 s, cloud load balancers 60 s. */
+/** Longest idle timeout of common proxies: nginx uses 60 s and 75 s, cloud load balancers 60 s. */
 const PROXY_IDLE_MS = 75_000;
 
 test('the API port closes no connection that a proxy still holds open', async () => {
@@ -23,8 +23,8 @@ test('the API port closes no connection that a proxy still holds open', async ()
 
   const told = /timeout=(\d+)/.exec(answer.headers.get('keep-alive') ?? '')?.[1];
   expect(Number(told) * 1000).toBeGreaterThan(PROXY_IDLE_MS);
-  // A connection that was opened ahead and never used waits for its first head: the same holds for it.
+  // headersTimeout applies to a connection that a proxy opened in advance and has not used yet.
   expect(server?.headersTimeout).toBeGreaterThan(Number(told) * 1000);
-  // None for a whole request: an upload may take longer.
+  // Requests have no overall timeout, because uploads can be slow.
   expect(server?.requestTimeout).toBe(0);
 });

@@ -13,7 +13,7 @@ import { FakeCluster } from './fake-cluster.ts';
 import { bodyOf } from './schema-arbitrary.ts';
 import { TestEdge } from './test-edge.ts';
 
-/** Requests per operation. `SKEP_FUZZ_RUNS=500` looks longer. */
+/** Requests per operation. Set `SKEP_FUZZ_RUNS=500` for a longer run. */
 const RUNS = Number(process.env['SKEP_FUZZ_RUNS'] ?? testSize({ gate: 8, soak: 100 }));
 /** The generators must yield this many accepted requests within this many samples. */
 const ACCEPTED_MIN = 2;
@@ -21,7 +21,7 @@ const SEEDS_MAX = 1000;
 
 let edge: TestEdge;
 let admin: Record<string, string>;
-/** What is taken for a mail server: it hangs up. */
+/** Stub SMTP server that closes every connection. */
 const mailServer = createServer((socket) => socket.destroy());
 
 beforeAll(async () => {
@@ -56,14 +56,17 @@ function queryOf(endpoint: Endpoint): fc.Arbitrary<string> {
     .map((pairs) => new URLSearchParams(pairs).toString());
 }
 
-/** Whether a request would reach beyond the test: to an address that chance made up, or into a folder of this machine. */
+/** Reports whether a request would leave the test sandbox, through a generated URL or an existing local path. */
 function reachesOut(body: unknown): boolean {
   const { destination } = (body ?? {}) as { readonly destination?: { readonly path?: unknown } | null };
   const path = destination?.path;
   return /https?:/i.test(JSON.stringify(body)) || (typeof path === 'string' && existsSync(path));
 }
 
-/** A repository that chance made up is looked for at this very manager, which has none; a mail server, here. */
+/**
+ * Redirects generated addresses to loopback: git repositories to this manager, which has none, and SMTP hosts to the
+ * stub.
+ */
 function atHome(body: unknown): unknown {
   const { address, destination } = (body ?? {}) as {
     readonly address?: unknown;

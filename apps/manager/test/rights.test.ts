@@ -22,7 +22,7 @@ afterEach(async () => {
   await Promise.all([leader.stop(), follower.stop()]);
 });
 
-/** Tells when a request waits for a leader on this manager: it has passed the guard then. */
+/** Resolves when a request starts waiting for a leader on this manager, which is after the guard has accepted it. */
 function waitsForLeader(manager: FakeManager): Promise<void> {
   const { onStatus } = manager;
   return new Promise((resolve) => {
@@ -122,7 +122,7 @@ describe('on record, whichever manager was asked, is', () => {
     expect(audit().slice(1)).toMatchObject([
       { action: 'joinToken.read', outcome: 'ok', actor },
       { action: 'unlockKey.read', outcome: 'ok', actor },
-      // The other manager was asked. That it was asked again is no news.
+      // The leader's two reads are deduplicated into one record.
       { action: 'joinToken.read', outcome: 'ok', actor },
       { action: 'cluster.backup', outcome: 'ok', actor },
     ]);

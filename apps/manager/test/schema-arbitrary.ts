@@ -3,7 +3,7 @@ import { z } from 'zod';
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** Values that no schema asks for, put in the place of one that it does. */
+/** Invalid values that replace valid ones. */
 const WRONG = fc.constantFrom<unknown>(
   null,
   true,
@@ -23,7 +23,7 @@ const WRONG = fc.constantFrom<unknown>(
   { toString: 1 },
 );
 
-/** Names and values as people write them, so that what is generated is often taken. */
+/** Realistic names and values, so that many generated requests are accepted. */
 const WORDS = fc.constantFrom(
   'web',
   'db',
@@ -41,8 +41,8 @@ const WORDS = fc.constantFrom(
 );
 
 /**
- * JSON that a schema would mostly take, with now and then a field that is missing, unknown or of the wrong kind. For
- * fuzzing: the interesting values are the ones next to the valid ones.
+ * Returns a generator of mostly valid JSON for a schema, with an occasional missing, unknown or mistyped field. Nearly
+ * valid input finds the most bugs.
  */
 export function bodyOf(schema: z.ZodType): fc.Arbitrary<unknown> {
   const { $defs, ...root } = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }) as Json & {

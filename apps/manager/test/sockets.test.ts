@@ -52,7 +52,7 @@ async function stream(topics: readonly string[], resume?: unknown): Promise<Test
   return socket;
 }
 
-/** The rows of a topic as a client that follows the rules holds them. */
+/** Client-side replica of a topic's rows, built from stream frames as the protocol specifies. */
 class Mirror {
   rev = -1;
   readonly rows = new Map<string, Record<string, unknown>>();

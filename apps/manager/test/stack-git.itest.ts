@@ -10,8 +10,8 @@ import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 
 /*
- * A stack from its first commit on. Each test goes on from the one before: the hosts' git does the real work, and
- * starting it anew for each would take most of the time.
+ * Follows one stack from its first commit. Each test builds on the previous one, because the tests use real git and a
+ * fresh setup for each would dominate the run time.
  */
 
 const COMPOSE = `services:
@@ -29,7 +29,7 @@ const FILES = {
   'common/app.env': 'A=1\n',
 };
 const PASSWORD = 'PLANTED-token';
-/** git starts many processes for each fetch: they take long where everything is busy. */
+/** git spawns many processes per fetch, which is slow on a loaded machine. */
 const WAIT_MS = 60_000;
 vi.setConfig({ testTimeout: 3 * WAIT_MS });
 const params = { stack: 'shop' };

@@ -36,7 +36,7 @@ export function unprivileged(dir: string): { runAs?: typeof NOBODY; installation
   return { runAs: NOBODY, installation };
 }
 
-/** A folder for a database that an unprivileged user can reach. */
+/** Temporary database directory that an unprivileged user can access. */
 export class DatabasePlace {
   readonly dir = mkdtempSync(join(tmpdir(), 'skep-db-'));
   readonly #opened: Database[] = [];
@@ -49,7 +49,7 @@ export class DatabasePlace {
     return join(this.dir, 'data', 'postgres');
   }
 
-  /** The embedded server of this folder; `nobody` runs it when the tests run as root. */
+  /** Returns the embedded server for this directory. It runs as `nobody` if the tests run as root. */
   embedded(): Database {
     return this.#track(
       new Database({
@@ -63,7 +63,7 @@ export class DatabasePlace {
     );
   }
 
-  /** Another client of the same server, as a manager with DATABASE_URL is. */
+  /** Returns another client of the same server, like a manager with DATABASE_URL. */
   external(name = 'postgres'): Database {
     const host = encodeURIComponent(join(this.dir, 'run'));
     const url = `postgresql://skep@/${name}?host=${host}`;

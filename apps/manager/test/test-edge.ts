@@ -32,7 +32,7 @@ export interface Answer {
 
 export interface Asked {
   readonly body?: unknown;
-  /** Sent as it is. */
+  /** Body that is sent without JSON encoding. */
   readonly raw?: string;
   readonly headers?: Readonly<Record<string, string>>;
 }
@@ -40,12 +40,12 @@ export interface Asked {
 export interface TestEdgeOptions {
   readonly database?: Database;
   readonly config?: Partial<ManagerConfig>;
-  /** What was used before. */
+  /** Initial usage history. */
   readonly usageHistory?: UsageHistory;
   readonly timers?: Timers;
 }
 
-/** Outlives the edges of this process, because starting its worker thread costs more than starting an edge. */
+/** Shared by all servers in this process, because starting its worker thread costs more than starting a server. */
 class SharedComposeReader extends ComposeReader {
   override close(): Promise<void> {
     return Promise.resolve();
@@ -54,7 +54,7 @@ class SharedComposeReader extends ComposeReader {
 
 const composeReader = new SharedComposeReader(pino({ level: 'silent' }));
 
-/** A manager's edge on a port of its own, over a fake control plane. */
+/** A manager's API server on an ephemeral port, over a fake control plane. */
 export class TestEdge {
   readonly dir = mkdtempSync(join(tmpdir(), 'skep-edge-'));
   readonly logLines: string[] = [];
@@ -149,7 +149,7 @@ export class TestEdge {
     return answer.json as Problem;
   }
 
-  /** A token with a role, made through the store. */
+  /** Creates an API token with the given role. */
   async token(role: Role = 'admin'): Promise<string> {
     const created = await this.local().call('createToken', {
       body: { name: `${role}-${randomBytes(4).toString('hex')}`, role, days: 1 },
@@ -161,12 +161,12 @@ export class TestEdge {
     return { authorization: `Bearer ${await this.token(role)}` };
   }
 
-  /** The typed client on the local socket: root of this host. */
+  /** Returns a typed client on the local socket, which authenticates as root of this host. */
   local(headers: Readonly<Record<string, string>> = {}): Client {
     return createClient((request) => overSocket(this.config.socketPath, request), headers);
   }
 
-  /** The typed client over TCP. */
+  /** Returns a typed client over TCP. */
   client(headers: Readonly<Record<string, string>>): Client {
     return createClient(async (request) => {
       const response = await fetch(
@@ -221,7 +221,7 @@ function parse(text: string): unknown {
 
 export type Frame = Record<string, unknown> & { readonly t: string };
 
-/** A WebSocket client that keeps what it gets. */
+/** WebSocket client that records the frames it receives. */
 export class TestSocket {
   readonly ws: WebSocket;
   readonly frames: Frame[] = [];
@@ -260,7 +260,7 @@ export class TestSocket {
     this.ws.send(frame instanceof Uint8Array ? frame : JSON.stringify(frame));
   }
 
-  /** The first frame of a kind from position `from` on. */
+  /** Waits for the first frame of type `t` at or after index `from`. */
   async frame(t: string, from = 0): Promise<Frame> {
     await until(`a frame ${t}`, () => this.frames.slice(from).some((frame) => frame.t === t));
     return this.frames.slice(from).find((frame) => frame.t === t)!;

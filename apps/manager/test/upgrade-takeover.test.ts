@@ -18,11 +18,11 @@ const newId = (): string => `upgrade-test-${String((ids += 1))}`;
 
 const byId = (a: FakeManager, b: FakeManager): number => (a.nodeId < b.nodeId ? -1 : 1);
 
-/** In the order in which they ask for the leadership. */
+/** Returns the followers in the order in which they request leadership. */
 const followers = (): readonly FakeManager[] =>
   cluster.managers.filter((manager) => manager !== cluster.leader).sort(byId);
 
-/** What the node object says of the manager that leads. */
+/** Sets the manager level in the leader's node object. */
 function levelOfLeader(level: number | undefined): void {
   const { nodeId, raftId } = cluster.leader!;
   const status = { raftId, addr: '', reachability: 'reachable', isLeader: true } as const;
@@ -42,7 +42,7 @@ function upgradeIs(state: Upgrade['state']): void {
   });
 }
 
-/** Who leads after both followers have looked so often. */
+/** Runs the given number of reconcile passes on both followers and returns the leader. */
 async function leaderAfter(looks: number): Promise<FakeManager | undefined> {
   const watches = followers().map(
     (manager) =>
@@ -84,7 +84,7 @@ test('the leadership is taken from a manager that would let an upgrade stand sti
   upgradeIs('paused');
   expect(await leaderAfter(9)).toBe(first);
   upgradeIs('running');
-  // It may just have been elected.
+  // The leader may have just been elected.
   expect(await leaderAfter(1)).toBe(first);
   const next = followers()[0];
   expect(await leaderAfter(2)).toBe(next);

@@ -40,7 +40,7 @@ const timers: Timers = {
 let cluster: FakeCluster;
 let leader: TestEdge;
 let follower: TestEdge;
-/** The current CPU usage of each task. Undefined is unknown. */
+/** Current CPU usage of each task, or undefined if unknown. */
 let cpusUsed: number | undefined;
 /** Responses to forwarded requests that {@link settle} has not waited for yet. */
 const responses: Promise<unknown>[] = [];
@@ -117,7 +117,10 @@ async function pass(ms: number): Promise<void> {
   }
 }
 
-/** Lets the passes that are due end, including their requests to the leader. A pass schedules the next one only then. */
+/**
+ * Waits for the due reconcile passes, including their requests to the leader. A pass schedules the next one only when
+ * it finishes.
+ */
 async function settle(): Promise<void> {
   for (let turn = 0; turn < 10; turn += 1) {
     await setImmediate();
@@ -185,7 +188,7 @@ test('a new leader has the earlier history', async () => {
   await pass(3 * MINUTE);
   const { series, knownSinceMs } = await getHistory(follower, { range: '5m', points: 500 });
   expect(knownSinceMs).toBeLessThan(START + 2 * MINUTE);
-  // It waits for all nodes before it records totals.
+  // The new leader waits for all nodes before it records totals.
   const gaps = series.cpusUsed?.avg.filter((value) => value === null) ?? [];
   expect(gaps.length).toBeLessThan(4);
   expect(series.cpusUsed?.avg.at(-2)).toEqual(near(1.5));
