@@ -400,7 +400,7 @@ networks:
     expect((await client.call('listServices', { query: { stack: 'shop' } })).items).toEqual([]);
   });
 
-  test('a config with new text is a new version, and restarts those who use it', async () => {
+  test('changed config content creates a new version and restarts the tasks that use it', async () => {
     const client = edge.client(admin);
     const params = { stack: 'site' };
     const withText = (text: string): { source: string } => ({
@@ -421,7 +421,7 @@ networks:
     expect((await client.call('listConfigs', {})).items).toEqual([]);
   });
 
-  test('a plan names the files that did not come along, and tells places in others in words', async () => {
+  test('a plan lists missing files and locates errors in included files', async () => {
     const text = 'include: [db.yaml]\nservices:\n  web:\n    image: nginx:1\n    env_file: ./web.env\n';
     const planned = async (files: Readonly<Record<string, string>>) => {
       const body = {
@@ -440,7 +440,7 @@ networks:
     ]);
   });
 
-  test('what was changed since the last deploy stays, is told, and comes back by a reset', async () => {
+  test('a deploy preserves and reports drift, and a reset reverts it', async () => {
     const client = edge.client(admin);
     const params = { stack: 'scaled' };
     const body = { source: 'services: {web: {image: a, deploy: {replicas: 2}}}' };

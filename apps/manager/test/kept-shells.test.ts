@@ -86,7 +86,7 @@ const auditOfExecs = (action = 'task.exec'): unknown[] =>
     .map(({ record }) => record)
     .filter((record) => record.type === 'audit' && record.action === action);
 
-test('a shell goes on through another manager, for the same person, and is on record once', async () => {
+test('a session resumes through another manager for the same owner and is audited once', async () => {
   const bearer = await leader.bearer('deployer');
   const first = await open(leader, bearer);
   sources[0]!.emit({ type: 'shell', place: PLACE });
@@ -108,7 +108,7 @@ test('a shell goes on through another manager, for the same person, and is on re
   expect(auditOfExecs()).toHaveLength(1);
 });
 
-test('rights are asked for at each attach, and a shell does not outlive them', async () => {
+test('revoking the token ends the session and rejects a new attach', async () => {
   const bearer = await leader.bearer('deployer');
   const socket = await open(leader, bearer);
   sources[0]!.emit({ type: 'shell', place: PLACE });
@@ -124,7 +124,7 @@ test('rights are asked for at each attach, and a shell does not outlive them', a
   expect(refused.refusal?.status).toBe(401);
 });
 
-test('close ends a kept shell; why one is over is told apart', async () => {
+test('distinguishes a closed, a taken-over and an ended session', async () => {
   const bearer = await leader.bearer('deployer');
   const closed = await open(leader, bearer);
   sources[0]!.emit({ type: 'shell', place: PLACE });
@@ -146,7 +146,7 @@ test('close ends a kept shell; why one is over is told apart', async () => {
   expect(await gone.frame('err')).toMatchObject({ code: 'not_found' });
 });
 
-test('a node of an earlier version runs a plain command instead', async () => {
+test('falls back to a plain exec on an older node', async () => {
   setLevel('5');
   const socket = await open(leader, await leader.bearer('deployer'));
   expect(requests[0]).not.toHaveProperty('shell');
@@ -156,7 +156,7 @@ test('a node of an earlier version runs a plain command instead', async () => {
   expect(await late.frame('err')).toMatchObject({ code: 'unavailable' });
 });
 
-test('who comes back to a shell whose task has ended hears its last words; a new one is refused', async () => {
+test('resuming a session of an ended task returns its last output, and a new session is rejected', async () => {
   const bearer = await leader.bearer('deployer');
   cluster.commit((tx) => {
     tx.patch('task', 't1', { status: { state: 'failed', atMs: tx.nowMs, message: 'exited' } });
@@ -173,7 +173,7 @@ test('who comes back to a shell whose task has ended hears its last words; a new
   expect(await late.frame('err')).toMatchObject({ code: 'failed_precondition' });
 });
 
-test('a shell in any container of a node takes a right of its own, waits too, and is on record', async () => {
+test('container exec requires host.privileges, is resumable and is audited', async () => {
   const path = '/nodes/manager-1/containers/db/exec';
   const bearer = await leader.bearer('deployer');
   const denied = follower.socket(path, bearer);
@@ -198,7 +198,7 @@ test('a shell in any container of a node takes a right of its own, waits too, an
   await until('the shell is ended', () => sources[1]!.sent.some(({ type }) => type === 'hangUp'));
 });
 
-test('the node says why it opens no shell in a container, by its own code', async () => {
+test("passes through the node's error code for a container exec", async () => {
   const bearer = await leader.bearer('admin');
   const socket = await open(leader, bearer, { keep: false }, '/nodes/manager-1/containers/gone/exec');
   const error = new SwarmError('unavailable', 'No such container: gone', { details: { code: 'not_found' } });
@@ -206,7 +206,7 @@ test('the node says why it opens no shell in a container, by its own code', asyn
   expect(await socket.frame('err')).toMatchObject({ code: 'not_found', message: 'No such container: gone' });
 });
 
-test('no name of a program keeps a command out of the audit', async () => {
+test('audits a command with a malformed or very long program name', async () => {
   const bearer = await leader.bearer('deployer');
   for (const program of ['/bin/\ud800/../sh', `/${'./'.repeat(20_000)}bin/sh`]) {
     await open(follower, bearer, { keep: false, cmd: [program] });

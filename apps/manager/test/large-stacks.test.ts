@@ -86,7 +86,7 @@ test('a large deploy whose last service is not permitted writes nothing', async 
   expect(containers()).toEqual([]);
 }, 120_000);
 
-test('few objects that exceed the bytes of an entry are deployed in smaller batches', async () => {
+test('splits a deploy into smaller batches if a few objects exceed the entry size limit', async () => {
   const names = ['a', 'b', 'c', 'd', 'e'];
   const configs = names.map((name) => `${name}: {file: ./${name}}`).join(', ');
   const source = `configs: {${configs}}\nservices: {s: {image: web, configs: [${names.join(', ')}]}}`;

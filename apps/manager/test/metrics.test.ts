@@ -101,7 +101,7 @@ async function createService(name: string, replicas: number): Promise<void> {
   });
 }
 
-test('nodes and services are told by their state, and nothing of them without a leader', async () => {
+test('exports node and service states, and omits cluster metrics without a leader', async () => {
   const up = addNode('host-up', 'ready');
   const down = addNode('host-"down"', 'down');
   await createService('web', 3);
@@ -147,7 +147,7 @@ test('nodes and services are told by their state, and nothing of them without a 
   expect((await scrape()).get('skep_raft_leader_changes_total')).toBe(0);
 });
 
-test('the end of the root certificate is read from it', async () => {
+test('exports the expiry time of the CA certificate', async () => {
   cluster.commit((tx) => {
     const { id, ca } = tx.cluster()!;
     tx.patch('cluster', id, { ca: { ...ca, certificatePem: ROOT_CERTIFICATE } });
@@ -157,7 +157,7 @@ test('the end of the root certificate is read from it', async () => {
   );
 });
 
-test('failures are counted once, by reason', async () => {
+test('counts each task failure once, by reason', async () => {
   await createService('frail', 4);
   const { value } = cluster.commit((tx) =>
     createTasks(tx, { service: 'frail', nodeId: cluster.first.nodeId, count: 5 }),
@@ -182,7 +182,7 @@ test('failures are counted once, by reason', async () => {
   ]);
 });
 
-test('refusals are counted by their code', async () => {
+test('counts rejected requests by error code', async () => {
   const name = 'skep_http_refusals_total{code="not_found"}';
   const before = (await scrape()).get(name) ?? 0;
   await expect(
@@ -193,7 +193,7 @@ test('refusals are counted by their code', async () => {
   expect((await scrape()).get(name)).toBe(before + 1);
 });
 
-test('the page explains every metric, and no other', async () => {
+test('the documentation lists exactly the exported metrics', async () => {
   const { text } = await edge.ask('GET', '/metrics', { headers: viewer });
   const offered = [...text.matchAll(/^# TYPE (skep_\w+)/gm)].map(([, name]) => name);
   const page = readFileSync(join(ROOT, 'docs/operations/monitoring.md'), 'utf8');
@@ -201,7 +201,7 @@ test('the page explains every metric, and no other', async () => {
   expect(explained.sort()).toEqual(offered.sort());
 });
 
-test('500 nodes, 10,000 tasks and thousands of services stay a small answer', async () => {
+test('limits cardinality with 500 nodes, 10,000 tasks and thousands of services', async () => {
   for (let index = 0; index < 500; index += 1) {
     addNode(`host-${String(index)}`, 'ready');
   }

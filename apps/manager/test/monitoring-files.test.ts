@@ -42,7 +42,7 @@ function promtool(args: readonly string[], input = ''): string {
   return `${stdout}${stderr}ended with ${String(status)}`;
 }
 
-test('rules and dashboard ask for metrics that there are', () => {
+test('the alert rules and the dashboard use only exported metrics', () => {
   const offered = new Set([...metrics.matchAll(/^# TYPE (\w+)/gm)].map(([, name = '']) => name));
   const asked = [alerts, ...expressions].flatMap((text) => text.match(/\b(skep|process)_\w+/g) ?? []);
   const names = new Set(asked.map((name) => name.replace(/_(bucket|count|sum)$/, '')));
@@ -51,16 +51,14 @@ test('rules and dashboard ask for metrics that there are', () => {
   expect(new Set(dashboard.panels.map(({ id }) => id)).size).toBe(dashboard.panels.length);
 });
 
-test('promtool finds nothing to say of our metrics', ({ skip }) => {
+test('promtool accepts the metrics', ({ skip }) => {
   skip(isMissing, WHY);
   // prom-client's metric names are unconventional, but Node.js dashboards depend on them.
   const told = promtool(['check', 'metrics'], metrics).split('\n');
   expect(told.filter((line) => !/^(nodejs|process)_/.test(line)).join('\n')).toMatch(/^\s*ended with [03]$/);
 });
 
-test('promtool takes the alert rules, and each of them goes off and keeps quiet when it should', ({
-  skip,
-}) => {
+test('promtool accepts the alert rules, and each rule passes its unit tests', ({ skip }) => {
   skip(isMissing, WHY);
   expect(promtool(['check', 'rules', ALERTS])).toContain('ended with 0');
   expect(promtool(['test', 'rules', ALERTS_TEST])).toContain('ended with 0');
@@ -69,7 +67,7 @@ test('promtool takes the alert rules, and each of them goes off and keeps quiet 
   expect(names.filter((name) => !tested.includes(`alertname="${name}"`))).toEqual([]);
 });
 
-test('promtool takes the configuration that the page shows', ({ skip }) => {
+test('promtool accepts the documented Prometheus configuration', ({ skip }) => {
   skip(isMissing, WHY);
   const page = readFileSync(join(ROOT, 'docs/operations/monitoring.md'), 'utf8');
   const file = join(dir, 'prometheus.yaml');
@@ -77,7 +75,7 @@ test('promtool takes the configuration that the page shows', ({ skip }) => {
   expect(promtool(['check', 'config', '--syntax-only', file])).toContain('ended with 0');
 });
 
-test('promtool takes every query of the dashboard', ({ skip }) => {
+test('promtool accepts every dashboard query', ({ skip }) => {
   skip(isMissing, WHY);
   const rules = expressions.map((expr, index) => ({
     record: `panel:${String(index)}`,

@@ -51,7 +51,7 @@ afterAll(async () => {
   await place.remove();
 });
 
-test('managers that start together keep one history behind PgBouncer', async () => {
+test('managers that start concurrently share one history behind PgBouncer', async () => {
   const databases = Array.from(
     { length: 3 },
     () => new Database({ mode: 'external', url: POOLED, dataDir: '', runDir: '', logger: silent }),

@@ -68,7 +68,7 @@ async function everythingTold(role: UserRole): Promise<string> {
   return [...told, JSON.stringify(socket.frames)].join('\n');
 }
 
-describe('secrets that came in by every way', () => {
+describe('secrets from every input path', () => {
   const answers: string[] = [];
 
   beforeAll(async () => {
@@ -105,13 +105,13 @@ describe('secrets that came in by every way', () => {
     }
   });
 
-  test.each(UserRole.options)('are told to no %s', async (role) => {
+  test.each(UserRole.options)('are not exposed to the role %s', async (role) => {
     const told = await everythingTold(role);
     expect(told).toContain('shop_typed');
     expect(FORMS.filter((form) => told.includes(form))).toEqual([]);
   });
 
-  test('are in no answer, log line, history record or text of a stack', () => {
+  test('appear in no response, log line, history record or stack source', () => {
     const history = JSON.stringify(cluster.first.historyAfter(0));
     const stacks = cluster.first.view((tx) => JSON.stringify(tx.list('stack')));
     expect(history).toContain('stackRevision');
@@ -121,7 +121,7 @@ describe('secrets that came in by every way', () => {
     }
   });
 
-  test('are where they belong, and stay when the text that is shown is deployed again', async () => {
+  test('are stored in secret objects and survive a redeploy of the redacted source', async () => {
     const data = (): string[] =>
       ['typed', 'given', 'named', 'sent'].map((name) =>
         cluster.first.view((tx) => Buffer.from(tx.byName('secret', `shop_${name}`)!.data).toString()),
@@ -134,7 +134,7 @@ describe('secrets that came in by every way', () => {
     expect(data()).toEqual(before);
   });
 
-  test('cannot be guessed with plans', async () => {
+  test('cannot be guessed through plans', async () => {
     const plans = await Promise.all(
       ['PLANTED-typed', 'PLANTED-wrong', 'x'].map(async (guess) => {
         const source = SOURCE.replace('PLANTED-typed', guess);
@@ -146,7 +146,7 @@ describe('secrets that came in by every way', () => {
     expect(new Set(plans).size).toBe(1);
   });
 
-  test.each(['viewer', 'operator'] as const)('%s sees neither text nor plan', async (role) => {
+  test.each(['viewer', 'operator'] as const)('%s can read neither the source nor a plan', async (role) => {
     const headers = await edge.bearer(role);
     const body = { source: SOURCE };
     const asked = await Promise.all([
@@ -158,7 +158,7 @@ describe('secrets that came in by every way', () => {
   });
 });
 
-test('texts that an earlier version stored are cleaned by the leader', async () => {
+test('the leader redacts stack sources that an earlier version stored', async () => {
   const old = new FakeCluster();
   old.commit((tx) =>
     tx.create('stack', {

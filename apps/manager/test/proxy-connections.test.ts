@@ -9,7 +9,7 @@ import { TestEdge } from './test-edge.ts';
 /** Longest idle timeout of common proxies: nginx uses 60 s and 75 s, cloud load balancers 60 s. */
 const PROXY_IDLE_MS = 75_000;
 
-test('the API port closes no connection that a proxy still holds open', async () => {
+test('the keep-alive timeout of the API port exceeds the idle timeout of common proxies', async () => {
   const edge = await TestEdge.start(new FakeCluster().first);
   const servers = new Set<Server>();
   const note = (message: unknown): void => {

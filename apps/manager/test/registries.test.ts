@@ -23,7 +23,7 @@ afterAll(async () => {
   await edge.stop();
 });
 
-test('administrators set logins, others see whose they are, and nobody the password', async () => {
+test('only administrators store registry credentials, and no response contains the password', async () => {
   const admin = edge.client(await edge.bearer('admin'));
   const viewer = edge.client(await edge.bearer('viewer'));
   const deployer = edge.client(await edge.bearer('deployer'));
@@ -63,7 +63,7 @@ test('an update without credentials keeps those of the service', async () => {
   );
 });
 
-test('a login is either credentials or a helper, and a helper is a bare name', async () => {
+test('requires either credentials or a credential helper, given by name', async () => {
   const admin = edge.client(await edge.bearer('admin'));
   const set = (more: object): Promise<unknown> =>
     admin.call('createRegistryLogin', { body: { registry: 'registry.example.com', ...more } });

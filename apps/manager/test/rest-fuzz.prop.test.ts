@@ -142,7 +142,7 @@ test.each<Operation>(['createService', 'patchService', 'createPlan', 'createNetw
 );
 
 test.each(Object.keys(ENDPOINTS) as Operation[])(
-  '%s answers what its schema says, or a problem document, and never 500',
+  '%s returns a response that matches its schema or a problem document, and never 500',
   async (operation) => {
     const endpoint: Endpoint = ENDPOINTS[operation];
     await fc.assert(

@@ -35,8 +35,8 @@ function waitsForLeader(manager: FakeManager): Promise<void> {
 
 const names = (): string[] => cluster.first.view((tx) => tx.list('user').map(({ name }) => name));
 
-describe('a manager that becomes the leader while it holds a request', () => {
-  test('refuses what a viewer may not do, and changes nothing', async () => {
+describe('a request that arrives during an election', () => {
+  test('is denied if the role lacks the permission', async () => {
     const headers = await leader.bearer('viewer');
     cluster.elect(undefined);
     const asked = follower.ask('POST', '/api/v1/users', { headers, body: EVE });
@@ -45,7 +45,7 @@ describe('a manager that becomes the leader while it holds a request', () => {
     expect(names()).toEqual([]);
   });
 
-  test('refuses whoever lost the right meanwhile', async () => {
+  test('is denied by the new leader if the permission was revoked while it waited', async () => {
     const { token, item } = await leader.local().call('createToken', {
       body: { name: 'ci', role: 'admin', days: 1 },
     });
@@ -62,7 +62,7 @@ describe('a manager that becomes the leader while it holds a request', () => {
   });
 });
 
-test('the leader judges a forwarded request by what it knows itself', async () => {
+test('the leader authorizes a forwarded request against its own state', async () => {
   const { token, item } = await leader.local().call('createToken', {
     body: { name: 'ci', role: 'admin', days: 1 },
   });
@@ -80,7 +80,7 @@ test('the leader judges a forwarded request by what it knows itself', async () =
   expect(names()).toEqual([]);
 });
 
-test('a right that ends while the change is prepared is not used', async () => {
+test('rejects a write whose token is removed before it commits', async () => {
   const { token, item } = await leader.local().call('createToken', {
     body: { name: 'ci', role: 'admin', days: 1 },
   });
@@ -106,8 +106,8 @@ const audit = () =>
     .map(({ record }) => record)
     .filter((record) => record.type === 'audit');
 
-describe('on record, whichever manager was asked, is', () => {
-  test('who read the join tokens and the unlock key, and who made a backup', async () => {
+describe('on any manager, the audit log records', () => {
+  test('reads of the join tokens and the unlock key, and backups', async () => {
     const headers = await leader.bearer('admin');
     await follower.ask('GET', '/api/v1/cluster/join-tokens', { headers });
     await follower.ask('GET', '/api/v1/cluster/unlock-key', { headers });
@@ -128,7 +128,7 @@ describe('on record, whichever manager was asked, is', () => {
     ]);
   });
 
-  test('who was not let in, without what they typed for a name', async () => {
+  test('failed sign-ins, without unknown usernames', async () => {
     await leader.local().call('createUser', { body: EVE as never });
     for (const username of ['eve', 'my password']) {
       await follower.ask('POST', '/api/v1/session', { body: { username, password: 'wrong' } });
@@ -153,7 +153,7 @@ describe('on record, whichever manager was asked, is', () => {
   });
 });
 
-test('nobody on the local socket speaks in the name of another', async () => {
+test('the local socket ignores a forged principal', async () => {
   const forged = formatPrincipal({
     kind: 'user',
     id: 'user:ann',
@@ -169,7 +169,7 @@ test('nobody on the local socket speaks in the name of another', async () => {
   ]);
 });
 
-test('a refusal on a follower is on record in the true name', async () => {
+test("audits a request denied by a follower under the caller's name", async () => {
   await follower.ask('DELETE', '/api/v1/services/web', { headers: await leader.bearer('viewer') });
   const denied = () =>
     cluster.first

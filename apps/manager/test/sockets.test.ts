@@ -94,8 +94,8 @@ class Mirror {
   }
 }
 
-describe('the state stream', () => {
-  test('sends a snapshot, then every change, and never what must not leave', async () => {
+describe('state stream', () => {
+  test('sends a snapshot and then deltas, without sensitive values', async () => {
     putTask('t1');
     const socket = await stream(['tasks', 'cluster', 'secrets']);
     await until('snapshots', () => socket.frames.filter(({ t }) => t === 'snap').length === 3);
@@ -112,7 +112,7 @@ describe('the state stream', () => {
     expect(told).not.toContain('SWMTKN');
   });
 
-  test('a client that comes back gets what it missed, even from another manager', async () => {
+  test('a resuming client gets the missed deltas instead of a snapshot', async () => {
     putTask('t1');
     const first = await stream(['tasks']);
     const mirror = new Mirror().read([await first.frame('welcome'), await first.frame('snap')], 'tasks');
@@ -131,7 +131,7 @@ describe('the state stream', () => {
     ]);
   });
 
-  test('a client that comes back hears what is gone, and nothing of what it knows', async () => {
+  test('a resuming client gets removals and no changes that it has seen', async () => {
     putTask('t1');
     putTask('t2', 'running', 2);
     const first = await stream(['tasks']);
@@ -148,7 +148,7 @@ describe('the state stream', () => {
     expect(third.frames.some(({ t }) => t === 'snap')).toBe(false);
   });
 
-  test('an unknown epoch or a place too far back gets a gap and a snapshot', async () => {
+  test('an unknown epoch or a compacted revision gets a gap and a snapshot', async () => {
     const other = await stream(['tasks'], { epoch: 'another', rev: 1 });
     expect(await other.frame('gap')).toMatchObject({ why: 'epoch' });
     await other.frame('snap');
@@ -158,7 +158,7 @@ describe('the state stream', () => {
     await old.frame('snap');
   });
 
-  test('tells of the quorum when it changes', async () => {
+  test('reports quorum changes', async () => {
     const socket = await stream(['tasks']);
     cluster.elect(undefined);
     await until('bad health', () =>
@@ -168,7 +168,7 @@ describe('the state stream', () => {
     await until('good health', () => socket.frames.at(-1)?.['quorum'] === true);
   });
 
-  test('a hidden tab is told nothing until it is shown again', async () => {
+  test('sends no deltas to an idle client until it is active again', async () => {
     const socket = await stream(['tasks']);
     await socket.frame('snap');
     socket.send({ t: 'idle' });
@@ -185,7 +185,7 @@ describe('the state stream', () => {
     expect(delta['ops']).toMatchObject([['tasks', '+', 't1', { status: { state: 'failed' } }]]);
   });
 
-  test('wrong frames and strangers are refused', async () => {
+  test('rejects invalid frames, unauthenticated clients and unknown paths', async () => {
     const socket = await edge.socket('/stream', await edge.bearer('viewer')).open();
     socket.ws.send('{"t":"nonsense"}');
     expect(await socket.frame('error')).toMatchObject({ code: 'invalid_argument' });
@@ -199,7 +199,7 @@ describe('the state stream', () => {
     expect(nowhere.refusal?.status).toBe(404);
   });
 
-  test('samples of tasks pass through', async () => {
+  test('forwards task stats', async () => {
     const source = new FakeStream();
     cluster.first.streams = (request) => {
       expect(request).toMatchObject({ kind: 'stats', everyMs: 1000 });
@@ -224,7 +224,7 @@ describe('the state stream', () => {
 });
 
 describe('logs', () => {
-  test('of a service are merged by time, told by task, and end', async () => {
+  test('merges the task logs of a service by timestamp and ends the stream', async () => {
     putTask('t1');
     putTask('t2', 'running', 2);
     cluster.commit((tx) => {
@@ -273,7 +273,7 @@ describe('logs', () => {
     expect(await socket.frame('src')).toMatchObject({ taskIndex: 1, state: 'unreachable' });
   });
 
-  test('lines carry the level they name, and a stack has that of its error', async () => {
+  test('detects log levels, and a stack trace inherits the level of its error', async () => {
     putTask('t1');
     const source = new FakeStream();
     cluster.first.streams = () => source;
@@ -290,7 +290,7 @@ describe('logs', () => {
     expect(lines.map((line) => line[3])).toEqual(['W', 'E', 'E', null]);
   });
 
-  test('tasks that a followed node gets later join from their beginning, also after its last one', async () => {
+  test('follows new tasks of a node from their first line, even after all earlier tasks ended', async () => {
     putTask('t1');
     const asked: unknown[] = [];
     const sources: FakeStream[] = [];
@@ -315,7 +315,7 @@ describe('logs', () => {
     expect(asked[1]).toMatchObject({ taskId: 't2', tail: -1 });
   });
 
-  test('a selection that fits nothing is refused', async () => {
+  test('rejects a selector that matches nothing', async () => {
     const socket = await edge.socket('/logs/stream', await edge.bearer('viewer')).open();
     socket.send({ t: 'start', select: { services: ['nope'] }, follow: false });
     expect(await socket.frame('error')).toMatchObject({
@@ -324,7 +324,7 @@ describe('logs', () => {
     });
   });
 
-  test('the sources are held back while the client does not acknowledge', async () => {
+  test('applies backpressure until the client acknowledges', async () => {
     putTask('t1');
     const source = new FakeStream();
     cluster.first.streams = () => source;
@@ -350,7 +350,7 @@ describe('logs', () => {
     await until('it goes on', () => !source.isPaused);
   });
 
-  test('are read once over HTTP too', async () => {
+  test('returns logs over HTTP', async () => {
     putTask('t1');
     cluster.first.streams = () => {
       const source = new FakeStream();
@@ -372,7 +372,7 @@ describe('logs', () => {
     });
   });
 
-  test('an agent that does not answer is a remark, not a failure', async () => {
+  test('reports an unreachable agent per task without failing the request', async () => {
     putTask('t1');
     const answer = await edge.ask('GET', '/api/v1/logs?task=t1', { headers: await edge.bearer('viewer') });
     expect(answer.json).toMatchObject({ lines: [], tasks: [{ id: 't1', problem: 'no agent answers' }] });
@@ -380,7 +380,7 @@ describe('logs', () => {
 });
 
 describe('exec', () => {
-  test('carries bytes both ways, sizes and the exit code, and is on record', async () => {
+  test('relays input, output, resizes and the exit code, and is audited', async () => {
     putTask('t1');
     const source = new FakeStream();
     cluster.first.streams = (request) => {
@@ -413,7 +413,7 @@ describe('exec', () => {
     expect(audit).toContainEqual(expect.objectContaining({ action: 'task.exec', detail: 'the program cat' }));
   });
 
-  test('loses nothing of much that is sent before the command runs', async () => {
+  test('buffers all input sent before the command starts', async () => {
     putTask('t1');
     const source = new FakeStream();
     cluster.first.streams = () => source;
@@ -426,7 +426,7 @@ describe('exec', () => {
     expect(source.sent.at(-1)).toMatchObject({ type: 'stdin', data: Buffer.from('999\n') });
   });
 
-  test('without a terminal names the stream of each frame', async () => {
+  test('prefixes each frame with its stream when there is no TTY', async () => {
     putTask('t1');
     const source = new FakeStream();
     cluster.first.streams = () => source;
@@ -440,7 +440,7 @@ describe('exec', () => {
     expect(await socket.frame('err')).toMatchObject({ code: 'unavailable', message: 'the node went away' });
   });
 
-  test('needs the right, and a task that runs', async () => {
+  test('requires the permission and a running task', async () => {
     putTask('t1', 'failed');
     const denied = edge.socket('/tasks/t1/exec', await edge.bearer('operator'));
     await until('it is refused', () => denied.refusal !== undefined);
@@ -450,7 +450,7 @@ describe('exec', () => {
     expect(await socket.frame('err')).toMatchObject({ code: 'failed_precondition' });
   });
 
-  test('ends the command when the client goes away', async () => {
+  test('ends the command when the client disconnects', async () => {
     putTask('t1');
     const source = new FakeStream();
     cluster.first.streams = () => source;

@@ -66,7 +66,7 @@ const call = (headers: Record<string, string>, body?: string, path = webhook.pat
 const signature = (body: string) =>
   `sha256=${createHmac('sha256', webhook.secret).update(body).digest('hex')}`;
 
-test('what cannot be read is refused with a remedy, and nothing is remembered', async () => {
+test('rejects an unreadable repository with a remedy and stores nothing', async () => {
   const body = { address: server.address(), paths: ['deploy'] };
   await expect(admin.call('deployStackGit', { params, body })).rejects.toThrow(
     /requires authentication, or the repository does not exist: store user:token/,
@@ -77,7 +77,7 @@ test('what cannot be read is refused with a remedy, and nothing is remembered', 
   await expect(admin.call('getStack', { params })).rejects.toMatchObject({ code: 'not_found' });
 });
 
-test('a stack comes from a commit, with the files that it speaks of', async () => {
+test('deploys a stack from a commit, with the files that it references', async () => {
   const data = Buffer.from(`ann:${PASSWORD}\n`).toString('base64');
   await admin.call('createSecret', { body: { name: 'repo', data } });
   const place = { address: server.address(), paths: ['deploy'], secret: 'repo' };
@@ -103,7 +103,7 @@ test('a stack comes from a commit, with the files that it speaks of', async () =
   ]);
 });
 
-test('a signed call on any manager brings the next commit, whose subject the history tells', async () => {
+test('a signed webhook call to any manager deploys the next commit and records its subject', async () => {
   const id = server.commit({ 'deploy/.env': 'TAG=2\n' }, 'Sell tea');
   const body = 'payload=%7B%22ref%22%3A%22refs%2Fheads%2Fmain%22%7D';
   const answer = await call({ 'x-hub-signature-256': signature(body) }, body);
@@ -116,7 +116,7 @@ test('a signed call on any manager brings the next commit, whose subject the his
   });
 });
 
-test('a call without the right secret is told nothing', async () => {
+test('returns the same error for every invalid webhook secret, and limits the body size', async () => {
   const other = webhook.path.replace('shop', 'other');
   const answers = await Promise.all([
     call({}),
@@ -158,7 +158,7 @@ test('each use of the secret is audited with its host, and polls without a new c
   ]);
 });
 
-test('a secret with the label skep.git-hosts goes to no other server', async () => {
+test('a secret with the label skep.git-hosts is sent only to those hosts', async () => {
   const data = Buffer.from(`ann:${PASSWORD}`).toString('base64');
   const labels = { 'skep.git-hosts': `git.example, 127.0.0.1:${String(server.port)}` };
   await admin.call('createSecret', { body: { name: 'tied', data, labels } });
@@ -190,7 +190,7 @@ test('a git server on the loopback needs host.network, except in an upgraded clu
   await plan();
 });
 
-test('a commit that cannot be deployed is told once, and a good one ends that', async () => {
+test('reports an invalid commit once and recovers with the next valid one', async () => {
   server.commit({ 'deploy/compose.yaml': 'services:\n  web: {imag: web}\n' }, 'Break the shop');
   await call({ 'x-gitlab-token': webhook.secret }, '{}');
   await until('the error is shown', async () => (await shown()).error !== undefined, WAIT_MS);
@@ -203,7 +203,7 @@ test('a commit that cannot be deployed is told once, and a good one ends that', 
   expect((await shown()).error).toBeUndefined();
 });
 
-test('a text deployed by hand stays until somebody asks for the repository again', async () => {
+test('a manual deploy stays in place until the next explicit sync', async () => {
   const body = { source: 'services:\n  web: {image: "web:mine"}\n' };
   expect((await admin.call('planStack', { params, body })).warnings).toMatchObject([{ code: 'follows_git' }]);
   expect((await admin.call('deployStack', { params, body })).warnings?.[0]).toMatch(
@@ -214,7 +214,7 @@ test('a text deployed by hand stays until somebody asks for the repository again
   expect(imageOf()).toBe('web:3');
 });
 
-test('changes are kept when they work, and deploys have the rights of who made the last one', async () => {
+test('validates setting changes and deploys with the permissions of the last editor', async () => {
   const wrong = { ref: 'nowhere' };
   await expect(admin.call('updateStackGit', { params, body: wrong })).rejects.toThrow(
     /no branch or tag nowhere/,
@@ -232,7 +232,7 @@ test('changes are kept when they work, and deploys have the rights of who made t
   expect(imageOf()).toBe('web:3');
 });
 
-test('it ends without the stack, and no secret was told to anybody', async () => {
+test('unlinking the repository leaves the stack running, and no secret was logged', async () => {
   await admin.call('removeStackGit', { params });
   expect((await admin.call('getStackGit', { params })).git).toBeNull();
   expect((await call({ authorization: `Bearer ${webhook.secret}` })).status).toBe(403);

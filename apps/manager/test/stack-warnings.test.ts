@@ -44,7 +44,7 @@ test('the sample files get few warnings', async () => {
   expect(counts.at(-1)).toBeLessThanOrEqual(3);
 });
 
-test('repeats in 20 services are grouped, with the dangerous warnings first', async () => {
+test('groups warnings repeated in 20 services, with the most serious first', async () => {
   const services = Array.from({ length: 20 }, (_, index) => String(index)).map(
     (n) =>
       `  s${n}: {image: a, container_name: c${n}, environment: [OPTION${n}, "A=$UNSET${n}"], volumes: [/etc/localtime:/etc/localtime:ro, /data]}`,
@@ -68,7 +68,7 @@ test('a missing external network is reported with service, line and command', as
   );
 });
 
-test('docker.sock gets a warning if the node is left to chance', () => {
+test('warns about docker.sock if the service can run on any of several nodes', () => {
   const base = 'image: a, volumes: [/var/run/docker.sock:/s]';
   const source = `services: {a: {${base}}, b: {${base}, deploy: {mode: global}}, c: {${base}, deploy: {placement: {constraints: [node.id==a]}}}}`;
   const services = parseCompose({ name: 'shop', source }, new Map()).stack?.services ?? [];

@@ -23,7 +23,7 @@ afterEach(async () => {
   await Promise.all([leader.stop(), follower.stop()]);
 });
 
-describe('the role metrics', () => {
+describe('metrics role', () => {
   test('reads /metrics and nothing that requires another permission', async () => {
     const headers = await leader.bearer('metrics');
     expect((await leader.ask('GET', '/metrics', { headers })).status).toBe(200);
@@ -36,7 +36,7 @@ describe('the role metrics', () => {
     expect(new Set(responses.map(({ status }) => status))).toEqual(new Set([403]));
   });
 
-  test('is not for users', async () => {
+  test('cannot be assigned to users', async () => {
     const body = { name: 'ada', role: 'metrics' };
     const { status, text } = await leader.ask('POST', '/api/v1/users', {
       headers: await leader.bearer(),
@@ -45,7 +45,7 @@ describe('the role metrics', () => {
     expect([status, text]).toEqual([400, expect.stringContaining('only API tokens')]);
   });
 
-  test('is named only to clients that accept new names', async () => {
+  test('is reported by name only to clients that support it', async () => {
     const [metrics, headers] = [await leader.bearer('metrics'), await leader.bearer()];
     const legacy = { role: 'viewer', actualRole: 'metrics' };
     expect((await leader.ask('GET', '/api/v1/tokens?name=metrics', { headers })).json).toMatchObject({
@@ -96,7 +96,7 @@ describe('a CLI login', () => {
     apiToken = await create('ci');
   });
 
-  test('ends with the sessions and closes its sockets, and the remaining tokens are listed', async () => {
+  test("is revoked with the user's sessions, which closes its sockets and lists the remaining tokens", async () => {
     const socket = await follower.socket('/tasks/t1/exec', login).open();
     expect(await leader.local().call('getUser', { params })).toMatchObject({ sessions: 1, logins: 1 });
     expect(await follower.local().call('endUserSessions', { params })).toMatchObject({
@@ -122,7 +122,7 @@ describe('a CLI login', () => {
         return leader.client({}).call('choosePassword', { body: { token, password } });
       },
     ],
-  ])('ends when %s sets a new password', async (_, change) => {
+  ])('is revoked when %s sets a new password', async (_, change) => {
     await change();
     expect([await status(login), await status(apiToken)]).toEqual([401, 200]);
   });

@@ -77,7 +77,7 @@ afterAll(async () => {
   await Promise.all(edges.map((edge) => edge.stop()));
 });
 
-test('the leadership is taken from a manager that would let an upgrade stand still, and from no other', async () => {
+test('takes leadership only from a leader that is too old to drive a running upgrade', async () => {
   const first = cluster.leader;
   levelOfLeader(undefined);
   expect(await leaderAfter(9)).toBe(first);
@@ -92,7 +92,7 @@ test('the leadership is taken from a manager that would let an upgrade stand sti
   expect(await leaderAfter(9)).toBe(next);
 });
 
-test('a manager that has just been elected has time to say what it knows, whoever comes next', async () => {
+test('a leader without a level is replaced only after a grace period, whichever manager it is', async () => {
   upgradeIs('running');
   for (const manager of cluster.managers) {
     cluster.elect(manager);

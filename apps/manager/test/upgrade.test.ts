@@ -44,7 +44,7 @@ afterAll(async () => {
   await Promise.all([leader.stop(), follower.stop()]);
 });
 
-test('an administrator sends a package through any manager, plans, begins and cancels; others only look', async () => {
+test('an administrator uploads a package through a follower, then plans, starts and cancels an upgrade; an operator can only read it', async () => {
   const admin = follower.client(await leader.bearer('admin'));
   const operator = follower.client(await leader.bearer('operator'));
   const digest = createHash('sha256').update(file).digest('hex');
