@@ -47,11 +47,11 @@ async function expand(lab: ClientLab, text: string): Promise<string> {
 /** Runs a step: every lower role is denied, then the caller succeeds. Every role runs what a viewer may run. */
 export async function runCliStep(lab: ClientLab, cli: ReleasedCli, step: CliStep): Promise<void> {
   const [caller, command, args = '', { input, output = /^/, polls = false } = {}] = step;
-  const words = `${command} ${await expand(lab, args)}`.trim().split(' ');
+  const argv = `${command} ${await expand(lab, args)}`.trim().split(' ');
   const stdin = input === undefined ? undefined : await expand(lab, input);
   const expectSuccess = async (target: readonly string[]): Promise<void> => {
-    const result = await cli.run([...target, ...words], stdin);
-    const message = `swarm ${[...target, ...words].join(' ')}\n${result.output}`;
+    const result = await cli.run([...target, ...argv], stdin);
+    const message = `swarm ${[...target, ...argv].join(' ')}\n${result.output}`;
     expect(result.exitCode, message).toBe(0);
     expect(result.output, message).toMatch(output);
   };
@@ -60,7 +60,7 @@ export async function runCliStep(lab: ClientLab, cli: ReleasedCli, step: CliStep
     return;
   }
   for (const role of ROLES.slice(0, ROLES.indexOf(caller))) {
-    const denied = await cli.run(['--context', role, ...words], stdin);
+    const denied = await cli.run(['--context', role, ...argv], stdin);
     // `exec` reports a rejected WebSocket handshake as a lost connection.
     const isDenied =
       denied.exitCode === ERROR_MAPPINGS.permission_denied.exitCode ||

@@ -10,7 +10,7 @@ export interface WorkerResult {
 }
 
 interface Program {
-  parseAsync(words: readonly string[], options: { readonly from: 'user' }): Promise<unknown>;
+  parseAsync(argv: readonly string[], options: { readonly from: 'user' }): Promise<unknown>;
 }
 
 const requests = on(process, 'message') as AsyncIterable<[string[]]>;
@@ -25,17 +25,17 @@ function capture(chunk: string | Uint8Array, ...rest: unknown[]): boolean {
 process.stdout.write = capture;
 process.stderr.write = capture;
 
-async function runCommand(words: readonly string[]): Promise<WorkerResult> {
+async function runCommand(argv: readonly string[]): Promise<WorkerResult> {
   output = '';
   process.exitCode = 0;
   try {
-    await createProgram().parseAsync(words, { from: 'user' });
+    await createProgram().parseAsync(argv, { from: 'user' });
     return { exitCode: process.exitCode, output };
   } catch (error) {
     return { exitCode: 1, errorCode: (error as { code?: string }).code, output: output + String(error) };
   }
 }
 
-for await (const [words] of requests) {
-  process.send?.(await runCommand(words));
+for await (const [argv] of requests) {
+  process.send?.(await runCommand(argv));
 }

@@ -3,13 +3,13 @@ import { afterAll, expect, test } from 'vitest';
 
 import type { Client } from '@skep/contract';
 
-import { DatabasePlace } from '../../manager/test/test-database.ts';
-import { TestEdge } from '../../manager/test/test-edge.ts';
+import { DatabaseFixture } from '../../manager/test/test-database.ts';
+import { TestApiServer } from '../../manager/test/test-edge.ts';
 import { FakeHistory } from './fake-manager/history.ts';
 import { SCENARIOS } from './fake-manager/scenarios.ts';
 import { World } from './fake-manager/world.ts';
 
-const databaseFixture = new DatabasePlace();
+const databaseFixture = new DatabaseFixture();
 
 afterAll(async () => {
   await databaseFixture.remove();
@@ -47,7 +47,7 @@ test('the in-memory history returns the same responses as PostgreSQL', { timeout
   const history = new FakeHistory(world.cluster.clusterId, () =>
     manager.historyAfter(0, Number.POSITIVE_INFINITY),
   );
-  const inMemory = new TestEdge(manager, { database: history.asDatabase() });
+  const inMemory = new TestApiServer(manager, { database: history.asDatabase() });
   await inMemory.edge.start();
   const viewer = inMemory.client(await inMemory.bearer('viewer'));
   await scenario.play({ world, admin: inMemory.local(), viewer });
@@ -60,7 +60,7 @@ test('the in-memory history returns the same responses as PostgreSQL', { timeout
 
   const database = databaseFixture.embedded();
   await database.start();
-  const real = await TestEdge.start(manager, { database });
+  const real = await TestApiServer.start(manager, { database });
   await until(
     'all is in the database',
     () => real.projector.projectedIndex >= (fromMemory.first.items[0]?.logIndex ?? 0),

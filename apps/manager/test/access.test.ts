@@ -8,17 +8,17 @@ import { Role } from '@skep/model';
 
 import { sha256Of } from '../src/access/credential.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const PASSWORD = 'correct horse battery';
 const CONSOLE = { 'x-requested-with': 'console' };
 
 let cluster: FakeCluster;
-let edge: TestEdge;
+let edge: TestApiServer;
 
 beforeEach(async () => {
   cluster = new FakeCluster();
-  edge = await TestEdge.start(cluster.first);
+  edge = await TestApiServer.start(cluster.first);
 });
 
 afterEach(async () => {

@@ -15,7 +15,7 @@ import { defined, isSwarmError } from '@skep/kernel';
 import { AppModule } from '../src/app.module.ts';
 import { OPERATION_KEY } from '../src/request/endpoint.decorator.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const WEB = {
   name: 'web',
@@ -24,12 +24,12 @@ const WEB = {
 };
 
 let cluster: FakeCluster;
-let edge: TestEdge;
+let edge: TestApiServer;
 let admin: Record<string, string>;
 
 beforeAll(async () => {
   cluster = new FakeCluster();
-  edge = await TestEdge.start(cluster.first);
+  edge = await TestApiServer.start(cluster.first);
   admin = await edge.bearer('admin');
 });
 

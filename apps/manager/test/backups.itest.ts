@@ -14,20 +14,20 @@ import { SESSION_LEVEL_LABEL } from '@skep/model';
 
 import { Database } from '../src/history/database.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const PASSPHRASE = 'a long passphrase for backups';
 const HOUR = 3_600_000;
 
 let cluster: FakeCluster;
-let edge: TestEdge;
+let edge: TestApiServer;
 let admin: Client;
 let dir: string;
 
 beforeEach(async () => {
   dir = mkdtempSync(join(tmpdir(), 'skep-backups-'));
   cluster = new FakeCluster(2);
-  edge = await TestEdge.start(cluster.first);
+  edge = await TestApiServer.start(cluster.first);
   admin = edge.client(await edge.bearer('admin'));
 });
 
@@ -112,7 +112,7 @@ test('backs up without history while the database is unavailable, and reports it
     logger: pino({ enabled: false }),
   });
   await edge.stop();
-  edge = await TestEdge.start(cluster.first, { database });
+  edge = await TestApiServer.start(cluster.first, { database });
   admin = edge.client(await edge.bearer('admin'));
   const { history } = await admin.call('backupCluster', { body: { passphrase: PASSPHRASE } });
   expect(history).toEqual({ records: 0, error: reason });

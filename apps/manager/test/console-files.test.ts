@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'skep-console-'));
 const FILES: Readonly<Record<string, string>> = {
@@ -20,14 +20,14 @@ const FILES: Readonly<Record<string, string>> = {
   'secret.txt': 'CANARY',
 };
 
-let edge: TestEdge;
+let edge: TestApiServer;
 
 beforeAll(async () => {
   for (const [name, text] of Object.entries(FILES)) {
     mkdirSync(dirname(join(root, name)), { recursive: true });
     writeFileSync(join(root, name), text);
   }
-  edge = await TestEdge.start(new FakeCluster().first, {
+  edge = await TestApiServer.start(new FakeCluster().first, {
     config: { consoleDir: join(root, 'out'), consolePrevDir: join(root, 'prev') },
   });
 });

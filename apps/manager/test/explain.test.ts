@@ -5,17 +5,17 @@ import { describeEvent } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const FRENCH = { 'accept-language': 'fr-FR,fr;q=0.9,en;q=0.5' };
 
 let cluster: FakeCluster;
-let edge: TestEdge;
+let edge: TestApiServer;
 let admin: Record<string, string>;
 
 beforeAll(async () => {
   cluster = new FakeCluster();
-  edge = await TestEdge.start(cluster.first);
+  edge = await TestApiServer.start(cluster.first);
   admin = await edge.bearer('admin');
   const { item } = await edge.client(admin).call('createService', {
     body: {

@@ -147,7 +147,7 @@ export class FakeManager implements ControlPlane {
     clock: { monotonicMs: () => performance.now() },
     view: (fn) => this.view(fn),
   });
-  /** `TestEdge.stop` removes the directory. */
+  /** `TestApiServer.stop` removes the directory. */
   readonly packages = new PackageStore(join(tmpdir(), `skep-shelf-${newId()}`));
   /** Implements `openStream`. */
   streams: (request: StreamRequest) => FakeStream = () => {

@@ -6,19 +6,19 @@ import type { Node } from '@skep/model';
 
 import { handleForwarded } from '../src/forwarding/forwarded.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const SECRET = { name: 's', data: 'eA==' };
 
 let cluster: FakeCluster;
-let leader: TestEdge;
-let follower: TestEdge;
+let leader: TestApiServer;
+let follower: TestApiServer;
 
 beforeEach(async () => {
   cluster = new FakeCluster(2);
   const [first, second] = cluster.managers;
-  leader = await TestEdge.start(first!);
-  follower = await TestEdge.start(second!);
+  leader = await TestApiServer.start(first!);
+  follower = await TestApiServer.start(second!);
 });
 
 afterEach(async () => {

@@ -4,14 +4,14 @@ import type { ControlPlaneStatus } from '@skep/controlplane';
 
 import { HealthService } from '../src/health/health.service.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge, type Answer } from './test-edge.ts';
+import { TestApiServer, type TestResponse } from './test-edge.ts';
 
 let cluster: FakeCluster;
-let edge: TestEdge;
+let edge: TestApiServer;
 
 beforeAll(async () => {
   cluster = new FakeCluster();
-  edge = await TestEdge.start(cluster.first);
+  edge = await TestApiServer.start(cluster.first);
 });
 
 afterAll(async () => {
@@ -23,7 +23,7 @@ beforeEach(() => {
 });
 
 /** Returns the unauthenticated readiness response that a load balancer gets. */
-async function readiness(): Promise<Pick<Answer, 'status' | 'text'>> {
+async function readiness(): Promise<Pick<TestResponse, 'status' | 'text'>> {
   const { status, text } = await edge.ask('GET', '/readyz');
   expect((await edge.ask('HEAD', '/readyz')).status).toBe(status);
   expect((await edge.ask('GET', '/healthz')).status, 'alive all the time').toBe(200);

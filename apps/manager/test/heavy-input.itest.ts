@@ -5,14 +5,14 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { STACK_SOURCE_BYTES_MAX } from '@skep/contract';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
-let edge: TestEdge;
+let edge: TestApiServer;
 let deployer: Record<string, string>;
 let viewer: Record<string, string>;
 
 beforeAll(async () => {
-  edge = await TestEdge.start(new FakeCluster().first);
+  edge = await TestApiServer.start(new FakeCluster().first);
   deployer = await edge.bearer('deployer');
   viewer = await edge.bearer('viewer');
 });

@@ -17,12 +17,12 @@ import { toStatements, type IndexedRecord } from '../src/history/record-rows.ts'
 import { RestoredHistory } from '../src/history/restored-history.ts';
 import { storedRecords } from '../src/history/stored-records.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { DatabasePlace, ENCRYPTED, cipher, silent } from './test-database.ts';
-import { TestEdge } from './test-edge.ts';
+import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const CLUSTER = 'cluster-1';
 const ACTOR = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;
-const fixture = new DatabasePlace();
+const fixture = new DatabaseFixture();
 let restoreDir: string;
 /** Databases of the lost cluster and of the restored cluster. */
 let before: Database;
@@ -156,7 +156,7 @@ test('restores every record type unchanged, and a repeated restore is idempotent
 
 test('manual and scheduled backups include the history, and a check reads it', async () => {
   const cluster = new FakeCluster();
-  const edge = await TestEdge.start(cluster.first, { database: after });
+  const edge = await TestApiServer.start(cluster.first, { database: after });
   try {
     const client = edge.local();
     const passphrase = 'a long passphrase for backups';

@@ -18,10 +18,10 @@ import { sql } from '../src/history/sql.ts';
 import { storedRecords } from '../src/history/stored-records.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { readServerFiles } from './server-files.ts';
-import { DatabasePlace, ENCRYPTED, cipher, silent } from './test-database.ts';
-import { TestEdge } from './test-edge.ts';
+import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
+import { TestApiServer } from './test-edge.ts';
 
-const fixture = new DatabasePlace();
+const fixture = new DatabaseFixture();
 const actor = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;
 let database: Database;
 
@@ -94,7 +94,7 @@ async function isPurged(clusterId: string): Promise<boolean> {
 
 test('a deployed variable is in no file of the server, and the API still returns it', async () => {
   const cluster = new FakeCluster();
-  const edge = await TestEdge.start(cluster.first, { database });
+  const edge = await TestApiServer.start(cluster.first, { database });
   try {
     const client = edge.local();
     const source = 'services: {s: {image: web, command: [run, "${PW}"], environment: {PASSWORD: "${PW}"}}}';

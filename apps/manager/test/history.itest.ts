@@ -23,12 +23,12 @@ import { sql } from '../src/history/sql.ts';
 import { UsageHours } from '../src/history/usage-hours.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { readServerFiles } from './server-files.ts';
-import { DatabasePlace, ENCRYPTED, cipher, silent } from './test-database.ts';
-import { TestEdge } from './test-edge.ts';
+import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
+import { TestApiServer } from './test-edge.ts';
 
-const fixture = new DatabasePlace();
+const fixture = new DatabaseFixture();
 /** A second server, for the tests that stop and kill it. */
-const crashFixture = new DatabasePlace();
+const crashFixture = new DatabaseFixture();
 const ACTOR = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;
 let database: Database;
 let clusters = 0;
@@ -311,7 +311,7 @@ describe('stack sources written by an earlier version', () => {
 describe('through the API', () => {
   test('lists audit entries and events newest first, with filters and pagination', async () => {
     const cluster = new FakeCluster();
-    const edge = await TestEdge.start(cluster.first, { database });
+    const edge = await TestApiServer.start(cluster.first, { database });
     try {
       const client = edge.local();
       for (const name of ['a', 'b', 'c']) {
@@ -360,7 +360,7 @@ describe('through the API', () => {
     const cluster = new FakeCluster();
     const own = fixture.external();
     await own.start();
-    const edge = await TestEdge.start(cluster.first, { database: own });
+    const edge = await TestApiServer.start(cluster.first, { database: own });
     try {
       const client = edge.local();
       const labels = { 'a\0': 'b\0c', half: '\ud83d', plain: String.raw`\u0000 \\u0000 🐝` };
@@ -387,7 +387,7 @@ describe('through the API', () => {
     const own = crashFixture.embedded();
     await own.start();
     const cluster = new FakeCluster();
-    const edge = await TestEdge.start(cluster.first, { database: own });
+    const edge = await TestApiServer.start(cluster.first, { database: own });
     try {
       const client = edge.local();
       const create = (name: string): Promise<unknown> =>

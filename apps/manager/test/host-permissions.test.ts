@@ -7,17 +7,17 @@ import type { Client } from '@skep/contract';
 import type { HostPermission, ServiceSpec } from '@skep/model';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 let cluster: FakeCluster;
-let edge: TestEdge;
+let edge: TestApiServer;
 let admin: Client;
 let deployer: Client;
 let operator: Client;
 
 beforeEach(async () => {
   cluster = new FakeCluster();
-  edge = await TestEdge.start(cluster.first);
+  edge = await TestApiServer.start(cluster.first);
   admin = edge.client(await edge.bearer('admin'));
   deployer = edge.client(await edge.bearer('deployer'));
   operator = edge.client(await edge.bearer('operator'));

@@ -6,11 +6,11 @@ import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL } from '@skep/model';
 
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 let cluster: FakeCluster;
-let leader: TestEdge;
-let follower: TestEdge;
+let leader: TestApiServer;
+let follower: TestApiServer;
 /** Requests sent to nodes. */
 let requests: { readonly nodeId: string; readonly question: HostRequest }[];
 /** Request handler of each node. A node without a handler never responds. */
@@ -75,8 +75,8 @@ function addNode(id: string, { level = '6', state = 'ready' } = {}): void {
 
 beforeEach(async () => {
   cluster = new FakeCluster(2);
-  leader = await TestEdge.start(cluster.managers[0]!);
-  follower = await TestEdge.start(cluster.managers[1]!);
+  leader = await TestApiServer.start(cluster.managers[0]!);
+  follower = await TestApiServer.start(cluster.managers[1]!);
   requests = [];
   handlers = {};
   cluster.managers.forEach((manager) => {

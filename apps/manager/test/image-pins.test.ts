@@ -4,17 +4,17 @@ import type { Client } from '@skep/contract';
 import { SESSION_LEVEL_LABEL } from '@skep/model';
 
 import { FakeCluster, type FakeManager } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 let cluster: FakeCluster;
 let manager: FakeManager;
-let edge: TestEdge;
+let edge: TestApiServer;
 let api: Client;
 
 beforeEach(async () => {
   cluster = new FakeCluster();
   manager = cluster.first;
-  edge = await TestEdge.start(manager);
+  edge = await TestApiServer.start(manager);
   api = edge.local();
   addNode('builder');
   addNode('other');

@@ -6,13 +6,13 @@ import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL } from '@skep/model';
 
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
-import { TestEdge, type TestSocket } from './test-edge.ts';
+import { TestApiServer, type TestSocket } from './test-edge.ts';
 
-const PLACE = { id: 's1', from: 0, to: 0, typed: 0 };
+const POSITION = { id: 's1', from: 0, to: 0, typed: 0 };
 
 let cluster: FakeCluster;
-let leader: TestEdge;
-let follower: TestEdge;
+let leader: TestApiServer;
+let follower: TestApiServer;
 let requests: StreamRequest[];
 let sources: FakeStream[];
 
@@ -43,8 +43,8 @@ beforeEach(async () => {
       networks: [],
     });
   });
-  leader = await TestEdge.start(cluster.first);
-  follower = await TestEdge.start(cluster.managers[1]!);
+  leader = await TestApiServer.start(cluster.first);
+  follower = await TestApiServer.start(cluster.managers[1]!);
 });
 
 afterEach(async () => {
@@ -68,14 +68,14 @@ function setLevel(level: string): void {
 }
 
 async function open(
-  edge: TestEdge,
+  edge: TestApiServer,
   headers: Record<string, string>,
-  more: Record<string, unknown> = {},
+  startFields: Record<string, unknown> = {},
   path = '/tasks/t1/exec',
 ): Promise<TestSocket> {
   const socket = await edge.socket(path, headers).open();
   const before = sources.length;
-  socket.send({ t: 'start', cols: 80, rows: 24, keep: true, ...more });
+  socket.send({ t: 'start', cols: 80, rows: 24, keep: true, ...startFields });
   await until('the node is asked', () => sources.length > before);
   return socket;
 }
@@ -89,8 +89,8 @@ const auditOfExecs = (action = 'task.exec'): unknown[] =>
 test('a session resumes through another manager for the same owner and is audited once', async () => {
   const bearer = await leader.bearer('deployer');
   const first = await open(leader, bearer);
-  sources[0]!.emit({ type: 'shell', place: PLACE });
-  expect(await first.frame('started')).toMatchObject({ session: PLACE, node: 'manager-1' });
+  sources[0]!.emit({ type: 'shell', place: POSITION });
+  expect(await first.frame('started')).toMatchObject({ session: POSITION, node: 'manager-1' });
   first.send({ t: 'ack', bytes: 70 });
   await until('it is told', () => sources[0]!.sent.length === 1);
   expect(sources[0]!.sent).toEqual([{ type: 'shown', bytes: 70 }]);
@@ -99,19 +99,19 @@ test('a session resumes through another manager for the same owner and is audite
   expect(sources[0]!.sent).not.toContainEqual({ type: 'hangUp' });
 
   const second = await open(follower, bearer, { resume: { session: 's1', seen: 70 } });
-  sources[1]!.emit({ type: 'shell', place: { ...PLACE, from: 70, to: 90, typed: 3 } });
+  sources[1]!.emit({ type: 'shell', place: { ...POSITION, from: 70, to: 90, typed: 3 } });
   expect(await second.frame('started')).toMatchObject({ session: { from: 70, typed: 3 } });
-  const [begun, resumed] = requests.flatMap((request) => (request.kind === 'exec' ? [request.shell] : []));
-  expect(begun).toMatchObject({ ownerName: expect.stringMatching(/^token:/) });
-  expect(begun).not.toHaveProperty('resume');
-  expect(resumed).toEqual({ ...begun, resume: { id: 's1', seen: 70 } });
+  const [initial, resumed] = requests.flatMap((request) => (request.kind === 'exec' ? [request.shell] : []));
+  expect(initial).toMatchObject({ ownerName: expect.stringMatching(/^token:/) });
+  expect(initial).not.toHaveProperty('resume');
+  expect(resumed).toEqual({ ...initial, resume: { id: 's1', seen: 70 } });
   expect(auditOfExecs()).toHaveLength(1);
 });
 
 test('revoking the token ends the session and rejects a new attach', async () => {
   const bearer = await leader.bearer('deployer');
   const socket = await open(leader, bearer);
-  sources[0]!.emit({ type: 'shell', place: PLACE });
+  sources[0]!.emit({ type: 'shell', place: POSITION });
   await socket.frame('started');
   cluster.commit((tx) => {
     for (const { id } of tx.list('apiToken')) {
@@ -119,15 +119,15 @@ test('revoking the token ends the session and rejects a new attach', async () =>
     }
   });
   await until('the shell is ended', () => sources[0]!.sent.some(({ type }) => type === 'hangUp'));
-  const refused = follower.socket('/tasks/t1/exec', bearer);
-  await until('it is refused', () => refused.refusal !== undefined);
-  expect(refused.refusal?.status).toBe(401);
+  const rejected = follower.socket('/tasks/t1/exec', bearer);
+  await until('it is refused', () => rejected.refusal !== undefined);
+  expect(rejected.refusal?.status).toBe(401);
 });
 
 test('distinguishes a closed, a taken-over and an ended session', async () => {
   const bearer = await leader.bearer('deployer');
   const closed = await open(leader, bearer);
-  sources[0]!.emit({ type: 'shell', place: PLACE });
+  sources[0]!.emit({ type: 'shell', place: POSITION });
   await closed.frame('started');
   closed.send({ t: 'close' });
   await until('the node is told', () => sources[0]!.sent.length === 1);
@@ -161,13 +161,13 @@ test('resuming a session of an ended task returns its last output, and a new ses
   cluster.commit((tx) => {
     tx.patch('task', 't1', { status: { state: 'failed', atMs: tx.nowMs, message: 'exited' } });
   });
-  const back = await open(leader, bearer, { resume: { session: 's1', seen: 0 } });
-  sources[0]!.emit({ type: 'shell', place: PLACE });
+  const resumed = await open(leader, bearer, { resume: { session: 's1', seen: 0 } });
+  sources[0]!.emit({ type: 'shell', place: POSITION });
   sources[0]!.emit({ type: 'output', channel: 'stdout', data: Buffer.from('bye') });
   sources[0]!.emit({ type: 'exit', exitCode: 137 });
   sources[0]!.end();
-  expect(await back.frame('exit')).toMatchObject({ code: 137 });
-  expect(Buffer.concat(back.binary).toString()).toBe('bye');
+  expect(await resumed.frame('exit')).toMatchObject({ code: 137 });
+  expect(Buffer.concat(resumed.binary).toString()).toBe('bye');
   const late = await leader.socket('/tasks/t1/exec', bearer).open();
   late.send({ t: 'start', keep: true });
   expect(await late.frame('err')).toMatchObject({ code: 'failed_precondition' });
@@ -181,8 +181,12 @@ test('container exec requires host.privileges, is resumable and is audited', asy
   expect(denied.refusal?.status).toBe(403);
   cluster.commit((tx) => tx.patch('cluster', cluster.clusterId, { deployerRights: ['host.privileges'] }));
   const first = await open(follower, bearer, { cmd: ['psql', '--password=x'] }, path);
-  sources[0]!.emit({ type: 'shell', place: PLACE });
-  expect(await first.frame('started')).toMatchObject({ container: 'db', node: 'manager-1', session: PLACE });
+  sources[0]!.emit({ type: 'shell', place: POSITION });
+  expect(await first.frame('started')).toMatchObject({
+    container: 'db',
+    node: 'manager-1',
+    session: POSITION,
+  });
   first.ws.terminate();
   await until('the stream is closed', () => sources[0]!.isClosed);
   const second = await open(leader, bearer, { resume: { session: 's1', seen: 4 } }, path);

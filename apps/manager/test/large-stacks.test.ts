@@ -4,18 +4,18 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { SwarmError } from '@skep/kernel';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 /** With its network and its config, the soak size is the largest stack allowed. */
 const SERVICES = testSize({ gate: 210, soak: 998 });
 const params = { stack: 'big' };
 
 let cluster: FakeCluster;
-let edge: TestEdge;
+let edge: TestApiServer;
 
 beforeEach(async () => {
   cluster = new FakeCluster();
-  edge = await TestEdge.start(cluster.first);
+  edge = await TestApiServer.start(cluster.first);
 });
 
 afterEach(() => edge.stop());

@@ -6,7 +6,7 @@ import { SESSION_LEVEL_LABEL, type Service, type TaskStatus } from '@skep/model'
 
 import { HistoryReader } from '../src/history/history-reader.ts';
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const MARKER = 'PLANTED';
 const FORMS = new RegExp(`${MARKER}|${Buffer.from(MARKER).toString('base64').slice(0, 8)}`);
@@ -59,8 +59,8 @@ const CONTAINER = {
 const params = { service: 'shop_web' };
 
 let cluster: FakeCluster;
-let leader: TestEdge;
-let follower: TestEdge;
+let leader: TestApiServer;
+let follower: TestApiServer;
 
 const service = (): Service => cluster.first.view((tx) => tx.byName('service', 'shop_web')!);
 const setMasking = (maskSensitiveValues: boolean) =>
@@ -114,8 +114,8 @@ function plantFailures(): void {
 
 beforeAll(async () => {
   cluster = new FakeCluster(2);
-  leader = await TestEdge.start(cluster.managers[0]!);
-  follower = await TestEdge.start(cluster.managers[1]!);
+  leader = await TestApiServer.start(cluster.managers[0]!);
+  follower = await TestApiServer.start(cluster.managers[1]!);
   for (const PW of [`${MARKER}-old`, `${MARKER}-new`]) {
     await leader
       .local()
@@ -202,13 +202,13 @@ test('neither a plan nor a label filter confirms a guess', async () => {
     (await follower.ask('POST', '/api/v1/plan', { headers, body: { kind: 'service', ...params, spec } }))
       .text;
   const { spec, previousSpec } = service();
-  const right = await plan(spec);
-  expect(JSON.parse(right)).toMatchObject({
+  const correctGuess = await plan(spec);
+  expect(JSON.parse(correctGuess)).toMatchObject({
     actions: [{ op: 'keep' }],
     warnings: [{ code: 'masked' }],
     blockers: [],
   });
-  expect(await plan(JSON.parse(JSON.stringify(spec).replaceAll(MARKER, 'guess')))).toBe(right);
+  expect(await plan(JSON.parse(JSON.stringify(spec).replaceAll(MARKER, 'guess')))).toBe(correctGuess);
   const others = [
     await plan(previousSpec),
     await plan({ name: spec.name, mode: spec.mode, task: { container: { image: 'web' } } }),

@@ -10,7 +10,7 @@ import type { NodeState, TaskStatus } from '@skep/model';
 
 import { NAMED_MAX } from '../src/http/system/series-limit.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 /** `openssl req -x509 -newkey ed25519 -nodes -subj /CN=t -days 36500` */
@@ -24,13 +24,13 @@ QQCn9MJsdStx+deSDayxCGG8tl2oEPJqCL0EcHY0wrt/dDu6exxW5uV6krndREBR
 shurvzQJlPSn1cVeMcta10oP
 -----END CERTIFICATE-----`;
 let cluster: FakeCluster;
-let edge: TestEdge;
+let edge: TestApiServer;
 let viewer: Record<string, string>;
 let ids = 0;
 
 beforeAll(async () => {
   cluster = new FakeCluster();
-  edge = await TestEdge.start(cluster.first);
+  edge = await TestApiServer.start(cluster.first);
   viewer = await edge.bearer('viewer');
 });
 
@@ -64,13 +64,13 @@ function addNode(name: string, state: NodeState, expiresAtMs = 2_000_000_000_000
   return id;
 }
 
-interface Wanted {
+interface TaskOptions {
   readonly service: string;
   readonly nodeId: string;
   readonly count: number;
 }
 
-function createTasks(tx: WriteTx, { service, nodeId, count }: Wanted): string[] {
+function createTasks(tx: WriteTx, { service, nodeId, count }: TaskOptions): string[] {
   return Array.from({ length: count }, () => {
     const id = `task-${String((ids += 1))}`;
     tx.create('task', {
@@ -138,12 +138,12 @@ test('exports node and service states, and omits cluster metrics without a leade
   expect([...series.keys()].filter((name) => name.includes('job'))).toEqual([]);
 
   cluster.elect(undefined);
-  const alone = await scrape();
+  const leaderless = await scrape();
   cluster.elect(cluster.first);
-  const ofTheCluster = /^skep_(nodes?|services?|tasks|managers_reachable|store|ca)(_|\{|$)/;
-  expect([...series.keys()].filter((name) => ofTheCluster.test(name)).length).toBeGreaterThan(50);
-  expect([...alone.keys()].filter((name) => ofTheCluster.test(name))).toEqual([]);
-  expect([alone.get('skep_manager_ready'), alone.get('skep_raft_has_leader')]).toEqual([0, 0]);
+  const clusterMetric = /^skep_(nodes?|services?|tasks|managers_reachable|store|ca)(_|\{|$)/;
+  expect([...series.keys()].filter((name) => clusterMetric.test(name)).length).toBeGreaterThan(50);
+  expect([...leaderless.keys()].filter((name) => clusterMetric.test(name))).toEqual([]);
+  expect([leaderless.get('skep_manager_ready'), leaderless.get('skep_raft_has_leader')]).toEqual([0, 0]);
   expect((await scrape()).get('skep_raft_leader_changes_total')).toBe(0);
 });
 
@@ -175,8 +175,8 @@ test('counts each task failure once, by reason', async () => {
   clock.mockRestore();
   const after = await scrape();
   const failures = [...after.keys()].filter((name) => name.startsWith('skep_task_failures_total'));
-  const rises = failures.map((name) => [name, (after.get(name) ?? 0) - (before.get(name) ?? 0)] as const);
-  expect(rises.filter(([, rise]) => rise > 0)).toEqual([
+  const increases = failures.map((name) => [name, (after.get(name) ?? 0) - (before.get(name) ?? 0)] as const);
+  expect(increases.filter(([, increase]) => increase > 0)).toEqual([
     ['skep_task_failures_total{reason="run.oom"}', 1],
     ['skep_task_failures_total{reason="other"}', 1],
   ]);
@@ -195,10 +195,10 @@ test('counts rejected requests by error code', async () => {
 
 test('the documentation lists exactly the exported metrics', async () => {
   const { text } = await edge.ask('GET', '/metrics', { headers: viewer });
-  const offered = [...text.matchAll(/^# TYPE (skep_\w+)/gm)].map(([, name]) => name);
+  const exported = [...text.matchAll(/^# TYPE (skep_\w+)/gm)].map(([, name]) => name);
   const page = readFileSync(join(ROOT, 'docs/operations/monitoring.md'), 'utf8');
-  const explained = [...page.matchAll(/^\| `(skep_\w+)/gm)].map(([, name]) => name);
-  expect(explained.sort()).toEqual(offered.sort());
+  const documented = [...page.matchAll(/^\| `(skep_\w+)/gm)].map(([, name]) => name);
+  expect(documented.sort()).toEqual(exported.sort());
 });
 
 test('limits cardinality with 500 nodes, 10,000 tasks and thousands of services', async () => {

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const ALERTS = join(ROOT, 'apps/manager/monitoring/alerts.yaml');
@@ -23,12 +23,12 @@ const dashboard = JSON.parse(readFileSync(join(ALERTS, '../dashboard.json'), 'ut
 const expressions = dashboard.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
 
 const isMissing = spawnSync('promtool', ['--version']).error !== undefined;
-const WHY = 'promtool is not installed: apt-get install prometheus';
+const SKIP_REASON = 'promtool is not installed: apt-get install prometheus';
 const dir = mkdtempSync(join(tmpdir(), 'skep-rules-'));
 let metrics = '';
 
 beforeAll(async () => {
-  const edge = await TestEdge.start(new FakeCluster().first);
+  const edge = await TestApiServer.start(new FakeCluster().first);
   metrics = (await edge.ask('GET', '/metrics', { headers: await edge.bearer('viewer') })).text;
   await edge.stop();
 });
@@ -43,23 +43,25 @@ function promtool(args: readonly string[], input = ''): string {
 }
 
 test('the alert rules and the dashboard use only exported metrics', () => {
-  const offered = new Set([...metrics.matchAll(/^# TYPE (\w+)/gm)].map(([, name = '']) => name));
-  const asked = [alerts, ...expressions].flatMap((text) => text.match(/\b(skep|process)_\w+/g) ?? []);
-  const names = new Set(asked.map((name) => name.replace(/_(bucket|count|sum)$/, '')));
+  const exported = new Set([...metrics.matchAll(/^# TYPE (\w+)/gm)].map(([, name = '']) => name));
+  const referenced = [alerts, ...expressions].flatMap((text) => text.match(/\b(skep|process)_\w+/g) ?? []);
+  const names = new Set(referenced.map((name) => name.replace(/_(bucket|count|sum)$/, '')));
   expect(names.size).toBeGreaterThan(15);
-  expect([...names].filter((name) => !offered.has(name))).toEqual([]);
+  expect([...names].filter((name) => !exported.has(name))).toEqual([]);
   expect(new Set(dashboard.panels.map(({ id }) => id)).size).toBe(dashboard.panels.length);
 });
 
 test('promtool accepts the metrics', ({ skip }) => {
-  skip(isMissing, WHY);
+  skip(isMissing, SKIP_REASON);
   // prom-client's metric names are unconventional, but Node.js dashboards depend on them.
-  const told = promtool(['check', 'metrics'], metrics).split('\n');
-  expect(told.filter((line) => !/^(nodejs|process)_/.test(line)).join('\n')).toMatch(/^\s*ended with [03]$/);
+  const output = promtool(['check', 'metrics'], metrics).split('\n');
+  expect(output.filter((line) => !/^(nodejs|process)_/.test(line)).join('\n')).toMatch(
+    /^\s*ended with [03]$/,
+  );
 });
 
 test('promtool accepts the alert rules, and each rule passes its unit tests', ({ skip }) => {
-  skip(isMissing, WHY);
+  skip(isMissing, SKIP_REASON);
   expect(promtool(['check', 'rules', ALERTS])).toContain('ended with 0');
   expect(promtool(['test', 'rules', ALERTS_TEST])).toContain('ended with 0');
   const tested = readFileSync(ALERTS_TEST, 'utf8');
@@ -68,7 +70,7 @@ test('promtool accepts the alert rules, and each rule passes its unit tests', ({
 });
 
 test('promtool accepts the documented Prometheus configuration', ({ skip }) => {
-  skip(isMissing, WHY);
+  skip(isMissing, SKIP_REASON);
   const page = readFileSync(join(ROOT, 'docs/operations/monitoring.md'), 'utf8');
   const file = join(dir, 'prometheus.yaml');
   writeFileSync(file, /```yaml\n(.*?)```/s.exec(page)?.[1] ?? 'no example');
@@ -76,7 +78,7 @@ test('promtool accepts the documented Prometheus configuration', ({ skip }) => {
 });
 
 test('promtool accepts every dashboard query', ({ skip }) => {
-  skip(isMissing, WHY);
+  skip(isMissing, SKIP_REASON);
   const rules = expressions.map((expr, index) => ({
     record: `panel:${String(index)}`,
     expr: expr.replaceAll('$__rate_interval', '5m').replaceAll('$job', 'skep'),

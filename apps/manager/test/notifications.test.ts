@@ -19,7 +19,7 @@ import type { CallInput, Client } from '@skep/contract';
 import { Ids } from '../src/core/ids.ts';
 import { toStoredChannel } from '../src/http/notifications/channel-input.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 type Channel = CallInput<'putNotificationChannel'>['body'];
 const PASSWORD = 'correct horse battery';
@@ -27,7 +27,7 @@ const filter = { least: 'info', language: 'en' } as const;
 const randomBytes = (count: number): Uint8Array => crypto.getRandomValues(new Uint8Array(count));
 
 /** Webhook receiver on loopback. */
-class Hook {
+class WebhookServer {
   answer: 'ok' | 'fail' | 'repeat' | 'redirect' = 'ok';
   readonly got: { readonly path: string; readonly signature: unknown; readonly body: string }[] = [];
   readonly #server: Server = createServer((request, response) => {
@@ -61,11 +61,11 @@ class Hook {
   }
 }
 
-let hook: Hook;
+let hook: WebhookServer;
 let cluster: FakeCluster;
 
 beforeEach(async () => {
-  hook = await new Hook().start();
+  hook = await new WebhookServer().start();
   cluster = new FakeCluster(2);
 });
 
@@ -74,7 +74,7 @@ afterEach(() => {
 });
 
 describe('notification channel API', () => {
-  let edge: TestEdge;
+  let edge: TestApiServer;
   let admin: Client;
   let dir: string;
   let tls: { readonly key: Buffer; readonly cert: Buffer };
@@ -95,7 +95,7 @@ describe('notification channel API', () => {
   });
 
   beforeEach(async () => {
-    edge = await TestEdge.start(cluster.first);
+    edge = await TestApiServer.start(cluster.first);
     admin = edge.client(await edge.bearer('admin'));
   });
 
@@ -151,8 +151,8 @@ describe('notification channel API', () => {
   test.each([
     ['fail', /returned HTTP 404 \(no_such_hook\): create a new webhook URL/],
     ['redirect', /redirects to 127\.0\.0\.1:\d+: redirects are not followed, so use the final URL/],
-  ] as const)('explains the error when a webhook responds with %s', async (answer, expected) => {
-    hook.answer = answer;
+  ] as const)('explains the error when a webhook responds with %s', async (mode, expected) => {
+    hook.answer = mode;
     await put({ place: { type: 'webhook', form: 'discord', url: hook.url }, ...filter });
     await expect(sendTest()).rejects.toThrow(expected);
     expect(hook.got).toHaveLength(1);
@@ -250,7 +250,7 @@ describe('notification channel API', () => {
   });
 
   test('a follower forwards a test to the leader, and a removed channel is not found', async () => {
-    const follower = await TestEdge.start(cluster.managers[1]!);
+    const follower = await TestApiServer.start(cluster.managers[1]!);
     try {
       const client = follower.client(await edge.bearer('admin'));
       const body: Channel = { place: { type: 'webhook', form: 'json', url: hook.url }, ...filter };
@@ -286,7 +286,7 @@ test('a node failure fires once and resolves once across a failover', async () =
     manager.addDuty(loop);
     return loop;
   });
-  const pass = async (minutes: number): Promise<void> => {
+  const advanceMinutes = async (minutes: number): Promise<void> => {
     for (const endMs = nowMs + minutes * 60_000; nowMs < endMs; nowMs += 30_000) {
       await Promise.all(loops.flatMap(({ current }) => current?.reconcile() ?? []));
     }
@@ -304,21 +304,21 @@ test('a node failure fires once and resolves once across a failover', async () =
     }
   });
   const titles = (): string[] => hook.got.map(({ body }) => (JSON.parse(body) as { title: string }).title);
-  await pass(5);
+  await advanceMinutes(5);
   await until('the first message is there', () => hook.got.length > 0);
   expect(titles()).toEqual(['2 nodes are down']);
   await until('the use of the address is audited', () => credentialUses.length > 0);
   const target = { kind: 'notificationChannel', name: 'team' };
   expect(credentialUses).toEqual([{ target, sentTo: new URL(hook.url).host }]);
   cluster.elect(cluster.managers[1]);
-  await pass(5);
+  await advanceMinutes(5);
   expect(titles()).toHaveLength(1);
   cluster.commit((tx) => {
     for (const id of ['w1', 'w2']) {
       tx.patch('node', id, { status: { state: 'ready', addr: '127.0.0.1' } });
     }
   });
-  await pass(5);
+  await advanceMinutes(5);
   await until('the second message is there', () => hook.got.length > 1);
   expect(titles()).toEqual(['2 nodes are down', '2 nodes have recovered']);
   const events = cluster.first

@@ -10,18 +10,18 @@ import { Database } from '../src/history/database.ts';
 import { connect } from '../src/history/postgres-address.ts';
 import { Projector } from '../src/history/projector.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { DatabasePlace, ENCRYPTED, silent } from './test-database.ts';
+import { DatabaseFixture, ENCRYPTED, silent } from './test-database.ts';
 
 /** PgBouncer refuses to run as root. */
 const NOBODY = { uid: 65_534, gid: 65_534 };
-const place = new DatabasePlace();
-const poolDir = join(place.dir, 'pool');
+const fixture = new DatabaseFixture();
+const poolDir = join(fixture.dir, 'pool');
 const POOLED = `postgresql://skep@/pooled?host=${encodeURIComponent(poolDir)}&port=6432`;
 let pool: ChildProcess;
 
 /** Starts PgBouncer in transaction pooling mode, where a client holds a server connection for one transaction only. */
 beforeAll(async () => {
-  const embedded = place.embedded();
+  const embedded = fixture.embedded();
   await embedded.start();
   await embedded.query((client) => client.$executeRaw`CREATE DATABASE pooled`);
   mkdirSync(poolDir);
@@ -30,7 +30,7 @@ beforeAll(async () => {
   writeFileSync(
     config,
     `[databases]
-pooled = host=${join(place.dir, 'run')} port=5432 dbname=pooled user=skep
+pooled = host=${join(fixture.dir, 'run')} port=5432 dbname=pooled user=skep
 [pgbouncer]
 pool_mode = transaction
 default_pool_size = 3
@@ -48,7 +48,7 @@ afterAll(async () => {
     pool.kill('SIGINT');
     await once(pool, 'exit');
   }
-  await place.remove();
+  await fixture.remove();
 });
 
 test('managers that start concurrently share one history behind PgBouncer', async () => {
@@ -80,7 +80,7 @@ test('managers that start concurrently share one history behind PgBouncer', asyn
   expect(await databases[0]?.query((client) => client.auditEntry.count())).toBe(20);
   await Promise.all(databases.map((database) => database.stop()));
 
-  const direct = await connect({ host: join(place.dir, 'run'), user: 'skep', database: 'pooled' });
+  const direct = await connect({ host: join(fixture.dir, 'run'), user: 'skep', database: 'pooled' });
   const { rows } = await direct.query("SELECT 1 FROM pg_locks WHERE locktype = 'advisory'");
   await direct.end();
   expect(rows, 'locks left with the connections of the pool').toEqual([]);

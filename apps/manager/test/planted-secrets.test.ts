@@ -5,12 +5,18 @@ import { ENDPOINTS, STREAM_TOPICS, type Endpoint } from '@skep/contract';
 import { UserRole } from '@skep/model';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 /** Every planted secret contains this marker. FORMS lists the encodings in which it could leak. */
-const PLANT = 'PLANTED';
+const MARKER = 'PLANTED';
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
-const FORMS = [PLANT, base64(PLANT).slice(0, 8), base64(`x${PLANT}`).slice(2, 10), '$argon2', 'PRIVATE KEY'];
+const FORMS = [
+  MARKER,
+  base64(MARKER).slice(0, 8),
+  base64(`x${MARKER}`).slice(2, 10),
+  '$argon2',
+  'PRIVATE KEY',
+];
 
 const SOURCE = `services:
   web:
@@ -26,12 +32,12 @@ const VARIABLES = { TAG: '1', PART: 'PLANTED-part', WHOLE: 'PLANTED-whole', UNUS
 const FILES = { './pw': base64('PLANTED-sent') };
 
 let cluster: FakeCluster;
-let edge: TestEdge;
+let edge: TestApiServer;
 let admin: Record<string, string>;
 
 beforeAll(async () => {
   cluster = new FakeCluster();
-  edge = await TestEdge.start(cluster.first);
+  edge = await TestApiServer.start(cluster.first);
   admin = await edge.bearer('admin');
 });
 
@@ -43,7 +49,7 @@ const deploy = (source: string, more: object = {}) =>
   edge.ask('PUT', '/api/v1/stacks/shop', { headers: admin, body: { source, ...more } });
 
 /** Returns every GET response and state stream frame that a role receives. */
-async function everythingTold(role: UserRole): Promise<string> {
+async function readEverything(role: UserRole): Promise<string> {
   const headers = await edge.bearer(role);
   const names: Record<string, string> = {
     stack: 'shop',
@@ -51,12 +57,12 @@ async function everythingTold(role: UserRole): Promise<string> {
     service: 'shop_web',
     user: 'grace',
   };
-  const told: string[] = [];
+  const responses: string[] = [];
   for (const [operation, endpoint] of Object.entries<Endpoint>(ENDPOINTS)) {
     // Join tokens and the unlock key are secrets that these endpoints return by design.
     if (endpoint.method === 'GET' && !['getLogs', 'getUnlockKey', 'getJoinTokens'].includes(operation)) {
       const path = endpoint.path.replace(/:(\w+)/g, (_, name: string) => names[name] ?? 'self');
-      told.push((await edge.ask('GET', `/api/v1${path}`, { headers })).text);
+      responses.push((await edge.ask('GET', `/api/v1${path}`, { headers })).text);
     }
   }
   const socket = await edge.socket('/stream', headers, 'console.v1').open();
@@ -65,11 +71,11 @@ async function everythingTold(role: UserRole): Promise<string> {
     JSON.stringify(socket.frames).includes('shop_typed'),
   );
   socket.ws.close();
-  return [...told, JSON.stringify(socket.frames)].join('\n');
+  return [...responses, JSON.stringify(socket.frames)].join('\n');
 }
 
 describe('secrets from every input path', () => {
-  const answers: string[] = [];
+  const responses: string[] = [];
 
   beforeAll(async () => {
     const client = edge.client(admin);
@@ -86,11 +92,11 @@ describe('secrets from every input path', () => {
     await client.call('createUser', {
       body: { name: 'grace', role: 'viewer', password: 'PLANTED-password' },
     });
-    answers.push(JSON.stringify([plan, deployed]));
+    responses.push(JSON.stringify([plan, deployed]));
     const changed = await deploy(SOURCE.replace('"PLANTED-typed"', '"PLANTED-other"'), sent);
     expect(changed.status).toBe(200);
-    answers.push(changed.text);
-    const refused = [
+    responses.push(changed.text);
+    const rejected = [
       deploy(SOURCE.replace('"PLANTED-typed"', '"PLANTED${%"'), sent),
       deploy(SOURCE.replace('"PLANTED-typed"', '[PLANTED]'), sent),
       deploy(SOURCE.replace('"PLANTED-typed"}', '"PLANTED'), sent),
@@ -99,16 +105,16 @@ describe('secrets from every input path', () => {
       edge.ask('POST', '/api/v1/secrets', { headers: admin, body: { name: 'x', data: 'PLANTED!' } }),
       edge.ask('POST', '/api/v1/secrets', { headers: admin, body: { name: 'db', data: base64('PLANTED') } }),
     ];
-    for (const answer of await Promise.all(refused)) {
-      expect(answer.status).toBeGreaterThanOrEqual(400);
-      answers.push(answer.text);
+    for (const response of await Promise.all(rejected)) {
+      expect(response.status).toBeGreaterThanOrEqual(400);
+      responses.push(response.text);
     }
   });
 
   test.each(UserRole.options)('are not exposed to the role %s', async (role) => {
-    const told = await everythingTold(role);
-    expect(told).toContain('shop_typed');
-    expect(FORMS.filter((form) => told.includes(form))).toEqual([]);
+    const output = await readEverything(role);
+    expect(output).toContain('shop_typed');
+    expect(FORMS.filter((form) => output.includes(form))).toEqual([]);
   });
 
   test('appear in no response, log line, history record or stack source', () => {
@@ -116,7 +122,7 @@ describe('secrets from every input path', () => {
     const stacks = cluster.first.view((tx) => JSON.stringify(tx.list('stack')));
     expect(history).toContain('stackRevision');
     expect(stacks).toContain('<unchanged>');
-    for (const text of [...answers, ...edge.logLines, history, stacks]) {
+    for (const text of [...responses, ...edge.logLines, history, stacks]) {
       expect(FORMS.filter((form) => text.includes(form) && form !== '$argon2')).toEqual([]);
     }
   });
@@ -128,8 +134,10 @@ describe('secrets from every input path', () => {
       );
     const before = ['PLANTED-other', 'user:PLANTED-part@db', 'PLANTED-whole', 'PLANTED-sent'];
     expect(data()).toEqual(before);
-    const shown = await edge.client(admin).call('getStackSource', { params: { stack: 'shop' } });
-    const { status } = await deploy(shown.source.replace('"web:', '"site:'), { variables: shown.variables });
+    const redacted = await edge.client(admin).call('getStackSource', { params: { stack: 'shop' } });
+    const { status } = await deploy(redacted.source.replace('"web:', '"site:'), {
+      variables: redacted.variables,
+    });
     expect(status).toBe(200);
     expect(data()).toEqual(before);
   });
@@ -149,12 +157,12 @@ describe('secrets from every input path', () => {
   test.each(['viewer', 'operator'] as const)('%s can read neither the source nor a plan', async (role) => {
     const headers = await edge.bearer(role);
     const body = { source: SOURCE };
-    const asked = await Promise.all([
+    const denied = await Promise.all([
       edge.ask('GET', '/api/v1/stacks/shop/source', { headers }),
       edge.ask('POST', '/api/v1/stacks/shop/plan', { headers, body }),
       edge.ask('POST', '/api/v1/plan', { headers, body: { kind: 'stack', name: 'shop', ...body } }),
     ]);
-    expect(asked.map(({ status }) => status)).toEqual([403, 403, 403]);
+    expect(denied.map(({ status }) => status)).toEqual([403, 403, 403]);
   });
 });
 
@@ -170,12 +178,12 @@ test('the leader redacts stack sources that an earlier version stored', async ()
       deployedBy: 'ada',
     }),
   );
-  const upgraded = await TestEdge.start(old.first);
+  const upgraded = await TestApiServer.start(old.first);
   try {
     const headers = await upgraded.bearer('admin');
-    expect((await upgraded.ask('GET', '/api/v1/stacks/shop/source', { headers })).text).not.toContain(PLANT);
+    expect((await upgraded.ask('GET', '/api/v1/stacks/shop/source', { headers })).text).not.toContain(MARKER);
     const stored = (): string => old.first.view((tx) => JSON.stringify(tx.get('stack', 'oldstack')));
-    await until('the text is cleaned', () => !stored().includes(PLANT));
+    await until('the text is cleaned', () => !stored().includes(MARKER));
     expect(JSON.parse(stored())).toMatchObject({
       revision: 3,
       variables: { TAG: '1', WHOLE: '<unchanged>' },

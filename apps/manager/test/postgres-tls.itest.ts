@@ -13,16 +13,16 @@ import { until } from '@skep/kernel/testing';
 import { Database } from '../src/history/database.ts';
 import { canConnect, connect } from '../src/history/postgres-address.ts';
 import { postgresInstallation } from '../src/history/postgres-process.ts';
-import { DatabasePlace, silent, unprivileged } from './test-database.ts';
+import { DatabaseFixture, silent, unprivileged } from './test-database.ts';
 
-const place = new DatabasePlace();
-const file = (name: string): string => join(place.dir, name);
+const fixture = new DatabaseFixture();
+const file = (name: string): string => join(fixture.dir, name);
 const CA = `sslrootcert=${file('ca.crt')}`;
 const IS_TLS = 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()';
 let port = 0;
 let stopServer = (): Promise<unknown> => Promise.resolve();
 
-function makeCertificate(name: string, subject: string, more: readonly string[] = []): void {
+function makeCertificate(name: string, subject: string, extraArgs: readonly string[] = []): void {
   const key = [
     '-newkey',
     'ec',
@@ -34,7 +34,7 @@ function makeCertificate(name: string, subject: string, more: readonly string[] 
   ];
   execFileSync(
     'openssl',
-    ['req', '-x509', ...key, '-subj', `/CN=${subject}`, '-out', file(`${name}.crt`), ...more],
+    ['req', '-x509', ...key, '-subj', `/CN=${subject}`, '-out', file(`${name}.crt`), ...extraArgs],
     {
       stdio: 'ignore',
     },
@@ -52,13 +52,13 @@ beforeAll(async () => {
   makeCertificate('other', 'other');
   makeCertificate('server', 'localhost', [...signed, '-addext', 'subjectAltName=DNS:localhost']);
   makeCertificate('client', 'by_cert', signed);
-  const embedded = place.embedded();
+  const embedded = fixture.embedded();
   await embedded.start();
   for (const name of ['app', 'tls_only', 'plain_only', 'cleartext', 'trusted', 'by_cert']) {
     await embedded.rows({ text: `CREATE ROLE ${name} LOGIN SUPERUSER PASSWORD 'p@ss+/'`, values: [] });
   }
   await embedded.stop();
-  const { uid, gid } = statSync(place.dataDir);
+  const { uid, gid } = statSync(fixture.dataDir);
   chownSync(file('server.key'), uid, gid);
   const probe = createServer();
   port = await listen(probe);
@@ -68,7 +68,7 @@ beforeAll(async () => {
     ...{ ssl_cert_file: file('server.crt'), ssl_key_file: file('server.key'), ssl_ca_file: file('ca.crt') },
   };
   for (const [name, value] of Object.entries(settings)) {
-    appendFileSync(join(place.dataDir, 'postgresql.conf'), `${name} = '${String(value)}'\n`);
+    appendFileSync(join(fixture.dataDir, 'postgresql.conf'), `${name} = '${String(value)}'\n`);
   }
   const rules = [
     'host all app all scram-sha-256',
@@ -78,9 +78,12 @@ beforeAll(async () => {
     'host all trusted all trust',
     'hostssl all by_cert all cert',
   ];
-  writeFileSync(join(place.dataDir, 'pg_hba.conf'), rules.join('\n'));
-  const { runAs, installation = postgresInstallation() } = unprivileged(place.dir);
-  const server = execFile(join(installation, 'bin/postgres'), ['-D', place.dataDir], { ...runAs, cwd: '/' });
+  writeFileSync(join(fixture.dataDir, 'pg_hba.conf'), rules.join('\n'));
+  const { runAs, installation = postgresInstallation() } = unprivileged(fixture.dir);
+  const server = execFile(join(installation, 'bin/postgres'), ['-D', fixture.dataDir], {
+    ...runAs,
+    cwd: '/',
+  });
   const exited = once(server, 'exit');
   stopServer = () => (server.kill('SIGINT'), exited);
   await until(
@@ -92,11 +95,11 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await stopServer();
-  await place.remove();
+  await fixture.remove();
 });
 
-function urlOf(who: string, query: string, at = port): string {
-  return `postgresql://${who.replace('@', ':p%40ss+%2F@')}:${String(at)}/postgres?${query}`;
+function urlOf(userAndHost: string, query: string, at = port): string {
+  return `postgresql://${userAndHost.replace('@', ':p%40ss+%2F@')}:${String(at)}/postgres?${query}`;
 }
 
 /** Returns `tls`, `plain` or the error message. */
@@ -142,8 +145,8 @@ test.each<[string, string, RegExp]>([
     'target_session_attrs=read-write&options=-c%20default_transaction_read_only%3Don',
     /read-only/,
   ],
-])('%s?%s', async (who, query, outcome) => {
-  const url = urlOf(who, query.replace('&CA', `&${CA}`).replace('OTHER', file('other.crt')));
+])('%s?%s', async (userAndHost, query, outcome) => {
+  const url = urlOf(userAndHost, query.replace('&CA', `&${CA}`).replace('OTHER', file('other.crt')));
   expect(await outcomeOf(url)).toMatch(outcome);
 });
 

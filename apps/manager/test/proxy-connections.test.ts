@@ -4,27 +4,27 @@ import type { Server } from 'node:http';
 import { expect, test } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 /** Longest idle timeout of common proxies: nginx uses 60 s and 75 s, cloud load balancers 60 s. */
 const PROXY_IDLE_MS = 75_000;
 
 test('the keep-alive timeout of the API port exceeds the idle timeout of common proxies', async () => {
-  const edge = await TestEdge.start(new FakeCluster().first);
+  const edge = await TestApiServer.start(new FakeCluster().first);
   const servers = new Set<Server>();
-  const note = (message: unknown): void => {
+  const recordServer = (message: unknown): void => {
     servers.add((message as { server: Server }).server);
   };
-  subscribe('http.server.request.start', note);
-  const answer = await edge.ask('GET', '/healthz');
-  unsubscribe('http.server.request.start', note);
+  subscribe('http.server.request.start', recordServer);
+  const response = await edge.ask('GET', '/healthz');
+  unsubscribe('http.server.request.start', recordServer);
   const server = [...servers].find((one) => (one.address() as { port?: number }).port === edge.edge.port);
   await edge.stop();
 
-  const told = /timeout=(\d+)/.exec(answer.headers.get('keep-alive') ?? '')?.[1];
-  expect(Number(told) * 1000).toBeGreaterThan(PROXY_IDLE_MS);
+  const keepAliveSeconds = /timeout=(\d+)/.exec(response.headers.get('keep-alive') ?? '')?.[1];
+  expect(Number(keepAliveSeconds) * 1000).toBeGreaterThan(PROXY_IDLE_MS);
   // headersTimeout applies to a connection that a proxy opened in advance and has not used yet.
-  expect(server?.headersTimeout).toBeGreaterThan(Number(told) * 1000);
+  expect(server?.headersTimeout).toBeGreaterThan(Number(keepAliveSeconds) * 1000);
   // Requests have no overall timeout, because uploads can be slow.
   expect(server?.requestTimeout).toBe(0);
 });

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const PASSWORD = 'hunter2-is-secret';
 const credentials = { username: 'ada', password: PASSWORD };
@@ -12,11 +12,11 @@ const WEB = {
 };
 
 let cluster: FakeCluster;
-let edge: TestEdge;
+let edge: TestApiServer;
 
 beforeAll(async () => {
   cluster = new FakeCluster();
-  edge = await TestEdge.start(cluster.first);
+  edge = await TestApiServer.start(cluster.first);
 });
 
 afterAll(async () => {
@@ -34,8 +34,8 @@ test('only administrators store registry credentials, and no response contains t
   const { item } = await admin.call('createRegistryLogin', { body });
   expect(item).toMatchObject({ username: 'ada', repositories: 'team' });
   const created = await deployer.call('createService', { body: { ...WEB, registryLogin: credentials } });
-  const seen = await viewer.call('listRegistryLogins', {});
-  expect(seen.items.map(({ serviceId, username }) => [serviceId, username])).toEqual([
+  const listed = await viewer.call('listRegistryLogins', {});
+  expect(listed.items.map(({ serviceId, username }) => [serviceId, username])).toEqual([
     [created.item.id, 'ada'],
     [undefined, 'ada'],
   ]);
@@ -44,7 +44,7 @@ test('only administrators store registry credentials, and no response contains t
   expect(history.map(({ record }) => record)).toContainEqual(
     expect.objectContaining({ action: 'registryLogin.create', detail: 'as ada' }),
   );
-  expect(JSON.stringify([item, created, seen, service, history])).not.toContain(PASSWORD);
+  expect(JSON.stringify([item, created, listed, service, history])).not.toContain(PASSWORD);
   await admin.call('removeRegistryLogin', { params: { login: item.id } });
   await admin.call('removeService', { params: { service: 'web' } });
   expect((await viewer.call('listRegistryLogins', {})).items).toEqual([]);

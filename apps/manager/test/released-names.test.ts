@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { STREAM_SUBPROTOCOL } from '@skep/contract';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const CHANNEL = '/api/v1/cluster/notification-channels/ops';
 const url = 'https://chat.example/hook';
@@ -15,7 +15,7 @@ const STANDARD = {
 const RELEASED = { place: { type: 'webhook', form: 'slack', url }, least: 'error', language: 'en' };
 
 let cluster: FakeCluster;
-let edges: Record<'leader' | 'follower', TestEdge>;
+let edges: Record<'leader' | 'follower', TestApiServer>;
 let headers: Record<string, string>;
 
 function setLeaderLevel(level: number): void {
@@ -29,8 +29,8 @@ beforeEach(async () => {
   cluster = new FakeCluster(2);
   setLeaderLevel(7);
   edges = {
-    leader: await TestEdge.start(cluster.first),
-    follower: await TestEdge.start(cluster.managers[1]!),
+    leader: await TestApiServer.start(cluster.first),
+    follower: await TestApiServer.start(cluster.managers[1]!),
   };
   headers = await edges.leader.bearer('admin');
 });

@@ -4,14 +4,14 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ENDPOINTS, type Endpoint, type Operation } from '@skep/contract';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge, type Answer } from './test-edge.ts';
+import { TestApiServer, type TestResponse } from './test-edge.ts';
 
-let edge: TestEdge;
+let edge: TestApiServer;
 let viewer: Record<string, string>;
 let admin: Record<string, string>;
 
 beforeAll(async () => {
-  edge = await TestEdge.start(new FakeCluster().first);
+  edge = await TestApiServer.start(new FakeCluster().first);
   viewer = await edge.bearer('viewer');
   admin = await edge.bearer('admin');
 });
@@ -24,7 +24,7 @@ const WITH_BODY = (Object.keys(ENDPOINTS) as Operation[]).filter(
   (operation) => ENDPOINTS[operation].method !== 'GET',
 );
 
-const send = (operation: Operation, raw: string, headers?: Record<string, string>): Promise<Answer> => {
+const send = (operation: Operation, raw: string, headers?: Record<string, string>): Promise<TestResponse> => {
   const { method, path }: Endpoint = ENDPOINTS[operation];
   return edge.ask(
     method,

@@ -11,7 +11,7 @@ import { parseGitAddress } from '@skep/controlplane/gitops';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { bodyOf } from './schema-arbitrary.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 /** Requests per operation. Set `SKEP_FUZZ_RUNS=500` for a longer run. */
 const RUNS = Number(process.env['SKEP_FUZZ_RUNS'] ?? testSize({ gate: 8, soak: 100 }));
@@ -19,14 +19,14 @@ const RUNS = Number(process.env['SKEP_FUZZ_RUNS'] ?? testSize({ gate: 8, soak: 1
 const ACCEPTED_MIN = 2;
 const SEEDS_MAX = 1000;
 
-let edge: TestEdge;
+let edge: TestApiServer;
 let admin: Record<string, string>;
 /** Stub SMTP server that closes every connection. */
 const mailServer = createServer((socket) => socket.destroy());
 
 beforeAll(async () => {
   await new Promise<void>((resolve) => mailServer.listen(0, '127.0.0.1', resolve));
-  edge = await TestEdge.start(new FakeCluster().first);
+  edge = await TestApiServer.start(new FakeCluster().first);
   admin = await edge.bearer('admin');
   for (const name of ['web', 'db']) {
     await edge.client(admin).call('createService', {
@@ -57,7 +57,7 @@ function queryOf(endpoint: Endpoint): fc.Arbitrary<string> {
 }
 
 /** Reports whether a request would leave the test sandbox, through a generated URL or an existing local path. */
-function reachesOut(body: unknown): boolean {
+function escapesSandbox(body: unknown): boolean {
   const { destination } = (body ?? {}) as { readonly destination?: { readonly path?: unknown } | null };
   const path = destination?.path;
   return /https?:/i.test(JSON.stringify(body)) || (typeof path === 'string' && existsSync(path));
@@ -67,7 +67,7 @@ function reachesOut(body: unknown): boolean {
  * Redirects generated addresses to loopback: git repositories to this manager, which has none, and SMTP hosts to the
  * stub.
  */
-function atHome(body: unknown): unknown {
+function redirectToLoopback(body: unknown): unknown {
   const { address, destination } = (body ?? {}) as {
     readonly address?: unknown;
     readonly destination?: unknown;
@@ -94,28 +94,28 @@ function requestOf(endpoint: Endpoint): fc.Arbitrary<FuzzRequest> {
       query: queryOf(endpoint),
       body: endpoint.method === 'GET' ? fc.constant(undefined) : bodyOf(endpoint.body),
     })
-    .filter(({ body }) => !reachesOut(body));
+    .filter(({ body }) => !escapesSandbox(body));
 }
 
 /** Sends a request and checks the response against the contract. Returns whether the manager accepted the request. */
 async function send(endpoint: Endpoint, { refs, query, body }: FuzzRequest): Promise<boolean> {
-  const left = [...refs];
-  const path = endpoint.path.replace(/:\w+/g, () => encodeURIComponent(left.shift() ?? 'x'));
-  const answer = await edge.ask(
+  const remainingRefs = [...refs];
+  const path = endpoint.path.replace(/:\w+/g, () => encodeURIComponent(remainingRefs.shift() ?? 'x'));
+  const response = await edge.ask(
     endpoint.method,
     `/api/v1${path}${query === '' ? '' : `?${query}`}`,
-    defined({ headers: admin, body: atHome(body) }),
+    defined({ headers: admin, body: redirectToLoopback(body) }),
   );
-  if (answer.status >= 400) {
-    expect(answer.headers.get('content-type')).toContain('application/problem+json');
-    const problem = Problem.parse(answer.json);
-    expect([answer.status, problem.code]).not.toContain('internal');
-    expect(answer.status, answer.text).not.toBe(500);
+  if (response.status >= 400) {
+    expect(response.headers.get('content-type')).toContain('application/problem+json');
+    const problem = Problem.parse(response.json);
+    expect([response.status, problem.code]).not.toContain('internal');
+    expect(response.status, response.text).not.toBe(500);
     return false;
   }
-  expect(answer.status).toBe(endpoint.status);
-  if (answer.status !== 204) {
-    const parsed = endpoint.response.safeParse(withStandardNames(endpoint.response, answer.json));
+  expect(response.status).toBe(endpoint.status);
+  if (response.status !== 204) {
+    const parsed = endpoint.response.safeParse(withStandardNames(endpoint.response, response.json));
     expect(parsed.error?.issues ?? []).toEqual([]);
   }
   return true;

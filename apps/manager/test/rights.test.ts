@@ -3,19 +3,19 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { formatPrincipal } from '../src/access/principal.ts';
 import { FakeCluster, type FakeManager } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const PASSWORD = 'correct horse battery';
 const EVE = { name: 'eve', role: 'admin', password: PASSWORD };
 
 let cluster: FakeCluster;
-let leader: TestEdge;
-let follower: TestEdge;
+let leader: TestApiServer;
+let follower: TestApiServer;
 
 beforeEach(async () => {
   cluster = new FakeCluster(2);
-  leader = await TestEdge.start(cluster.managers[0]!);
-  follower = await TestEdge.start(cluster.managers[1]!);
+  leader = await TestApiServer.start(cluster.managers[0]!);
+  follower = await TestApiServer.start(cluster.managers[1]!);
 });
 
 afterEach(async () => {
@@ -23,7 +23,7 @@ afterEach(async () => {
 });
 
 /** Resolves when a request starts waiting for a leader on this manager, which is after the guard has accepted it. */
-function waitsForLeader(manager: FakeManager): Promise<void> {
+function untilWaitingForLeader(manager: FakeManager): Promise<void> {
   const { onStatus } = manager;
   return new Promise((resolve) => {
     manager.onStatus = (callback) => {
@@ -39,9 +39,9 @@ describe('a request that arrives during an election', () => {
   test('is denied if the role lacks the permission', async () => {
     const headers = await leader.bearer('viewer');
     cluster.elect(undefined);
-    const asked = follower.ask('POST', '/api/v1/users', { headers, body: EVE });
-    const answer = await asked;
-    expect([answer.status, follower.problem(answer).code]).toEqual([403, 'permission_denied']);
+    const pending = follower.ask('POST', '/api/v1/users', { headers, body: EVE });
+    const response = await pending;
+    expect([response.status, follower.problem(response).code]).toEqual([403, 'permission_denied']);
     expect(names()).toEqual([]);
   });
 
@@ -51,13 +51,13 @@ describe('a request that arrives during an election', () => {
     });
     const headers = { authorization: `Bearer ${token}` };
     cluster.elect(undefined);
-    const waits = waitsForLeader(cluster.managers[1]!);
-    const asked = follower.ask('POST', '/api/v1/users', { headers, body: EVE });
-    await waits;
+    const waiting = untilWaitingForLeader(cluster.managers[1]!);
+    const pending = follower.ask('POST', '/api/v1/users', { headers, body: EVE });
+    await waiting;
     cluster.commit((tx) => tx.patch('apiToken', item.id, { role: 'viewer' }));
     cluster.elect(cluster.managers[1]);
-    const answer = await asked;
-    expect([answer.status, follower.problem(answer).code]).toEqual([403, 'permission_denied']);
+    const response = await pending;
+    expect([response.status, follower.problem(response).code]).toEqual([403, 'permission_denied']);
     expect(names()).toEqual([]);
   });
 });
@@ -72,11 +72,11 @@ test('the leader authorizes a forwarded request against its own state', async ()
     cluster.commit((tx) => tx.remove('apiToken', item.id));
     return forward.call(manager, request);
   };
-  const answer = await follower.ask('POST', '/api/v1/users', {
+  const response = await follower.ask('POST', '/api/v1/users', {
     headers: { authorization: `Bearer ${token}` },
     body: EVE,
   });
-  expect(answer.status).toBe(401);
+  expect(response.status).toBe(401);
   expect(names()).toEqual([]);
 });
 
@@ -89,14 +89,14 @@ test('rejects a write whose token is removed before it commits', async () => {
     release = resolve;
   });
   const update = vi.spyOn(cluster.first, 'update');
-  const asked = leader.ask('POST', '/api/v1/users', {
+  const pending = leader.ask('POST', '/api/v1/users', {
     headers: { authorization: `Bearer ${token}` },
     body: EVE,
   });
   await until('the change waits', () => update.mock.calls.length > 0);
   cluster.commit((tx) => tx.remove('apiToken', item.id));
   release();
-  expect((await asked).status).toBe(401);
+  expect((await pending).status).toBe(401);
   expect(names()).toEqual([]);
 });
 

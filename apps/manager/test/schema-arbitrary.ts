@@ -4,7 +4,7 @@ import { z } from 'zod';
 type Json = Readonly<Record<string, unknown>>;
 
 /** Invalid values that replace valid ones. */
-const WRONG = fc.constantFrom<unknown>(
+const INVALID_VALUES = fc.constantFrom<unknown>(
   null,
   true,
   -1,
@@ -24,7 +24,7 @@ const WRONG = fc.constantFrom<unknown>(
 );
 
 /** Realistic names and values, so that many generated requests are accepted. */
-const WORDS = fc.constantFrom(
+const REALISTIC_STRINGS = fc.constantFrom(
   'web',
   'db',
   'nginx:1.27',
@@ -60,11 +60,11 @@ const DEPTH_MAX = 8;
 
 function arbitraryOf(schema: Json, context: Context): fc.Arbitrary<unknown> {
   const inner = { ...context, depth: context.depth + 1 };
-  const right = context.depth > DEPTH_MAX ? WRONG : rightOf(schema, inner);
-  return fc.oneof({ arbitrary: right, weight: 30 }, { arbitrary: WRONG, weight: 1 });
+  const valid = context.depth > DEPTH_MAX ? INVALID_VALUES : validValueOf(schema, inner);
+  return fc.oneof({ arbitrary: valid, weight: 30 }, { arbitrary: INVALID_VALUES, weight: 1 });
 }
 
-function rightOf(schema: Json, context: Context): fc.Arbitrary<unknown> {
+function validValueOf(schema: Json, context: Context): fc.Arbitrary<unknown> {
   if (typeof schema['$ref'] === 'string') {
     return arbitraryOf(context.defs[schema['$ref'].replace('#/$defs/', '')] ?? {}, context);
   }
@@ -84,7 +84,7 @@ function rightOf(schema: Json, context: Context): fc.Arbitrary<unknown> {
     case 'array':
       return fc.array(arbitraryOf((schema['items'] ?? {}) as Json, context), { maxLength: 3 });
     case 'string':
-      return fc.oneof(WORDS, fc.string({ maxLength: 12, unit: 'binary' }));
+      return fc.oneof(REALISTIC_STRINGS, fc.string({ maxLength: 12, unit: 'binary' }));
     case 'integer':
     case 'number': {
       const min = numberOf(schema['minimum'], 0);
@@ -98,12 +98,12 @@ function rightOf(schema: Json, context: Context): fc.Arbitrary<unknown> {
     case 'null':
       return fc.constant(null);
     default:
-      return fc.oneof(WRONG, WORDS);
+      return fc.oneof(INVALID_VALUES, REALISTIC_STRINGS);
   }
 }
 
-function numberOf(value: unknown, otherwise: number): number {
-  return typeof value === 'number' && Math.abs(value) < 2 ** 31 ? value : otherwise;
+function numberOf(value: unknown, fallback: number): number {
+  return typeof value === 'number' && Math.abs(value) < 2 ** 31 ? value : fallback;
 }
 
 function objectOf(schema: Json, context: Context): fc.Arbitrary<unknown> {
@@ -115,15 +115,19 @@ function objectOf(schema: Json, context: Context): fc.Arbitrary<unknown> {
       fc.option(arbitraryOf(field, context), { nil: undefined, freq: required.has(name) ? 40 : 1 }),
     ]),
   );
-  const known = fc.record(fields) as fc.Arbitrary<Record<string, unknown>>;
+  const declared = fc.record(fields) as fc.Arbitrary<Record<string, unknown>>;
   const extra = schema['additionalProperties'];
   if (typeof extra === 'object' && extra !== null) {
-    return fc.dictionary(fc.oneof(WORDS, fc.constant('__proto__')), arbitraryOf(extra as Json, context), {
-      maxKeys: 3,
-    });
+    return fc.dictionary(
+      fc.oneof(REALISTIC_STRINGS, fc.constant('__proto__')),
+      arbitraryOf(extra as Json, context),
+      {
+        maxKeys: 3,
+      },
+    );
   }
   return fc.oneof(
-    { arbitrary: known, weight: 30 },
-    { arbitrary: known.map((value) => ({ ...value, unheardOf: 1 })), weight: 1 },
+    { arbitrary: declared, weight: 30 },
+    { arbitrary: declared.map((value) => ({ ...value, unheardOf: 1 })), weight: 1 },
   );
 }

@@ -5,19 +5,19 @@ import { SOCKET_CLOSE } from '@skep/contract';
 
 import { SOCKETS_MAX, SOCKETS_PER_PERSON_MAX, whyNoPlace } from '../src/ws/open-sockets.ts';
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
-import { TestEdge, type TestSocket } from './test-edge.ts';
+import { TestApiServer, type TestSocket } from './test-edge.ts';
 
 const PASSWORD = 'correct horse battery';
 
 let cluster: FakeCluster;
-let leader: TestEdge;
-let follower: TestEdge;
+let leader: TestApiServer;
+let follower: TestApiServer;
 let shell: FakeStream;
 
 beforeEach(async () => {
   cluster = new FakeCluster(2);
-  leader = await TestEdge.start(cluster.managers[0]!);
-  follower = await TestEdge.start(cluster.managers[1]!);
+  leader = await TestApiServer.start(cluster.managers[0]!);
+  follower = await TestApiServer.start(cluster.managers[1]!);
   shell = new FakeStream();
   cluster.managers[1]!.streams = () => shell;
   cluster.commit((tx) => {
@@ -42,7 +42,7 @@ afterEach(async () => {
   await Promise.all([leader.stop(), follower.stop()]);
 });
 
-async function signIn(edge: TestEdge): Promise<Record<string, string>> {
+async function signIn(edge: TestApiServer): Promise<Record<string, string>> {
   const response = await edge.ask('POST', '/api/v1/session', {
     body: { username: 'dan', password: PASSWORD },
   });

@@ -5,16 +5,16 @@ import { SwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
-import { TestEdge, type Frame, type TestSocket } from './test-edge.ts';
+import { TestApiServer, type Frame, type TestSocket } from './test-edge.ts';
 
 const HELLO = { t: 'hello', v: 1, build: 'b', locale: 'en' };
 
 let cluster: FakeCluster;
-let edge: TestEdge;
+let edge: TestApiServer;
 
 beforeEach(async () => {
   cluster = new FakeCluster();
-  edge = await TestEdge.start(cluster.first);
+  edge = await TestApiServer.start(cluster.first);
 });
 
 afterEach(async () => {
@@ -23,9 +23,9 @@ afterEach(async () => {
 
 function putTask(id: string, state: Task['status']['state'] = 'running', slot = 1): void {
   cluster.commit((tx) => {
-    const known = tx.get('task', id);
+    const existing = tx.get('task', id);
     const status = { state, atMs: tx.nowMs, message: state };
-    if (known !== undefined) {
+    if (existing !== undefined) {
       tx.patch('task', id, { status });
       return;
     }
@@ -44,7 +44,7 @@ function putTask(id: string, state: Task['status']['state'] = 'running', slot = 
   });
 }
 
-async function stream(topics: readonly string[], resume?: unknown): Promise<TestSocket> {
+async function openStream(topics: readonly string[], resume?: unknown): Promise<TestSocket> {
   const socket = await edge.socket('/stream', await edge.bearer('viewer'), 'console.v1').open();
   expect(socket.ws.protocol).toBe('console.v1');
   socket.send({ ...HELLO, topics, ...(resume === undefined ? {} : { resume }) });
@@ -97,7 +97,7 @@ class Mirror {
 describe('state stream', () => {
   test('sends a snapshot and then deltas, without sensitive values', async () => {
     putTask('t1');
-    const socket = await stream(['tasks', 'cluster', 'secrets']);
+    const socket = await openStream(['tasks', 'cluster', 'secrets']);
     await until('snapshots', () => socket.frames.filter(({ t }) => t === 'snap').length === 3);
     putTask('t2', 'starting', 2);
     putTask('t1', 'failed');
@@ -107,19 +107,19 @@ describe('state stream', () => {
     expect([...mirror.rows.values()]).toMatchObject([
       { id: 't1', image: 'busybox:1', status: { state: 'failed' } },
     ]);
-    const told = JSON.stringify(socket.frames);
-    expect(told).not.toContain('CANARY');
-    expect(told).not.toContain('SWMTKN');
+    const received = JSON.stringify(socket.frames);
+    expect(received).not.toContain('CANARY');
+    expect(received).not.toContain('SWMTKN');
   });
 
   test('a resuming client gets the missed deltas instead of a snapshot', async () => {
     putTask('t1');
-    const first = await stream(['tasks']);
+    const first = await openStream(['tasks']);
     const mirror = new Mirror().read([await first.frame('welcome'), await first.frame('snap')], 'tasks');
     const { epoch } = await first.frame('welcome');
     first.ws.close();
     putTask('t1', 'failed');
-    const second = await stream(['tasks'], { epoch, rev: mirror.rev });
+    const second = await openStream(['tasks'], { epoch, rev: mirror.rev });
     expect(await second.frame('welcome')).toMatchObject({ resumed: true });
     await second.frame('delta');
     expect(second.frames.some(({ t }) => t === 'snap')).toBe(false);
@@ -134,14 +134,14 @@ describe('state stream', () => {
   test('a resuming client gets removals and no changes that it has seen', async () => {
     putTask('t1');
     putTask('t2', 'running', 2);
-    const first = await stream(['tasks']);
+    const first = await openStream(['tasks']);
     const mirror = new Mirror().read([await first.frame('welcome'), await first.frame('snap')], 'tasks');
     const { epoch } = await first.frame('welcome');
     first.ws.close();
     cluster.commit((tx) => tx.remove('task', 't2'));
-    const second = await stream(['tasks'], { epoch, rev: mirror.rev });
+    const second = await openStream(['tasks'], { epoch, rev: mirror.rev });
     expect((await second.frame('delta'))['ops']).toEqual([['tasks', '-', 't2']]);
-    const third = await stream(['tasks'], { epoch, rev: (await second.frame('delta'))['rev'] });
+    const third = await openStream(['tasks'], { epoch, rev: (await second.frame('delta'))['rev'] });
     expect(await third.frame('welcome')).toMatchObject({ resumed: true });
     putTask('t3', 'running', 3);
     expect((await third.frame('delta'))['ops']).toMatchObject([['tasks', '+', 't3', {}]]);
@@ -149,17 +149,17 @@ describe('state stream', () => {
   });
 
   test('an unknown epoch or a compacted revision gets a gap and a snapshot', async () => {
-    const other = await stream(['tasks'], { epoch: 'another', rev: 1 });
+    const other = await openStream(['tasks'], { epoch: 'another', rev: 1 });
     expect(await other.frame('gap')).toMatchObject({ why: 'epoch' });
     await other.frame('snap');
     const { epoch } = await other.frame('welcome');
-    const old = await stream(['tasks'], { epoch, rev: 0 });
+    const old = await openStream(['tasks'], { epoch, rev: 0 });
     expect(await old.frame('gap')).toMatchObject({ why: 'compacted' });
     await old.frame('snap');
   });
 
   test('reports quorum changes', async () => {
-    const socket = await stream(['tasks']);
+    const socket = await openStream(['tasks']);
     cluster.elect(undefined);
     await until('bad health', () =>
       socket.frames.some((frame) => frame.t === 'health' && frame['quorum'] === false),
@@ -169,7 +169,7 @@ describe('state stream', () => {
   });
 
   test('sends no deltas to an idle client until it is active again', async () => {
-    const socket = await stream(['tasks']);
+    const socket = await openStream(['tasks']);
     await socket.frame('snap');
     socket.send({ t: 'idle' });
     socket.send({ t: 'ping', n: 1 });
@@ -177,7 +177,7 @@ describe('state stream', () => {
     const before = socket.frames.length;
     putTask('t1');
     putTask('t1', 'failed');
-    const other = await stream(['tasks']);
+    const other = await openStream(['tasks']);
     await other.frame('snap');
     expect(socket.frames.slice(before).filter(({ t }) => t === 'delta')).toEqual([]);
     socket.send({ t: 'active' });
@@ -190,13 +190,13 @@ describe('state stream', () => {
     socket.ws.send('{"t":"nonsense"}');
     expect(await socket.frame('error')).toMatchObject({ code: 'invalid_argument' });
     await until('it is closed', () => socket.closeCode !== undefined);
-    const stranger = edge.socket('/stream', {});
-    await until('it is refused', () => stranger.refusal !== undefined);
-    expect(stranger.refusal?.status).toBe(401);
-    expect(JSON.parse(stranger.refusal?.body ?? '')).toMatchObject({ code: 'unauthenticated' });
-    const nowhere = edge.socket('/nowhere', await edge.bearer());
-    await until('it is refused', () => nowhere.refusal !== undefined);
-    expect(nowhere.refusal?.status).toBe(404);
+    const anonymous = edge.socket('/stream', {});
+    await until('it is refused', () => anonymous.refusal !== undefined);
+    expect(anonymous.refusal?.status).toBe(401);
+    expect(JSON.parse(anonymous.refusal?.body ?? '')).toMatchObject({ code: 'unauthenticated' });
+    const unknownPath = edge.socket('/nowhere', await edge.bearer());
+    await until('it is refused', () => unknownPath.refusal !== undefined);
+    expect(unknownPath.refusal?.status).toBe(404);
   });
 
   test('forwards task stats', async () => {
@@ -205,7 +205,7 @@ describe('state stream', () => {
       expect(request).toMatchObject({ kind: 'stats', everyMs: 1000 });
       return source;
     };
-    const socket = await stream(['tasks']);
+    const socket = await openStream(['tasks']);
     socket.send({ t: 'sub', id: 7, topic: 'stats', scope: { all: true }, every: 1000 });
     const stats = {
       taskId: 't1',
@@ -292,27 +292,27 @@ describe('logs', () => {
 
   test('follows new tasks of a node from their first line, even after all earlier tasks ended', async () => {
     putTask('t1');
-    const asked: unknown[] = [];
+    const requests: unknown[] = [];
     const sources: FakeStream[] = [];
     cluster.first.streams = (request) => {
       const source = new FakeStream();
-      asked.push(request);
+      requests.push(request);
       sources.push(source);
       return source;
     };
     const socket = await edge.socket('/logs/stream', await edge.bearer('viewer')).open();
     socket.send({ t: 'start', select: { nodes: ['manager-1'] }, follow: true, tail: 5, sinceMs: 7 });
-    await until('the first is read', () => asked.length === 1);
+    await until('the first is read', () => requests.length === 1);
     putTask('t1', 'failed');
     sources[0]?.end();
     expect(await socket.frame('src')).toMatchObject({ taskIndex: 0, state: 'ended' });
     putTask('t2', 'running', 2);
-    await until('the second joins', () => asked.length === 2);
-    expect(asked).toEqual([
+    await until('the second joins', () => requests.length === 2);
+    expect(requests).toEqual([
       expect.objectContaining({ taskId: 't1', tail: 5, sinceMs: 7 }),
       expect.not.objectContaining({ sinceMs: 7 }),
     ]);
-    expect(asked[1]).toMatchObject({ taskId: 't2', tail: -1 });
+    expect(requests[1]).toMatchObject({ taskId: 't2', tail: -1 });
   });
 
   test('rejects a selector that matches nothing', async () => {
@@ -363,10 +363,10 @@ describe('logs', () => {
       source.end();
       return source;
     };
-    const answer = await edge.ask('GET', '/api/v1/logs?task=t1&tail=5', {
+    const response = await edge.ask('GET', '/api/v1/logs?task=t1&tail=5', {
       headers: await edge.bearer('viewer'),
     });
-    expect(answer.json).toMatchObject({
+    expect(response.json).toMatchObject({
       lines: [{ taskId: 't1', text: 'hi', tsNs: '7', stream: 'stdout' }],
       tasks: [{ id: 't1', service: 'web', node: 'manager-1' }],
     });
@@ -374,8 +374,8 @@ describe('logs', () => {
 
   test('reports an unreachable agent per task without failing the request', async () => {
     putTask('t1');
-    const answer = await edge.ask('GET', '/api/v1/logs?task=t1', { headers: await edge.bearer('viewer') });
-    expect(answer.json).toMatchObject({ lines: [], tasks: [{ id: 't1', problem: 'no agent answers' }] });
+    const response = await edge.ask('GET', '/api/v1/logs?task=t1', { headers: await edge.bearer('viewer') });
+    expect(response.json).toMatchObject({ lines: [], tasks: [{ id: 't1', problem: 'no agent answers' }] });
   });
 });
 

@@ -7,7 +7,7 @@ import type { Client } from '@skep/contract';
 import { GitServer } from '@skep/controlplane/testing';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 /*
  * Follows one stack from its first commit. Each test builds on the previous one, because the tests use real git and a
@@ -36,8 +36,8 @@ const params = { stack: 'shop' };
 
 const server = new GitServer();
 const cluster = new FakeCluster(2);
-let leader: TestEdge;
-let follower: TestEdge;
+let leader: TestApiServer;
+let follower: TestApiServer;
 let admin: Client;
 let webhook: { path: string; secret: string };
 
@@ -45,8 +45,8 @@ beforeAll(async () => {
   await server.start();
   server.login = `ann:${PASSWORD}`;
   server.commit(FILES, 'Open the shop');
-  leader = await TestEdge.start(cluster.first);
-  follower = await TestEdge.start(cluster.managers[1]!);
+  leader = await TestApiServer.start(cluster.first);
+  follower = await TestApiServer.start(cluster.managers[1]!);
   admin = leader.client(await leader.bearer('admin'));
 });
 
@@ -56,12 +56,12 @@ afterAll(async () => {
 });
 
 const imageOf = () => cluster.first.view((tx) => tx.byName('service', 'shop_web')?.spec.task.container.image);
-const shown = async () => (await admin.call('getStackGit', { params })).git!;
+const gitStatus = async () => (await admin.call('getStackGit', { params })).git!;
 const failures = () =>
   cluster.first
     .historyAfter(0)
     .filter(({ record }) => record.type === 'event' && record.action === 'stack.gitFailed').length;
-const call = (headers: Record<string, string>, body?: string, path = webhook.path) =>
+const callWebhook = (headers: Record<string, string>, body?: string, path = webhook.path) =>
   follower.ask('POST', path, { headers, ...(body === undefined ? {} : { raw: body }) });
 const signature = (body: string) =>
   `sha256=${createHmac('sha256', webhook.secret).update(body).digest('hex')}`;
@@ -80,11 +80,11 @@ test('rejects an unreadable repository with a remedy and stores nothing', async 
 test('deploys a stack from a commit, with the files that it references', async () => {
   const data = Buffer.from(`ann:${PASSWORD}\n`).toString('base64');
   await admin.call('createSecret', { body: { name: 'repo', data } });
-  const place = { address: server.address(), paths: ['deploy'], secret: 'repo' };
-  const plan = await admin.call('planStackGit', { params, body: place });
+  const repository = { address: server.address(), paths: ['deploy'], secret: 'repo' };
+  const plan = await admin.call('planStackGit', { params, body: repository });
   expect(plan).toMatchObject({ blockers: [], warnings: [] });
   expect(plan.actions.map(({ op, name }) => `${op} ${name}`)).toContain('create shop_web');
-  const deployed = await admin.call('deployStackGit', { params, body: { ...place, webhook: true } });
+  const deployed = await admin.call('deployStackGit', { params, body: { ...repository, webhook: true } });
   webhook = deployed.webhook!;
   expect(deployed.item).toMatchObject({
     paths: ['deploy/compose.yaml'],
@@ -106,8 +106,8 @@ test('deploys a stack from a commit, with the files that it references', async (
 test('a signed webhook call to any manager deploys the next commit and records its subject', async () => {
   const id = server.commit({ 'deploy/.env': 'TAG=2\n' }, 'Sell tea');
   const body = 'payload=%7B%22ref%22%3A%22refs%2Fheads%2Fmain%22%7D';
-  const answer = await call({ 'x-hub-signature-256': signature(body) }, body);
-  expect([answer.status, answer.text]).toEqual([202, '']);
+  const response = await callWebhook({ 'x-hub-signature-256': signature(body) }, body);
+  expect([response.status, response.text]).toEqual([202, '']);
   await until('the commit is deployed', () => imageOf() === 'web:2', WAIT_MS);
   expect(await admin.call('getStack', { params })).toMatchObject({
     revision: 2,
@@ -118,19 +118,19 @@ test('a signed webhook call to any manager deploys the next commit and records i
 
 test('returns the same error for every invalid webhook secret, and limits the body size', async () => {
   const other = webhook.path.replace('shop', 'other');
-  const answers = await Promise.all([
-    call({}),
-    call({ 'x-gitlab-token': 'wrong' }),
-    call({ 'x-gitlab-token': webhook.secret }, '', other),
-    call({ 'x-hub-signature-256': signature('{}') }, '{"a":1}'),
-    call({ 'x-hub-signature-256': signature('{}') }, '{}', other),
+  const responses = await Promise.all([
+    callWebhook({}),
+    callWebhook({ 'x-gitlab-token': 'wrong' }),
+    callWebhook({ 'x-gitlab-token': webhook.secret }, '', other),
+    callWebhook({ 'x-hub-signature-256': signature('{}') }, '{"a":1}'),
+    callWebhook({ 'x-hub-signature-256': signature('{}') }, '{}', other),
   ]);
-  expect(answers.map(({ status }) => status)).toEqual([403, 403, 403, 403, 403]);
-  expect(new Set(answers.map((answer) => leader.problem(answer).detail)).size).toBe(1);
+  expect(responses.map(({ status }) => status)).toEqual([403, 403, 403, 403, 403]);
+  expect(new Set(responses.map((response) => leader.problem(response).detail)).size).toBe(1);
   const push = 'x'.repeat(25_000_000);
-  expect((await call({ 'x-hub-signature-256': signature(push) }, push)).status).toBe(202);
+  expect((await callWebhook({ 'x-hub-signature-256': signature(push) }, push)).status).toBe(202);
   const large = 'x'.repeat(25 * 1024 * 1024 + 1);
-  expect((await call({ 'x-hub-signature-256': signature(large) }, large)).status).toBe(413);
+  expect((await callWebhook({ 'x-hub-signature-256': signature(large) }, large)).status).toBe(413);
 });
 
 test('each use of the secret is audited with its host, and polls without a new commit only once', async () => {
@@ -138,11 +138,11 @@ test('each use of the secret is audited with its host, and polls without a new c
     cluster.first
       .historyAfter(0)
       .flatMap(({ record }) => (record.type === 'audit' && record.action === 'secret.use' ? [record] : []));
-  const lookedAt = async () => (await shown()).lookedAtMs;
+  const polledAt = async () => (await gitStatus()).lookedAtMs;
   for (let poll = 0; poll < 2; poll += 1) {
-    const before = await lookedAt();
-    await call({ 'x-gitlab-token': webhook.secret });
-    await until('the poll has ended', async () => (await lookedAt()) !== before, WAIT_MS);
+    const before = await polledAt();
+    await callWebhook({ 'x-gitlab-token': webhook.secret });
+    await until('the poll has ended', async () => (await polledAt()) !== before, WAIT_MS);
   }
   const missing = { address: server.address('missing'), secret: 'repo' };
   await expect(admin.call('planStackGit', { params, body: missing })).rejects.toThrow('repository not found');
@@ -192,15 +192,15 @@ test('a git server on the loopback needs host.network, except in an upgraded clu
 
 test('reports an invalid commit once and recovers with the next valid one', async () => {
   server.commit({ 'deploy/compose.yaml': 'services:\n  web: {imag: web}\n' }, 'Break the shop');
-  await call({ 'x-gitlab-token': webhook.secret }, '{}');
-  await until('the error is shown', async () => (await shown()).error !== undefined, WAIT_MS);
-  expect((await shown()).error?.message).toMatch(/^deploy\/compose\.yaml:2:\d+: /);
+  await callWebhook({ 'x-gitlab-token': webhook.secret }, '{}');
+  await until('the error is shown', async () => (await gitStatus()).error !== undefined, WAIT_MS);
+  expect((await gitStatus()).error?.message).toMatch(/^deploy\/compose\.yaml:2:\d+: /);
   await expect(admin.call('lookAtStackGit', { params })).rejects.toThrow(/^deploy\/compose\.yaml:2/);
   expect([failures(), imageOf()]).toEqual([1, 'web:2']);
   server.commit({ 'deploy/compose.yaml': COMPOSE, 'deploy/.env': 'TAG=3\n' }, 'Mend it');
-  await call({ authorization: `Bearer ${webhook.secret}` });
+  await callWebhook({ authorization: `Bearer ${webhook.secret}` });
   await until('the good commit is deployed', () => imageOf() === 'web:3', WAIT_MS);
-  expect((await shown()).error).toBeUndefined();
+  expect((await gitStatus()).error).toBeUndefined();
 });
 
 test('a manual deploy stays in place until the next explicit sync', async () => {
@@ -209,7 +209,7 @@ test('a manual deploy stays in place until the next explicit sync', async () => 
   expect((await admin.call('deployStack', { params, body })).warnings?.[0]).toMatch(
     /the next commit will overwrite this deploy/,
   );
-  expect(await shown()).toMatchObject({ isReplaced: true, commit: { subject: 'Mend it' } });
+  expect(await gitStatus()).toMatchObject({ isReplaced: true, commit: { subject: 'Mend it' } });
   expect((await admin.call('lookAtStackGit', { params })).item.isReplaced).toBe(false);
   expect(imageOf()).toBe('web:3');
 });
@@ -219,29 +219,29 @@ test('validates setting changes and deploys with the permissions of the last edi
   await expect(admin.call('updateStackGit', { params, body: wrong })).rejects.toThrow(
     /no branch or tag nowhere/,
   );
-  expect((await shown()).ref).toBeUndefined();
-  const passing = leader.client(await leader.bearer('deployer'));
-  const { item } = await passing.call('updateStackGit', { params, body: { everyMs: 60_000 } });
+  expect((await gitStatus()).ref).toBeUndefined();
+  const temporary = leader.client(await leader.bearer('deployer'));
+  const { item } = await temporary.call('updateStackGit', { params, body: { everyMs: 60_000 } });
   expect(item).toMatchObject({ everyMs: 60_000, nextLookAtMs: item.lookedAtMs! + 60_000 });
   const token = cluster.first.view((tx) => tx.list('apiToken').find(({ name }) => name === item.setBy)!);
   await leader.local().call('removeToken', { params: { token: token.id } });
   server.commit({ 'deploy/.env': 'TAG=4\n' }, 'Too late');
-  await call({ authorization: `Bearer ${webhook.secret}` });
-  await until('it says why it stopped', async () => (await shown()).error !== undefined, WAIT_MS);
-  expect((await shown()).error?.message).toMatch(/invalid API token/);
+  await callWebhook({ authorization: `Bearer ${webhook.secret}` });
+  await until('it says why it stopped', async () => (await gitStatus()).error !== undefined, WAIT_MS);
+  expect((await gitStatus()).error?.message).toMatch(/invalid API token/);
   expect(imageOf()).toBe('web:3');
 });
 
 test('unlinking the repository leaves the stack running, and no secret was logged', async () => {
   await admin.call('removeStackGit', { params });
   expect((await admin.call('getStackGit', { params })).git).toBeNull();
-  expect((await call({ authorization: `Bearer ${webhook.secret}` })).status).toBe(403);
+  expect((await callWebhook({ authorization: `Bearer ${webhook.secret}` })).status).toBe(403);
   expect(imageOf()).toBe('web:3');
-  const told = [
+  const recorded = [
     ...leader.logLines,
     ...follower.logLines,
     JSON.stringify(cluster.first.historyAfter(0)),
   ].join();
-  expect(told).toContain('Sell tea');
-  expect([PASSWORD, webhook.secret].filter((secret) => told.includes(secret))).toEqual([]);
+  expect(recorded).toContain('Sell tea');
+  expect([PASSWORD, webhook.secret].filter((secret) => recorded.includes(secret))).toEqual([]);
 });

@@ -8,16 +8,16 @@ import { readStackText } from '@skep/controlplane/gitops';
 import { parseCompose, socketWarnings } from '@skep/controlplane/stacks';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const FOLDER = join(import.meta.dirname, '../../../tests/compose/files');
 
-let edge: TestEdge;
+let edge: TestApiServer;
 let admin: Client;
 
 beforeAll(async () => {
   const cluster = new FakeCluster();
-  edge = await TestEdge.start(cluster.first);
+  edge = await TestApiServer.start(cluster.first);
   admin = edge.client(await edge.bearer('admin'));
 });
 

@@ -37,7 +37,7 @@ export function unprivileged(dir: string): { runAs?: typeof NOBODY; installation
 }
 
 /** Temporary database directory that an unprivileged user can access. */
-export class DatabasePlace {
+export class DatabaseFixture {
   readonly dir = mkdtempSync(join(tmpdir(), 'skep-db-'));
   readonly #opened: Database[] = [];
 

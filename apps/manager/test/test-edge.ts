@@ -23,21 +23,21 @@ import { historyEncryptionOf } from '../src/history/encryption-policy.ts';
 import { Projector } from '../src/history/projector.ts';
 import type { FakeManager } from './fake-cluster.ts';
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number;
   readonly headers: Headers;
   readonly text: string;
   readonly json: unknown;
 }
 
-export interface Asked {
+export interface RequestOptions {
   readonly body?: unknown;
   /** Body that is sent without JSON encoding. */
   readonly raw?: string;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-export interface TestEdgeOptions {
+export interface TestApiServerOptions {
   readonly database?: Database;
   readonly config?: Partial<ManagerConfig>;
   /** Initial usage history. */
@@ -55,16 +55,16 @@ class SharedComposeReader extends ComposeReader {
 const composeReader = new SharedComposeReader(pino({ level: 'silent' }));
 
 /** A manager's API server on an ephemeral port, over a fake control plane. */
-export class TestEdge {
+export class TestApiServer {
   readonly dir = mkdtempSync(join(tmpdir(), 'skep-edge-'));
   readonly logLines: string[] = [];
   readonly edge: ApiServer;
   readonly manager: FakeManager;
   readonly projector: Projector;
   readonly config: ManagerConfig;
-  readonly #options: TestEdgeOptions;
+  readonly #options: TestApiServerOptions;
 
-  constructor(manager: FakeManager, options: TestEdgeOptions = {}) {
+  constructor(manager: FakeManager, options: TestApiServerOptions = {}) {
     this.manager = manager;
     this.#options = options;
     this.config = {
@@ -110,13 +110,13 @@ export class TestEdge {
     });
   }
 
-  static async start(manager: FakeManager, options: TestEdgeOptions = {}): Promise<TestEdge> {
-    const edge = new TestEdge(manager, options);
-    await edge.edge.start();
-    if (edge.#options.database !== undefined) {
-      edge.projector.start();
+  static async start(manager: FakeManager, options: TestApiServerOptions = {}): Promise<TestApiServer> {
+    const server = new TestApiServer(manager, options);
+    await server.edge.start();
+    if (server.#options.database !== undefined) {
+      server.projector.start();
     }
-    return edge;
+    return server;
   }
 
   get origin(): string {
@@ -130,23 +130,23 @@ export class TestEdge {
     this.manager.packages.clear();
   }
 
-  async ask(method: string, path: string, asked: Asked = {}): Promise<Answer> {
-    const body = asked.raw ?? (asked.body === undefined ? undefined : JSON.stringify(asked.body));
+  async ask(method: string, path: string, request: RequestOptions = {}): Promise<TestResponse> {
+    const body = request.raw ?? (request.body === undefined ? undefined : JSON.stringify(request.body));
     const response = await fetch(
       this.origin + path,
       defined({
         method,
-        headers: { ...asked.headers },
+        headers: { ...request.headers },
         redirect: 'manual',
         body,
       }),
     );
     const text = await response.text();
-    return { status: response.status, headers: response.headers, text, json: parse(text) };
+    return { status: response.status, headers: response.headers, text, json: tryParseJson(text) };
   }
 
-  problem(answer: Answer): Problem {
-    return answer.json as Problem;
+  problem(response: TestResponse): Problem {
+    return response.json as Problem;
   }
 
   /** Creates an API token with the given role. */
@@ -163,7 +163,7 @@ export class TestEdge {
 
   /** Returns a typed client on the local socket, which authenticates as root of this host. */
   local(headers: Readonly<Record<string, string>> = {}): Client {
-    return createClient((request) => overSocket(this.config.socketPath, request), headers);
+    return createClient((request) => sendOverSocket(this.config.socketPath, request), headers);
   }
 
   /** Returns a typed client over TCP. */
@@ -193,7 +193,7 @@ interface SocketRequest {
   readonly body?: string;
 }
 
-async function overSocket(socketPath: string, request: SocketRequest): Promise<HttpResponse> {
+async function sendOverSocket(socketPath: string, request: SocketRequest): Promise<HttpResponse> {
   const { request: httpRequest } = await import('node:http');
   return new Promise((resolve, reject) => {
     const { method, path, headers, body } = request;
@@ -211,7 +211,7 @@ async function overSocket(socketPath: string, request: SocketRequest): Promise<H
   });
 }
 
-function parse(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -5,18 +5,18 @@ import { WebSocket } from 'ws';
 import { ENDPOINTS, SOCKET_CLOSE, type Endpoint } from '@skep/contract';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const PASSWORD = 'correct horse battery';
 
 let cluster: FakeCluster;
-let leader: TestEdge;
-let follower: TestEdge;
+let leader: TestApiServer;
+let follower: TestApiServer;
 
 beforeEach(async () => {
   cluster = new FakeCluster(2);
-  leader = await TestEdge.start(cluster.managers[0]!);
-  follower = await TestEdge.start(cluster.managers[1]!);
+  leader = await TestApiServer.start(cluster.managers[0]!);
+  follower = await TestApiServer.start(cluster.managers[1]!);
 });
 
 afterEach(async () => {

@@ -6,10 +6,10 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { takeoverPorts } from '../src/http/upgrade/upgrade-takeover.ts';
 import { FakeCluster, type FakeManager } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 let cluster: FakeCluster;
-let edges: TestEdge[];
+let servers: TestApiServer[];
 let ids = 0;
 /** The follower duties that each application has registered. They run only if a test starts them. */
 const followerDuties = new Map<FakeManager, LeaderDuty[]>();
@@ -23,7 +23,7 @@ const followers = (): readonly FakeManager[] =>
   cluster.managers.filter((manager) => manager !== cluster.leader).sort(byId);
 
 /** Sets the manager level in the leader's node object. */
-function levelOfLeader(level: number | undefined): void {
+function setLeaderLevel(level: number | undefined): void {
   const { nodeId, raftId } = cluster.leader!;
   const status = { raftId, addr: '', reachability: 'reachable', isLeader: true } as const;
   cluster.commit((tx) =>
@@ -31,7 +31,7 @@ function levelOfLeader(level: number | undefined): void {
   );
 }
 
-function upgradeIs(state: Upgrade['state']): void {
+function setUpgradeState(state: Upgrade['state']): void {
   cluster.commit((tx) => {
     tx.list('upgrade').forEach(({ id }) => {
       tx.remove('upgrade', id);
@@ -43,16 +43,16 @@ function upgradeIs(state: Upgrade['state']): void {
 }
 
 /** Runs the given number of reconcile passes on both followers and returns the leader. */
-async function leaderAfter(looks: number): Promise<FakeManager | undefined> {
-  const watches = followers().map(
+async function leaderAfter(passes: number): Promise<FakeManager | undefined> {
+  const takeovers = followers().map(
     (manager) =>
       new UpgradeTakeover(
         takeoverPorts(manager, { hostname: manager.name, newId, log: pino({ level: 'silent' }) }),
       ),
   );
-  for (let look = 0; look < looks; look += 1) {
-    for (const watch of watches) {
-      await watch.reconcile();
+  for (let pass = 0; pass < passes; pass += 1) {
+    for (const takeover of takeovers) {
+      await takeover.reconcile();
     }
   }
   return cluster.leader;
@@ -70,33 +70,33 @@ beforeAll(async () => {
       return () => duty.stop();
     });
   }
-  edges = await Promise.all(cluster.managers.map((manager) => TestEdge.start(manager)));
+  servers = await Promise.all(cluster.managers.map((manager) => TestApiServer.start(manager)));
 });
 
 afterAll(async () => {
-  await Promise.all(edges.map((edge) => edge.stop()));
+  await Promise.all(servers.map((edge) => edge.stop()));
 });
 
 test('takes leadership only from a leader that is too old to drive a running upgrade', async () => {
   const first = cluster.leader;
-  levelOfLeader(undefined);
+  setLeaderLevel(undefined);
   expect(await leaderAfter(9)).toBe(first);
-  upgradeIs('paused');
+  setUpgradeState('paused');
   expect(await leaderAfter(9)).toBe(first);
-  upgradeIs('running');
+  setUpgradeState('running');
   // The leader may have just been elected.
   expect(await leaderAfter(1)).toBe(first);
   const next = followers()[0];
   expect(await leaderAfter(2)).toBe(next);
-  levelOfLeader(2);
+  setLeaderLevel(2);
   expect(await leaderAfter(9)).toBe(next);
 });
 
 test('a leader without a level is replaced only after a grace period, whichever manager it is', async () => {
-  upgradeIs('running');
+  setUpgradeState('running');
   for (const manager of cluster.managers) {
     cluster.elect(manager);
-    levelOfLeader(undefined);
+    setLeaderLevel(undefined);
   }
   for (const manager of cluster.managers) {
     cluster.elect(manager);
@@ -106,8 +106,8 @@ test('a leader without a level is replaced only after a grace period, whichever 
 });
 
 test('the application runs the takeover as a follower duty', async () => {
-  upgradeIs('running');
-  levelOfLeader(undefined);
+  setUpgradeState('running');
+  setLeaderLevel(undefined);
   const next = followers()[0]!;
   followerDuties.get(next)?.forEach((duty) => duty.start());
   await vi.waitUntil(() => cluster.leader === next, { timeout: 20_000 });

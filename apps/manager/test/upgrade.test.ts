@@ -8,17 +8,17 @@ import { UPGRADE_LABEL } from '@skep/model';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 let cluster: FakeCluster;
-let leader: TestEdge;
-let follower: TestEdge;
+let leader: TestApiServer;
+let follower: TestApiServer;
 let file: Buffer;
 
 beforeAll(async () => {
   cluster = new FakeCluster(2);
-  leader = await TestEdge.start(cluster.managers[0]!);
-  follower = await TestEdge.start(cluster.managers[1]!);
+  leader = await TestApiServer.start(cluster.managers[0]!);
+  follower = await TestApiServer.start(cluster.managers[1]!);
   const folder = mkdtempSync(join(tmpdir(), 'skep-upgrade-'));
   mkdirSync(join(folder, 'skep-0.2.0-linux-x64/files'), { recursive: true });
   const archive = join(folder, 'skep.tar.gz');

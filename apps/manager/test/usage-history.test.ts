@@ -10,7 +10,7 @@ import { type UsageView } from '@skep/controlplane';
 import { encodeCbor, type Timers } from '@skep/kernel';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -38,8 +38,8 @@ const timers: Timers = {
 };
 
 let cluster: FakeCluster;
-let leader: TestEdge;
-let follower: TestEdge;
+let leader: TestApiServer;
+let follower: TestApiServer;
 /** Current CPU usage of each task, or undefined if unknown. */
 let cpusUsed: number | undefined;
 /** Responses to forwarded requests that {@link settle} has not waited for yet. */
@@ -58,8 +58,8 @@ beforeEach(async () => {
       return response;
     };
   });
-  leader = await TestEdge.start(cluster.managers[0]!, { timers });
-  follower = await TestEdge.start(cluster.managers[1]!, { timers });
+  leader = await TestApiServer.start(cluster.managers[0]!, { timers });
+  follower = await TestApiServer.start(cluster.managers[1]!, { timers });
   await settle();
   cluster.commit((tx) => {
     const spec = { name: 'web', task: LIMITED, mode: { type: 'replicated', replicas: 2 } } as const;
@@ -109,9 +109,9 @@ function usage(nodeId: string): UsageView {
 }
 
 /** Advances the time in steps of ten seconds, and lets the managers work in between. */
-async function pass(ms: number): Promise<void> {
+async function advance(ms: number): Promise<void> {
   await settle();
-  for (let gone = 0; gone < ms; gone += 10_000) {
+  for (let elapsed = 0; elapsed < ms; elapsed += 10_000) {
     vi.advanceTimersByTime(10_000);
     await settle();
   }
@@ -122,16 +122,16 @@ async function pass(ms: number): Promise<void> {
  * it finishes.
  */
 async function settle(): Promise<void> {
-  for (let turn = 0; turn < 10; turn += 1) {
+  for (let tick = 0; tick < 10; tick += 1) {
     await setImmediate();
     await Promise.allSettled(responses.splice(0));
   }
 }
 
 /** Advances the time until a condition holds, for at most an hour. `until` cannot, because the clock is fake. */
-async function passUntil(condition: () => Promise<boolean>): Promise<void> {
-  for (let gone = 0; gone < HOUR; gone += 30_000) {
-    await pass(30_000);
+async function advanceUntil(condition: () => Promise<boolean>): Promise<void> {
+  for (let elapsed = 0; elapsed < HOUR; elapsed += 30_000) {
+    await advance(30_000);
     if (await condition()) {
       return;
     }
@@ -139,7 +139,7 @@ async function passUntil(condition: () => Promise<boolean>): Promise<void> {
   throw new Error('waited an hour in vain');
 }
 
-function getHistory(edge: TestEdge, query: QueryOf<'getUsageHistory'> = {}): Promise<UsageHistoryView> {
+function getHistory(edge: TestApiServer, query: QueryOf<'getUsageHistory'> = {}): Promise<UsageHistoryView> {
   return edge.local().call('getUsageHistory', { query });
 }
 
@@ -148,9 +148,9 @@ function near(value: number, digits = 1): unknown {
 }
 
 test('every manager serves the history with reservations and limits', async () => {
-  await pass(3 * MINUTE - 10_000);
+  await advance(3 * MINUTE - 10_000);
   cpusUsed = undefined;
-  await pass(MINUTE + 10_000);
+  await advance(MINUTE + 10_000);
   await until(async () => (await getHistory(follower, { range: '2m' })).series.cpusUsed !== undefined);
   for (const edge of [leader, follower]) {
     const web = await getHistory(edge, { service: 'web', range: '5m', points: 5 });
@@ -183,9 +183,9 @@ test('every manager serves the history with reservations and limits', async () =
 });
 
 test('a new leader has the earlier history', async () => {
-  await pass(3 * MINUTE);
+  await advance(3 * MINUTE);
   cluster.elect(cluster.managers[1]);
-  await pass(3 * MINUTE);
+  await advance(3 * MINUTE);
   const { series, knownSinceMs } = await getHistory(follower, { range: '5m', points: 500 });
   expect(knownSinceMs).toBeLessThan(START + 2 * MINUTE);
   // The new leader waits for all nodes before it records totals.
@@ -195,7 +195,7 @@ test('a new leader has the earlier history', async () => {
 });
 
 /** Returns a history with the cluster's usage of the last hours. */
-function pastOf(hours: number): UsageHistory {
+function historyOfLastHours(hours: number): UsageHistory {
   const history = new UsageHistory();
   for (let atMs = START - hours * HOUR; atMs < START; atMs += 30_000) {
     history.record(
@@ -223,51 +223,53 @@ function serveFrom(history: () => UsageHistory): void {
 
 test('a follower backfills a leader that was restarted', async () => {
   const { handler } = cluster.first;
-  const before = pastOf(5);
+  const before = historyOfLastHours(5);
   serveFrom(() => before);
-  await pass(MINUTE);
+  await advance(MINUTE);
   await until(async () => (await getHistory(follower, { range: '24h' })).knownSinceMs === START - 5 * HOUR);
   expect((await getHistory(leader, { range: '24h' })).knownSinceMs).toBe(START);
   // Simulates a new leader.
   cluster.first.handler = handler;
   cluster.elect(cluster.first);
-  await passUntil(async () => (await getHistory(leader, { range: '24h' })).knownSinceMs === START - 5 * HOUR);
+  await advanceUntil(
+    async () => (await getHistory(leader, { range: '24h' })).knownSinceMs === START - 5 * HOUR,
+  );
   const { series } = await getHistory(leader, { range: '4h' });
   expect(series.cpusUsed?.avg).not.toContain(null);
   const backfillCount = (): number =>
     cluster.managers[1]!.forwarded.filter(({ method }) => method === 'POST').length;
   expect(backfillCount()).toBe(1);
-  await pass(2 * MINUTE);
+  await advance(2 * MINUTE);
   expect(backfillCount()).toBe(1);
 });
 
 test('a follower fetches history that the leader gained by a backfill', async () => {
-  let held = pastOf(1);
-  serveFrom(() => held);
-  await pass(MINUTE);
+  let history = historyOfLastHours(1);
+  serveFrom(() => history);
+  await advance(MINUTE);
   await until(async () => (await getHistory(follower, { range: '24h' })).knownSinceMs === START - HOUR);
-  held = pastOf(9);
-  await passUntil(
+  history = historyOfLastHours(9);
+  await advanceUntil(
     async () => (await getHistory(follower, { range: '24h' })).knownSinceMs === START - 9 * HOUR,
   );
 });
 
 test('accepts a backfill only from managers', async () => {
-  const stranger = await leader.ask('POST', '/internal/v1/usage-changes', {
+  const external = await leader.ask('POST', '/internal/v1/usage-changes', {
     headers: await leader.bearer('admin'),
   });
-  expect(stranger.status).toBe(404);
+  expect(external.status).toBe(404);
 });
 
 test('a re-elected leader records no totals before all nodes have reported', async () => {
-  await pass(2 * MINUTE + 50_000);
+  await advance(2 * MINUTE + 50_000);
   cluster.elect(undefined);
   cluster.elect(cluster.first);
   // Simulates that most nodes have not reported yet.
   cpusUsed = 0.1;
-  await pass(20_000);
+  await advance(20_000);
   cpusUsed = 0.5;
-  await pass(20_000);
+  await advance(20_000);
   const { series } = await getHistory(leader, { range: '5m', points: 500 });
   expect(series.cpusUsed?.avg.at(-1)).toEqual(near(1.5));
 });
@@ -280,7 +282,7 @@ test('fetches again what was added during a paginated transfer', async () => {
     requestCount += 1;
     return Promise.resolve({ status: 200, headers: {}, body: Buffer.from(body) });
   };
-  await pass(MINUTE);
+  await advance(MINUTE);
   const times = cluster.managers[1]!.forwarded.filter(({ path }) =>
     path.startsWith('/internal/v1/usage-changes'),
   ).map(({ path }) => new URL(path, 'http://manager').searchParams.get('since'));
@@ -288,7 +290,7 @@ test('fetches again what was added during a paginated transfer', async () => {
 });
 
 test('returns the last hour of many objects in one response', async () => {
-  await pass(4 * MINUTE);
+  await advance(4 * MINUTE);
   const trends = (query: QueryOf<'listUsageTrends'>): Promise<UsageTrendsView> =>
     follower.local().call('listUsageTrends', { query });
   const nodes = await trends({ of: 'nodes' });
@@ -307,7 +309,7 @@ test('returns the last hour of many objects in one response', async () => {
 });
 
 test('annotates the history with events and task failures', async () => {
-  await pass(MINUTE);
+  await advance(MINUTE);
   cluster.commit((tx) => {
     const target = { kind: 'service', id: 'web', name: 'web' };
     const event = { type: 'event', atMs: Date.now(), severity: 'info', message: 'update completed' } as const;
@@ -319,7 +321,7 @@ test('annotates the history with events and task failures', async () => {
     const crashed = { state: 'failed', atMs: Date.now(), message: '', container: { exitCode: 3 } } as const;
     tx.patch('task', 'web-1', { status: crashed, endedAtMs: Date.now() - 2000 });
   });
-  await pass(MINUTE + 10_000);
+  await advance(MINUTE + 10_000);
   const actions = async (query: QueryOf<'getUsageHistory'>): Promise<string[]> =>
     (await getHistory(follower, query)).annotations.map(({ action }) => action);
   expect(await actions({ service: 'web' })).toEqual(['task.failed', 'task.oom', 'rollout.completed']);
@@ -330,8 +332,8 @@ test('annotates the history with events and task failures', async () => {
   });
   expect(await actions({ node: 'manager-1' })).toEqual(['task.oom', 'node.down']);
   expect(await actions({ service: 'web', range: '1m' })).toEqual([]);
-  const [, loss] = (await getHistory(follower, { service: 'web' })).annotations;
-  expect(loss?.message).toMatch(/^web.* ran out of memory$/);
+  const [, oomKill] = (await getHistory(follower, { service: 'web' })).annotations;
+  expect(oomKill?.message).toMatch(/^web.* ran out of memory$/);
 });
 
 test('recommends a lower reservation after a day of low usage', async () => {
@@ -358,13 +360,13 @@ test('recommends a lower reservation after a day of low usage', async () => {
     return Promise.resolve({ status: 200, headers: {}, body: Buffer.from(encodeCbor(changes)) });
   };
   cluster.first.handler = () => responseWith(12);
-  await pass(MINUTE);
+  await advance(MINUTE);
   expect(await getHistory(follower, { service: 'web', range: '24h' })).toMatchObject({
     knownSinceMs: START - 12 * HOUR,
   });
   expect(await getHistory(follower, { service: 'web' })).not.toHaveProperty('recommendation');
   cluster.first.handler = () => responseWith(25);
-  await pass(MINUTE);
+  await advance(MINUTE);
   expect((await getHistory(follower, { service: 'web', range: '5m' })).recommendation).toEqual({
     fromMs: Date.now() - 24 * HOUR,
     untilMs: Date.now(),
@@ -376,14 +378,14 @@ test('recommends a lower reservation after a day of low usage', async () => {
 test('tolerates an older leader without a history, and logs nothing', async () => {
   cluster.first.handler = () =>
     Promise.resolve({ status: 404, headers: {}, body: Buffer.from('{"code":"not_found"}') });
-  await pass(MINUTE);
+  await advance(MINUTE);
   expect(cluster.managers[1]!.forwarded.length).toBeGreaterThan(0);
   expect((await getHistory(follower)).series).toEqual({});
   expect(follower.logLines.filter((line) => line.includes('usage history'))).toEqual([]);
-  const stranger = await leader.ask('GET', '/internal/v1/usage-changes', {
+  const external = await leader.ask('GET', '/internal/v1/usage-changes', {
     headers: await leader.bearer('viewer'),
   });
-  expect(stranger.status).toBe(404);
+  expect(external.status).toBe(404);
 });
 
 test.each([

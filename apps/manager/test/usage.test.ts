@@ -4,18 +4,18 @@ import type { QueryOf } from '@skep/contract';
 import type { Measured, UsageView } from '@skep/controlplane';
 
 import { FakeCluster, type FakeManager } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 const NODE = { cpus: 4, memoryBytes: 1000, memoryFreeBytes: 250, diskBytes: 500, diskFreeBytes: 100 };
 
 let cluster: FakeCluster;
-let leader: TestEdge;
-let follower: TestEdge;
+let leader: TestApiServer;
+let follower: TestApiServer;
 
 beforeEach(async () => {
   cluster = new FakeCluster(2);
-  leader = await TestEdge.start(cluster.managers[0]!);
-  follower = await TestEdge.start(cluster.managers[1]!);
+  leader = await TestApiServer.start(cluster.managers[0]!);
+  follower = await TestApiServer.start(cluster.managers[1]!);
   cluster.commit((tx) => {
     const limited = {
       container: { image: 'nginx' },
@@ -40,7 +40,7 @@ beforeEach(async () => {
       });
     }
   });
-  cluster.first.measured = measured(cluster.first, {
+  cluster.first.measured = usageViewOf(cluster.first, {
     'web-1': {
       figures: { memoryBytes: 10, pids: 2, cpuSecondsTotal: 7 },
       perSecond: { cpuSecondsTotal: 0.5 },
@@ -53,12 +53,12 @@ afterEach(async () => {
   await Promise.all([leader.stop(), follower.stop()]);
 });
 
-type TaskFacts = Pick<NonNullable<ReturnType<UsageView['task']>>, 'figures' | 'perSecond'>;
+type TaskSample = Pick<NonNullable<ReturnType<UsageView['task']>>, 'figures' | 'perSecond'>;
 
-function measured(manager: FakeManager, tasks: Readonly<Record<string, TaskFacts>>): UsageView {
+function usageViewOf(manager: FakeManager, tasks: Readonly<Record<string, TaskSample>>): UsageView {
   const now = { atMs: 1_700_000_000_000, everyMs: 10_000 };
-  const of = <F>(facts: Pick<Measured<F>, 'figures' | 'perSecond'> | undefined): Measured<F> | undefined =>
-    facts && { ...now, ...facts };
+  const of = <F>(sample: Pick<Measured<F>, 'figures' | 'perSecond'> | undefined): Measured<F> | undefined =>
+    sample && { ...now, ...sample };
   return {
     node: (nodeId) =>
       nodeId === manager.nodeId ? of({ figures: NODE, perSecond: { cpuSecondsTotal: 1.5 } }) : undefined,
@@ -112,8 +112,8 @@ test('filters tasks and sorts them by any metric', async () => {
 test('names a leader that is too old to serve usage', async () => {
   cluster.first.handler = () =>
     Promise.resolve({ status: 404, headers: {}, body: Buffer.from('{"code":"not_found"}') });
-  const asked = follower.client(await leader.bearer('viewer')).call('listNodeUsage', {});
-  await expect(asked).rejects.toMatchObject({
+  const response = follower.client(await leader.bearer('viewer')).call('listNodeUsage', {});
+  await expect(response).rejects.toMatchObject({
     code: 'unimplemented',
     message: expect.stringContaining('upgrade manager-1') as string,
   });
@@ -123,7 +123,7 @@ test('names a leader that is too old to serve usage', async () => {
 
 test('every manager exports the same Prometheus metrics', async () => {
   const headers = await leader.bearer('viewer');
-  const scrape = async (edge: TestEdge): Promise<string[]> =>
+  const scrape = async (edge: TestApiServer): Promise<string[]> =>
     (await edge.ask('GET', '/metrics', { headers })).text
       .split('\n')
       .filter((line) => /^skep_(node_(cpu|mem)|task_(cpu|mem|oom))/.test(line));
@@ -140,6 +140,6 @@ test('every manager exports the same Prometheus metrics', async () => {
   expect(await scrape(leader)).toEqual(lines);
   cluster.first.measured = { node: () => undefined, task: () => undefined };
   expect(await scrape(leader)).toEqual([]);
-  const stranger = await leader.ask('GET', '/internal/v1/usage-metrics', { headers });
-  expect(stranger.status).toBe(404);
+  const external = await leader.ask('GET', '/internal/v1/usage-metrics', { headers });
+  expect(external.status).toBe(404);
 });

@@ -7,19 +7,19 @@ import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL, type ServiceSpec } from '@skep/model';
 
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
-import { TestEdge } from './test-edge.ts';
+import { TestApiServer } from './test-edge.ts';
 
 let cluster: FakeCluster;
-let edge: TestEdge;
+let edge: TestApiServer;
 let api: Client;
-let asked: (HostRequest & { readonly nodeId: string })[];
+let requests: (HostRequest & { readonly nodeId: string })[];
 /** Returns the response of a node, an error, or undefined for no response. */
-let respond: (question: HostRequest, nodeId: string) => unknown;
+let respond: (hostRequest: HostRequest, nodeId: string) => unknown;
 
 function streamOf(request: StreamRequest): FakeStream {
   const stream = new FakeStream();
   if (request.kind === 'host' && request.open.kind === 'host') {
-    asked.push({ ...request.open.question, nodeId: request.nodeId });
+    requests.push({ ...request.open.question, nodeId: request.nodeId });
     const response = respond(request.open.question, request.nodeId);
     if (response instanceof SwarmError) {
       stream.end(response);
@@ -34,9 +34,9 @@ function streamOf(request: StreamRequest): FakeStream {
 beforeEach(async () => {
   cluster = new FakeCluster();
   cluster.first.streams = streamOf;
-  edge = await TestEdge.start(cluster.first);
+  edge = await TestApiServer.start(cluster.first);
   api = edge.local();
-  asked = [];
+  requests = [];
   respond = () => ({ paths: [] });
   cluster.commit((tx) => {
     tx.patch('cluster', tx.cluster()!.id, { volumeFailover: false });
@@ -72,13 +72,13 @@ const addCopy = (name: string, service?: string): unknown =>
   );
 
 test('the VOLUME of an image is looked up once, on new agents, and warns in the plan and the response', async () => {
-  respond = (question) =>
-    'isLocalOnly' in question ? new SwarmError('not_found', 'no such image') : { paths: ['/pg'] };
+  respond = (hostRequest) =>
+    'isLocalOnly' in hostRequest ? new SwarmError('not_found', 'no such image') : { paths: ['/pg'] };
   const plan = await api.call('createPlan', { body: { kind: 'service', spec: specOf('pg:1') } });
   expect(plan.warnings).toMatchObject([{ code: 'volume_anonymous' }]);
   const { warnings } = await api.call('createService', { body: specOf('pg:1') });
   expect(warnings).toEqual([plan.warnings[0]?.message]);
-  expect(asked.map(({ nodeId }) => nodeId)).toEqual(['one', 'one']);
+  expect(requests.map(({ nodeId }) => nodeId)).toEqual(['one', 'one']);
 });
 
 test('a node that does not respond does not fail a change', async () => {
@@ -133,12 +133,12 @@ async function removeImage(image: string, query: { node?: string[]; force?: bool
 test('the last copy of an image that a service or its rollback needs is removed only by force', async () => {
   await useImages(['one', 'old']);
   expect(await removeImage('current:1', { node: ['one'] })).toBe('');
-  asked = [];
+  requests = [];
   expect(await removeImage('current:1', {})).toContain('service db needs current:1');
   expect(await removeImage('previous:1', {})).toContain('a rollback of service db needs');
-  expect(asked.filter(({ ask, nodeId }) => ask === 'removeImage' && ['one', 'old'].includes(nodeId))).toEqual(
-    [],
-  );
+  expect(
+    requests.filter(({ ask, nodeId }) => ask === 'removeImage' && ['one', 'old'].includes(nodeId)),
+  ).toEqual([]);
   expect(await removeImage('unused:1', {})).toBe('');
   expect(await removeImage('current:1', { force: true })).toBe('');
 });

@@ -2,9 +2,9 @@ import type { UsageKind } from '@skep/controlplane/usage-history';
 import { SwarmError } from '@skep/kernel';
 import type { Actor, AuditRecord, HistoryEntry } from '@skep/model';
 
-import type { TestEdgeOptions } from '../../../manager/test/test-edge.ts';
+import type { TestApiServerOptions } from '../../../manager/test/test-edge.ts';
 
-type Database = NonNullable<TestEdgeOptions['database']>;
+type Database = NonNullable<TestApiServerOptions['database']>;
 type Client = Parameters<Parameters<Database['query']>[0]>[0];
 type Statement = Parameters<Database['rows']>[0];
 type Row<T extends 'auditEntry' | 'clusterEvent' | 'serviceRevision' | 'stackRevision'> = Awaited<

@@ -6,7 +6,7 @@ import type { Client } from '@skep/contract';
 import { createSession } from '@skep/orchestrator/control/access';
 import { setSetupLink } from '@skep/orchestrator/control/cluster';
 
-import { TestEdge } from '../../../manager/test/test-edge.ts';
+import { TestApiServer } from '../../../manager/test/test-edge.ts';
 import { FakeHistory } from './history.ts';
 import { FakeHosts } from './hosts.ts';
 import { LogStream } from './logs.ts';
@@ -77,7 +77,7 @@ export class FakeManager {
   /** Set after the scenario has run. */
   upgrades: Upgrades | undefined;
   linesPerSecond = 4;
-  readonly #edge: TestEdge;
+  readonly #edge: TestApiServer;
   readonly #connections: Connections;
   #timer: NodeJS.Timeout | undefined;
 
@@ -104,7 +104,7 @@ export class FakeManager {
     };
     const past = options.hasPast ? new FakeUsageHistory(world) : undefined;
     this.history.hoursOfUse = (query) => past?.hours(query) ?? [];
-    this.#edge = new TestEdge(manager, {
+    this.#edge = new TestApiServer(manager, {
       database: this.history.asDatabase(),
       ...(past && { usageHistory: past }),
       config: { consoleDir: options.root, apiAddr: `127.0.0.1:${String(options.port ?? 0)}` },
