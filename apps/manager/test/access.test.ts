@@ -8,7 +8,7 @@ import { Role } from '@skep/model';
 
 import { sha256Of } from '../src/access/credential.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const PASSWORD = 'correct horse battery';
 const CONSOLE = { 'x-requested-with': 'console' };

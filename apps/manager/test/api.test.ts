@@ -15,7 +15,7 @@ import { defined, isSwarmError } from '@skep/kernel';
 import { AppModule } from '../src/app.module.ts';
 import { OPERATION_KEY } from '../src/request/endpoint.decorator.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const WEB = {
   name: 'web',

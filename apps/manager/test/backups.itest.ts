@@ -14,7 +14,7 @@ import { SESSION_LEVEL_LABEL } from '@skep/model';
 
 import { Database } from '../src/history/database.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const PASSPHRASE = 'a long passphrase for backups';
 const HOUR = 3_600_000;

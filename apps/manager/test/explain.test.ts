@@ -5,7 +5,7 @@ import { describeEvent } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const FRENCH = { 'accept-language': 'fr-FR,fr;q=0.9,en;q=0.5' };
 

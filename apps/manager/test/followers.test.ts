@@ -6,7 +6,7 @@ import type { Node } from '@skep/model';
 
 import { handleForwarded } from '../src/forwarding/forwarded.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const SECRET = { name: 's', data: 'eA==' };
 

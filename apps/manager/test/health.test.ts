@@ -4,7 +4,7 @@ import type { ControlPlaneStatus } from '@skep/controlplane';
 
 import { HealthService } from '../src/health/health.service.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer, type TestResponse } from './test-edge.ts';
+import { TestApiServer, type TestResponse } from './test-api-server.ts';
 
 let cluster: FakeCluster;
 let edge: TestApiServer;

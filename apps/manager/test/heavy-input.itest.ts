@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { STACK_SOURCE_BYTES_MAX } from '@skep/contract';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 let edge: TestApiServer;
 let deployer: Record<string, string>;

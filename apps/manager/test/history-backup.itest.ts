@@ -18,7 +18,7 @@ import { RestoredHistory } from '../src/history/restored-history.ts';
 import { storedRecords } from '../src/history/stored-records.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const CLUSTER = 'cluster-1';
 const ACTOR = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;

@@ -19,7 +19,7 @@ import { storedRecords } from '../src/history/stored-records.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { readServerFiles } from './server-files.ts';
 import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const fixture = new DatabaseFixture();
 const actor = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;

@@ -24,7 +24,7 @@ import { UsageHours } from '../src/history/usage-hours.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { readServerFiles } from './server-files.ts';
 import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const fixture = new DatabaseFixture();
 /** A second server, for the tests that stop and kill it. */

@@ -7,7 +7,7 @@ import type { Client } from '@skep/contract';
 import type { HostPermission, ServiceSpec } from '@skep/model';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 let cluster: FakeCluster;
 let edge: TestApiServer;

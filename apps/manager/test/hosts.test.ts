@@ -6,7 +6,7 @@ import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL } from '@skep/model';
 
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 let cluster: FakeCluster;
 let leader: TestApiServer;

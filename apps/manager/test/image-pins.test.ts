@@ -4,7 +4,7 @@ import type { Client } from '@skep/contract';
 import { SESSION_LEVEL_LABEL } from '@skep/model';
 
 import { FakeCluster, type FakeManager } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 let cluster: FakeCluster;
 let manager: FakeManager;

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { SwarmError } from '@skep/kernel';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 /** With its network and its config, the soak size is the largest stack allowed. */
 const SERVICES = testSize({ gate: 210, soak: 998 });

@@ -6,7 +6,7 @@ import { SESSION_LEVEL_LABEL, type Service, type TaskStatus } from '@skep/model'
 
 import { HistoryReader } from '../src/history/history-reader.ts';
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const MARKER = 'PLANTED';
 const FORMS = new RegExp(`${MARKER}|${Buffer.from(MARKER).toString('base64').slice(0, 8)}`);

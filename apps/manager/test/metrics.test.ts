@@ -10,7 +10,7 @@ import type { NodeState, TaskStatus } from '@skep/model';
 
 import { NAMED_MAX } from '../src/http/system/series-limit.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 /** `openssl req -x509 -newkey ed25519 -nodes -subj /CN=t -days 36500` */

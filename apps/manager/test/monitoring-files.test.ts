@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const ALERTS = join(ROOT, 'apps/manager/monitoring/alerts.yaml');

@@ -19,7 +19,7 @@ import type { CallInput, Client } from '@skep/contract';
 import { Ids } from '../src/core/ids.ts';
 import { toStoredChannel } from '../src/http/notifications/channel-input.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 type Channel = CallInput<'putNotificationChannel'>['body'];
 const PASSWORD = 'correct horse battery';

@@ -5,7 +5,7 @@ import { ENDPOINTS, STREAM_TOPICS, type Endpoint } from '@skep/contract';
 import { UserRole } from '@skep/model';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 /** Every planted secret contains this marker. FORMS lists the encodings in which it could leak. */
 const MARKER = 'PLANTED';

@@ -4,7 +4,7 @@ import type { Server } from 'node:http';
 import { expect, test } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 /** Longest idle timeout of common proxies: nginx uses 60 s and 75 s, cloud load balancers 60 s. */
 const PROXY_IDLE_MS = 75_000;

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { STREAM_SUBPROTOCOL } from '@skep/contract';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const CHANNEL = '/api/v1/cluster/notification-channels/ops';
 const url = 'https://chat.example/hook';

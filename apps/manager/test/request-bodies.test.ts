@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ENDPOINTS, type Endpoint, type Operation } from '@skep/contract';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer, type TestResponse } from './test-edge.ts';
+import { TestApiServer, type TestResponse } from './test-api-server.ts';
 
 let edge: TestApiServer;
 let viewer: Record<string, string>;

@@ -11,7 +11,7 @@ import { parseGitAddress } from '@skep/controlplane/gitops';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { bodyOf } from './schema-arbitrary.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 /** Requests per operation. Set `SKEP_FUZZ_RUNS=500` for a longer run. */
 const RUNS = Number(process.env['SKEP_FUZZ_RUNS'] ?? testSize({ gate: 8, soak: 100 }));

@@ -5,7 +5,7 @@ import { SOCKET_CLOSE } from '@skep/contract';
 
 import { SOCKETS_MAX, SOCKETS_PER_PERSON_MAX, whyNoPlace } from '../src/ws/open-sockets.ts';
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
-import { TestApiServer, type TestSocket } from './test-edge.ts';
+import { TestApiServer, type TestSocket } from './test-api-server.ts';
 
 const PASSWORD = 'correct horse battery';
 

@@ -5,7 +5,7 @@ import { SwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
-import { TestApiServer, type Frame, type TestSocket } from './test-edge.ts';
+import { TestApiServer, type Frame, type TestSocket } from './test-api-server.ts';
 
 const HELLO = { t: 'hello', v: 1, build: 'b', locale: 'en' };
 

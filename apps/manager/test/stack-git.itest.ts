@@ -7,7 +7,7 @@ import type { Client } from '@skep/contract';
 import { GitServer } from '@skep/controlplane/testing';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 /*
  * Follows one stack from its first commit. Each test builds on the previous one, because the tests use real git and a

@@ -8,7 +8,7 @@ import { readStackText } from '@skep/controlplane/gitops';
 import { parseCompose, socketWarnings } from '@skep/controlplane/stacks';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const FOLDER = join(import.meta.dirname, '../../../tests/compose/files');
 

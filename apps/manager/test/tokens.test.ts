@@ -5,7 +5,7 @@ import { WebSocket } from 'ws';
 import { ENDPOINTS, SOCKET_CLOSE, type Endpoint } from '@skep/contract';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const PASSWORD = 'correct horse battery';
 

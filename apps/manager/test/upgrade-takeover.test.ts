@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { takeoverPorts } from '../src/http/upgrade/upgrade-takeover.ts';
 import { FakeCluster, type FakeManager } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 let cluster: FakeCluster;
 let servers: TestApiServer[];

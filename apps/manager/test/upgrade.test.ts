@@ -8,7 +8,7 @@ import { UPGRADE_LABEL } from '@skep/model';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 let cluster: FakeCluster;
 let leader: TestApiServer;

@@ -10,7 +10,7 @@ import { type UsageView } from '@skep/controlplane';
 import { encodeCbor, type Timers } from '@skep/kernel';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;

@@ -4,7 +4,7 @@ import type { QueryOf } from '@skep/contract';
 import type { Measured, UsageView } from '@skep/controlplane';
 
 import { FakeCluster, type FakeManager } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const NODE = { cpus: 4, memoryBytes: 1000, memoryFreeBytes: 250, diskBytes: 500, diskFreeBytes: 100 };
 

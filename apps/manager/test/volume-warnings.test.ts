@@ -7,7 +7,7 @@ import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL, type ServiceSpec } from '@skep/model';
 
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 let cluster: FakeCluster;
 let edge: TestApiServer;

@@ -2,7 +2,7 @@ import type { UsageKind } from '@skep/controlplane/usage-history';
 import { SwarmError } from '@skep/kernel';
 import type { Actor, AuditRecord, HistoryEntry } from '@skep/model';
 
-import type { TestApiServerOptions } from '../../../manager/test/test-edge.ts';
+import type { TestApiServerOptions } from '../../../manager/test/test-api-server.ts';
 
 type Database = NonNullable<TestApiServerOptions['database']>;
 type Client = Parameters<Parameters<Database['query']>[0]>[0];

@@ -6,7 +6,7 @@ import type { Client } from '@skep/contract';
 import { createSession } from '@skep/orchestrator/control/access';
 import { setSetupLink } from '@skep/orchestrator/control/cluster';
 
-import { TestApiServer } from '../../../manager/test/test-edge.ts';
+import { TestApiServer } from '../../../manager/test/test-api-server.ts';
 import { FakeHistory } from './history.ts';
 import { FakeHosts } from './hosts.ts';
 import { LogStream } from './logs.ts';

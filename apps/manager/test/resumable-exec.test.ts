@@ -6,7 +6,7 @@ import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL } from '@skep/model';
 
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
-import { TestApiServer, type TestSocket } from './test-edge.ts';
+import { TestApiServer, type TestSocket } from './test-api-server.ts';
 
 const POSITION = { id: 's1', from: 0, to: 0, typed: 0 };
 

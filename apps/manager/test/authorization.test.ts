@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { formatPrincipal } from '../src/access/principal.ts';
 import { FakeCluster, type FakeManager } from './fake-cluster.ts';
-import { TestApiServer } from './test-edge.ts';
+import { TestApiServer } from './test-api-server.ts';
 
 const PASSWORD = 'correct horse battery';
 const EVE = { name: 'eve', role: 'admin', password: PASSWORD };
