@@ -4,12 +4,12 @@ import type { Lab } from '../lab/lab.ts';
 import { callSocket } from '../lab/local-api.ts';
 import { waitUntil } from '../lab/processes.ts';
 
-/** How closely the clock of a measurement is read, for each hundred tasks: to list them is work for the hosts as well. */
+/** Poll interval per 100 tasks. It grows with the task count, because listing tasks loads the hosts. */
 const POLL_MS = 20;
-/** Docker's engine takes this long to start a thousand containers. */
+/** Docker needs this long to start 1,000 containers. */
 const DEADLINE_MS = 600_000;
 
-/** A task as the Docker API shows it, as far as the rows look at it. */
+/** The fields of a Docker API task that the benchmarks read. */
 export interface BenchTask {
   readonly ID: string;
   readonly NodeID?: string;
@@ -30,11 +30,11 @@ export interface ServiceOrder {
   readonly networks?: readonly string[];
   readonly constraints?: readonly string[];
   readonly parallelism?: number;
-  /** Published under the same number on every host. */
+  /** Ingress ports. The published port equals the target port. */
   readonly ports?: readonly number[];
 }
 
-/** A lab seen through the Docker API of one of its managers: what the measured work is done with. */
+/** Runs benchmark operations on a lab through the Docker API of one manager. */
 export class BenchCluster {
   readonly lab: Lab;
   readonly #image: string;
@@ -46,12 +46,12 @@ export class BenchCluster {
     this.#socket = lab.host(host).paths.dockerSocket;
   }
 
-  /** The same cluster, asked through another host. */
+  /** Returns a client of the same cluster that connects to another host. */
   through(host: string): BenchCluster {
     return new BenchCluster(this.lab, this.#image, host);
   }
 
-  /** @throws SwarmError `internal` with the refusal. */
+  /** @throws SwarmError `internal` with the response body if the request fails. */
   async call<T>(method: string, path: string, body?: unknown): Promise<T> {
     const answer = await callSocket(
       this.#socket,
@@ -92,7 +92,7 @@ export class BenchCluster {
     };
   }
 
-  /** As `docker service update --force`. */
+  /** Equivalent to `docker service update --force`. */
   async forceUpdate(id: string): Promise<void> {
     const service = await this.call<{
       Version: { Index: number };
@@ -109,7 +109,7 @@ export class BenchCluster {
     await this.call('DELETE', `/services/${id}`);
   }
 
-  /** Tasks of a service that run and shall run. */
+  /** Lists the tasks of a service whose observed and desired states are both running. */
   async running(service: string): Promise<BenchTask[]> {
     const filters = encodeURIComponent(
       JSON.stringify({ service: { [service]: true }, 'desired-state': { running: true } }),
@@ -118,7 +118,7 @@ export class BenchCluster {
     return tasks.filter(({ Status }) => Status.State === 'running');
   }
 
-  /** Waits until so many tasks run that pass `isWanted`. */
+  /** Waits until `count` running tasks match `filter`. */
   async waitRunning(
     service: string,
     count: number,
@@ -150,7 +150,7 @@ export class BenchCluster {
     return this.call('GET', '/nodes');
   }
 
-  /** Waits until each host of the lab is a Ready node, and each manager reachable. */
+  /** Waits until every node is ready and every manager is reachable. */
   async waitReady(): Promise<void> {
     const areReady = async (): Promise<boolean> => {
       const ready = (await this.#nodes()).filter(
@@ -162,7 +162,7 @@ export class BenchCluster {
     await waitUntil('all nodes Ready', areReady, { timeoutMs: DEADLINE_MS, everyMs: POLL_MS });
   }
 
-  /** Waits until this host has no more than so many containers, running or not. */
+  /** Waits until this host has at most `count` containers, running or not. */
   async waitContainers(count: number): Promise<void> {
     await waitUntil(
       `no more than ${String(count)} containers`,
@@ -171,13 +171,12 @@ export class BenchCluster {
     );
   }
 
-  /** Host name of the leader; empty while there is none. */
+  /** Returns the leader's hostname, or '' if there is no leader. */
   async leader(): Promise<string> {
     const nodes = await this.#nodes();
     return nodes.find((node) => node.ManagerStatus?.Leader === true)?.Description.Hostname ?? '';
   }
 
-  /** Node id of a host. */
   async nodeId(hostname: string): Promise<string> {
     const nodes = await this.#nodes();
     return nodes.find((node) => node.Description.Hostname === hostname)?.ID ?? '';

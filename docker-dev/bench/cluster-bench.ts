@@ -7,10 +7,7 @@ import { hasDocker, inDockerLab } from './docker-lab.ts';
 import { measureLeaderLoss } from './failover-rows.ts';
 import { inShortLab } from './short-lab.ts';
 
-/**
- * What a cluster does for its users, measured in labs of real hosts, and the same with Docker's engine on such hosts where it is
- * installed.
- */
+/** Benchmarks deployments and failover in a lab. Repeats the measurements with Docker if it is installed. */
 const flags = benchOptions() as {
   readonly json: boolean;
   readonly 'no-peer': boolean;
@@ -22,7 +19,7 @@ const flags = benchOptions() as {
 const parts = new Set(flags.only);
 const { scale } = flags;
 
-/** What is measured, and how many times faster than Docker it shall be, or within what time. */
+/** The measurements. A goal is either a speedup over Docker or a time limit. */
 const ROWS = {
   many: { work: `start ${String(100 * scale)} replicas on one host`, goal: '8x' },
   update: { work: `forced update of ${String(100 * scale)} replicas in parallel`, goal: '8x' },
@@ -38,7 +35,7 @@ type Runs = Partial<Record<Key, readonly number[]>>;
 
 interface System {
   readonly name: string;
-  /** Rounds of what takes long. */
+  /** Number of rounds for the slow measurements. */
   readonly rounds: number;
   readonly inLab: <T>(
     size: { readonly hosts: number; readonly managers: number },
@@ -51,7 +48,7 @@ const SKEP: System = {
   rounds: flags.rounds,
   inLab: (size, work) => inShortLab({ ...size, isBare: false }, flags.name, work),
 };
-/** Once will do: what takes half a minute varies little. */
+/** One round is enough: a measurement that takes 30 s varies little. */
 const DOCKER: System = {
   name: 'Docker',
   rounds: 1,
@@ -70,7 +67,7 @@ async function inWarmLab<T>(
   return system.inLab(size, async (lab) => {
     const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
     await cluster.waitReady();
-    // The image is everywhere before the clock runs: this is about starting, not about pulling.
+    // // Pull the image on every host first, so that only the start time is measured.
     const id = await cluster.createService({ name: 'warm-up', replicas: size.hosts * 2 });
     await cluster.waitRunning(id, size.hosts * 2);
     await cluster.removeService(id);

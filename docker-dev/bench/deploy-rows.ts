@@ -1,6 +1,6 @@
 import type { BenchCluster } from './bench-cluster.ts';
 
-/** Milliseconds that `work` took. */
+/** Returns the duration of `work` in milliseconds. */
 async function timed(work: () => Promise<void>): Promise<number> {
   const startedMs = performance.now();
   await work();
@@ -13,7 +13,7 @@ export interface ManyTasksTimes {
   readonly removeMs: number;
 }
 
-/** Many replicas on one host: until all run, until a forced update of all has run through, until all are gone. */
+/** Measures the creation, forced update and removal of a service with many replicas on one host. */
 export async function measureManyTasks(
   cluster: BenchCluster,
   replicas: number,
@@ -36,7 +36,7 @@ export async function measureManyTasks(
   return { createMs, updateMs, removeMs };
 }
 
-/** One replica, from the request to RUNNING. */
+/** Measures the time from the create request until a single replica is running. */
 export async function measureOneReplica(cluster: BenchCluster, round: number): Promise<number> {
   let id = '';
   const tookMs = await timed(async () => {
@@ -48,7 +48,7 @@ export async function measureOneReplica(cluster: BenchCluster, round: number): P
   return tookMs;
 }
 
-/** Replicas over all hosts, on an overlay network of their own. */
+/** Measures the start of replicas on all hosts, attached to a new overlay network. */
 export async function measureOverlay(
   cluster: BenchCluster,
   replicas: number,

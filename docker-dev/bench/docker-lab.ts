@@ -7,10 +7,10 @@ import { REGISTRY } from '../lab/paths.ts';
 import type { HostEngine } from '../lab/program.ts';
 import { inShortLab } from './short-lab.ts';
 
-/** Docker keeps more below /run than it can be told to keep elsewhere. */
+/** Gives each dockerd a private /run, because some of its paths there are not configurable. */
 const OWN_RUN_SCRIPT = 'mount -t tmpfs tmpfs /run && exec "$@"';
 
-/** Docker's engine on the hosts of a lab, which the same measurements then ask through the same API. */
+/** Runs dockerd on the lab's hosts. The benchmarks use the same API for both engines. */
 const DOCKER_ENGINE: HostEngine = {
   pathsOf: (host) => ({
     ...host,
@@ -28,12 +28,12 @@ const DOCKER_ENGINE: HostEngine = {
   ],
 };
 
-/** Whether this machine has Docker's engine to compare with. */
+/** Reports whether dockerd is installed. */
 export function hasDocker(): boolean {
   return spawnSync('dockerd', ['--version']).status === 0;
 }
 
-/** Does its work with a swarm of Docker's engines on hosts like those of Skep. */
+/** Runs `work` on a Docker Swarm cluster in a temporary lab. */
 export async function inDockerLab<T>(
   size: { readonly hosts: number; readonly managers: number },
   name: string,

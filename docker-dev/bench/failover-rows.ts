@@ -7,19 +7,19 @@ const TASKS = 8;
 const WRITE_GAP_MS = 10;
 
 export interface FailoverTimes {
-  /** From the power loss until a surviving manager has made the first change. */
+  /** Time from the power loss until the first surviving manager accepts a write. */
   readonly firstWriteMs: number;
-  /** The same for the manager that was slowest to take one. */
+  /** Time until the slowest surviving manager accepts a write. */
   readonly lastWriteMs: number;
-  /** Requests that were refused meanwhile, instead of waiting for the new leader. */
+  /** Number of requests that failed instead of waiting for the new leader. */
   readonly refused: number;
-  /** Until as many tasks as before run on the hosts that are left. */
+  /** Time until all tasks run on the remaining hosts. */
   readonly movedMs: number;
 }
 
 /**
- * The power of the leader's host goes: how long until changes are accepted again on every surviving manager, and until
- * its tasks run elsewhere. The host is switched on again afterwards.
+ * Powers off the leader's host, and measures the time until each surviving manager accepts writes and until the tasks
+ * are rescheduled. Restarts the host afterwards.
  */
 export async function measureLeaderLoss(
   cluster: BenchCluster,
@@ -32,7 +32,7 @@ export async function measureLeaderLoss(
   const rest = managers.filter((name) => name !== leader);
   const survivor = cluster.through(rest[0] ?? '');
   const lostId = await survivor.nodeId(leader);
-  // From the moment the cable is out; ending a host's processes takes its time on this one machine.
+  // Start the clock at the disconnect: killing a host's processes takes time when all hosts share one machine.
   await cluster.lab.switch.unplug(leader);
   const startedMs = performance.now();
   const crashing = cluster.lab.crash(leader);
@@ -50,7 +50,7 @@ export async function measureLeaderLoss(
   };
 }
 
-/** Writes through one manager, one request after another as they are answered, until one is accepted. */
+/** Sends writes to one manager sequentially until one succeeds. */
 async function firstWrite(
   cluster: BenchCluster,
   host: string,

@@ -3,17 +3,17 @@ import { readFileSync } from 'node:fs';
 import type { Host } from '../lab/host.ts';
 import { descendantsOf } from '../lab/processes.ts';
 
-/** What one kind of process takes on a host, in MB. */
+/** Memory usage of one program on a host, in MB. */
 export interface ProgramMemory {
   readonly program: string;
   readonly processes: number;
-  /** Shared pages in parts (PSS): the sum over all processes of the machine is what they take together. */
+  /** Proportional set size (PSS). Shared pages are divided among their users, so the values can be summed. */
   readonly pssMb: number;
-  /** The part of it that is no part of a file: it can never be read again, and no other host's process shares it. */
+  /** The anonymous part of the PSS. It cannot be reclaimed by rereading a file, and no other host shares it. */
   readonly ownMb: number;
 }
 
-/** What runs on a host and is no container. */
+/** Host daemons, as opposed to container processes. */
 const PROGRAMS: readonly (readonly [name: string, command: RegExp])[] = [
   ['swarmd', /\/swarmd\.mjs /],
   ['manager', /\/manager\.mjs /],
@@ -28,17 +28,17 @@ function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {
-    // The process has ended since it was listed.
+    // The process exited after it was listed.
     return '';
   }
 }
 
-/** The program that a command line runs; undefined for a container's. */
+/** Returns the program name for a command line, or undefined for a container process. */
 function programOf(commandLine: string): string | undefined {
   return PROGRAMS.find(([, command]) => command.test(commandLine))?.[0];
 }
 
-/** The memory of these processes by program, the largest first. */
+/** Sums the memory of these processes by program, largest first. */
 function memoryOf(pids: readonly number[]): ProgramMemory[] {
   const found = new Map<string, ProgramMemory>();
   for (const pid of pids) {
@@ -59,7 +59,7 @@ function memoryOf(pids: readonly number[]): ProgramMemory[] {
   return [...found.values()].toSorted((a, b) => b.pssMb - a.pssMb);
 }
 
-/** The memory of everything of Skep on a host. */
+/** Returns the memory usage of all daemons on a host. */
 export function hostMemory(host: Host): ProgramMemory[] {
   return memoryOf(host.init === undefined ? [] : descendantsOf(host.init.pid));
 }

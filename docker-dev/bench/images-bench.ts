@@ -15,14 +15,15 @@ import { BenchCluster } from './bench-cluster.ts';
 import { inShortLab } from './short-lab.ts';
 
 /**
- * An image that one host has comes to all others at once: from the nodes, and from the lab's registry, in turns.
+ * Benchmarks the distribution of an image from one host to all others, alternating between peer-to-peer transfer and
+ * the lab's registry.
  */
 interface Way {
-  /** Until the last host had the image. */
+  /** Time until the last host had the image. */
   readonly tookMs: number;
-  /** Until each of them had it. */
+  /** Time for each host. */
   readonly hostsMs: readonly number[];
-  /** That left the host which had it first. */
+  /** Bytes sent by the source host. */
   readonly sourceBytes: number;
 }
 
@@ -47,7 +48,7 @@ const say = (line: string): void => {
   process.stderr.write(`${line}\n`);
 };
 
-/** Layers that nothing can pack. */
+/** Builds an image with incompressible layers. */
 function randomArchive(): Buffer {
   const size = Math.round((sizeMb * MB) / layers);
   const image = buildImage({
@@ -58,7 +59,7 @@ function randomArchive(): Buffer {
   return buildArchive(image, [NAME]);
 }
 
-/** As `docker load`. */
+/** Equivalent to `docker load`. */
 async function load(socketPath: string, archive: Buffer): Promise<void> {
   const output = await new Promise<string>((resolve, reject) => {
     const headers = { 'content-type': 'application/x-tar', 'content-length': archive.length };
@@ -73,7 +74,7 @@ async function load(socketPath: string, archive: Buffer): Promise<void> {
   }
 }
 
-/** What a host has sent since it was switched on. */
+/** Returns the bytes that a host has sent since it started. */
 async function sentBytes({ paths }: Host): Promise<number> {
   const said = await must(['ip', '-n', paths.netns, '-s', '-j', 'link', 'show', 'dev', 'eth0']);
   const [link] = JSON.parse(said) as { readonly stats64: { readonly tx: { readonly bytes: number } } }[];
@@ -96,11 +97,11 @@ class ImagesBench {
     await load(this.#first.paths.dockerSocket, randomArchive());
     await this.#cluster.call('POST', `/images/${NAME}/tag?repo=${IN_REGISTRY}&tag=latest`);
     await this.#expectDone(this.#first, `/images/${IN_REGISTRY}/push?tag=latest`);
-    // It is to be one that only nodes have.
+    // Remove the registry tag, so that the image is known only to the nodes.
     await this.#cluster.call('DELETE', `/images/${IN_REGISTRY}:latest`);
     const fromRegistry = (host: Host): Promise<void> =>
       this.#expectDone(host, `/images/create?fromImage=${IN_REGISTRY}&tag=latest`);
-    // Whoever comes first pays for memory and programs that were never used before.
+    // Warm-up run: the first pull pays for cold memory and cold code.
     const first = await this.#measure(fromRegistry);
     say(`  to warm up: registry ${seconds(first.tookMs)} s`);
     const results: Run[] = [];
@@ -113,7 +114,7 @@ class ImagesBench {
     return results;
   }
 
-  /** All other hosts at once; afterwards none of them has it. */
+  /** Fetches the image on all other hosts concurrently, then removes it from them. */
   async #measure(bring: (host: Host) => Promise<void>): Promise<Way> {
     const sentBefore = await sentBytes(this.#first);
     const startedMs = performance.now();
@@ -128,7 +129,7 @@ class ImagesBench {
     return { tookMs: Math.max(...hostsMs), hostsMs, sourceBytes };
   }
 
-  /** As `swarm image push --node`. */
+  /** Equivalent to `swarm image push --node`. */
   async #fromNodes({ paths }: Host): Promise<void> {
     const body = { image: NAME, from: '*', nodes: [paths.name] };
     for (let isDone = false; !isDone;) {
@@ -143,7 +144,7 @@ class ImagesBench {
     }
   }
 
-  /** The progress of `docker pull` and `docker push` ends with what went wrong. */
+  /** Throws if the progress stream of a pull or push ends with an error. */
   async #expectDone({ paths }: Host, path: string): Promise<void> {
     const progress = await this.#cluster.through(paths.name).call<unknown>('POST', path);
     if (typeof progress !== 'string' || progress.includes('"errorDetail"')) {

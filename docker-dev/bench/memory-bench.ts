@@ -10,8 +10,8 @@ import { hostMemory, type ProgramMemory } from './host-memory.ts';
 import { inShortLab } from './short-lab.ts';
 
 /**
- * What a worker host and a manager host take with idle tasks, what the worker takes after many tasks came and went, and
- * what Docker takes for the same containers.
+ * Benchmarks the memory of a worker and a manager with idle tasks, of the worker after task churn, and of Docker with
+ * the same containers.
  */
 interface Row {
   readonly what: string;
@@ -20,12 +20,12 @@ interface Row {
 }
 
 const TASKS = 20;
-/** Tasks that come and go, so many at a time. */
+/** Task churn: the number of rounds, and the tasks in each. */
 const ROUNDS = 3;
 const ROUND_TASKS = 100;
 const SERVICES = 5000;
 const SERVICES_AT_ONCE = 20;
-/** Until a daemon has noticed that nothing is to be done, and has given back what it needed. */
+/** Time for an idle daemon to release its memory. */
 const CALM_MS = 65_000;
 const WORKER = 'h2';
 
@@ -70,7 +70,7 @@ async function measureHosts(lab: Lab): Promise<Row[]> {
   ];
 }
 
-/** What a manager takes for each of many services, in KB, beside what it took before them. */
+/** Returns the manager's additional memory per service, in KB. */
 async function measureServices(lab: Lab): Promise<number> {
   const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
   const managerMb = (): number =>
@@ -86,7 +86,7 @@ async function measureServices(lab: Lab): Promise<number> {
   return ((managerMb() - beforeMb) * 1024) / (SERVICES * scale);
 }
 
-/** A manager as well: Docker's engine is both in one process. */
+/** Measures a manager node: dockerd is worker and manager in one process. */
 async function measurePeer(): Promise<Row[]> {
   if (flags['no-peer'] || !hasDocker()) {
     return [];

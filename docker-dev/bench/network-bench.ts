@@ -9,8 +9,8 @@ import { inShortLab } from './short-lab.ts';
 import { ECHO_PORT, besideEcho, makeWays, traffic, withServer, type Way, type Ways } from './wire-lab.ts';
 
 /**
- * Containers' network: throughput and latency from host to host beside a bare VXLAN, names, and what one change costs in a
- * large network.
+ * Benchmarks container networking: cross-host throughput and latency against plain VXLAN, DNS, and the cost of one
+ * update in a large network.
  */
 interface Spread {
   readonly medianUs: number;
@@ -28,11 +28,11 @@ interface Cost {
 
 interface Flow {
   readonly bitsPerSecond: number;
-  /** Of both ends, for a gigabyte that arrived: the same however busy the machine is. */
+  /** CPU time of both ends per GB received. It does not depend on the machine's load. */
   readonly cpuMsPerGb: number;
 }
 
-/** The ways of {@link Ways} that are compared, in the order of their turns. */
+/** The compared {@link NetworkPaths}, in the order of measurement. */
 const COMPARED = ['overlay', 'bare', 'least'] as const;
 
 interface Results {
@@ -72,7 +72,7 @@ async function throughputOf({ near, far }: Way, protocol: 'tcp' | 'udp'): Promis
   return { bitsPerSecond: sink.bitsPerSecond, cpuMsPerGb };
 }
 
-/** All ways in turns: whatever else the machine does meets each of them. */
+/** Interleaves the paths, so that background load affects them equally. */
 async function measureThroughput(ways: Ways): Promise<Results['throughput']> {
   const results = {
     tcp: { overlay: [], bare: [], least: [] },
@@ -113,7 +113,7 @@ async function measureNames({ overlay }: Ways): Promise<Results['names']> {
   return { single: await ask(1), tenAtOnce: await ask(10) };
 }
 
-/** In a namespace of its own, without a lab: the tasks are only heard of. */
+/** Runs in a new namespace without a lab. The tasks exist only as routing entries. */
 async function measureChanges(): Promise<Results['changes']> {
   const program = [process.execPath, '--disable-warning=ExperimentalWarning', CHANGES];
   const place = ['unshare', '--net', '--mount', '--propagation', 'private'];

@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 
 import { Lab, type UpOptions } from '../lab/lab.ts';
 
-/** Does its work in a lab of its own, which is taken down at the end, also when somebody stops the work with Ctrl-C. */
+/** Runs `work` in a temporary lab. The lab is removed afterwards, also on SIGINT or SIGTERM. */
 export async function inShortLab<T>(
   options: UpOptions,
   name: string,
@@ -19,7 +19,7 @@ export async function inShortLab<T>(
       reject(new SwarmError('cancelled', 'stopped; the lab is taken down'));
     });
   });
-  // It may come while the lab is still going up: that ends first, or there would be something left.
+  // A signal may arrive while the lab starts. The start must finish first, or the teardown would miss resources.
   stopped.catch(() => undefined);
   try {
     const lab = await Lab.up(options, name);

@@ -100,7 +100,7 @@ const DATA_SETS: readonly DataSet[] = [
   },
 ];
 
-/** The highest resident memory that the agent of a host has had, in MB. */
+/** Returns the peak resident memory of a host's swarmd, in MB. */
 function peakMemoryMb({ agent }: Host): number {
   const status = readFileSync(`/proc/${String(agent?.pid)}/status`, 'utf8');
   return (Number(/^VmHWM:\s*(\d+)/m.exec(status)?.[1]) * 1024) / MB;
@@ -201,7 +201,7 @@ class VolumeBench {
     writeFileSync(join(this.#scratch, 'continue'), '');
   }
 
-  /** Over plain TCP, and flushed to disk as a move is. */
+  /** Baseline: copies with tar over plain TCP, and flushes to disk as a move does. */
   async #tar(): Promise<number> {
     const copy = join(this.#scratch, 'tar');
     mkdirSync(copy);
@@ -282,7 +282,7 @@ class VolumeBench {
     return { frozenSeconds: frozenMs / 1000, share: uploadedBytes / sizeBytes };
   }
 
-  /** Makes a backup, and calls `inHook` when it waits in its hook. */
+  /** Runs a backup, and calls `inHook` while it waits in its hook. */
   async #backUpOnce(inHook: () => Promise<void>): Promise<SavedVolume> {
     let { item: job } = await this.#api<{ item: BackupJobView }>('POST', '/cluster/backup-jobs', {
       type: 'backup',
@@ -308,7 +308,7 @@ class VolumeBench {
   }
 }
 
-/** Each measurement starts with nothing left to write, and with files that are not new any more. */
+/** Flushes dirty pages and lets the files' timestamps age before a measurement. */
 async function settle(): Promise<void> {
   await Promise.all([must(['sync'], WAIT), delay(2_500)]);
 }

@@ -12,7 +12,7 @@ import { BenchCluster } from './bench-cluster.ts';
 const TRAFFIC = fileURLToPath(new URL('../../agent/src/network/bench/traffic.ts', import.meta.url));
 const LEAST_WAY = fileURLToPath(new URL('../../agent/src/network/bench/bare-redirect.ts', import.meta.url));
 const NETWORK = 'bench';
-/** Far from the numbers that the managers give. */
+/** Far from the VNIs that the managers allocate. */
 const BARE_VNI = 16_000_000;
 const BARE_PREFIX = '192.168.99';
 const LEAST_VNI = BARE_VNI + 1;
@@ -21,14 +21,14 @@ const HOSTS = ['h1', 'h2'] as const;
 /** Published by the task of the second host. */
 export const ECHO_PORT = 7001;
 
-/** Where a program of the traffic runs: a command line that enters the place goes before its own. */
+/** A network namespace in which the traffic generator runs. `enter` is the command prefix that enters it. */
 export interface Place {
   readonly enter: readonly string[];
-  /** By which the other places of the same way reach it. */
+  /** Address at which the other end of the path reaches it. */
   readonly address: string;
 }
 
-/** Two places on two hosts and what lies between them. */
+/** A path between endpoints on two hosts. */
 export interface Way {
   readonly near: Place;
   readonly far: Place;
@@ -36,17 +36,19 @@ export interface Way {
 
 export interface Ways {
   readonly overlay: Way;
-  /** The same underlay with a VXLAN and nothing else on it. */
+  /** Plain VXLAN on the same underlay. */
   readonly bare: Way;
-  /** The least that can join containers: such a VXLAN on the host, and a cable into a namespace. */
+  /** The minimal container network: a VXLAN device on the host and a veth pair into a namespace. */
   readonly least: Way;
-  /** Of the service that the far task belongs to. */
+  /** VIP of the far task's service. */
   readonly serviceAddress: string;
-  /** Outside of all hosts. */
+  /** An endpoint outside the cluster. */
   readonly client: Place;
 }
 
-/** Starts one end of traffic on one processor, so that both ends never share one; its last line is the result. */
+/**
+ * Starts one end of the traffic, pinned to a CPU that the other end does not use. Its last output line is the result.
+ */
 function start(place: Place, processor: number, args: readonly string[]) {
   const program = [process.execPath, '--disable-warning=ExperimentalWarning', TRAFFIC, ...args];
   const [command = '', ...rest] = [...place.enter, 'taskset', '-c', String(processor), ...program];
@@ -73,12 +75,12 @@ function start(place: Place, processor: number, args: readonly string[]) {
   return { ready, ended };
 }
 
-/** Runs one end to its result. */
+/** Runs the client end and returns its result. */
 export async function traffic<T>(place: Place, args: readonly string[]): Promise<T> {
   return JSON.parse(await start(place, 0, args).ended) as T;
 }
 
-/** Does its work while the other end serves. */
+/** Runs `work` while the server end is running. */
 export async function withServer<T>(
   place: Place,
   args: readonly string[],
@@ -90,7 +92,7 @@ export async function withServer<T>(
   return { done, served: () => server.ended };
 }
 
-/** Does its work while small requests are answered at {@link ECHO_PORT}. */
+/** Runs `work` while an echo server listens on {@link ECHO_PORT}. */
 export async function besideEcho<T>(place: Place, work: () => Promise<T>): Promise<T> {
   const port = String(ECHO_PORT);
   const server = start(place, 1, ['echo', port]);
@@ -121,7 +123,7 @@ async function taskPlace(lab: Lab, cluster: BenchCluster, host: string): Promise
   };
 }
 
-/** One task on each host; that of the second one publishes a port. Answers the address of its service. */
+/** Creates one service on each host. The second publishes a port. Returns the VIP of the second. */
 async function makeServices(cluster: BenchCluster): Promise<string> {
   const { Id } = await cluster.call<{ readonly Id: string }>('POST', '/networks/create', {
     ...{ Name: NETWORK, Driver: 'overlay' },
@@ -144,7 +146,9 @@ async function makeServices(cluster: BenchCluster): Promise<string> {
   return present(virtual, 'the virtual address').Addr.split('/')[0] ?? '';
 }
 
-/** A VXLAN device of the same host, port and MTU, alone in a namespace; the lab takes it away with its own. */
+/**
+ * Creates a namespace that holds only a VXLAN device with the overlay's port and MTU. The lab's teardown removes it.
+ */
 async function barePlace(lab: Lab, index: number): Promise<Place> {
   const [own, other] = [lab.host(HOSTS[index] ?? ''), lab.host(HOSTS[1 - index] ?? '')];
   const netns = namespaceName(lab.paths.name, `bare${String(index + 1)}`);
@@ -160,7 +164,7 @@ async function barePlace(lab: Lab, index: number): Promise<Place> {
   return { enter: ['nsenter', `--net=/run/netns/${netns}`], address };
 }
 
-/** A namespace with a cable to a VXLAN device of its host, and nothing between the two that decides about packets. */
+/** Creates a namespace with a veth pair to a VXLAN device of its host, without packet filtering in between. */
 async function leastPlace(lab: Lab, index: number): Promise<Place> {
   const [own, other] = [lab.host(HOSTS[index] ?? ''), lab.host(HOSTS[1 - index] ?? '')];
   const netns = namespaceName(lab.paths.name, `least${String(index + 1)}`);
@@ -184,7 +188,7 @@ async function leastPlace(lab: Lab, index: number): Promise<Place> {
   return { enter: ['nsenter', `--net=/run/netns/${netns}`], address: addressAt(index) };
 }
 
-/** Makes both ways in a lab of two hosts, and waits until names and addresses are known on both. */
+/** Creates all paths in a two-host lab, and waits until the service is reachable. */
 export async function makeWays(lab: Lab): Promise<Ways> {
   const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
   const serviceAddress = await makeServices(cluster);

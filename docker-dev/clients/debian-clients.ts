@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, wr
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Ignored by git; whoever removes it gets the packages anew. */
+/** Ignored by git. The packages are downloaded again if it is removed. */
 const CACHE = fileURLToPath(new URL('../../.cache/debian-clients', import.meta.url));
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 const PLUGINS = 'usr/libexec/docker/cli-plugins';
@@ -14,11 +14,11 @@ interface DebianClient {
   readonly package: string;
   /** Path of the program in the package. */
   readonly program: string;
-  /** What the program must say when it is asked for its version. */
+  /** Must match the program's version output. */
   readonly version: RegExp;
 }
 
-/** Clients of Docker's API, older and newer than the machine's own. */
+/** Docker API clients, both older and newer than the installed one. */
 const CLIENTS = {
   'docker-20.10': {
     suite: 'bookworm',
@@ -56,8 +56,8 @@ const CLIENTS = {
 type ClientName = keyof typeof CLIENTS;
 
 /**
- * The path of a client out of Debian's packages, or undefined where it cannot be had. Packages are unpacked beside the
- * system and not installed: some would start a daemon of their own, and several versions serve side by side.
+ * Returns the path of a client from a Debian package, or undefined if it is unavailable. Packages are unpacked and not
+ * installed: some would start a daemon, and several versions are needed side by side.
  */
 export function findDebianClient(name: ClientName): string | undefined {
   const client: DebianClient = CLIENTS[name];
@@ -74,7 +74,7 @@ export function provideClients(): readonly string[] {
   return names.filter((name) => findDebianClient(name) === undefined);
 }
 
-/** The docker CLI of today: the machine's own unless that is older. */
+/** Returns a current docker CLI: the installed one, unless it is too old. */
 export function findDocker(): string | undefined {
   return hasVersion('docker', CLIENTS.docker.version) ? 'docker' : findDebianClient('docker');
 }
@@ -94,7 +94,7 @@ export function fetchTini(architecture: string): string {
 }
 
 function hasVersion(program: string, version: RegExp): boolean {
-  // Plugins know the word, programs the flag; docker knows both, but asks its daemon for the word.
+  // Plugins accept only the subcommand. docker accepts both, but its subcommand contacts the daemon.
   const word = program.includes(PLUGINS) ? 'version' : '--version';
   const answer = spawnSync(program, [word], { encoding: 'utf8' });
   return answer.status === 0 && version.test(answer.stdout);
@@ -124,7 +124,7 @@ function fetchMissing(
       'Dir::Etc::sourceparts=/dev/null',
       `Dir::State::Lists=${folder}/lists`,
       `Dir::Cache=${folder}/cache`,
-      // Container images turn these around to save space. Every call would then unpack and parse the lists again.
+      // Container images invert these settings to save space. Every call would then unpack and parse the lists again.
       'Dir::Cache::pkgcache=pkgcache.bin',
       'Acquire::GzipIndexes=false',
       'Acquire::Languages=none',
@@ -162,7 +162,7 @@ function unpack(folder: string, target: string): void {
   }
 }
 
-/** Where this machine gets its packages from; what is no archive of Debian's has not its signature and is passed over. */
+/** Returns this machine's apt mirrors. apt skips those that are not signed by Debian. */
 function debianMirrors(): string[] {
   const { stdout } = spawnSync('apt-get', ['update', '--print-uris'], { encoding: 'utf8' });
   const uris = [...stdout.matchAll(/^'(\S+)\/dists\/[a-z]+\/InRelease'/gm)].map(([, uri]) => uri ?? '');

@@ -17,8 +17,8 @@ export const SAMPLE_REFERENCE = 'skep/sample:latest';
 export const WEB_REFERENCE = 'skep/web:latest';
 
 /**
- * Paths of archives (as `docker load` reads them) of the sample images. Packing Node takes seconds, so archives are
- * kept until the recipe or the Node they hold changes.
+ * Returns the paths of the sample images as `docker load` archives. Packing Node takes seconds, so an archive is cached
+ * until its recipe or the Node binary changes.
  */
 export function sampleArchives(): string[] {
   return [

@@ -6,7 +6,7 @@ import { buildImage, type BuiltImage, type ImageFile } from '@skep/oci/testing';
 
 const BUSYBOX_PATHS = ['/bin/busybox', '/usr/bin/busybox'];
 
-/** Files every image of ours starts with: accounts, a world-writable /tmp, a place for state. */
+/** Base files of every sample image: standard directories, accounts and a world-writable /tmp. */
 export const BASE_FILES: readonly ImageFile[] = [
   ...['bin', 'dev', 'etc', 'proc', 'root', 'sys', 'usr', 'usr/bin', 'var', 'run'].map((path): ImageFile => ({
     path,

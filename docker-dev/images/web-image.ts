@@ -5,7 +5,7 @@ import { buildImage, type BuiltImage, type ImageFile } from '@skep/oci/testing';
 
 import { BASE_FILES, busyboxFiles } from './busybox-image.ts';
 
-/** The sample's web server: it says which task answers and from where it sees the client come. */
+/** The sample web server. It responds with the task's hostname and the client's address. */
 const SERVER = `import { createServer } from 'node:http';
 import { hostname } from 'node:os';
 
@@ -23,7 +23,7 @@ server.listen(8080, () => console.log('listening on 8080'));
 process.on('SIGTERM', () => server.close(() => process.exit(0)));
 `;
 
-/** The libraries that the Node binary loads, with the places it looks for them. */
+/** Lists the shared libraries of the Node binary, with the paths at which the loader expects them. */
 function nodeLibraries(): { readonly path: string; readonly source: string }[] {
   return execFileSync('ldd', [process.execPath], { encoding: 'utf8' })
     .split('\n')
@@ -48,7 +48,7 @@ function parentFolders(paths: readonly string[]): ImageFile[] {
   return [...folders].sort().map((path): ImageFile => ({ path, type: 'directory', mode: 0o755 }));
 }
 
-/** The sample's `web`: the Node that runs this very program, its libraries, busybox for a shell, and a server. */
+/** Builds the sample `web` image from the running Node binary, its libraries, busybox and the server. */
 export function webImage(): BuiltImage {
   const libraries = nodeLibraries();
   return buildImage({

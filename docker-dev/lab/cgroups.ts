@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, readdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Where cgroup hierarchies are mounted: one for v2, one per controller for v1. */
+/** Returns the cgroup mount points: one for v2, one per controller for v1. */
 function hierarchies(): string[] {
   return readFileSync('/proc/self/mounts', 'utf8')
     .split('\n')
@@ -11,7 +11,7 @@ function hierarchies(): string[] {
     .filter((path) => path !== '');
 }
 
-/** Removes an empty cgroup with everything below it in all hierarchies; groups that still hold processes stay. */
+/** Removes a cgroup and its descendants in all hierarchies. Skips groups that still contain processes. */
 export function removeCgroup(group: string): void {
   for (const root of hierarchies()) {
     const path = join(root, group);
@@ -21,7 +21,7 @@ export function removeCgroup(group: string): void {
   }
 }
 
-/** Paths of what is left of a cgroup. */
+/** Returns the paths at which a cgroup still exists. */
 export function remainingCgroups(group: string): string[] {
   return hierarchies()
     .map((root) => join(root, group))

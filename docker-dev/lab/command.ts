@@ -15,10 +15,10 @@ export interface CommandOptions {
   readonly cwd?: string;
 }
 
-/** Most output of a command that is kept, per stream. */
+/** Limit on captured output, for both streams together. */
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Runs a command to its end, whatever its exit code. */
+/** Runs a command to completion. A non-zero exit code is not an error. */
 export function run(argv: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
   const [program = '', ...args] = argv;
   return new Promise((resolve, reject) => {
@@ -62,8 +62,8 @@ export function run(argv: readonly string[], options: CommandOptions = {}): Prom
 }
 
 /**
- * Runs a command that has to succeed.
- * @throws SwarmError `internal` with the command's own words when it does not.
+ * Runs a command and returns its stdout.
+ * @throws SwarmError `internal` with the command's output if it fails.
  */
 export async function must(argv: readonly string[], options: CommandOptions = {}): Promise<string> {
   const result = await run(argv, options);
@@ -74,7 +74,7 @@ export async function must(argv: readonly string[], options: CommandOptions = {}
   return result.stdout;
 }
 
-/** Runs a command on this terminal and answers its exit code. */
+/** Runs a command with inherited stdio and returns its exit code. */
 export function passThrough(argv: readonly string[]): Promise<number> {
   const [program = '', ...args] = argv;
   const stdio: StdioOptions = 'inherit';

@@ -3,15 +3,15 @@ import { join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
 
-/** Of Debian's package `faketime`. */
+/** From Debian's `faketime` package. */
 const LIBRARY = `/usr/lib/${process.arch === 'arm64' ? 'aarch64' : 'x86_64'}-linux-gnu/faketime/libfaketimeMT.so.1`;
 
-/** swarmd starts the manager by this program, with an environment of its own. */
+/** swarmd starts the manager through this program, with a clean environment. */
 const SETPRIV = '/usr/bin/setpriv';
 
 /**
- * A clock for the programs of one host, which the kernel cannot give it. Time that is measured goes on as it does: only
- * what the clock shows is another. Containers have the machine's.
+ * Per-host wall clock, implemented with libfaketime because the kernel has no namespace for it. The monotonic clock is
+ * unaffected, and containers see the machine's clock.
  */
 export class HostClock {
   readonly #folder: string;
@@ -24,13 +24,13 @@ export class HostClock {
     return join(this.#folder, 'offset');
   }
 
-  /** From its next start on the host has a clock of its own. */
+  /** Enables the fake clock from the host's next start. */
   make(): void {
     const bin = join(this.#folder, 'bin');
     mkdirSync(bin, { recursive: true });
     const { PATH: _path, ...variables } = this.#variables();
     const settings = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
-    // The library keeps a semaphore by process, and would not get that of another user.
+    // libfaketime keeps a semaphore per process and cannot open another user's, so load it after the user switch.
     const script = [
       '#!/bin/sh',
       'user=$1 group=$2 groups=$3',
@@ -41,7 +41,7 @@ export class HostClock {
     this.set('+0');
   }
 
-  /** What the clock shows from now on, within a second: `+100d`, `-1h`, beside the machine's own. */
+  /** Sets the offset from the machine's clock, such as `+100d` or `-1h`. Takes effect within a second. */
   set(offset: string): void {
     if (!existsSync(this.#folder) || !/^[+-]\d+(\.\d+)?[smhdy]?$/.test(offset)) {
       throw new SwarmError(
@@ -52,7 +52,7 @@ export class HostClock {
     writeFileSync(this.#offsetFile, `${offset}\n`);
   }
 
-  /** What swarmd must be started with. */
+  /** Returns the environment for swarmd. */
   environment(): NodeJS.ProcessEnv {
     return existsSync(this.#offsetFile) ? { ...process.env, ...this.#variables() } : process.env;
   }

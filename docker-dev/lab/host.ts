@@ -19,8 +19,8 @@ import {
 import type { Switch } from './switch.ts';
 
 /**
- * First process of a host: it reaps what is orphaned, as an init does. Killing it ends every process of the host, for
- * the kernel ends a pid namespace with its first process: that is the lab's power switch.
+ * PID 1 of a host. It reaps orphans. Killing it simulates a power loss, because the kernel then kills every process in
+ * the PID namespace.
  */
 const INIT_SCRIPT = [
   'set -e',
@@ -28,7 +28,7 @@ const INIT_SCRIPT = [
   'mount -t proc proc /proc',
   'mount -t tmpfs -o mode=1777 shm /dev/shm',
   'hostname "$1"',
-  // Handles of the other members' networks would keep those alive after a crash.
+  // Inherited handles would keep the network namespaces of other hosts alive after they crash.
   'for handle in /run/netns/*; do umount -l "$handle" 2>/dev/null || true; done',
   'echo ready',
   'trap "exit 0" TERM',
@@ -40,7 +40,7 @@ export interface HostCommands {
   readonly agentArgv: readonly string[];
 }
 
-/** One host of the lab: namespaces of its own for network, mounts, processes and host name. */
+/** A lab host, with separate network, mount, PID and UTS namespaces. */
 export class Host {
   readonly paths: HostPaths;
   readonly clock: HostClock;
@@ -56,7 +56,7 @@ export class Host {
     this.#init = init;
   }
 
-  /** The host's first process, to be kept in the lab's state. */
+  /** The host's init process, which the lab records in its state file. */
   get init(): ProcessRecord | undefined {
     return this.#init;
   }
@@ -65,7 +65,7 @@ export class Host {
     return this.#init !== undefined && isAlive(this.#init);
   }
 
-  /** Switches the host on: namespaces, cable, swarmd. What is on its disk stays from before. */
+  /** Powers on the host: creates its namespaces and veth pair, and starts swarmd. Data on disk is preserved. */
   async start(): Promise<void> {
     if (!this.isUp) {
       await this.#switch.disconnect(this.paths.name);
@@ -113,7 +113,7 @@ export class Host {
     child.stdout.destroy();
     child.stderr.destroy();
     child.unref();
-    // The child is unshare; the namespace's first process is its only child.
+    // The child is unshare, and its only child is the namespace's init.
     const first = descendantsOf(child.pid ?? 0)[0];
     if (first === undefined) {
       throw new SwarmError('internal', `host ${this.paths.name} ended as it started`);
@@ -121,14 +121,14 @@ export class Host {
     return recordProcess(first);
   }
 
-  /** Starts swarmd when it does not run, and waits until it answers. */
+  /** Starts swarmd unless it is running, and waits until it accepts connections. */
   async startAgent(): Promise<void> {
     if (this.agent !== undefined) {
       return;
     }
     const log = openSync(this.paths.agentLog, 'a');
     try {
-      // The shell ends at once, so that swarmd becomes a child of the host's first process.
+      // The shell exits immediately, so that swarmd is reparented to the host's init.
       const script = '"$@" & echo $!';
       const child = spawn(
         'nsenter',
@@ -148,26 +148,26 @@ export class Host {
     }
     await waitUntil(
       `swarmd on ${this.paths.name}`,
-      // The socket first: finding the process reads all of /proc.
+      // Check the socket first: finding the process scans all of /proc.
       async () => (await accepts(this.paths.apiSocket)) && this.agent !== undefined,
-      // All hosts of a lab start at once, beside those of another.
+      // All hosts start concurrently, possibly alongside another lab.
       { timeoutMs: 60_000 },
     ).catch((error: unknown) => {
       throw new SwarmError('unavailable', `${errorMessage(error)}; see ${this.paths.agentLog}`);
     });
   }
 
-  /** swarmd's process as the machine sees it. */
+  /** The swarmd process, in the machine's PID namespace. */
   get agent(): ProcessRecord | undefined {
     return this.#processOf(this.paths.agentPidFile);
   }
 
-  /** The manager's process as the machine sees it. */
+  /** The manager process, in the machine's PID namespace. */
   get manager(): ProcessRecord | undefined {
     return this.#processOf(this.paths.managerPidFile);
   }
 
-  /** Pid files hold the pid inside the host's namespace; the machine's own is found through NSpid. */
+  /** A pidfile holds the PID inside the host's namespace. NSpid maps it to the machine's PID. */
   #processOf(pidFile: string): ProcessRecord | undefined {
     if (this.#init === undefined || !this.isUp || !existsSync(pidFile)) {
       return undefined;
@@ -195,10 +195,10 @@ export class Host {
     await waitUntil(`${what} on ${this.paths.name} ended`, () => !isAlive(target), { timeoutMs: 5000 });
   }
 
-  /** Power loss: every process ends at once, links and packet filters are gone, the disk stays as it is. */
+  /** Simulates a power loss. All processes, links and packet filters are destroyed, and the disk is preserved. */
   async crash(): Promise<void> {
     const init = this.#init;
-    // The cable first: a host without power does not say goodbye on its connections, as the kernel would for it here.
+    // Unplug first. Otherwise the kernel would close the host's connections, which a powered-off host cannot do.
     await this.#switch.unplug(this.paths.name);
     if (init !== undefined && isAlive(init)) {
       const below = descendantsOf(init.pid).map(recordProcess);
@@ -212,7 +212,7 @@ export class Host {
     removeCgroup(this.paths.cgroup);
   }
 
-  /** Stops every process of the host with SIGSTOP: it is there, but does not answer. */
+  /** Freezes every process of the host with SIGSTOP. */
   pause(): void {
     this.#signalAll('SIGSTOP');
   }
@@ -230,7 +230,7 @@ export class Host {
     }
   }
 
-  /** A command line that runs `argv` inside the host's namespaces. */
+  /** Returns a command line that runs `argv` in the host's namespaces. */
   enter(argv: readonly string[]): string[] {
     if (!this.isUp) {
       throw new SwarmError('failed_precondition', `host ${this.paths.name} is off; start it first`);
@@ -242,7 +242,7 @@ export class Host {
     return ['--target', String(this.#init?.pid ?? 0), '--mount', '--uts', '--pid', '--net', '--wd=/'];
   }
 
-  /** What the host's disk holds, in bytes. */
+  /** Returns the size of the host's data root, in bytes. */
   async diskBytes(): Promise<number> {
     return Number((await must(['du', '-sb', this.paths.dataRoot])).split('\t')[0]);
   }

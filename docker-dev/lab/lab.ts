@@ -31,17 +31,17 @@ export interface UpOptions {
   readonly managers: number;
   /** Start the hosts only: no init, no join. */
   readonly isBare: boolean;
-  /** How many of the hosts, the last ones, are started and join nothing. */
+  /** Number of hosts, counted from the last, that start but do not join. */
   readonly spares?: number;
-  /** Leave the cluster without an administrator, as a new one is. Default: one is made for scripts. */
+  /** Leave the cluster without an administrator. By default one is created for scripts. */
   readonly isWithoutAdmin?: boolean;
-  /** Each host has a clock that can be set; needs Debian's `faketime`. */
+  /** Give each host an adjustable clock. Requires Debian's `faketime`. */
   readonly hasClocks?: boolean;
   /** Whether managers keep their history in PostgreSQL. Default: true. */
   readonly hasDatabase?: boolean;
-  /** Another engine than Skep's, to compare with; only for bare hosts. */
+  /** Another engine to compare with. Requires `isBare`. */
   readonly engine?: HostEngine;
-  /** Told what happens, one line each. */
+  /** Receives progress messages, one line each. */
   readonly onProgress?: (line: string) => void;
 }
 
@@ -72,7 +72,10 @@ interface LabState {
   readonly registry?: ProcessRecord;
 }
 
-/** Many hosts on one machine: real swarmd and manager processes, real kernel, one namespace set each. */
+/**
+ * A multi-host cluster on one machine. Each host runs real swarmd and manager processes in a separate set of
+ * namespaces.
+ */
 export class Lab {
   readonly paths: LabPaths;
   readonly switch: Switch;
@@ -87,8 +90,8 @@ export class Lab {
   }
 
   /**
-   * The lab as it was left by an earlier process.
-   * @throws SwarmError `failed_precondition` when none is up.
+   * Opens a lab that another process started.
+   * @throws SwarmError `failed_precondition` if no lab is running.
    */
   static open(name = 'lab'): Lab {
     const lab = new Lab(name);
@@ -106,7 +109,7 @@ export class Lab {
     return lab;
   }
 
-  /** Starts a lab; what an earlier, broken one left behind under the same name is removed first. */
+  /** Starts a lab, after removing any leftovers of an earlier lab with the same name. */
   static async up(options: UpOptions, name = 'lab'): Promise<Lab> {
     checkSize(options);
     assertPrerequisites();
@@ -159,7 +162,7 @@ export class Lab {
     await pushSample(this.paths, 'sample', [SAMPLE_IMAGE]);
   }
 
-  /** Makes hosts one swarm: the first inits, the others join, all must become Ready. */
+  /** Initializes a cluster on the first host, joins the others, and waits until all are ready. */
   async #form(
     [first, ...others]: readonly Host[],
     { managers, isWithoutAdmin }: { readonly managers: number; readonly isWithoutAdmin: boolean },
@@ -184,7 +187,7 @@ export class Lab {
       worker: string;
       manager: string;
     };
-    // Managers one after another (each changes the quorum), workers side by side.
+    // Managers join sequentially, because each changes the quorum. Workers join concurrently.
     const joining = others.map((host, index) => ({
       host,
       token: index + 1 < managers ? tokens.manager : tokens.worker,
@@ -213,7 +216,7 @@ export class Lab {
     });
   }
 
-  /** Waits until `count` nodes are Ready, and every manager reachable. */
+  /** Waits until `count` nodes are ready. A manager counts only if it is reachable. */
   async waitReady(count: number, timeoutMs = 60_000): Promise<void> {
     await waitUntil(`${String(count)} nodes Ready`, async () => (await this.readyNodes()) >= count, {
       timeoutMs,
@@ -221,7 +224,7 @@ export class Lab {
     });
   }
 
-  /** How many nodes the first manager that answers calls Ready. */
+  /** Returns the number of ready nodes according to the first manager that responds. */
   async readyNodes(): Promise<number> {
     for (const host of this.#hosts.filter(({ isUp }) => isUp)) {
       try {
@@ -235,13 +238,13 @@ export class Lab {
             status.state === 'ready' && (manager === undefined || manager.reachability === 'reachable'),
         ).length;
       } catch {
-        continue; // A worker, or a manager that is just starting: ask the next one.
+        continue; // A worker, or a manager that is still starting. Try the next host.
       }
     }
     return 0;
   }
 
-  /** An administrator for scripts: password and API token in files that only root reads. */
+  /** Creates an administrator for scripts. Its password and API token are stored in files that only root can read. */
   async #makeAdmin(first: Host): Promise<void> {
     const password = randomBytes(18).toString('base64url');
     await mustCall(first.paths.apiSocket, {
@@ -263,8 +266,8 @@ export class Lab {
   }
 
   /**
-   * A host by name.
-   * @throws SwarmError `not_found` with the names there are.
+   * Returns a host by name.
+   * @throws SwarmError `not_found` with the valid names.
    */
   host(name: string): Host {
     const found = this.#hosts.find(({ paths }) => paths.name === name);
@@ -285,7 +288,7 @@ export class Lab {
     this.#save();
   }
 
-  /** A command line that runs `argv` in the client's namespace. */
+  /** Returns a command line that runs `argv` in the client's namespace. */
   client(argv: readonly string[]): string[] {
     return [...inClient(this.paths), ...argv];
   }
@@ -321,7 +324,7 @@ export class Lab {
     };
   }
 
-  /** Ends every process of the lab and removes everything it made. */
+  /** Kills every process of the lab and removes all its resources. */
   async down({ keepLogs = false } = {}): Promise<void> {
     await forAll(this.#hosts, async (host) => {
       if (host.isUp) {
@@ -347,7 +350,7 @@ export class Lab {
     rmSync(this.paths.root, { recursive: true, force: true });
   }
 
-  /** What `down` should have removed and did not: empty when all is well. */
+  /** Lists the resources that `down` failed to remove. */
   async leftovers(): Promise<string[]> {
     const netns = await run(['ip', 'netns', 'list']);
     const prefix = namespaceName(this.paths.name, '');
@@ -386,7 +389,10 @@ export class Lab {
   }
 }
 
-/** Side by side, and over when all are, also if one fails: what still begins could not be taken away again. */
+/**
+ * Runs `work` on all hosts concurrently. Waits for all even if one fails, so that nothing is created after the
+ * teardown.
+ */
 async function forAll(hosts: readonly Host[], work: (host: Host) => Promise<void>): Promise<void> {
   const results = await Promise.allSettled(hosts.map(work));
   for (const result of results) {

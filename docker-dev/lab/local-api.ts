@@ -15,7 +15,7 @@ export interface LocalRequest {
   readonly timeoutMs?: number;
 }
 
-/** Sends one request to a host's native socket, as the administrator of that host. */
+/** Sends one HTTP request to a host's Unix socket, with the permissions of the host's administrator. */
 export function callSocket(
   socketPath: string,
   { method, path, body, timeoutMs = 60_000 }: LocalRequest,
@@ -27,7 +27,7 @@ export function callSocket(
         socketPath,
         method,
         path,
-        // The other side may end a kept connection just as it is used again.
+        // No keep-alive: the server may close an idle connection just as it is reused.
         agent: false,
         timeout: timeoutMs,
         headers:
@@ -62,8 +62,8 @@ function parse(text: string): unknown {
 }
 
 /**
- * Like {@link callSocket}, for requests that have to succeed.
- * @throws SwarmError `failed_precondition` with the host's own sentence.
+ * Like {@link callSocket}, but returns only the body.
+ * @throws SwarmError `failed_precondition` with the server's error message.
  */
 export async function mustCall(socketPath: string, request_: LocalRequest): Promise<unknown> {
   const answer = await callSocket(socketPath, request_);
@@ -78,7 +78,7 @@ export async function mustCall(socketPath: string, request_: LocalRequest): Prom
   return answer.body;
 }
 
-/** Whether something listens on a socket; a file that an ended process left behind does not count. */
+/** Reports whether a socket accepts connections. A stale socket file does not. */
 export function accepts(socketPath: string): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = connect(socketPath);

@@ -7,7 +7,7 @@ import { Lab } from './lab.ts';
 import { LABS_ROOT } from './paths.ts';
 import { takeTurn } from './turn.ts';
 
-/** The lab's command line: `npm run lab -- <verb>`. With --json a verb prints one JSON value and nothing else. */
+/** The lab's CLI: `npm run lab -- <command>`. With --json, a command prints exactly one JSON value. */
 const program = new Command('lab')
   .description('Many hosts on one machine: real processes, real kernel, one set of namespaces each.')
   .option('--name <name>', 'name of the lab, when there are several', 'lab')
@@ -16,7 +16,7 @@ const program = new Command('lab')
 const nameOf = (): string => program.opts<{ name: string }>().name;
 const open = (): Lab => Lab.open(nameOf());
 
-/** These change nothing, or may last as long as their command. */
+/** Commands that take no lock, because they are read-only or run for an unbounded time. */
 const ANY_TIME = new Set(['status', 'exec', 'client']);
 program.hook('preAction', async (_program, command) => {
   if (!ANY_TIME.has(command.name())) {

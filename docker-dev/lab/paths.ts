@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 
-/** The lab's switch: one /24 in which `h1` is .1, `h2` .2 and so on. */
+/** The lab's /24 subnet. `h1` is .1, `h2` is .2, and so on. */
 export const LAB_PREFIX = '10.88.0';
 export const CLIENT_ADDRESS = `${LAB_PREFIX}.200`;
 export const REGISTRY_ADDRESS = `${LAB_PREFIX}.250`;
@@ -8,7 +8,7 @@ export const REGISTRY = `${REGISTRY_ADDRESS}:5000`;
 export const SAMPLE_IMAGE = `${REGISTRY}/skep/sample:latest`;
 export const HOSTS_MAX = 64;
 
-/** Where one lab keeps its things. Socket paths must stay short (108 bytes), hence not in the checkout. */
+/** Paths of one lab. They are outside the checkout because socket paths are limited to 108 bytes. */
 export interface LabPaths {
   readonly name: string;
   readonly root: string;
@@ -16,7 +16,7 @@ export interface LabPaths {
   readonly registryDir: string;
   readonly adminPasswordFile: string;
   readonly adminTokenFile: string;
-  /** cgroup (below every controller) that holds all hosts of the lab. */
+  /** Parent cgroup of all hosts, in every hierarchy. */
   readonly cgroup: string;
 }
 
@@ -35,7 +35,7 @@ export function labPaths(name: string): LabPaths {
   };
 }
 
-/** Where one host of a lab keeps its things. */
+/** Paths and addresses of one host. */
 export interface HostPaths {
   readonly name: string;
   readonly address: string;

@@ -3,13 +3,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { SwarmError, parseProcStat, type ProcStat } from '@skep/kernel';
 
-/** A process as recorded: the start time tells it from a later one with the same pid. */
+/** Identifies a process. The start time guards against PID reuse. */
 export interface ProcessRecord {
   readonly pid: number;
   readonly startTicks: string;
 }
 
-/** Undefined when there is no such process. */
+/** Returns undefined if the process does not exist. */
 function statOf(pid: number): ProcStat | undefined {
   try {
     return parseProcStat(readFileSync(`/proc/${String(pid)}/stat`, 'utf8'));
@@ -22,20 +22,20 @@ export function recordProcess(pid: number): ProcessRecord {
   return { pid, startTicks: statOf(pid)?.startTicks ?? '' };
 }
 
-/** Whether the recorded process still runs (a zombie does not). */
+/** Reports whether the process is still running. A zombie is not. */
 export function isAlive({ pid, startTicks }: ProcessRecord): boolean {
   const stat = statOf(pid);
   return stat !== undefined && stat.startTicks === startTicks && !stat.hasEnded;
 }
 
-/** Sends a signal to the recorded process, if it is still the same one. */
+/** Sends a signal to the process, unless it has exited or its PID was reused. */
 export function signalProcess(process_: ProcessRecord, signal: NodeJS.Signals): void {
   if (isAlive(process_)) {
     process.kill(process_.pid, signal);
   }
 }
 
-/** All processes below `root`, children before grandchildren; `root` itself is not among them. */
+/** Lists the descendants of `root` in breadth-first order, excluding `root`. */
 export function descendantsOf(root: number): number[] {
   const children = new Map<number, number[]>();
   for (const name of readdirSync('/proc')) {
@@ -56,8 +56,8 @@ export function descendantsOf(root: number): number[] {
 }
 
 /**
- * Waits until `condition` holds.
- * @throws SwarmError `deadline_exceeded` naming what was waited for.
+ * Polls until `condition` is true.
+ * @throws SwarmError `deadline_exceeded` with the description.
  */
 export async function waitUntil(
   what: string,

@@ -14,26 +14,26 @@ export const CHECKOUT: Program = {
   node: process.execPath,
 };
 
-/** The programs a host runs, as `npm run build` makes them. */
+/** Outputs of `npm run build` that a host runs. */
 const SWARMD = 'agent/dist/swarmd.mjs';
 const MANAGER = 'apps/manager/dist/manager.mjs';
 const CONSOLE = 'apps/console/out';
 
-/** Where one swarmd keeps its things. */
+/** Identity and directories of one swarmd. */
 export interface AgentPlace {
-  /** Host name it shows. */
+  /** Hostname. */
   readonly name: string;
   readonly runRoot: string;
   readonly dataRoot: string;
   readonly cgroup: string;
 }
 
-/** swarmd's command line on one host. */
+/** Returns the swarmd command line for a host. */
 export function agentArgv(host: AgentPlace, { root, node }: Program): string[] {
   return [
     node,
     join(root, SWARMD),
-    // Not the settings of a Skep that is installed here.
+    // Ignore the configuration of a Skep installation on this machine.
     '--config=/dev/null',
     `--data-root=${host.dataRoot}`,
     `--run-root=${host.runRoot}`,
@@ -42,14 +42,14 @@ export function agentArgv(host: AgentPlace, { root, node }: Program): string[] {
     `--manager-bin=${join(root, MANAGER)}`,
     `--console-dir=${join(root, CONSOLE)}`,
     `--insecure-registry=${REGISTRY_ADDRESS}`,
-    // A proxy of this machine does not know the lab's registries.
+    // This machine's proxy cannot reach the lab's registry.
     `--no-proxy=${proxiesOf(process.env).none} ${REGISTRY_ADDRESS}`,
   ];
 }
 
-/** What runs the containers of a lab's hosts. */
+/** The container engine of a lab's hosts. */
 export interface HostEngine {
-  /** Where a host keeps its things, as far as this engine differs from Skep's. */
+  /** Overrides the paths that differ from Skep's. */
   readonly pathsOf: (host: HostPaths) => HostPaths;
   readonly argvOf: (host: HostPaths) => readonly string[];
 }
@@ -76,7 +76,7 @@ function prepareForManager(host: HostPaths): Program {
   return readableProgram(CHECKOUT, join(labRoot, 'program'));
 }
 
-/** @throws SwarmError `failed_precondition` when something the lab stands on is missing. */
+/** @throws SwarmError `failed_precondition` if the caller is not root or the build is missing. */
 export function assertPrerequisites(): void {
   if (process.getuid?.() !== 0) {
     throw new SwarmError('failed_precondition', 'the lab makes namespaces and mounts: run it as root');

@@ -8,17 +8,17 @@ import { REGISTRY, namespaceName, type LabPaths } from './paths.ts';
 import { recordProcess, waitUntil, type ProcessRecord } from './processes.ts';
 
 export interface RegistryPlace {
-  /** Its images, configuration and log. */
+  /** Directory for images, configuration and log. */
   readonly folder: string;
-  /** Host and port, as hosts name it. */
+  /** `host:port`, as seen from the hosts. */
   readonly address: string;
-  /** Prefix of a command that runs where that address is, */
+  /** Command prefix that enters the registry's network namespace. */
   readonly at: readonly string[];
-  /** and of one that runs where it is asked from. */
+  /** Command prefix that enters a client's network namespace. */
   readonly from: readonly string[];
 }
 
-/** Debian's `docker-registry`: plain HTTP, deletes allowed. It outlives this process. */
+/** Starts Debian's `docker-registry` with plain HTTP and deletes enabled. It outlives this process. */
 export async function serveRegistry({ folder, address, at, from }: RegistryPlace): Promise<ProcessRecord> {
   mkdirSync(folder, { recursive: true });
   const configFile = join(folder, 'config.yml');
@@ -47,13 +47,13 @@ export async function serveRegistry({ folder, address, at, from }: RegistryPlace
   return record;
 }
 
-/** The lab's own, in a namespace of its network. */
+/** Starts the lab's registry in its network namespace. */
 export function startRegistry(lab: LabPaths): Promise<ProcessRecord> {
   const at = ['nsenter', `--net=/run/netns/${namespaceName(lab.name, 'registry')}`];
   return serveRegistry({ folder: lab.registryDir, address: REGISTRY, at, from: inClient(lab) });
 }
 
-/** Prefix of a command that shall run on the client's side of the lab's network. */
+/** Returns the command prefix that enters the lab's client namespace. */
 export function inClient(lab: LabPaths): string[] {
   return ['nsenter', `--net=/run/netns/${namespaceName(lab.name, 'client')}`];
 }
@@ -65,7 +65,7 @@ export function pushSample(lab: LabPaths, kind: SampleKind, references: readonly
   return pushImage(inClient(lab), kind, references);
 }
 
-/** @param from prefix of a command that reaches the registry */
+/** @param from command prefix that enters a namespace from which the registry is reachable */
 export async function pushImage(
   from: readonly string[],
   kind: SampleKind,

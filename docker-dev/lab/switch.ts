@@ -4,14 +4,14 @@ import { must, run } from './command.ts';
 const BRIDGE = 'switch';
 const PARTITION_TABLE = 'skeplab';
 
-/** Name of the switch's port that leads to `member`. */
+/** Returns the name of the bridge port for `member`. */
 function portOf(member: string): string {
   return `p-${member}`;
 }
 
 /**
- * The lab's network: a bridge in a namespace of its own, so that nothing of the lab is seen on the machine. Members are
- * namespaces with one cable (`eth0`) to it.
+ * The lab's network: a bridge in a separate namespace, invisible to the machine. Each member is a namespace attached by
+ * one veth pair (`eth0`).
  */
 export class Switch {
   readonly #lab: string;
@@ -30,7 +30,7 @@ export class Switch {
     await this.connect('registry', REGISTRY_ADDRESS);
   }
 
-  /** Makes the namespace of `member` with its cable and address. */
+  /** Creates the namespace of `member` with its veth pair and address. */
   async connect(member: string, address: string): Promise<void> {
     const netns = namespaceName(this.#lab, member);
     const port = portOf(member);
@@ -48,18 +48,18 @@ export class Switch {
     });
   }
 
-  /** Takes a member's cable away; its namespace stays. */
+  /** Deletes a member's veth pair but keeps its namespace. */
   async unplug(member: string): Promise<void> {
     await run(['ip', '-n', this.netns, 'link', 'delete', portOf(member)]);
   }
 
-  /** Removes a member's namespace and with it the cable. */
+  /** Deletes a member's veth pair and namespace. */
   async disconnect(member: string): Promise<void> {
     await this.unplug(member);
     await run(['ip', 'netns', 'delete', namespaceName(this.#lab, member)]);
   }
 
-  /** Cuts every path between a member of one side and a member of the other, both ways; earlier cuts stay. */
+  /** Drops all traffic between the two groups, in both directions. Earlier partitions remain. */
   async partition(left: readonly string[], right: readonly string[]): Promise<void> {
     const pairs = left.flatMap((a) => right.flatMap((b) => [[a, b] as const, [b, a] as const]));
     await must(['ip', 'netns', 'exec', this.netns, 'nft', '-f', '-'], {
@@ -75,12 +75,12 @@ export class Switch {
     });
   }
 
-  /** Joins all members again. */
+  /** Removes all partitions. */
   async heal(): Promise<void> {
     await run(['ip', 'netns', 'exec', this.netns, 'nft', 'delete', 'table', 'bridge', PARTITION_TABLE]);
   }
 
-  /** Removes all namespaces of the lab, whatever state it was left in. */
+  /** Deletes all namespaces of the lab, in any state. */
   async remove(): Promise<void> {
     const listed = await run(['ip', 'netns', 'list']);
     const prefix = namespaceName(this.#lab, '');

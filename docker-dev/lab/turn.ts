@@ -4,12 +4,12 @@ import { mkdirSync } from 'node:fs';
 import { SwarmError } from '@skep/kernel';
 
 /**
- * Waits until no other command changes a lab, and keeps them waiting until this process ends, however it does: each reads
- * the list of hosts, changes it and writes it back.
+ * Acquires an exclusive lock that is held until this process exits or is killed. Lab commands need it because they
+ * read, modify and write the state file.
  */
 export async function takeTurn(folder: string): Promise<void> {
   mkdirSync(folder, { recursive: true });
-  // `cat` ends with the pipe, and the lock with `cat`.
+  // `cat` exits when the pipe closes, which releases the lock.
   const holder = spawn('flock', [folder, 'sh', '-c', 'echo mine; exec cat >/dev/null'], {
     stdio: ['pipe', 'pipe', 'inherit'],
     detached: true,
@@ -23,6 +23,6 @@ export async function takeTurn(folder: string): Promise<void> {
   });
   holder.stdout.destroy();
   holder.unref();
-  // What is left of the pipe must not keep this process running.
+  // The open pipe must not keep this process alive.
   (holder.stdin as unknown as { unref(): void }).unref();
 }

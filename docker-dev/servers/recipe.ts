@@ -6,13 +6,13 @@ import { bootstrapArguments } from '@skep/machine-image';
 /** Debian 12 and 13. */
 export type ServerRelease = 'bookworm' | 'trixie';
 
-/** What a fresh server has, and nothing that Skep needs. */
+/** Packages of a fresh server. None of Skep's dependencies is included. */
 const PACKAGES: readonly string[] = [
   ...['systemd-sysv', 'udev', 'kmod', 'linux-image-cloud-amd64', 'iproute2', 'procps'],
   ...['openssh-server', 'ca-certificates', 'ufw'],
 ];
 
-/** Files that no package brings. There is no way out: nobody is asked for names or updates. */
+/** Files that no package provides. The servers have no internet access, so there is no resolver. */
 export const FILES: Readonly<Record<string, string>> = {
   'etc/hostname': 'server\n',
   'etc/hosts': '127.0.0.1 localhost\n',
@@ -23,7 +23,7 @@ export const FILES: Readonly<Record<string, string>> = {
 
 export interface ServerRecipe {
   readonly release: ServerRelease;
-  /** Runs on the tree when all is installed. */
+  /** Hook that runs on the root filesystem after all packages are installed. */
   readonly customize: string;
 }
 
@@ -39,8 +39,8 @@ export function serverArguments(
 }
 
 /**
- * The script for `customize`: `$1` is the tree. apt gets the packages that `deb` asks for, and installs none: the server
- * does so itself, without a network.
+ * Returns the `customize` script, whose `$1` is the root filesystem. It only downloads the dependencies of `deb`, so
+ * that the server can install them offline.
  */
 export function customizeScript({ deb, key }: { readonly deb: string; readonly key: string }): string {
   return `#!/bin/sh
@@ -56,7 +56,7 @@ chroot "$1" systemctl mask apt-daily.timer apt-daily-upgrade.timer systemd-netwo
 `;
 }
 
-/** Names a disk by what it is made of; `needs` is what Skep's package asks for. */
+/** Returns the cache key of a disk. `dependencies` are those of Skep's package. */
 export function serverDigest(release: ServerRelease, needs: string): string {
   const script = customizeScript({ deb: '', key: '' });
   const recipe = JSON.stringify([release, PACKAGES, FILES, script, needs]);
@@ -65,7 +65,7 @@ export function serverDigest(release: ServerRelease, needs: string): string {
 
 export interface ServerMachine {
   readonly name: string;
-  /** Where it is in its network: 1 to 200. */
+  /** Last octet of the address, 1 to 200. */
   readonly number: number;
   readonly root: string;
   readonly kernel: string;
@@ -74,13 +74,13 @@ export interface ServerMachine {
   readonly memoryMib: number;
 }
 
-/** The network of all servers; its last address is the outside. */
+/** The servers' subnet. Its last address is the gateway, from which the tests connect. */
 const PREFIX = '10.77.0';
 export const OUTSIDE = `${PREFIX}.254`;
 export const addressOf = (number: number): string => `${PREFIX}.${String(number)}`;
 export const tapOf = (number: number): string => `server${String(number)}`;
 
-/** Arguments of qemu-system-x86_64: one disk whose changes are forgotten in the end, one network, no screen. */
+/** Returns the arguments of qemu-system-x86_64: one disk in snapshot mode, one NIC, no display. */
 export function serverQemu(server: ServerMachine, base: readonly string[]): readonly string[] {
   const { number } = server;
   const kernelLine = [
@@ -91,7 +91,7 @@ export function serverQemu(server: ServerMachine, base: readonly string[]): read
   const mac = `52:54:00:77:00:${number.toString(16).padStart(2, '0')}`;
   return [
     ...base,
-    // More processors than the machine has would wait for each other.
+    // One vCPU each: overcommitted vCPUs would wait for each other.
     ...['-smp', '1', '-m', String(server.memoryMib), '-display', 'none'],
     ...['-serial', `file:${server.bootLog}`, '-device', 'virtio-rng-pci'],
     ...['-kernel', server.kernel, '-initrd', server.initrd, '-append', kernelLine],

@@ -28,19 +28,19 @@ const BOOT_MS = 300_000;
 const KEY = join(CACHE, 'server-key');
 
 export interface ServersOptions {
-  /** Skep's package: what it needs is on the disks, not yet installed. */
+  /** Path of Skep's package. Its dependencies are cached on the disks but not installed. */
   readonly deb: string;
   readonly say: (line: string) => void;
 }
 
-/** A command line that runs outside of the servers, in their network. */
+/** Returns a command line that runs `argv` on the servers' network, outside any server. */
 export const outside = (argv: readonly string[]): readonly string[] => [
   'nsenter',
   `--net=/run/netns/${NETWORK}`,
   ...argv,
 ];
 
-/** Virtual servers with a fresh Debian in a network of their own, which one reaches by ssh as root. */
+/** Debian virtual machines on an isolated network, reachable as root over SSH. */
 export class Servers {
   readonly key = KEY;
   readonly #scratch = makeRunFolder();
@@ -55,7 +55,7 @@ export class Servers {
     this.#options = options;
   }
 
-  /** Makes their network, and the key that opens them: before the first is added. */
+  /** Creates the network and the SSH key. Call it before `add`. */
   async prepare(): Promise<void> {
     if (!existsSync(KEY)) {
       mkdirSync(CACHE, { recursive: true });
@@ -69,7 +69,7 @@ export class Servers {
     await must(outside(['ip', 'link', 'set', 'lan', 'up']));
   }
 
-  /** A registry outside of the servers, without TLS, with the sample images; answers its address. */
+  /** Starts a plain HTTP registry on the gateway, pushes the sample images, and returns its address. */
   async startRegistry(): Promise<string> {
     const address = `${OUTSIDE}:5000`;
     const folder = join(this.#scratch, 'registry');
@@ -80,7 +80,7 @@ export class Servers {
     return address;
   }
 
-  /** Switches a new server on, and answers once it can be logged in to. */
+  /** Boots a new server and waits until SSH is available. */
   async add(name: string, release: ServerRelease): Promise<Server> {
     const number = (this.#count += 1);
     const disk = this.#disks.get(release) ?? this.#provideDisk(release);
@@ -92,7 +92,7 @@ export class Servers {
     const bootLog = join(this.#scratch, `${name}.log`);
     const machine = { ...image, name, number, bootLog, memoryMib: 2048 };
     const qemu = [
-      // Nothing else would end it when a test run is cut off.
+      // Kill QEMU if the test process dies.
       ...['setpriv', '--pdeathsig', 'KILL'],
       ...['qemu-system-x86_64', ...serverQemu(machine, baseArguments(await chooseAccelerator()))],
     ];
@@ -110,7 +110,7 @@ export class Servers {
     return server;
   }
 
-  /** Switches all off; nothing is left but the kept disks. */
+  /** Powers off all servers and removes everything except the cached disks. */
   async end(): Promise<void> {
     this.#end.abort();
     await Promise.all(this.#machines);
@@ -154,7 +154,7 @@ export class Server {
     this.address = address;
   }
 
-  /** Runs a shell command as root, whatever its exit code. */
+  /** Runs a shell command as root. A non-zero exit code is not an error. */
   run(command: string, timeoutMs = 180_000): Promise<CommandResult> {
     return run(outside(['ssh', ...this.#flags(), `root@${this.address}`, command]), { timeoutMs });
   }
@@ -163,7 +163,7 @@ export class Server {
     await must(outside(['scp', '-q', ...this.#flags(), from, `root@${this.address}:${to}`]));
   }
 
-  /** Runs a shell command that has to succeed, and answers what it prints. */
+  /** Runs a shell command and returns its stdout. Throws if it fails. */
   async must(command: string, timeoutMs?: number): Promise<string> {
     const { exitCode, stdout, stderr } = await this.run(command, timeoutMs);
     if (exitCode !== 0) {
@@ -177,7 +177,7 @@ export class Server {
     await waitUntil(`${this.name} is up`, isUp, { timeoutMs: BOOT_MS, everyMs: 1_000 });
   }
 
-  /** Restarts it as an administrator does, and answers once it can be logged in to again. */
+  /** Reboots with `systemctl reboot` and waits until SSH is available again. */
   async reboot(): Promise<void> {
     const bootId = 'cat /proc/sys/kernel/random/boot_id';
     const before = await this.must(bootId);

@@ -35,7 +35,7 @@ const program = new Command('start')
   )
   .option('--web-port <port>', 'published port of the sample web service', '8080');
 
-/** The first address of this machine that is not loopback, else loopback. */
+/** Returns this machine's first external IPv4 address, or the loopback address if there is none. */
 function mainAddress(): string {
   const all = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
   return all.find(({ family, internal }) => family === 'IPv4' && !internal)?.address ?? '127.0.0.1';
@@ -150,7 +150,7 @@ async function main(): Promise<void> {
       isStopping = true;
     }
   } catch (error) {
-    // Before the removal, which takes a while and ends with a line of its own.
+    // Print the error before the cleanup, which is slow and prints its own result.
     process.stderr.write(`  ${errorMessage(error)}\n`);
     process.exitCode = 1;
   }
@@ -162,7 +162,7 @@ async function main(): Promise<void> {
   }
 }
 
-// The manager runs as a user of its own and must get to its folders, however strict the shell's umask is.
+// The manager runs as a separate user and needs access to its directories, regardless of the shell's umask.
 process.umask(0o022);
 try {
   await main();

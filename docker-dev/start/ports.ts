@@ -6,11 +6,11 @@ export interface WantedPort {
   readonly port: number;
   readonly address: string;
   readonly purpose: string;
-  /** What to do when it is taken. */
+  /** Advice to show if the port is in use. */
   readonly remedy: string;
 }
 
-/** @throws SwarmError `failed_precondition` naming the first port that something else listens on. */
+/** @throws SwarmError `failed_precondition` for the first port that is in use. */
 export async function assertPortsFree(wanted: readonly WantedPort[]): Promise<void> {
   for (const { port, address, purpose, remedy } of wanted) {
     if (!(await isFree(port, address))) {

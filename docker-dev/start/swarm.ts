@@ -28,7 +28,7 @@ export interface StartPlace extends AgentPlace {
   readonly apiAddr: string;
 }
 
-/** The one-node swarm of `npm start`: swarmd as a child of this process, everything it makes below one folder. */
+/** The single-node cluster of `npm start`. swarmd is a child process and stores all its data in one directory. */
 export class StartedSwarm {
   readonly #place: StartPlace;
   #child: ChildProcess | undefined;
@@ -46,7 +46,7 @@ export class StartedSwarm {
     return join(this.#place.runRoot, 'docker.sock');
   }
 
-  /** Starts swarmd and makes the swarm. */
+  /** Starts swarmd and initializes the cluster. */
   async start(): Promise<void> {
     mkdirSync(this.#place.runRoot, { recursive: true });
     mkdirSync(this.#place.dataRoot, { recursive: true });
@@ -56,7 +56,7 @@ export class StartedSwarm {
     rmSync(copy, { recursive: true, force: true });
     const [node = '', ...args] = agentArgv(this.#place, readableProgram(CHECKOUT, copy));
     args.push(`--api-addr=${this.#place.apiAddr}`);
-    // A process group of its own: Ctrl-C reaches only this process, which then stops things in order.
+    // Use a separate process group, so that Ctrl-C reaches only this process and the shutdown is orderly.
     const child = spawn(node, args, { stdio: ['ignore', log, log], detached: true });
     closeSync(log);
     this.#child = child;
@@ -79,7 +79,7 @@ export class StartedSwarm {
     });
   }
 
-  /** Calls `then` when swarmd ends by itself. */
+  /** Calls `listener` when swarmd exits. */
   onExit(then: (code: number) => void): void {
     this.#child?.once('exit', (code) => then(code ?? 1));
   }
@@ -116,7 +116,7 @@ export class StartedSwarm {
     });
   }
 
-  /** Stops everything and removes every trace. Answers what could not be removed. */
+  /** Stops the cluster and removes its data. Returns the paths that could not be removed. */
   async remove(): Promise<string[]> {
     const record = this.#record;
     if (record !== undefined && isAlive(record)) {
@@ -139,7 +139,7 @@ export class StartedSwarm {
         },
       );
     }
-    // swarmd keeps its mount namespace by a handle, so that the next one finds the containers' mounts.
+    // swarmd pins its mount namespace with a bind mount, so that a restarted swarmd finds the containers' mounts.
     const handles = join(this.#place.runRoot, 'namespaces');
     for (const mounted of [join(handles, 'mount'), handles]) {
       await run(['umount', mounted]);
@@ -150,7 +150,7 @@ export class StartedSwarm {
   }
 }
 
-/** Removes a folder; false when something in it is held. */
+/** Removes a directory. Returns false if it is busy. */
 function isRemoved(path: string): boolean {
   try {
     rmSync(path, { recursive: true, force: true });

@@ -4,17 +4,17 @@ import { fileURLToPath } from 'node:url';
 
 import { isAlive, recordProcess } from '../lab/processes.ts';
 
-/** Ignored by git; what is kept from run to run and what a run needs for itself. */
+/** Holds cached disks and per-run scratch directories. Ignored by git. */
 export const CACHE = fileURLToPath(new URL('../../.cache/vm', import.meta.url));
 
 const OF_A_RUN = /^run-(\d+)-(\d+)$/;
 
-/** The kept disk of a recipe, by what it is for. */
+/** Returns the cache directory of a disk image. */
 export function imageFolder(digest: string, kind = 'image'): string {
   return join(CACHE, `${kind}-${digest}`);
 }
 
-/** A folder for this run alone; its name tells whose it is. */
+/** Creates a scratch directory whose name identifies this process. */
 export function makeRunFolder(): string {
   const { pid, startTicks } = recordProcess(process.pid);
   const folder = join(CACHE, `run-${String(pid)}-${startTicks}`);
@@ -22,7 +22,7 @@ export function makeRunFolder(): string {
   return folder;
 }
 
-/** Removes what killed runs left, and disks for the same that were made by other recipes. */
+/** Removes the scratch directories of dead runs, and images of this kind with another digest. */
 export function removeStale(digest: string, kind = 'image'): void {
   for (const name of entries()) {
     const [, pid, startTicks = ''] = OF_A_RUN.exec(name) ?? [];
@@ -34,7 +34,7 @@ export function removeStale(digest: string, kind = 'image'): void {
   }
 }
 
-/** Removes everything but the folders of runs that are under way; answers how many those are. */
+/** Removes everything except the directories of active runs, and returns their number. */
 export function removeCache(): number {
   let kept = 0;
   for (const name of entries()) {

@@ -2,28 +2,27 @@ import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 
 import { PROJECT_ROOT, REBOOTS, TARGET } from './image-recipe.ts';
 
-/** Rounds of the tests that kill the engine at random moments: a tenth of the usual speed has to do. */
+/** Rounds of the tests that kill the engine at random times. Kept low because emulation is about 10 times slower. */
 const ROUNDS = '4';
 
-/** On the machine's disk: what it must know after a reboot. */
+/** Guest directory for state that must survive a reboot. */
 const STATE = '/var/lib/skep-guest';
-/** Servers of the disk's packages that a whole system starts and no test wants. */
+/** Services that a full boot would start and that would interfere with the tests. */
 const UNWANTED =
   'docker.service docker.socket containerd.service docker-registry.service nfs-server.service rpcbind.socket';
 
 export interface GuestWork {
   readonly tests: readonly string[];
-  /** Only tests with such names; null: all. */
+  /** Test name pattern, or null for all tests. */
   readonly testName: string | null;
 }
 
 /**
- * The shell script that the machine runs: shows that there is one hierarchy of cgroups, runs the tests, and writes
- * their exit code and vitest's reports to the third disk.
+ * Returns the guest's shell script. It prints the cgroup configuration, runs the tests, and writes their exit code and
+ * vitest's reports to the third disk.
  *
- * A test file that has more to see after a reboot writes its path, as a line, to the file that SKEP_AFTER_REBOOT names.
- * When nothing has failed the machine then shuts down in order, starts as a whole system, and runs those files again
- * with SKEP_BOOT=2, and so on.
+ * To continue after a reboot, a test file appends its path to the file named by SKEP_AFTER_REBOOT. If no test failed,
+ * the guest reboots cleanly into multi-user.target and runs those files again with SKEP_BOOT=2, and so on.
  */
 export function guestScript({ tests, testName }: GuestWork): string {
   const vitest = [

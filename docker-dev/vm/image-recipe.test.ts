@@ -4,7 +4,7 @@ import { FILES, REBOOTS, TARGET, recipeDigest } from './image-recipe.ts';
 
 test('the machine switches itself off whatever comes of its work', () => {
   const service = FILES['etc/systemd/system/skep-guest.service'];
-  // Run after failures too.
+  // ExecStopPost also runs after a failure.
   expect(service).toContain(`ExecStopPost=/bin/sh -c '[ -e ${REBOOTS} ] || systemctl --force poweroff'`);
   expect(FILES[`etc/systemd/system/${TARGET}`]).toContain('skep-guest.service');
   expect(recipeDigest()).toMatch(/^[0-9a-f]{16}$/);

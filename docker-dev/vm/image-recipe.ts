@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 import { EXCLUDED_PATHS, RELEASE, type Bootstrap } from '@skep/machine-image';
 
-/** An init with cgroup version 2, a small kernel, and every program that swarmd and its tests start. */
+/** An init system with cgroup v2, a small kernel, and every program that swarmd and its tests run. */
 const PACKAGES: readonly string[] = [
   ...['systemd-sysv', 'udev', 'kmod', 'linux-image-cloud-amd64'],
   ...['crun', 'runc', 'conmon', 'nftables', 'iproute2', 'busybox-static', 'libseccomp2', 'libatomic1'],
@@ -10,18 +10,18 @@ const PACKAGES: readonly string[] = [
   ...['docker-registry', 'docker.io', 'skopeo', 'nfs-kernel-server', 'bzip2', 'xz-utils'],
 ];
 
-/** Where the project is in the machine. */
+/** Path of the project in the guest. */
 export const PROJECT_ROOT = '/srv/skep';
-/** Below {@link PROJECT_ROOT}: what the machine is to do, as a shell script. */
+/** The script that the guest runs, relative to {@link PROJECT_ROOT}. */
 export const RUN_SCRIPT = '.vm/run';
-/** The machine does its work and switches itself off, whatever comes of it. */
+/** Boot target that runs the script and then powers off, even after a failure. */
 export const TARGET = 'skep-guest.target';
-/** There once the work has asked for a reboot instead. */
+/** Marker file. If it exists, the guest reboots instead of powering off. */
 export const REBOOTS = '/run/skep-guest-reboots';
 
 /**
- * What the work says goes to a console that waits for its reader; a serial line would drop what comes too fast. The
- * project is unpacked once: after a reboot its programs may run already.
+ * Output goes to a virtio console, which has flow control. A serial port would drop output. The project is unpacked
+ * only once, because its programs may already be running after a reboot.
  */
 const SERVICE = `[Unit]
 Description=Do what the second disk asks for
@@ -38,7 +38,7 @@ ExecStart=/bin/sh -c 'cd ${PROJECT_ROOT} && { [ -e ${RUN_SCRIPT} ] || tar -xf /d
 ExecStopPost=/bin/sh -c '[ -e ${REBOOTS} ] || systemctl --force poweroff'
 `;
 
-/** Files of the machine's disk that no package brings: path -> content. */
+/** Guest files that no package provides, by path. */
 export const FILES: Readonly<Record<string, string>> = {
   'etc/hostname': 'skep-vm\n',
   'etc/hosts': '127.0.0.1 localhost skep-vm\n',
@@ -54,7 +54,7 @@ After=basic.target
 /** The root filesystem of the test machine. */
 export const TEST_SYSTEM: Bootstrap = { architecture: 'amd64', packages: PACKAGES, options: [] };
 
-/** Names a disk by what it is made of: another recipe makes another disk. */
+/** Returns the cache key of the disk image, a hash of its recipe. */
 export function recipeDigest(): string {
   const recipe = JSON.stringify([RELEASE, PACKAGES, FILES, EXCLUDED_PATHS]);
   return createHash('sha256').update(recipe).digest('hex').slice(0, 16);

@@ -19,24 +19,24 @@ export interface MachineImage {
 }
 
 export interface ImageWork {
-  /** A folder of this run, on the file system of the cache. */
+  /** Scratch directory on the same filesystem as the cache. */
   readonly scratch: string;
   readonly signal: AbortSignal;
   readonly say: (line: string) => void;
 }
 
-/** What a disk is made of, and where it is kept. */
+/** A disk image's contents and cache directory. */
 export interface DiskPlan {
   readonly folder: string;
-  /** Debian's; 12 when absent. */
+  /** Debian release. Default: Debian 12. */
   readonly release?: string;
-  /** Of mmdebstrap, which makes the file system in `directory`. */
+  /** Returns the mmdebstrap arguments that create the root filesystem in `directory`. */
   readonly bootstrap: (directory: string, sources: readonly string[]) => readonly string[];
-  /** Files that no package brings: path -> content. */
+  /** Files that no package provides, by path. */
   readonly files: Readonly<Record<string, string>>;
 }
 
-/** The disk of the machine for tests. */
+/** Returns the image of the test VM, and builds it if needed. */
 export function provideImage(work: ImageWork): Promise<MachineImage> {
   return provideDisk(
     {
@@ -48,7 +48,7 @@ export function provideImage(work: ImageWork): Promise<MachineImage> {
   );
 }
 
-/** A machine's disk, kernel and initial RAM disk: the kept ones, or made from Debian's packages. */
+/** Returns a VM's disk, kernel and initrd. Builds them from Debian packages unless they are cached. */
 export async function provideDisk(plan: DiskPlan, work: ImageWork): Promise<MachineImage> {
   const { folder } = plan;
   if (!existsSync(folder)) {
@@ -71,7 +71,7 @@ async function build(plan: DiskPlan, { scratch, signal, say }: ImageWork): Promi
   });
   const timeoutMs = BOOTSTRAP_MINUTES * MINUTE_MS;
   const env = { ...process.env, TMPDIR: scratch };
-  // It mounts /proc and /sys below: in a mount namespace of its own they cannot stay.
+  // mmdebstrap mounts /proc and /sys. A private mount namespace prevents these mounts from leaking.
   const namespace = ['unshare', '--mount', '--propagation', 'private'];
   await runLong({
     argv: [...namespace, 'mmdebstrap', ...plan.bootstrap(files, sources)],
@@ -100,7 +100,7 @@ async function build(plan: DiskPlan, { scratch, signal, say }: ImageWork): Promi
   try {
     renameSync(made, plan.folder);
   } catch (cause) {
-    // Another run was quicker: its disk is as good.
+    // A concurrent run may have built the same image first.
     if (!existsSync(plan.folder)) {
       throw cause;
     }

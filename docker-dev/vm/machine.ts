@@ -10,7 +10,7 @@ import { machineArguments, probeArguments, type MachineDisks, type MachineShape 
 const QEMU = 'qemu-system-x86_64';
 const PROBE_TIMEOUT_MS = 20_000;
 
-/** KVM where a machine can be made with it, which needs more than its device file; else software emulation. */
+/** Chooses KVM if a probe VM starts with it, and software emulation otherwise. /dev/kvm can exist without working. */
 export async function chooseAccelerator(): Promise<Accelerator> {
   if (lacksHardwareVirtualization(readFileSync('/proc/cpuinfo', 'utf8'))) {
     return 'tcg';
@@ -20,9 +20,9 @@ export async function chooseAccelerator(): Promise<Accelerator> {
 }
 
 /**
- * Runs the machine until it switches itself off; what is on its console is shown as it comes.
- * @returns how it ended: by itself, or because it took too long
- * @throws SwarmError `cancelled`, or `internal` with the words of qemu
+ * Runs the VM until it powers off, and streams its console.
+ * @returns 'off' after a power-off, or 'late' after a timeout
+ * @throws SwarmError `cancelled`, or `internal` with QEMU's output
  */
 export async function runMachine(machine: {
   readonly disks: MachineDisks;
@@ -37,7 +37,7 @@ export async function runMachine(machine: {
       argv: [QEMU, ...machineArguments(machine.disks, machine.shape)],
       signal: machine.signal,
       timeoutMs: machine.timeoutMs,
-      // What the machine changes on its disk is kept there meanwhile, in a file without a name.
+      // QEMU stores the guest's disk writes in an unlinked file in TMPDIR.
       env: { ...process.env, TMPDIR: machine.scratch },
       onOutput: machine.onConsole,
     });

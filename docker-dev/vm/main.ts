@@ -11,7 +11,7 @@ import { USAGE, readOptions, type VmOptions } from './options.ts';
 import { makeProjectDisk } from './project-disk.ts';
 import { REPORT_BYTES, readReport, type TestOutcome } from './report.ts';
 
-/** `npm run vm`: integration tests in a Debian virtual machine with nothing but version 2 of cgroups. */
+/** `npm run vm`: runs integration tests in a Debian VM that has only cgroup v2. */
 
 const EXIT_USAGE = 2;
 const EXIT_INTERRUPTED = 130;

@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 
 import { fail, ok, type Result } from '@skep/kernel';
 
-/** What is run when no test is named: all that has to do with version 2 of cgroups, with both runtimes. */
+/** The default selection: all tests that depend on cgroup v2, with both runtimes. */
 export const DEFAULT_TESTS: readonly string[] = [
   'agent/src/engine/apparmor.itest.ts',
   'agent/src/engine/build/builder-features.itest.ts',
@@ -38,16 +38,16 @@ export type Accelerator = 'kvm' | 'tcg';
 export interface VmOptions {
   readonly verb: 'run' | 'clean' | 'help';
   readonly tests: readonly string[];
-  /** Null: all tests of the files. */
+  /** Test name pattern, or null for all tests. */
   readonly testName: string | null;
-  /** Null: whichever works. */
+  /** Null selects one automatically. */
   readonly accelerator: Accelerator | null;
   readonly cpus: number;
   readonly memoryMib: number;
   readonly minutesMax: number;
 }
 
-/** Reads the command line of `npm run vm`; `invalid_argument` names the option that makes no sense. */
+/** Parses the arguments of `npm run vm`. Fails with `invalid_argument` and names the invalid option. */
 export function readOptions(argv: readonly string[]): Result<VmOptions> {
   let parsed: { values: Record<string, string | boolean | undefined>; positionals: string[] };
   try {

@@ -9,7 +9,7 @@ import { RUN_SCRIPT } from './image-recipe.ts';
 import { foldersNeededBy, type LockedPackage } from './project-files.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** The agent with all it stands on, what runs its tests, and the pinned Node itself. */
+/** Root packages of the guest: the agent, the manager and the test runner. Their dependencies are added. */
 const PACKAGES: readonly string[] = ['agent', 'apps/manager', 'node_modules/vitest', 'node_modules/vite'];
 const SINGLE_FILES: readonly string[] = [
   'package.json',
@@ -20,13 +20,10 @@ const SINGLE_FILES: readonly string[] = [
   'node_modules/node/bin/node',
 ];
 const TIMEOUT_MS = 5 * 60_000;
-/** Raw disks have whole sectors. */
+/** The size of a raw disk is a multiple of the sector size. */
 const SECTOR_BYTES = 512;
 
-/**
- * Writes the project, as the tests need it, and the script that runs them to a disk: a tar archive that the machine
- * unpacks. Answers its path.
- */
+/** Writes the project and the guest script as a tar archive that serves as a raw disk. Returns its path. */
 export async function makeProjectDisk(work: {
   readonly scratch: string;
   readonly signal: AbortSignal;
@@ -41,7 +38,7 @@ export async function makeProjectDisk(work: {
   writeFileSync(join(added, RUN_SCRIPT), guestScript(work.guest));
   const disk = join(work.scratch, 'project.img');
   const names = [...folders, ...SINGLE_FILES].join('\n');
-  // Each file once: a package in another's node_modules is there by its own name too.
+  // A package nested in another's node_modules is also listed under its own name.
   await runLong({
     argv: ['tar', '-c', '-f', disk, '-C', ROOT, '--files-from=-', '-C', added, dirname(RUN_SCRIPT)],
     signal: work.signal,

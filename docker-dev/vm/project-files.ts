@@ -1,4 +1,4 @@
-/** What is needed of one entry of `packages` in package-lock.json. */
+/** The relevant fields of an entry of `packages` in package-lock.json. */
 export interface LockedPackage {
   readonly resolved?: string;
   readonly link?: boolean;
@@ -11,9 +11,9 @@ export interface LockedPackage {
 type Lock = Readonly<Record<string, LockedPackage>>;
 
 /**
- * The folders that some packages need to run, themselves among them, as paths below the project: Node's search for
- * each dependency, done over the lock file. A workspace counts with its link in node_modules and its own folder.
- * Packages for other platforms are among the answer and may be absent on the disk.
+ * Returns the directories of `roots` and their transitive dependencies, relative to the project. Applies Node's module
+ * resolution to the lock file. A workspace contributes its link and its directory. Packages for other platforms are
+ * included and may not be installed.
  */
 export function foldersNeededBy(lock: Lock, roots: readonly string[]): readonly string[] {
   const found = new Set<string>();
@@ -44,7 +44,7 @@ function dependenciesOf(locked: LockedPackage): string[] {
   ];
 }
 
-/** The nearest `node_modules/<name>` at or above a folder; none for what is not installed. */
+/** Finds the nearest `node_modules/<name>` at or above `from`. Returns [] if there is none. */
 function resolve(lock: Lock, from: string, name: string): string[] {
   for (let base = from; ; base = parentOf(base)) {
     const candidate = `${base === '' ? '' : `${base}/`}node_modules/${name}`;

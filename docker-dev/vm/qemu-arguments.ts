@@ -2,13 +2,13 @@ import { TARGET } from './image-recipe.ts';
 import type { Accelerator } from './options.ts';
 
 export interface MachineDisks {
-  /** Debian's file system: read, its changes are forgotten. */
+  /** Debian root filesystem. Writes to it are discarded. */
   readonly root: string;
   /** A tar archive with the project, as a raw disk. */
   readonly project: string;
-  /** Raw, written by the machine: see report.ts. */
+  /** Raw disk that the guest writes to. See report.ts. */
   readonly report: string;
-  /** Gets what kernel and systemd say. */
+  /** Receives the output of the kernel and systemd. */
   readonly bootLog: string;
   readonly kernel: string;
   readonly initrd: string;
@@ -20,7 +20,7 @@ export interface MachineShape {
   readonly memoryMib: number;
 }
 
-/** The one hierarchy; kernel and systemd on the serial line; after a panic the machine finds that it was interrupted. */
+/** Selects cgroup v2 and logs to the serial port. After a panic the guest reboots and detects the interruption. */
 const KERNEL_LINE = [
   'root=/dev/vda',
   'rw',
@@ -33,8 +33,8 @@ const KERNEL_LINE = [
 ].join(' ');
 
 /**
- * Arguments of qemu-system-x86_64: no network, no screen, what the tests say on standard output. After a reboot the root
- * disk is as the machine left it.
+ * Returns the arguments of qemu-system-x86_64: no network, no display, test output on stdout. Writes to the root disk
+ * survive a guest reboot.
  */
 export function machineArguments(disks: MachineDisks, shape: MachineShape): readonly string[] {
   return [
@@ -50,14 +50,14 @@ export function machineArguments(disks: MachineDisks, shape: MachineShape): read
   ];
 }
 
-/** Arguments that start a machine which never runs: they show whether an accelerator works here. */
+/** Returns arguments that start a paused VM, to test whether an accelerator works. */
 export function probeArguments(accelerator: Accelerator): readonly string[] {
   return [...baseArguments(accelerator), '-m', '64', '-display', 'none', '-S', '-monitor', 'stdio'];
 }
 
 /**
- * Without protection keys: V8 guards its code with them where it finds them, and with emulated ones its own check fails
- * now and then ("it->second.Size() > offset"), which ends the process.
+ * Disables protection keys. V8 uses them to guard its code, and under emulation its check ("it->second.Size() >
+ * offset") fails intermittently and aborts the process.
  */
 const PROCESSOR = 'max,pku=off';
 
@@ -66,7 +66,7 @@ export function baseArguments(accelerator: Accelerator): string[] {
   return ['-nodefaults', '-no-user-config', '-machine', 'q35', '-accel', accel, '-cpu', PROCESSOR];
 }
 
-/** A comma in a path is written twice. */
+/** QEMU escapes a comma by doubling it. */
 function drive(path: string, options: string): string {
   return `file=${path.replaceAll(',', ',,')},if=virtio,format=raw,${options}`;
 }
