@@ -89,7 +89,7 @@ test.each([
   expect(statSync(inCheckout(path)).mode & 0o777).toBe(mode);
 });
 
-test('a checkout made with umask 077 is copied under that umask', () => {
+test('a checkout created with umask 077 is copied under that umask', () => {
   execFileSync('chmod', ['-R', 'go=', source.root]);
   const before = process.umask(0o077);
   try {

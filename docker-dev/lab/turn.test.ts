@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 
 const TURN = new URL('turn.ts', import.meta.url).href;
 
-test('commands that change a lab come one after the other, also when one of them dies', async () => {
+test('serializes commands and releases the lock when its holder is killed', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-turn-'));
   const notes = join(folder, 'notes');
   const command = (name: string): Promise<unknown> =>

@@ -7,7 +7,7 @@ import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import { guestScript } from './guest-script.ts';
 
 test.each(['plain', "it's", '$(id)', 'a b', '', '*', 'a\nb'])(
-  'a shell reads the word %j as it is',
+  'a shell reads the quoted argument %j unchanged',
   (word) => {
     expect(execFileSync('sh', ['-c', `printf %s ${shellQuoteIfNeeded(word)}`], { encoding: 'utf8' })).toBe(
       word,
@@ -15,7 +15,7 @@ test.each(['plain', "it's", '$(id)', 'a b', '', '*', 'a\nb'])(
   },
 );
 
-test('the script is one that a shell can read, and ends with the exit code of the tests', () => {
+test('generates a valid shell script that exits with the exit code of the tests', () => {
   const script = guestScript({ tests: ['agent/src/engine/cgroups.itest.ts'], testName: "it's (a|b)" });
   execFileSync('sh', ['-n'], { input: script });
   expect(script).toContain('  set -- agent/src/engine/cgroups.itest.ts\n');

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { FILES, REBOOTS, TARGET, recipeDigest } from './image-recipe.ts';
 
-test('the machine switches itself off whatever comes of its work', () => {
+test('the guest powers off whether its tests pass or fail', () => {
   const service = FILES['etc/systemd/system/skep-guest.service'];
   // ExecStopPost also runs after a failure.
   expect(service).toContain(`ExecStopPost=/bin/sh -c '[ -e ${REBOOTS} ] || systemctl --force poweroff'`);

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { DEFAULT_TESTS, readOptions } from './options.ts';
 
 describe('readOptions', () => {
-  test('without arguments the default tests are run', () => {
+  test('runs the default tests without arguments', () => {
     expect(readOptions([])).toEqual({
       ok: true,
       value: {
@@ -18,7 +18,7 @@ describe('readOptions', () => {
     });
   });
 
-  test('takes tests and the shape of the machine', () => {
+  test('parses test files and VM settings', () => {
     const read = readOptions([
       '--accel',
       'tcg',
@@ -44,7 +44,7 @@ describe('readOptions', () => {
     [['--clean'], 'clean'],
     [['--help'], 'help'],
     [['--help', '--clean'], 'help'],
-  ])('%j is the verb %s', (argv, verb) => {
+  ])('%j selects the command %s', (argv, verb) => {
     expect(readOptions(argv)).toMatchObject({ ok: true, value: { verb } });
   });
 
@@ -56,7 +56,7 @@ describe('readOptions', () => {
     [['--nosuch'], "Unknown option '--nosuch'"],
     [['tools/tidy.test.ts'], 'tools/tidy.test.ts is not an integration test of agent/ or libs/'],
     [['agent/$(id).itest.ts'], 'is not an integration test'],
-  ])('refuses %j and says why', (argv, reason) => {
+  ])('rejects %j with a reason', (argv, reason) => {
     const read = readOptions(argv);
     expect(read.ok ? '' : read.error.message).toContain(reason);
   });

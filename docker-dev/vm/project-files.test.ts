@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { foldersNeededBy } from './project-files.ts';
 
 describe('foldersNeededBy', () => {
-  test('follows dependencies as Node does: the nearest node_modules first', () => {
+  test('resolves dependencies from the nearest node_modules, as Node does', () => {
     const lock = {
       '': {},
       'node_modules/a': { dependencies: { b: '2', c: '1' } },
@@ -19,7 +19,7 @@ describe('foldersNeededBy', () => {
     ]);
   });
 
-  test('a workspace comes with its link, and what it stands on', () => {
+  test("includes a workspace's link, directory and dependencies", () => {
     const lock = {
       agent: { dependencies: { '@x/kernel': '1' } },
       'node_modules/@x/kernel': { link: true, resolved: 'libs/kernel' },
@@ -34,7 +34,7 @@ describe('foldersNeededBy', () => {
     ]);
   });
 
-  test('takes optional and peer dependencies, not optional peers, and ends on circles', () => {
+  test('includes optional and peer dependencies, skips optional peers, and terminates on cycles', () => {
     const lock = {
       'node_modules/a': {
         optionalDependencies: { native: '1', absent: '1' },

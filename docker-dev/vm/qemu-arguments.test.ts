@@ -15,7 +15,7 @@ function after(argv: readonly string[], option: string): string[] {
   return argv.flatMap((word, index) => (word === option ? [argv[index + 1] ?? ''] : []));
 }
 
-test('the machine has three disks in the order that its service expects, and no network', () => {
+test('attaches three disks in the order that the guest expects, and no network', () => {
   const argv = machineArguments(disks, { accelerator: 'tcg', cpus: 3, memoryMib: 1024 });
   expect(after(argv, '-drive')).toEqual([
     'file=/cache/a,,b/root.img,if=virtio,format=raw,snapshot=on,cache=unsafe',
@@ -33,7 +33,7 @@ test('the machine has three disks in the order that its service expects, and no 
   ]);
 });
 
-test('the kernel is told to use version 2 of cgroups alone and to end with the tests', () => {
+test('the kernel command line selects cgroup v2 and the test target', () => {
   const [line] = after(machineArguments(disks, { accelerator: 'kvm', cpus: 1, memoryMib: 512 }), '-append');
   expect(line?.split(' ')).toEqual(
     expect.arrayContaining([
@@ -45,12 +45,12 @@ test('the kernel is told to use version 2 of cgroups alone and to end with the t
   );
 });
 
-test('no machine has protection keys, which node does not survive when they are emulated', () => {
+test('disables protection keys, whose emulation crashes Node', () => {
   for (const accelerator of ['tcg', 'kvm'] as const) {
     expect(after(probeArguments(accelerator), '-cpu')).toEqual(['max,pku=off']);
   }
 });
 
-test('a probe never lets its machine run', () => {
+test('starts the probe VM with its CPUs stopped', () => {
   expect(probeArguments('kvm')).toContain('-S');
 });

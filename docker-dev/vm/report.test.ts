@@ -9,12 +9,12 @@ function disk(text: string): Buffer {
 const report = (passed: number, failed: number, files: readonly object[] = []): string =>
   JSON.stringify({ numPassedTests: passed, numFailedTests: failed, testResults: files });
 
-test('counts what vitest has counted', () => {
+test("reads the counts from vitest's report", () => {
   expect(readReport(disk(`0\n${report(12, 0)}`))).toEqual({ exitCode: 0, passed: 12, failed: 0, skipped: 0 });
   expect(readReport(disk(`1\n${report(10, 2)}`))).toEqual({ exitCode: 1, passed: 10, failed: 2, skipped: 0 });
 });
 
-test('adds up what was run before and after a reboot', () => {
+test('sums the results of all boots', () => {
   expect(readReport(disk(`1\n${report(3, 0)}\n${report(2, 1)}\n`))).toEqual({
     exitCode: 1,
     passed: 5,
@@ -29,12 +29,12 @@ test('a file that could not be loaded counts as one failure', () => {
   expect(readReport(disk(`1\n${report(3, 1, [broken, failed])}`))).toMatchObject({ failed: 2 });
 });
 
-test('a failure without a reason is a failure all the same', () => {
+test('a non-zero exit code without a failed test counts as one failure', () => {
   expect(readReport(disk(`1\n${report(3, 0)}`))).toEqual({ exitCode: 1, passed: 3, failed: 1, skipped: 0 });
   expect(readReport(disk('127\n'))).toEqual({ exitCode: 127, passed: 0, failed: 1, skipped: 0 });
 });
 
-test('a machine that never wrote has no report', () => {
+test('returns no report if the guest did not write one', () => {
   expect(readReport(Buffer.alloc(1000))).toBeUndefined();
   expect(readReport(disk('half a line'))).toBeUndefined();
 });
