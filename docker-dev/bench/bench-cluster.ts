@@ -24,7 +24,7 @@ interface BenchNode {
   readonly ManagerStatus?: { readonly Leader?: boolean; readonly Reachability?: string };
 }
 
-export interface ServiceOrder {
+export interface ServiceOptions {
   readonly name: string;
   readonly replicas: number;
   readonly networks?: readonly string[];
@@ -53,7 +53,7 @@ export class BenchCluster {
 
   /** @throws SwarmError `internal` with the response body if the request fails. */
   async call<T>(method: string, path: string, body?: unknown): Promise<T> {
-    const answer = await callSocket(
+    const response = await callSocket(
       this.#socket,
       defined({
         method,
@@ -61,19 +61,19 @@ export class BenchCluster {
         body,
       }),
     );
-    if (answer.status >= 400) {
-      throw new SwarmError('internal', `${method} ${path}: ${JSON.stringify(answer.body)}`);
+    if (response.status >= 400) {
+      throw new SwarmError('internal', `${method} ${path}: ${JSON.stringify(response.body)}`);
     }
-    return answer.body as T;
+    return response.body as T;
   }
 
-  async createService(order: ServiceOrder): Promise<string> {
-    const { ID } = await this.call<{ ID: string }>('POST', '/services/create', this.#spec(order));
+  async createService(options: ServiceOptions): Promise<string> {
+    const { ID } = await this.call<{ ID: string }>('POST', '/services/create', this.#spec(options));
     return ID;
   }
 
-  #spec(order: ServiceOrder): object {
-    const { name, replicas, networks = [], constraints = [], parallelism = 0, ports = [] } = order;
+  #spec(options: ServiceOptions): object {
+    const { name, replicas, networks = [], constraints = [], parallelism = 0, ports = [] } = options;
     return {
       Name: name,
       TaskTemplate: {
@@ -122,11 +122,11 @@ export class BenchCluster {
   async waitRunning(
     service: string,
     count: number,
-    isWanted: (task: BenchTask) => boolean = () => true,
+    filter: (task: BenchTask) => boolean = () => true,
   ): Promise<void> {
     await waitUntil(
       `${String(count)} tasks RUNNING`,
-      async () => (await this.running(service)).filter(isWanted).length >= count,
+      async () => (await this.running(service)).filter(filter).length >= count,
       { timeoutMs: DEADLINE_MS, everyMs: POLL_MS * Math.max(1, count / 100) },
     );
   }

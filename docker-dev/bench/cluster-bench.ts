@@ -3,9 +3,9 @@ import { benchOptions, figureTable, median, type BenchFigure } from '@skep/kerne
 import type { Lab } from '../lab/lab.ts';
 import { BenchCluster } from './bench-cluster.ts';
 import { measureManyTasks, measureOneReplica, measureOverlay } from './deploy-rows.ts';
-import { hasDocker, inDockerLab } from './docker-lab.ts';
+import { hasDocker, withDockerLab } from './docker-lab.ts';
 import { measureLeaderLoss } from './failover-rows.ts';
-import { inShortLab } from './short-lab.ts';
+import { withTemporaryLab } from './short-lab.ts';
 
 /** Benchmarks deployments and failover in a lab. Repeats the measurements with Docker if it is installed. */
 const flags = benchOptions() as {
@@ -46,16 +46,16 @@ interface System {
 const SKEP: System = {
   name: 'Skep',
   rounds: flags.rounds,
-  inLab: (size, work) => inShortLab({ ...size, isBare: false }, flags.name, work),
+  inLab: (size, work) => withTemporaryLab({ ...size, isBare: false }, flags.name, work),
 };
 /** One round is enough: a measurement that takes 30 s varies little. */
 const DOCKER: System = {
   name: 'Docker',
   rounds: 1,
-  inLab: (size, work) => inDockerLab(size, `${flags.name}-docker`, work),
+  inLab: (size, work) => withDockerLab(size, `${flags.name}-docker`, work),
 };
 
-function say(line: string): void {
+function log(line: string): void {
   process.stderr.write(`${line}\n`);
 }
 
@@ -85,7 +85,7 @@ async function repeat<T extends object | number>(
     const result = await work(round);
     const rounded = (_: string, value: unknown): unknown =>
       typeof value === 'number' ? Math.round(value) : value;
-    say(`  ${JSON.stringify(result, rounded)}`);
+    log(`  ${JSON.stringify(result, rounded)}`);
     results.push(result);
   }
   return results;
@@ -96,7 +96,7 @@ async function measureDeploys(system: System): Promise<Runs> {
     return {};
   }
   return inWarmLab(system, { hosts: 1, managers: 1 }, async (cluster) => {
-    say(`${system.name}, one host: replicas, forced update, removal; then one replica`);
+    log(`${system.name}, one host: replicas, forced update, removal; then one replica`);
     const many = parts.has('many')
       ? await repeat(system.rounds, (round) => measureManyTasks(cluster, 100 * scale, round))
       : [];
@@ -117,7 +117,7 @@ async function measureOverlays(system: System): Promise<Runs> {
     return {};
   }
   return inWarmLab(system, { hosts: 3, managers: 3 }, async (cluster) => {
-    say(`${system.name}, three managers: replicas on an overlay network`);
+    log(`${system.name}, three managers: replicas on an overlay network`);
     return { overlay: await repeat(system.rounds, (round) => measureOverlay(cluster, 60 * scale, round)) };
   });
 }
@@ -128,7 +128,7 @@ async function measureFailovers(system: System): Promise<Runs> {
   }
   const managers = ['h1', 'h2', 'h3'];
   return inWarmLab(system, { hosts: 4, managers: managers.length }, async (cluster) => {
-    say(`${system.name}, three managers and a worker: power loss of the leader`);
+    log(`${system.name}, three managers and a worker: power loss of the leader`);
     const runs = await repeat(system.rounds, (round) => measureLeaderLoss(cluster, managers, round));
     return {
       write: runs.map(({ firstWriteMs }) => firstWriteMs),
@@ -154,8 +154,9 @@ interface Result extends BenchFigure {
 function resultsOf(skep: Runs, docker: Runs): Result[] {
   return (Object.keys(ROWS) as Key[]).flatMap((key): Result[] => {
     const runsMs = skep[key] ?? [];
-    const theirs = docker[key] ?? [];
-    const peer = theirs.length === 0 ? {} : { peer: { name: 'Docker', value: median(theirs) / 1000 } };
+    const dockerRuns = docker[key] ?? [];
+    const peer =
+      dockerRuns.length === 0 ? {} : { peer: { name: 'Docker', value: median(dockerRuns) / 1000 } };
     const figure = { ...ROWS[key], unit: 's', value: median(runsMs) / 1000, ...peer } as const;
     return runsMs.length === 0 ? [] : [{ ...figure, runsMs, maxMs: Math.max(...runsMs) }];
   });
@@ -163,7 +164,7 @@ function resultsOf(skep: Runs, docker: Runs): Result[] {
 
 const isCompared = !flags['no-peer'] && hasDocker();
 if (!isCompared) {
-  say('without Docker to compare with');
+  log('without Docker to compare with');
 }
 const results = resultsOf(await measure(SKEP), isCompared ? await measure(DOCKER) : {});
 console.log(flags.json ? JSON.stringify({ table: results }) : figureTable(results));

@@ -39,13 +39,13 @@ export async function measureManyTasks(
 /** Measures the time from the create request until a single replica is running. */
 export async function measureOneReplica(cluster: BenchCluster, round: number): Promise<number> {
   let id = '';
-  const tookMs = await timed(async () => {
+  const elapsedMs = await timed(async () => {
     id = await cluster.createService({ name: `one-${String(round)}`, replicas: 1 });
     await cluster.waitRunning(id, 1);
   });
   await cluster.removeService(id);
   await cluster.waitNoContainers();
-  return tookMs;
+  return elapsedMs;
 }
 
 /** Measures the start of replicas on all hosts, attached to a new overlay network. */
@@ -59,7 +59,7 @@ export async function measureOverlay(
     Driver: 'overlay',
   });
   let id = '';
-  const tookMs = await timed(async () => {
+  const elapsedMs = await timed(async () => {
     id = await cluster.createService({
       name: `spread-${String(round)}`,
       replicas,
@@ -69,5 +69,5 @@ export async function measureOverlay(
   });
   await cluster.removeService(id);
   await cluster.waitNoContainers();
-  return tookMs;
+  return elapsedMs;
 }

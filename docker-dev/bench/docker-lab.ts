@@ -5,10 +5,10 @@ import type { Lab } from '../lab/lab.ts';
 import { mustCall } from '../lab/local-api.ts';
 import { REGISTRY } from '../lab/paths.ts';
 import type { HostEngine } from '../lab/program.ts';
-import { inShortLab } from './short-lab.ts';
+import { withTemporaryLab } from './short-lab.ts';
 
 /** Gives each dockerd a private /run, because some of its paths there are not configurable. */
-const OWN_RUN_SCRIPT = 'mount -t tmpfs tmpfs /run && exec "$@"';
+const PRIVATE_RUN_SCRIPT = 'mount -t tmpfs tmpfs /run && exec "$@"';
 
 /** Runs dockerd on the lab's hosts. The benchmarks use the same API for both engines. */
 const DOCKER_ENGINE: HostEngine = {
@@ -18,7 +18,7 @@ const DOCKER_ENGINE: HostEngine = {
     agentPidFile: join(host.runRoot, 'docker.pid'),
   }),
   argvOf: (host) => [
-    ...['sh', '-c', OWN_RUN_SCRIPT, 'sh', 'dockerd', '--storage-driver=overlay2', '--log-level=error'],
+    ...['sh', '-c', PRIVATE_RUN_SCRIPT, 'sh', 'dockerd', '--storage-driver=overlay2', '--log-level=error'],
     `--host=unix://${host.dockerSocket}`,
     `--pidfile=${host.agentPidFile}`,
     `--data-root=${host.dataRoot}`,
@@ -34,12 +34,12 @@ export function hasDocker(): boolean {
 }
 
 /** Runs `work` on a Docker Swarm cluster in a temporary lab. */
-export async function inDockerLab<T>(
+export async function withDockerLab<T>(
   size: { readonly hosts: number; readonly managers: number },
   name: string,
   work: (lab: Lab) => Promise<T>,
 ): Promise<T> {
-  return inShortLab({ ...size, isBare: true, engine: DOCKER_ENGINE }, name, async (lab) => {
+  return withTemporaryLab({ ...size, isBare: true, engine: DOCKER_ENGINE }, name, async (lab) => {
     await formSwarm(lab, size.managers);
     return work(lab);
   });
@@ -51,7 +51,10 @@ async function formSwarm(lab: Lab, managers: number): Promise<void> {
     return;
   }
   const { dockerSocket, address } = first.paths;
-  const addresses = (own: string): object => ({ ListenAddr: '0.0.0.0:2377', AdvertiseAddr: own });
+  const addresses = (advertised: string): object => ({
+    ListenAddr: '0.0.0.0:2377',
+    AdvertiseAddr: advertised,
+  });
   await mustCall(dockerSocket, { method: 'POST', path: '/swarm/init', body: addresses(address) });
   const { JoinTokens } = (await mustCall(dockerSocket, { method: 'GET', path: '/swarm' })) as {
     readonly JoinTokens: { readonly Worker: string; readonly Manager: string };

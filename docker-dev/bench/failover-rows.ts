@@ -4,7 +4,7 @@ import { callSocket } from '../lab/local-api.ts';
 import type { BenchCluster } from './bench-cluster.ts';
 
 const TASKS = 8;
-const WRITE_GAP_MS = 10;
+const RETRY_DELAY_MS = 10;
 
 export interface FailoverTimes {
   /** Time from the power loss until the first surviving manager accepts a write. */
@@ -58,15 +58,15 @@ async function firstWrite(
 ): Promise<{ readonly tookMs: number; readonly refused: number }> {
   const socket = cluster.lab.host(host).paths.dockerSocket;
   for (let refused = 0; ; refused += 1) {
-    const answer = await callSocket(socket, {
+    const response = await callSocket(socket, {
       method: 'POST',
       path: '/configs/create',
       body: { Name: `after-${String(round)}-${host}-${String(refused)}`, Data: 'eA==' },
     });
-    if (answer.status === 201 || answer.status === 200) {
+    if (response.status === 201 || response.status === 200) {
       return { tookMs: performance.now() - startedMs, refused };
     }
-    await delay(WRITE_GAP_MS);
+    await delay(RETRY_DELAY_MS);
   }
 }
 

@@ -24,7 +24,7 @@ const PROGRAMS: readonly (readonly [name: string, command: RegExp])[] = [
   ['containerd-shim', /^\S*containerd-shim/],
 ];
 
-function textOf(path: string): string {
+function readOrEmpty(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {
@@ -42,9 +42,9 @@ function programOf(commandLine: string): string | undefined {
 function memoryOf(pids: readonly number[]): ProgramMemory[] {
   const found = new Map<string, ProgramMemory>();
   for (const pid of pids) {
-    const program = programOf(textOf(`/proc/${String(pid)}/cmdline`).replaceAll('\0', ' '));
+    const program = programOf(readOrEmpty(`/proc/${String(pid)}/cmdline`).replaceAll('\0', ' '));
     if (program !== undefined) {
-      const rollup = textOf(`/proc/${String(pid)}/smaps_rollup`);
+      const rollup = readOrEmpty(`/proc/${String(pid)}/smaps_rollup`);
       const mb = (field: string): number =>
         Number(new RegExp(String.raw`^${field}:\s+(\d+)`, 'm').exec(rollup)?.[1] ?? 0) / 1024;
       const { processes, pssMb, ownMb } = found.get(program) ?? { processes: 0, pssMb: 0, ownMb: 0 };

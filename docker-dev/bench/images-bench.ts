@@ -12,13 +12,13 @@ import type { Lab } from '../lab/lab.ts';
 import { mustCall } from '../lab/local-api.ts';
 import { REGISTRY } from '../lab/paths.ts';
 import { BenchCluster } from './bench-cluster.ts';
-import { inShortLab } from './short-lab.ts';
+import { withTemporaryLab } from './short-lab.ts';
 
 /**
  * Benchmarks the distribution of an image from one host to all others, alternating between peer-to-peer transfer and
  * the lab's registry.
  */
-interface Way {
+interface Distribution {
   /** Time until the last host had the image. */
   readonly tookMs: number;
   /** Time for each host. */
@@ -28,8 +28,8 @@ interface Way {
 }
 
 interface Run {
-  readonly nodes: Way;
-  readonly registry: Way;
+  readonly nodes: Distribution;
+  readonly registry: Distribution;
 }
 
 const MB = 1_000_000;
@@ -44,7 +44,7 @@ const flags = benchOptions() as {
   readonly layers: number;
 };
 const { runs, hosts, mb: sizeMb, layers } = flags;
-const say = (line: string): void => {
+const log = (line: string): void => {
   process.stderr.write(`${line}\n`);
 };
 
@@ -63,8 +63,8 @@ function randomArchive(): Buffer {
 async function load(socketPath: string, archive: Buffer): Promise<void> {
   const output = await new Promise<string>((resolve, reject) => {
     const headers = { 'content-type': 'application/x-tar', 'content-length': archive.length };
-    request({ socketPath, method: 'POST', path: '/images/load?quiet=1', headers }, (answer) => {
-      text(answer).then(resolve, reject);
+    request({ socketPath, method: 'POST', path: '/images/load?quiet=1', headers }, (response) => {
+      text(response).then(resolve, reject);
     })
       .once('error', reject)
       .end(archive);
@@ -76,8 +76,8 @@ async function load(socketPath: string, archive: Buffer): Promise<void> {
 
 /** Returns the bytes that a host has sent since it started. */
 async function sentBytes({ paths }: Host): Promise<number> {
-  const said = await must(['ip', '-n', paths.netns, '-s', '-j', 'link', 'show', 'dev', 'eth0']);
-  const [link] = JSON.parse(said) as { readonly stats64: { readonly tx: { readonly bytes: number } } }[];
+  const output = await must(['ip', '-n', paths.netns, '-s', '-j', 'link', 'show', 'dev', 'eth0']);
+  const [link] = JSON.parse(output) as { readonly stats64: { readonly tx: { readonly bytes: number } } }[];
   return link?.stats64.tx.bytes ?? 0;
 }
 
@@ -93,34 +93,34 @@ class ImagesBench {
   }
 
   async run(): Promise<Run[]> {
-    say(`an image of ${String(sizeMb)} MB in ${String(layers)} layers, on ${this.#first.paths.name} only`);
+    log(`an image of ${String(sizeMb)} MB in ${String(layers)} layers, on ${this.#first.paths.name} only`);
     await load(this.#first.paths.dockerSocket, randomArchive());
     await this.#cluster.call('POST', `/images/${NAME}/tag?repo=${IN_REGISTRY}&tag=latest`);
-    await this.#expectDone(this.#first, `/images/${IN_REGISTRY}/push?tag=latest`);
+    await this.#expectSuccess(this.#first, `/images/${IN_REGISTRY}/push?tag=latest`);
     // Remove the registry tag, so that the image is known only to the nodes.
     await this.#cluster.call('DELETE', `/images/${IN_REGISTRY}:latest`);
     const fromRegistry = (host: Host): Promise<void> =>
-      this.#expectDone(host, `/images/create?fromImage=${IN_REGISTRY}&tag=latest`);
+      this.#expectSuccess(host, `/images/create?fromImage=${IN_REGISTRY}&tag=latest`);
     // Warm-up run: the first pull pays for cold memory and cold code.
     const first = await this.#measure(fromRegistry);
-    say(`  to warm up: registry ${seconds(first.tookMs)} s`);
+    log(`  to warm up: registry ${seconds(first.tookMs)} s`);
     const results: Run[] = [];
     for (let round = 1; round <= runs; round += 1) {
       const nodes = await this.#measure((host) => this.#fromNodes(host));
       const registry = await this.#measure(fromRegistry);
-      say(`  nodes ${seconds(nodes.tookMs)} s, registry ${seconds(registry.tookMs)} s`);
+      log(`  nodes ${seconds(nodes.tookMs)} s, registry ${seconds(registry.tookMs)} s`);
       results.push({ nodes, registry });
     }
     return results;
   }
 
   /** Fetches the image on all other hosts concurrently, then removes it from them. */
-  async #measure(bring: (host: Host) => Promise<void>): Promise<Way> {
+  async #measure(fetchImage: (host: Host) => Promise<void>): Promise<Distribution> {
     const sentBefore = await sentBytes(this.#first);
     const startedMs = performance.now();
     const hostsMs = await Promise.all(
       this.#others.map(async (host) => {
-        await bring(host);
+        await fetchImage(host);
         return performance.now() - startedMs;
       }),
     );
@@ -145,7 +145,7 @@ class ImagesBench {
   }
 
   /** Throws if the progress stream of a pull or push ends with an error. */
-  async #expectDone({ paths }: Host, path: string): Promise<void> {
+  async #expectSuccess({ paths }: Host, path: string): Promise<void> {
     const progress = await this.#cluster.through(paths.name).call<unknown>('POST', path);
     if (typeof progress !== 'string' || progress.includes('"errorDetail"')) {
       throw new SwarmError('internal', `${paths.name}: ${path}: ${JSON.stringify(progress).slice(-500)}`);
@@ -163,11 +163,11 @@ class ImagesBench {
 
 const seconds = (ms: number): string => (ms / 1000).toFixed(2);
 
-function row(name: string, ways: readonly Way[]): string {
-  const tookMs = median(ways.map((way) => way.tookMs));
-  const firstMs = median(ways.map(({ hostsMs }) => Math.min(...hostsMs)));
+function row(name: string, samples: readonly Distribution[]): string {
+  const tookMs = median(samples.map((sample) => sample.tookMs));
+  const firstMs = median(samples.map(({ hostsMs }) => Math.min(...hostsMs)));
   const rate = ((hosts - 1) * sizeMb * 1000) / tookMs;
-  const sent = median(ways.map(({ sourceBytes }) => sourceBytes)) / MB;
+  const sent = median(samples.map(({ sourceBytes }) => sourceBytes)) / MB;
   const cells = [seconds(firstMs), seconds(tookMs), rate.toFixed(0), sent.toFixed(0)];
   return [name.padEnd(16), ...cells.map((cell) => cell.padStart(14))].join('');
 }
@@ -199,7 +199,7 @@ function figureOf(results: readonly Run[]): BenchFigure {
 }
 
 try {
-  const results = await inShortLab({ hosts, managers: 1, isBare: false }, 'images', (lab) =>
+  const results = await withTemporaryLab({ hosts, managers: 1, isBare: false }, 'images', (lab) =>
     new ImagesBench(lab).run(),
   );
   console.log(flags.json ? JSON.stringify({ runs: results, table: [figureOf(results)] }) : table(results));

@@ -5,9 +5,9 @@ import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
 
 import type { Lab } from '../lab/lab.ts';
 import { BenchCluster } from './bench-cluster.ts';
-import { hasDocker, inDockerLab } from './docker-lab.ts';
+import { hasDocker, withDockerLab } from './docker-lab.ts';
 import { hostMemory, type ProgramMemory } from './host-memory.ts';
-import { inShortLab } from './short-lab.ts';
+import { withTemporaryLab } from './short-lab.ts';
 
 /**
  * Benchmarks the memory of a worker and a manager with idle tasks, of the worker after task churn, and of Docker with
@@ -24,9 +24,9 @@ const TASKS = 20;
 const ROUNDS = 3;
 const ROUND_TASKS = 100;
 const SERVICES = 5000;
-const SERVICES_AT_ONCE = 20;
+const SERVICE_BATCH_SIZE = 20;
 /** Time for an idle daemon to release its memory. */
-const CALM_MS = 65_000;
+const SETTLE_MS = 65_000;
 const WORKER = 'h2';
 
 const flags = benchOptions() as {
@@ -37,7 +37,7 @@ const flags = benchOptions() as {
 };
 const { scale } = flags;
 const tasks = TASKS * scale;
-const say = (line: string): void => {
+const log = (line: string): void => {
   process.stderr.write(`${line}\n`);
 };
 
@@ -48,8 +48,8 @@ async function measureHosts(lab: Lab): Promise<Row[]> {
   for (const { paths } of lab.hosts) {
     await cluster.waitRunning(await onHost(`idle-${paths.name}`, paths.name, tasks), tasks);
   }
-  say(`${String(tasks)} tasks run on each host`);
-  await delay(CALM_MS);
+  log(`${String(tasks)} tasks run on each host`);
+  await delay(SETTLE_MS);
   const goals = scale === 1 ? { worker: { goalMb: 80 }, manager: { goalMb: 220 } } : undefined;
   const rows: Row[] = [
     { what: `worker, ${String(tasks)} idle tasks`, ...goals?.worker, programs: hostMemory(lab.host(WORKER)) },
@@ -61,12 +61,12 @@ async function measureHosts(lab: Lab): Promise<Row[]> {
     await cluster.removeService(id);
     await cluster.through(WORKER).waitContainers(tasks);
   }
-  const gone = String(ROUNDS * ROUND_TASKS * scale);
-  say(`${gone} more came to ${WORKER} and went`);
-  await delay(CALM_MS);
+  const churned = String(ROUNDS * ROUND_TASKS * scale);
+  log(`${churned} more came to ${WORKER} and went`);
+  await delay(SETTLE_MS);
   return [
     ...rows,
-    { what: `worker after ${gone} tasks`, ...goals?.worker, programs: hostMemory(lab.host(WORKER)) },
+    { what: `worker after ${churned} tasks`, ...goals?.worker, programs: hostMemory(lab.host(WORKER)) },
   ];
 }
 
@@ -75,14 +75,14 @@ async function measureServices(lab: Lab): Promise<number> {
   const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
   const managerMb = (): number =>
     hostMemory(lab.host('h1')).find(({ program }) => program === 'manager')?.pssMb ?? Number.NaN;
-  await delay(CALM_MS);
+  await delay(SETTLE_MS);
   const beforeMb = managerMb();
-  for (let made = 0; made < SERVICES * scale; made += SERVICES_AT_ONCE) {
-    const names = Array.from({ length: SERVICES_AT_ONCE }, (_, index) => `app-${String(made + index)}`);
+  for (let created = 0; created < SERVICES * scale; created += SERVICE_BATCH_SIZE) {
+    const names = Array.from({ length: SERVICE_BATCH_SIZE }, (_, index) => `app-${String(created + index)}`);
     await Promise.all(names.map((name) => cluster.createService({ name, replicas: 0 })));
   }
-  say(`${String(SERVICES * scale)} services were made`);
-  await delay(CALM_MS);
+  log(`${String(SERVICES * scale)} services were made`);
+  await delay(SETTLE_MS);
   return ((managerMb() - beforeMb) * 1024) / (SERVICES * scale);
 }
 
@@ -91,10 +91,10 @@ async function measurePeer(): Promise<Row[]> {
   if (flags['no-peer'] || !hasDocker()) {
     return [];
   }
-  return inDockerLab({ hosts: 1, managers: 1 }, 'memory-docker', async (lab) => {
+  return withDockerLab({ hosts: 1, managers: 1 }, 'memory-docker', async (lab) => {
     const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
     await cluster.waitRunning(await cluster.createService({ name: 'idle', replicas: tasks }), tasks);
-    await delay(CALM_MS);
+    await delay(SETTLE_MS);
     return [{ what: `Docker, ${String(tasks)} idle tasks`, programs: hostMemory(lab.host('h1')) }];
   });
 }
@@ -142,10 +142,10 @@ try {
   const parts = new Set(flags.only);
   const hasHosts = parts.has('hosts');
   const hosts = hasHosts
-    ? await inShortLab({ hosts: 2, managers: 1, isBare: false }, 'memory', measureHosts)
+    ? await withTemporaryLab({ hosts: 2, managers: 1, isBare: false }, 'memory', measureHosts)
     : [];
   const serviceKb = parts.has('services')
-    ? await inShortLab({ hosts: 1, managers: 1, isBare: false }, 'memory', measureServices)
+    ? await withTemporaryLab({ hosts: 1, managers: 1, isBare: false }, 'memory', measureServices)
     : undefined;
   const peer = hasHosts ? await measurePeer() : [];
   const rows = [...hosts, ...peer];

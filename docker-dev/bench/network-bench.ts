@@ -5,19 +5,27 @@ import { benchOptions, median, type BenchFigure } from '@skep/kernel/testing';
 
 import { must } from '../lab/command.ts';
 import { hostPaths, labPaths } from '../lab/paths.ts';
-import { inShortLab } from './short-lab.ts';
-import { ECHO_PORT, besideEcho, makeWays, traffic, withServer, type Way, type Ways } from './wire-lab.ts';
+import { withTemporaryLab } from './short-lab.ts';
+import {
+  ECHO_PORT,
+  withEchoServer,
+  createNetworkPaths,
+  traffic,
+  withServer,
+  type NetworkPath,
+  type NetworkPaths,
+} from './wire-lab.ts';
 
 /**
  * Benchmarks container networking: cross-host throughput and latency against plain VXLAN, DNS, and the cost of one
  * update in a large network.
  */
-interface Spread {
+interface Latency {
   readonly medianUs: number;
   readonly p99Us: number;
 }
 
-interface Names extends Spread {
+interface DnsResult extends Latency {
   readonly perSecond: number;
 }
 
@@ -37,8 +45,8 @@ const COMPARED = ['overlay', 'bare', 'least'] as const;
 
 interface Results {
   readonly throughput?: Readonly<Record<'tcp' | 'udp', Readonly<Record<(typeof COMPARED)[number], Flow[]>>>>;
-  readonly latency?: Readonly<Record<string, Spread>>;
-  readonly names?: { readonly single: Names; readonly tenAtOnce: Names };
+  readonly latency?: Readonly<Record<string, Latency>>;
+  readonly names?: { readonly single: DnsResult; readonly tenAtOnce: DnsResult };
   readonly changes?: { readonly services: number; readonly first: Cost; readonly change: Cost };
 }
 
@@ -46,7 +54,7 @@ const CHANGES = fileURLToPath(new URL('../../agent/src/network/bench/change-benc
 const LAB = 'network';
 const SINK_PORT = 7000;
 const REQUESTS = 2000;
-const QUESTIONS = 10_000;
+const DNS_QUERIES = 10_000;
 const SERVICES = 1000;
 
 const flags = benchOptions() as {
@@ -58,12 +66,12 @@ const flags = benchOptions() as {
 };
 const { rounds, scale } = flags;
 const seconds = String(flags.seconds);
-const isWanted = (part: string): boolean => flags.only.includes(part);
-const say = (line: string): void => {
+const isSelected = (part: string): boolean => flags.only.includes(part);
+const log = (line: string): void => {
   process.stderr.write(`${line}\n`);
 };
 
-async function throughputOf({ near, far }: Way, protocol: 'tcp' | 'udp'): Promise<Flow> {
+async function throughputOf({ near, far }: NetworkPath, protocol: 'tcp' | 'udp'): Promise<Flow> {
   const { done, served } = await withServer(far, ['sink', protocol, String(SINK_PORT)], () =>
     traffic<{ readonly cpuMs: number }>(near, ['send', protocol, far.address, String(SINK_PORT), seconds]),
   );
@@ -73,65 +81,79 @@ async function throughputOf({ near, far }: Way, protocol: 'tcp' | 'udp'): Promis
 }
 
 /** Interleaves the paths, so that background load affects them equally. */
-async function measureThroughput(ways: Ways): Promise<Results['throughput']> {
+async function measureThroughput(paths: NetworkPaths): Promise<Results['throughput']> {
   const results = {
     tcp: { overlay: [], bare: [], least: [] },
     udp: { overlay: [], bare: [], least: [] },
   } as Required<Results>['throughput'];
   for (const protocol of ['tcp', 'udp'] as const) {
     for (let round = 1; round <= rounds; round += 1) {
-      for (const way of COMPARED) {
-        const flow = await throughputOf(ways[way], protocol);
-        results[protocol][way].push(flow);
-        say(`  ${protocol}, ${way}: ${describe(flow)}`);
+      for (const path of COMPARED) {
+        const flow = await throughputOf(paths[path], protocol);
+        results[protocol][path].push(flow);
+        log(`  ${protocol}, ${path}: ${describe(flow)}`);
       }
     }
   }
   return results;
 }
 
-async function measureLatency({ overlay, bare, serviceAddress, client }: Ways): Promise<Results['latency']> {
+async function measureLatency({
+  overlay,
+  bare,
+  serviceAddress,
+  client,
+}: NetworkPaths): Promise<Results['latency']> {
   const count = String(REQUESTS * scale);
-  const ask = (way: Way['near'], address: string): Promise<Spread> =>
-    traffic(way, ['ask', address, String(ECHO_PORT), count]);
-  const rest = await besideEcho(overlay.far, async () => ({
-    'directly to a task': await ask(overlay.near, overlay.far.address),
-    "through the service's VIP": await ask(overlay.near, serviceAddress),
-    'from outside, through the routing mesh': await ask(client, hostPaths(labPaths(LAB), 1).address),
+  const measureRequests = (path: NetworkPath['near'], address: string): Promise<Latency> =>
+    traffic(path, ['ask', address, String(ECHO_PORT), count]);
+  const rest = await withEchoServer(overlay.far, async () => ({
+    'directly to a task': await measureRequests(overlay.near, overlay.far.address),
+    "through the service's VIP": await measureRequests(overlay.near, serviceAddress),
+    'from outside, through the routing mesh': await measureRequests(
+      client,
+      hostPaths(labPaths(LAB), 1).address,
+    ),
   }));
   return {
-    'plain VXLAN': await besideEcho(bare.far, () => ask(bare.near, bare.far.address)),
+    'plain VXLAN': await withEchoServer(bare.far, () => measureRequests(bare.near, bare.far.address)),
     ...rest,
   };
 }
 
-async function measureNames({ overlay }: Ways): Promise<Results['names']> {
-  const known = ['on-h1', 'on-h2', 'tasks.on-h1', 'tasks.on-h2'];
-  const ask = (atOnce: number): Promise<Names> =>
-    traffic(overlay.near, ['names', '127.0.0.11', String(QUESTIONS * scale), String(atOnce), ...known]);
-  await ask(1);
-  return { single: await ask(1), tenAtOnce: await ask(10) };
+async function measureDns({ overlay }: NetworkPaths): Promise<Results['names']> {
+  const names = ['on-h1', 'on-h2', 'tasks.on-h1', 'tasks.on-h2'];
+  const measureRequests = (concurrency: number): Promise<DnsResult> =>
+    traffic(overlay.near, [
+      'names',
+      '127.0.0.11',
+      String(DNS_QUERIES * scale),
+      String(concurrency),
+      ...names,
+    ]);
+  await measureRequests(1);
+  return { single: await measureRequests(1), tenAtOnce: await measureRequests(10) };
 }
 
 /** Runs in a new namespace without a lab. The tasks exist only as routing entries. */
 async function measureChanges(): Promise<Results['changes']> {
   const program = [process.execPath, '--disable-warning=ExperimentalWarning', CHANGES];
-  const place = ['unshare', '--net', '--mount', '--propagation', 'private'];
-  const output = await must([...place, ...program, '--services', String(SERVICES * scale)]);
+  const unshare = ['unshare', '--net', '--mount', '--propagation', 'private'];
+  const output = await must([...unshare, ...program, '--services', String(SERVICES * scale)]);
   return JSON.parse(output) as Results['changes'];
 }
 
 async function measure(): Promise<Results> {
-  const changes = isWanted('changes') ? { changes: await measureChanges() } : {};
-  if (!['wire', 'latency', 'names'].some(isWanted)) {
+  const changes = isSelected('changes') ? { changes: await measureChanges() } : {};
+  if (!['wire', 'latency', 'names'].some(isSelected)) {
     return changes as Results;
   }
-  return inShortLab({ hosts: 2, managers: 1, isBare: false }, LAB, async (lab) => {
-    const ways = await makeWays(lab);
+  return withTemporaryLab({ hosts: 2, managers: 1, isBare: false }, LAB, async (lab) => {
+    const paths = await createNetworkPaths(lab);
     return {
-      ...(isWanted('wire') ? { throughput: await measureThroughput(ways) } : {}),
-      ...(isWanted('latency') ? { latency: await measureLatency(ways) } : {}),
-      ...(isWanted('names') ? { names: await measureNames(ways) } : {}),
+      ...(isSelected('wire') ? { throughput: await measureThroughput(paths) } : {}),
+      ...(isSelected('latency') ? { latency: await measureLatency(paths) } : {}),
+      ...(isSelected('names') ? { names: await measureDns(paths) } : {}),
       ...changes,
     } as Results;
   });
@@ -149,7 +171,7 @@ function table({ throughput, latency, names, changes }: Results): string {
     lines.push(row('host to host', 'overlay', 'plain VXLAN', 'ratio', 'upper bound'));
     for (const [protocol, flows] of Object.entries(throughput)) {
       const medians = (of: (flow: Flow) => number): readonly number[] =>
-        COMPARED.map((way) => median(flows[way].map(of)));
+        COMPARED.map((path) => median(flows[path].map(of)));
       const [ours = 0, theirs = 0, least = 0] = medians(({ bitsPerSecond }) => bitsPerSecond);
       const speeds = [gigabits(ours), gigabits(theirs), (ours / theirs).toFixed(2)];
       lines.push(row(`${protocol}, Gbit/s`, ...speeds, (least / theirs).toFixed(2)));
@@ -199,12 +221,12 @@ function figuresOf({ throughput, latency, names, changes }: Results): BenchFigur
       ];
     },
   );
-  const answers = Object.entries(latency ?? {}).map(([way, { medianUs }]): BenchFigure => {
-    return { work: `request latency: ${way}`, unit: 'us', value: medianUs };
+  const latencies = Object.entries(latency ?? {}).map(([path, { medianUs }]): BenchFigure => {
+    return { work: `request latency: ${path}`, unit: 'us', value: medianUs };
   });
   return [
     ...flows,
-    ...answers,
+    ...latencies,
     ...(names === undefined
       ? []
       : [{ work: 'DNS queries', unit: '/s', value: names.single.perSecond } as const]),

@@ -3,7 +3,7 @@ import { SwarmError } from '@skep/kernel';
 import { Lab, type UpOptions } from '../lab/lab.ts';
 
 /** Runs `work` in a temporary lab. The lab is removed afterwards, also on SIGINT or SIGTERM. */
-export async function inShortLab<T>(
+export async function withTemporaryLab<T>(
   options: UpOptions,
   name: string,
   work: (lab: Lab) => Promise<T>,

@@ -23,7 +23,7 @@ import type { Lab } from '../lab/lab.ts';
 import { callSocket, mustCall } from '../lab/local-api.ts';
 import { SAMPLE_IMAGE } from '../lab/paths.ts';
 import { waitUntil } from '../lab/processes.ts';
-import { inShortLab } from './short-lab.ts';
+import { withTemporaryLab } from './short-lab.ts';
 
 /** Moves and backs up a volume between two hosts of a lab, and copies the same files with tar. */
 
@@ -129,7 +129,7 @@ class VolumeBench {
     const { copySeconds, downSeconds } = await this.#move();
     const { frozenSeconds, share } = await this.#backUp();
     await this.#api('DELETE', `/services/${name}`);
-    await this.#reached('stopping');
+    await this.#waitForStep('stopping');
     this.#continue();
     rmSync(join(this.#scratch, 'backups'), { recursive: true });
     const memory = Math.max(peakMemoryMb(this.#source), peakMemoryMb(this.#target));
@@ -182,11 +182,11 @@ class VolumeBench {
         placement: { constraints: ['node.hostname == h1'] },
       },
     });
-    await this.#reached('started');
+    await this.#waitForStep('started');
   }
 
-  async #reached(step: string): Promise<void> {
-    const isThere = (): Promise<boolean> => {
+  async #waitForStep(step: string): Promise<void> {
+    const consumeMarker = (): Promise<boolean> => {
       try {
         rmSync(join(this.#scratch, step));
         return Promise.resolve(true);
@@ -194,7 +194,7 @@ class VolumeBench {
         return Promise.resolve(false);
       }
     };
-    await waitUntil(`the container has reached "${step}"`, isThere, WAIT);
+    await waitUntil(`the container has reached "${step}"`, consumeMarker, WAIT);
   }
 
   #continue(): void {
@@ -227,17 +227,17 @@ class VolumeBench {
       volume: this.#data.name,
       to: 'h2',
     });
-    const failure = this.#ended(item.id);
-    await Promise.race([this.#reached('stopping'), failure]);
+    const failure = this.#waitForTransfer(item.id);
+    await Promise.race([this.#waitForStep('stopping'), failure]);
     const copySeconds = (performance.now() - startMs) / 1000;
     this.#data.change(this.#rootOn(this.#source));
     const stopMs = performance.now();
     this.#continue();
-    await Promise.all([this.#reached('started'), failure]);
+    await Promise.all([this.#waitForStep('started'), failure]);
     return { copySeconds, downSeconds: (performance.now() - stopMs) / 1000 };
   }
 
-  async #ended(id: string): Promise<void> {
+  async #waitForTransfer(id: string): Promise<void> {
     for (;;) {
       const { item } = await this.#api<{ item: VolumeTransferView }>('GET', `/volume-transfers/${id}`);
       if (item.phase === 'completed') {
@@ -262,7 +262,7 @@ class VolumeBench {
       passphrase: 'only for this benchmark',
       volumes: [this.#data.name],
     });
-    await this.#reached('hook');
+    await this.#waitForStep('hook');
     this.#continue();
     const { uploadedBytes = 0, sizeBytes = 0 } = await this.#backUpOnce(() => {
       this.#data.change(root);
@@ -287,7 +287,7 @@ class VolumeBench {
     let { item: job } = await this.#api<{ item: BackupJobView }>('POST', '/cluster/backup-jobs', {
       type: 'backup',
     });
-    await this.#reached('hook');
+    await this.#waitForStep('hook');
     await inHook();
     while (job.state === 'queued' || job.state === 'running') {
       await delay(500);
@@ -314,7 +314,7 @@ async function settle(): Promise<void> {
 }
 
 try {
-  const figures = await inShortLab({ hosts: 2, managers: 1, isBare: false }, 'volumes', async (lab) => {
+  const figures = await withTemporaryLab({ hosts: 2, managers: 1, isBare: false }, 'volumes', async (lab) => {
     const all: BenchFigure[] = [];
     for (const data of DATA_SETS.filter(({ name }) => flags.only.includes(name))) {
       process.stderr.write(`${data.title}\n`);

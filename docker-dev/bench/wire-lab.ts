@@ -10,48 +10,50 @@ import { waitUntil } from '../lab/processes.ts';
 import { BenchCluster } from './bench-cluster.ts';
 
 const TRAFFIC = fileURLToPath(new URL('../../agent/src/network/bench/traffic.ts', import.meta.url));
-const LEAST_WAY = fileURLToPath(new URL('../../agent/src/network/bench/bare-redirect.ts', import.meta.url));
+const BARE_REDIRECT = fileURLToPath(
+  new URL('../../agent/src/network/bench/bare-redirect.ts', import.meta.url),
+);
 const NETWORK = 'bench';
 /** Far from the VNIs that the managers allocate. */
 const BARE_VNI = 16_000_000;
 const BARE_PREFIX = '192.168.99';
-const LEAST_VNI = BARE_VNI + 1;
-const LEAST_PREFIX = '192.168.98';
+const MINIMAL_VNI = BARE_VNI + 1;
+const MINIMAL_PREFIX = '192.168.98';
 const HOSTS = ['h1', 'h2'] as const;
 /** Published by the task of the second host. */
 export const ECHO_PORT = 7001;
 
 /** A network namespace in which the traffic generator runs. `enter` is the command prefix that enters it. */
-export interface Place {
+export interface TrafficEndpoint {
   readonly enter: readonly string[];
   /** Address at which the other end of the path reaches it. */
   readonly address: string;
 }
 
 /** A path between endpoints on two hosts. */
-export interface Way {
-  readonly near: Place;
-  readonly far: Place;
+export interface NetworkPath {
+  readonly near: TrafficEndpoint;
+  readonly far: TrafficEndpoint;
 }
 
-export interface Ways {
-  readonly overlay: Way;
+export interface NetworkPaths {
+  readonly overlay: NetworkPath;
   /** Plain VXLAN on the same underlay. */
-  readonly bare: Way;
+  readonly bare: NetworkPath;
   /** The minimal container network: a VXLAN device on the host and a veth pair into a namespace. */
-  readonly least: Way;
+  readonly least: NetworkPath;
   /** VIP of the far task's service. */
   readonly serviceAddress: string;
   /** An endpoint outside the cluster. */
-  readonly client: Place;
+  readonly client: TrafficEndpoint;
 }
 
 /**
  * Starts one end of the traffic, pinned to a CPU that the other end does not use. Its last output line is the result.
  */
-function start(place: Place, processor: number, args: readonly string[]) {
+function start(endpoint: TrafficEndpoint, cpu: number, args: readonly string[]) {
   const program = [process.execPath, '--disable-warning=ExperimentalWarning', TRAFFIC, ...args];
-  const [command = '', ...rest] = [...place.enter, 'taskset', '-c', String(processor), ...program];
+  const [command = '', ...rest] = [...endpoint.enter, 'taskset', '-c', String(cpu), ...program];
   const child = spawn(command, rest, { stdio: ['ignore', 'pipe', 'inherit'] });
   let output = '';
   const ready = new Promise<void>((resolve) => {
@@ -76,31 +78,31 @@ function start(place: Place, processor: number, args: readonly string[]) {
 }
 
 /** Runs the client end and returns its result. */
-export async function traffic<T>(place: Place, args: readonly string[]): Promise<T> {
-  return JSON.parse(await start(place, 0, args).ended) as T;
+export async function traffic<T>(endpoint: TrafficEndpoint, args: readonly string[]): Promise<T> {
+  return JSON.parse(await start(endpoint, 0, args).ended) as T;
 }
 
 /** Runs `work` while the server end is running. */
 export async function withServer<T>(
-  place: Place,
+  endpoint: TrafficEndpoint,
   args: readonly string[],
   work: () => Promise<T>,
 ): Promise<{ readonly done: T; readonly served: () => Promise<string> }> {
-  const server = start(place, 1, args);
+  const server = start(endpoint, 1, args);
   await server.ready;
   const done = await work();
   return { done, served: () => server.ended };
 }
 
 /** Runs `work` while an echo server listens on {@link ECHO_PORT}. */
-export async function besideEcho<T>(place: Place, work: () => Promise<T>): Promise<T> {
+export async function withEchoServer<T>(endpoint: TrafficEndpoint, work: () => Promise<T>): Promise<T> {
   const port = String(ECHO_PORT);
-  const server = start(place, 1, ['echo', port]);
+  const server = start(endpoint, 1, ['echo', port]);
   await server.ready;
   try {
     return await work();
   } finally {
-    await traffic(place, ['end', port]);
+    await traffic(endpoint, ['end', port]);
     await server.ended;
   }
 }
@@ -110,7 +112,7 @@ interface Inspected {
   readonly NetworkSettings: { readonly Networks: Record<string, { readonly IPAddress: string }> };
 }
 
-async function taskPlace(lab: Lab, cluster: BenchCluster, host: string): Promise<Place> {
+async function taskEndpoint(lab: Lab, cluster: BenchCluster, host: string): Promise<TrafficEndpoint> {
   const engine = cluster.through(host);
   const [container] = await engine.call<{ readonly Id: string }[]>('GET', '/containers/json');
   const { State, NetworkSettings } = await engine.call<Inspected>(
@@ -124,7 +126,7 @@ async function taskPlace(lab: Lab, cluster: BenchCluster, host: string): Promise
 }
 
 /** Creates one service on each host. The second publishes a port. Returns the VIP of the second. */
-async function makeServices(cluster: BenchCluster): Promise<string> {
+async function createServices(cluster: BenchCluster): Promise<string> {
   const { Id } = await cluster.call<{ readonly Id: string }>('POST', '/networks/create', {
     ...{ Name: NETWORK, Driver: 'overlay' },
   });
@@ -149,13 +151,13 @@ async function makeServices(cluster: BenchCluster): Promise<string> {
 /**
  * Creates a namespace that holds only a VXLAN device with the overlay's port and MTU. The lab's teardown removes it.
  */
-async function barePlace(lab: Lab, index: number): Promise<Place> {
-  const [own, other] = [lab.host(HOSTS[index] ?? ''), lab.host(HOSTS[1 - index] ?? '')];
+async function createBareEndpoint(lab: Lab, index: number): Promise<TrafficEndpoint> {
+  const [local, remote] = [lab.host(HOSTS[index] ?? ''), lab.host(HOSTS[1 - index] ?? '')];
   const netns = namespaceName(lab.paths.name, `bare${String(index + 1)}`);
   const address = `${BARE_PREFIX}.${String(index + 1)}`;
-  const ends = `local ${own.paths.address} remote ${other.paths.address}`;
+  const ends = `local ${local.paths.address} remote ${remote.paths.address}`;
   await must(['ip', 'netns', 'add', netns]);
-  await must(['ip', '-n', own.paths.netns, '-batch', '-'], {
+  await must(['ip', '-n', local.paths.netns, '-batch', '-'], {
     input: `link add bare0 mtu 1450 type vxlan id ${String(BARE_VNI)} ${ends} dstport 4789\nlink set bare0 netns ${netns}\n`,
   });
   await must(['ip', '-n', netns, '-batch', '-'], {
@@ -165,46 +167,55 @@ async function barePlace(lab: Lab, index: number): Promise<Place> {
 }
 
 /** Creates a namespace with a veth pair to a VXLAN device of its host, without packet filtering in between. */
-async function leastPlace(lab: Lab, index: number): Promise<Place> {
-  const [own, other] = [lab.host(HOSTS[index] ?? ''), lab.host(HOSTS[1 - index] ?? '')];
+async function createMinimalEndpoint(lab: Lab, index: number): Promise<TrafficEndpoint> {
+  const [local, remote] = [lab.host(HOSTS[index] ?? ''), lab.host(HOSTS[1 - index] ?? '')];
   const netns = namespaceName(lab.paths.name, `least${String(index + 1)}`);
-  const addressAt = (place: number): string => `${LEAST_PREFIX}.${String(place + 1)}`;
-  const hardwareAt = (place: number): string => `02:00:00:00:00:0${String(place + 1)}`;
-  const ends = `local ${own.paths.address} remote ${other.paths.address}`;
+  const addressAt = (position: number): string => `${MINIMAL_PREFIX}.${String(position + 1)}`;
+  const macAt = (position: number): string => `02:00:00:00:00:0${String(position + 1)}`;
+  const ends = `local ${local.paths.address} remote ${remote.paths.address}`;
   await must(['ip', 'netns', 'add', netns]);
-  await must(['ip', '-n', own.paths.netns, '-batch', '-'], {
+  await must(['ip', '-n', local.paths.netns, '-batch', '-'], {
     input:
-      `link add least0 up mtu 1450 type vxlan id ${String(LEAST_VNI)} ${ends} dstport 4789\n` +
-      `link add least1 up mtu 1450 type veth peer name eth0 mtu 1450 address ${hardwareAt(index)} netns ${netns}\n`,
+      `link add least0 up mtu 1450 type vxlan id ${String(MINIMAL_VNI)} ${ends} dstport 4789\n` +
+      `link add least1 up mtu 1450 type veth peer name eth0 mtu 1450 address ${macAt(index)} netns ${netns}\n`,
   });
   await must(['ip', '-n', netns, '-batch', '-'], {
     input:
       `link set lo up\nlink set eth0 up\naddress add ${addressAt(index)}/24 dev eth0\n` +
-      `neighbour add ${addressAt(1 - index)} lladdr ${hardwareAt(1 - index)} dev eth0\n`,
+      `neighbour add ${addressAt(1 - index)} lladdr ${macAt(1 - index)} dev eth0\n`,
   });
   await must(
-    own.enter([process.execPath, '--disable-warning=ExperimentalWarning', LEAST_WAY, 'least0', 'least1']),
+    local.enter([
+      process.execPath,
+      '--disable-warning=ExperimentalWarning',
+      BARE_REDIRECT,
+      'least0',
+      'least1',
+    ]),
   );
   return { enter: ['nsenter', `--net=/run/netns/${netns}`], address: addressAt(index) };
 }
 
 /** Creates all paths in a two-host lab, and waits until the service is reachable. */
-export async function makeWays(lab: Lab): Promise<Ways> {
+export async function createNetworkPaths(lab: Lab): Promise<NetworkPaths> {
   const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
-  const serviceAddress = await makeServices(cluster);
-  const [near, far] = [await taskPlace(lab, cluster, HOSTS[0]), await taskPlace(lab, cluster, HOSTS[1])];
-  const bare = { near: await barePlace(lab, 0), far: await barePlace(lab, 1) };
-  const least = { near: await leastPlace(lab, 0), far: await leastPlace(lab, 1) };
+  const serviceAddress = await createServices(cluster);
+  const [near, far] = [
+    await taskEndpoint(lab, cluster, HOSTS[0]),
+    await taskEndpoint(lab, cluster, HOSTS[1]),
+  ];
+  const bare = { near: await createBareEndpoint(lab, 0), far: await createBareEndpoint(lab, 1) };
+  const least = { near: await createMinimalEndpoint(lab, 0), far: await createMinimalEndpoint(lab, 1) };
   const client = { enter: lab.client([]), address: '' };
-  await besideEcho(far, () =>
+  await withEchoServer(far, () =>
     waitUntil(
       'the service answers by its address and port',
       async () => {
-        const asked = [
+        const probes = [
           traffic(near, ['ask', serviceAddress, String(ECHO_PORT), '1']),
           traffic(client, ['ask', lab.host(HOSTS[0]).paths.address, String(ECHO_PORT), '1']),
         ];
-        return (await Promise.allSettled(asked)).every(({ status }) => status === 'fulfilled');
+        return (await Promise.allSettled(probes)).every(({ status }) => status === 'fulfilled');
       },
       { timeoutMs: 30_000, everyMs: 200 },
     ),

@@ -68,8 +68,10 @@ export function findDebianClient(name: ClientName): string | undefined {
 
 /** Fetches every client that the tests use, and returns the names of those that are not available. */
 export function provideClients(): readonly string[] {
-  const hasOwnDocker = hasVersion('docker', CLIENTS.docker.version);
-  const names = (Object.keys(CLIENTS) as ClientName[]).filter((name) => name !== 'docker' || !hasOwnDocker);
+  const hasSystemDocker = hasVersion('docker', CLIENTS.docker.version);
+  const names = (Object.keys(CLIENTS) as ClientName[]).filter(
+    (name) => name !== 'docker' || !hasSystemDocker,
+  );
   fetchMissing(names.map((name) => [name, CLIENTS[name]]));
   return names.filter((name) => findDebianClient(name) === undefined);
 }
@@ -95,17 +97,17 @@ export function fetchTini(architecture: string): string {
 
 function hasVersion(program: string, version: RegExp): boolean {
   // Plugins accept only the subcommand. docker accepts both, but its subcommand contacts the daemon.
-  const word = program.includes(PLUGINS) ? 'version' : '--version';
-  const answer = spawnSync(program, [word], { encoding: 'utf8' });
-  return answer.status === 0 && version.test(answer.stdout);
+  const argument = program.includes(PLUGINS) ? 'version' : '--version';
+  const result = spawnSync(program, [argument], { encoding: 'utf8' });
+  return result.status === 0 && version.test(result.stdout);
 }
 
 /** Downloads the package lists once, and then the clients that are not in the cache. */
 function fetchMissing(
-  wanted: readonly (readonly [name: string, Omit<DebianClient, 'version'>])[],
+  clients: readonly (readonly [name: string, Omit<DebianClient, 'version'>])[],
   settings: readonly string[] = [],
 ): void {
-  const missing = wanted.filter(([name, { program }]) => !existsSync(join(CACHE, name, program)));
+  const missing = clients.filter(([name, { program }]) => !existsSync(join(CACHE, name, program)));
   if (missing.length === 0) {
     return;
   }

@@ -34,13 +34,13 @@ function nodeLibraries(): { readonly path: string; readonly source: string }[] {
 }
 
 function parentFolders(paths: readonly string[]): ImageFile[] {
-  const known = new Set(BASE_FILES.map(({ path }) => path));
+  const existing = new Set(BASE_FILES.map(({ path }) => path));
   const folders = new Set<string>();
   for (const path of paths) {
     const steps = path.split('/').slice(0, -1);
     for (let depth = 1; depth <= steps.length; depth += 1) {
       const folder = steps.slice(0, depth).join('/');
-      if (!known.has(folder)) {
+      if (!existing.has(folder)) {
         folders.add(folder);
       }
     }

@@ -68,8 +68,8 @@ export function run(argv: readonly string[], options: CommandOptions = {}): Prom
 export async function must(argv: readonly string[], options: CommandOptions = {}): Promise<string> {
   const result = await run(argv, options);
   if (result.exitCode !== 0) {
-    const said = (result.stderr || result.stdout).trim();
-    throw new SwarmError('internal', `${argv.join(' ')} failed (${String(result.exitCode)}): ${said}`);
+    const output = (result.stderr || result.stdout).trim();
+    throw new SwarmError('internal', `${argv.join(' ')} failed (${String(result.exitCode)}): ${output}`);
   }
   return result.stdout;
 }

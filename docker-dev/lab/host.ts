@@ -6,7 +6,7 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import { removeCgroup } from './cgroups.ts';
 import { must } from './command.ts';
 import { HostClock } from './host-clock.ts';
-import { accepts } from './local-api.ts';
+import { isListening } from './local-api.ts';
 import type { HostPaths } from './paths.ts';
 import {
   descendantsOf,
@@ -96,8 +96,8 @@ export class Host {
       [network, ...unshare, 'bash', '--norc', '-c', INIT_SCRIPT, 'skeplab-init', this.paths.name],
       { stdio: ['ignore', 'pipe', 'pipe'], detached: true },
     );
-    const complaint: string[] = [];
-    child.stderr.on('data', (chunk: Buffer) => complaint.push(chunk.toString()));
+    const stderr: string[] = [];
+    child.stderr.on('data', (chunk: Buffer) => stderr.push(chunk.toString()));
     await new Promise<void>((resolve, reject) => {
       child.stdout.once('data', () => resolve());
       child.once('error', reject);
@@ -105,7 +105,7 @@ export class Host {
         reject(
           new SwarmError(
             'internal',
-            `host ${this.paths.name} did not start (${String(code)}): ${complaint.join('')}`,
+            `host ${this.paths.name} did not start (${String(code)}): ${stderr.join('')}`,
           ),
         );
       });
@@ -132,7 +132,7 @@ export class Host {
       const script = '"$@" & echo $!';
       const child = spawn(
         'nsenter',
-        [...this.#enter(), 'sh', '-c', script, 'sh', ...this.#commands.agentArgv],
+        [...this.#nsenterArgs(), 'sh', '-c', script, 'sh', ...this.#commands.agentArgv],
         {
           stdio: ['ignore', 'ignore', log],
           detached: true,
@@ -149,7 +149,7 @@ export class Host {
     await waitUntil(
       `swarmd on ${this.paths.name}`,
       // Check the socket first: finding the process scans all of /proc.
-      async () => (await accepts(this.paths.apiSocket)) && this.agent !== undefined,
+      async () => (await isListening(this.paths.apiSocket)) && this.agent !== undefined,
       // All hosts start concurrently, possibly alongside another lab.
       { timeoutMs: 60_000 },
     ).catch((error: unknown) => {
@@ -201,9 +201,9 @@ export class Host {
     // Unplug first. Otherwise the kernel would close the host's connections, which a powered-off host cannot do.
     await this.#switch.unplug(this.paths.name);
     if (init !== undefined && isAlive(init)) {
-      const below = descendantsOf(init.pid).map(recordProcess);
+      const descendants = descendantsOf(init.pid).map(recordProcess);
       signalProcess(init, 'SIGKILL');
-      await waitUntil(`host ${this.paths.name} off`, () => !isAlive(init) && !below.some(isAlive), {
+      await waitUntil(`host ${this.paths.name} off`, () => !isAlive(init) && !descendants.some(isAlive), {
         timeoutMs: 15_000,
       });
     }
@@ -235,10 +235,10 @@ export class Host {
     if (!this.isUp) {
       throw new SwarmError('failed_precondition', `host ${this.paths.name} is off; start it first`);
     }
-    return ['nsenter', ...this.#enter(), ...argv];
+    return ['nsenter', ...this.#nsenterArgs(), ...argv];
   }
 
-  #enter(): string[] {
+  #nsenterArgs(): string[] {
     return ['--target', String(this.#init?.pid ?? 0), '--mount', '--uts', '--pid', '--net', '--wd=/'];
   }
 

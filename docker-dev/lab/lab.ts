@@ -113,15 +113,15 @@ export class Lab {
   static async up(options: UpOptions, name = 'lab'): Promise<Lab> {
     checkSize(options);
     assertPrerequisites();
-    const say = options.onProgress ?? (() => undefined);
+    const log = options.onProgress ?? (() => undefined);
     if (existsSync(labPaths(name).stateFile)) {
-      say('removing the lab that was up before');
+      log('removing the lab that was up before');
       await Lab.open(name).down();
     }
     const lab = new Lab(name, options.hasDatabase === false ? SKEP_WITHOUT_DATABASE : options.engine);
-    await lab.#sweep();
+    await lab.#cleanUp();
     try {
-      await lab.#up(options, say);
+      await lab.#up(options, log);
     } catch (error) {
       await lab.down({ keepLogs: true });
       throw error;
@@ -131,28 +131,28 @@ export class Lab {
 
   async #up(
     { hosts, managers, isBare, spares = 0, isWithoutAdmin = false, hasClocks = false }: UpOptions,
-    say: (line: string) => void,
+    log: (line: string) => void,
   ): Promise<void> {
     mkdirSync(this.paths.root, { recursive: true, mode: 0o755 });
-    say(`switch ${LAB_PREFIX}.0/24, registry ${REGISTRY}`);
+    log(`switch ${LAB_PREFIX}.0/24, registry ${REGISTRY}`);
     await this.switch.create();
     this.#save();
     this.#hosts = Array.from({ length: hosts }, (_, index) => this.#newHost(index + 1));
     if (hasClocks) {
       this.#hosts.forEach(({ clock }) => clock.make());
     }
-    await Promise.all([this.#startRegistry(), this.#startHosts(say)]);
-    say(`sample image ${SAMPLE_IMAGE}`);
+    await Promise.all([this.#startRegistry(), this.#startHosts(log)]);
+    log(`sample image ${SAMPLE_IMAGE}`);
     if (!isBare) {
-      await this.#form(this.#hosts.slice(0, hosts - spares), { managers, isWithoutAdmin }, say);
+      await this.#formCluster(this.#hosts.slice(0, hosts - spares), { managers, isWithoutAdmin }, log);
     }
   }
 
-  async #startHosts(say: (line: string) => void): Promise<void> {
+  async #startHosts(log: (line: string) => void): Promise<void> {
     await forAll(this.#hosts, async (host) => {
       await host.start();
       this.#save();
-      say(`${host.paths.name} up at ${host.paths.address}`);
+      log(`${host.paths.name} up at ${host.paths.address}`);
     });
   }
 
@@ -163,10 +163,10 @@ export class Lab {
   }
 
   /** Initializes a cluster on the first host, joins the others, and waits until all are ready. */
-  async #form(
+  async #formCluster(
     [first, ...others]: readonly Host[],
     { managers, isWithoutAdmin }: { readonly managers: number; readonly isWithoutAdmin: boolean },
-    say: (line: string) => void,
+    log: (line: string) => void,
   ): Promise<void> {
     if (first === undefined) {
       return;
@@ -176,9 +176,9 @@ export class Lab {
       path: '/local/v1/init',
       body: { advertiseAddr: first.paths.address },
     });
-    say(`${first.paths.name} made the swarm`);
+    log(`${first.paths.name} made the swarm`);
     if (!isWithoutAdmin) {
-      await this.#makeAdmin(first);
+      await this.#createAdmin(first);
     }
     const tokens = (await mustCall(first.paths.apiSocket, {
       method: 'GET',
@@ -194,18 +194,18 @@ export class Lab {
     }));
     for (const { host, token } of joining.filter((item) => item.token === tokens.manager)) {
       await this.#join(host, first, token);
-      say(`${host.paths.name} joined as manager`);
+      log(`${host.paths.name} joined as manager`);
     }
     await Promise.all(
       joining
         .filter((item) => item.token === tokens.worker)
         .map(async ({ host, token }) => {
           await this.#join(host, first, token);
-          say(`${host.paths.name} joined as worker`);
+          log(`${host.paths.name} joined as worker`);
         }),
     );
     await this.waitReady(others.length + 1);
-    say('all nodes are Ready');
+    log('all nodes are Ready');
   }
 
   async #join(host: Host, manager: Host, token: string): Promise<void> {
@@ -245,7 +245,7 @@ export class Lab {
   }
 
   /** Creates an administrator for scripts. Its password and API token are stored in files that only root can read. */
-  async #makeAdmin(first: Host): Promise<void> {
+  async #createAdmin(first: Host): Promise<void> {
     const password = randomBytes(18).toString('base64url');
     await mustCall(first.paths.apiSocket, {
       method: 'POST',
@@ -337,10 +337,10 @@ export class Lab {
       signalProcess(registry, 'SIGKILL');
       await waitUntil('the registry ended', () => !isAlive(registry), { timeoutMs: 5000 });
     }
-    await this.#sweep({ keepLogs });
+    await this.#cleanUp({ keepLogs });
   }
 
-  async #sweep({ keepLogs = false } = {}): Promise<void> {
+  async #cleanUp({ keepLogs = false } = {}): Promise<void> {
     await this.switch.remove();
     removeCgroup(this.paths.cgroup);
     rmSync(this.paths.stateFile, { force: true });
@@ -383,9 +383,9 @@ export class Lab {
       inits,
       registry: this.#registry,
     });
-    const draft = join(this.paths.root, 'lab.json.new');
-    writeFileSync(draft, JSON.stringify(state));
-    renameSync(draft, this.paths.stateFile);
+    const tempFile = join(this.paths.root, 'lab.json.new');
+    writeFileSync(tempFile, JSON.stringify(state));
+    renameSync(tempFile, this.paths.stateFile);
   }
 }
 

@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 
 import { SwarmError } from '@skep/kernel';
 
-export interface LocalAnswer {
+export interface LocalResponse {
   readonly status: number;
   readonly body: unknown;
 }
@@ -19,7 +19,7 @@ export interface LocalRequest {
 export function callSocket(
   socketPath: string,
   { method, path, body, timeoutMs = 60_000 }: LocalRequest,
-): Promise<LocalAnswer> {
+): Promise<LocalResponse> {
   const payload = body === undefined ? undefined : JSON.stringify(body);
   return new Promise((resolve, reject) => {
     const outgoing = request(
@@ -65,21 +65,21 @@ function parse(text: string): unknown {
  * Like {@link callSocket}, but returns only the body.
  * @throws SwarmError `failed_precondition` with the server's error message.
  */
-export async function mustCall(socketPath: string, request_: LocalRequest): Promise<unknown> {
-  const answer = await callSocket(socketPath, request_);
-  if (answer.status >= 400) {
-    const detail = (answer.body as { detail?: string; message?: string } | null) ?? {};
-    const sentence = detail.detail ?? detail.message ?? JSON.stringify(answer.body);
+export async function mustCall(socketPath: string, options: LocalRequest): Promise<unknown> {
+  const response = await callSocket(socketPath, options);
+  if (response.status >= 400) {
+    const detail = (response.body as { detail?: string; message?: string } | null) ?? {};
+    const message = detail.detail ?? detail.message ?? JSON.stringify(response.body);
     throw new SwarmError(
       'failed_precondition',
-      `${request_.method} ${request_.path}: ${String(answer.status)} ${sentence}`,
+      `${options.method} ${options.path}: ${String(response.status)} ${message}`,
     );
   }
-  return answer.body;
+  return response.body;
 }
 
 /** Reports whether a socket accepts connections. A stale socket file does not. */
-export function accepts(socketPath: string): Promise<boolean> {
+export function isListening(socketPath: string): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = connect(socketPath);
     probe.once('connect', () => {

@@ -17,15 +17,15 @@ const nameOf = (): string => program.opts<{ name: string }>().name;
 const open = (): Lab => Lab.open(nameOf());
 
 /** Commands that take no lock, because they are read-only or run for an unbounded time. */
-const ANY_TIME = new Set(['status', 'exec', 'client']);
+const UNLOCKED_COMMANDS = new Set(['status', 'exec', 'client']);
 program.hook('preAction', async (_program, command) => {
-  if (!ANY_TIME.has(command.name())) {
+  if (!UNLOCKED_COMMANDS.has(command.name())) {
     await takeTurn(LABS_ROOT);
   }
 });
 
-function print(value: unknown, isJson: boolean, sentence: string): void {
-  console.log(isJson ? JSON.stringify(value, null, 2) : sentence);
+function print(value: unknown, isJson: boolean, message: string): void {
+  console.log(isJson ? JSON.stringify(value, null, 2) : message);
 }
 
 interface UpFlags {

@@ -29,9 +29,9 @@ export function isAlive({ pid, startTicks }: ProcessRecord): boolean {
 }
 
 /** Sends a signal to the process, unless it has exited or its PID was reused. */
-export function signalProcess(process_: ProcessRecord, signal: NodeJS.Signals): void {
-  if (isAlive(process_)) {
-    process.kill(process_.pid, signal);
+export function signalProcess(target: ProcessRecord, signal: NodeJS.Signals): void {
+  if (isAlive(target)) {
+    process.kill(target.pid, signal);
   }
 }
 
@@ -48,9 +48,9 @@ export function descendantsOf(root: number): number[] {
   const found: number[] = [];
   const queue = [root];
   for (let pid = queue.shift(); pid !== undefined; pid = queue.shift()) {
-    const below = children.get(pid) ?? [];
-    found.push(...below);
-    queue.push(...below);
+    const direct = children.get(pid) ?? [];
+    found.push(...direct);
+    queue.push(...direct);
   }
   return found;
 }
@@ -60,14 +60,14 @@ export function descendantsOf(root: number): number[] {
  * @throws SwarmError `deadline_exceeded` with the description.
  */
 export async function waitUntil(
-  what: string,
+  description: string,
   condition: () => boolean | Promise<boolean>,
   { timeoutMs, everyMs = 25 }: { readonly timeoutMs: number; readonly everyMs?: number },
 ): Promise<void> {
-  const end = performance.now() + timeoutMs;
+  const deadline = performance.now() + timeoutMs;
   while (!(await condition())) {
-    if (performance.now() > end) {
-      throw new SwarmError('deadline_exceeded', `${what}: timed out after ${String(timeoutMs)} ms`);
+    if (performance.now() > deadline) {
+      throw new SwarmError('deadline_exceeded', `${description}: timed out after ${String(timeoutMs)} ms`);
     }
     await delay(everyMs);
   }

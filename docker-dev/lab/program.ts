@@ -20,7 +20,7 @@ const MANAGER = 'apps/manager/dist/manager.mjs';
 const CONSOLE = 'apps/console/out';
 
 /** Identity and directories of one swarmd. */
-export interface AgentPlace {
+export interface AgentPaths {
   /** Hostname. */
   readonly name: string;
   readonly runRoot: string;
@@ -29,7 +29,7 @@ export interface AgentPlace {
 }
 
 /** Returns the swarmd command line for a host. */
-export function agentArgv(host: AgentPlace, { root, node }: Program): string[] {
+export function agentArgv(host: AgentPaths, { root, node }: Program): string[] {
   return [
     node,
     join(root, SWARMD),

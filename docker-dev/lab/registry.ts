@@ -7,7 +7,7 @@ import { must, run } from './command.ts';
 import { REGISTRY, namespaceName, type LabPaths } from './paths.ts';
 import { recordProcess, waitUntil, type ProcessRecord } from './processes.ts';
 
-export interface RegistryPlace {
+export interface RegistryOptions {
   /** Directory for images, configuration and log. */
   readonly folder: string;
   /** `host:port`, as seen from the hosts. */
@@ -19,7 +19,7 @@ export interface RegistryPlace {
 }
 
 /** Starts Debian's `docker-registry` with plain HTTP and deletes enabled. It outlives this process. */
-export async function serveRegistry({ folder, address, at, from }: RegistryPlace): Promise<ProcessRecord> {
+export async function serveRegistry({ folder, address, at, from }: RegistryOptions): Promise<ProcessRecord> {
   mkdirSync(folder, { recursive: true });
   const configFile = join(folder, 'config.yml');
   writeFileSync(
@@ -42,8 +42,8 @@ export async function serveRegistry({ folder, address, at, from }: RegistryPlace
   child.unref();
   const record = recordProcess(child.pid ?? 0);
   const probe = [...from, 'busybox', 'wget', '-q', '-O', '/dev/null', `http://${address}/v2/`];
-  const answers = async (): Promise<boolean> => (await run(probe)).exitCode === 0;
-  await waitUntil('the registry answers', answers, { timeoutMs: 15_000, everyMs: 100 });
+  const isReady = async (): Promise<boolean> => (await run(probe)).exitCode === 0;
+  await waitUntil('the registry answers', isReady, { timeoutMs: 15_000, everyMs: 100 });
   return record;
 }
 

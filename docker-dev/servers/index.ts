@@ -1,2 +1,2 @@
-export { OUTSIDE } from './recipe.ts';
+export { GATEWAY_ADDRESS } from './recipe.ts';
 export { Servers, outside, type Server } from './servers.ts';

@@ -57,9 +57,9 @@ chroot "$1" systemctl mask apt-daily.timer apt-daily-upgrade.timer systemd-netwo
 }
 
 /** Returns the cache key of a disk. `dependencies` are those of Skep's package. */
-export function serverDigest(release: ServerRelease, needs: string): string {
+export function serverDigest(release: ServerRelease, dependencies: string): string {
   const script = customizeScript({ deb: '', key: '' });
-  const recipe = JSON.stringify([release, PACKAGES, FILES, script, needs]);
+  const recipe = JSON.stringify([release, PACKAGES, FILES, script, dependencies]);
   return createHash('sha256').update(recipe).digest('hex').slice(0, 16);
 }
 
@@ -76,7 +76,7 @@ export interface ServerMachine {
 
 /** The servers' subnet. Its last address is the gateway, from which the tests connect. */
 const PREFIX = '10.77.0';
-export const OUTSIDE = `${PREFIX}.254`;
+export const GATEWAY_ADDRESS = `${PREFIX}.254`;
 export const addressOf = (number: number): string => `${PREFIX}.${String(number)}`;
 export const tapOf = (number: number): string => `server${String(number)}`;
 
@@ -86,7 +86,7 @@ export function serverQemu(server: ServerMachine, base: readonly string[]): read
   const kernelLine = [
     'root=/dev/vda rw console=ttyS0 quiet panic=-1 mitigations=off net.ifnames=0',
     `systemd.hostname=${server.name}`,
-    `ip=${addressOf(number)}::${OUTSIDE}:255.255.255.0:${server.name}:eth0:off`,
+    `ip=${addressOf(number)}::${GATEWAY_ADDRESS}:255.255.255.0:${server.name}:eth0:off`,
   ].join(' ');
   const mac = `52:54:00:77:00:${number.toString(16).padStart(2, '0')}`;
   return [

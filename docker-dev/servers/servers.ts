@@ -6,13 +6,13 @@ import { runLong } from '@skep/machine-image';
 import { must, run, type CommandResult } from '../lab/command.ts';
 import { signalProcess, waitUntil, type ProcessRecord } from '../lab/processes.ts';
 import { pushImage, serveRegistry } from '../lab/registry.ts';
-import { CACHE, imageFolder, makeRunFolder, removeStale } from '../vm/cache.ts';
+import { CACHE, imageFolder, createRunFolder, removeStale } from '../vm/cache.ts';
 import { provideDisk, type MachineImage } from '../vm/image.ts';
 import { chooseAccelerator } from '../vm/machine.ts';
 import { baseArguments } from '../vm/qemu-arguments.ts';
 import {
   FILES,
-  OUTSIDE,
+  GATEWAY_ADDRESS,
   addressOf,
   customizeScript,
   serverArguments,
@@ -23,8 +23,8 @@ import {
 } from './recipe.ts';
 
 const NETWORK = 'skep-servers';
-const LIFE_MS = 120 * 60_000;
-const BOOT_MS = 300_000;
+const MAX_LIFETIME_MS = 120 * 60_000;
+const BOOT_TIMEOUT_MS = 300_000;
 const KEY = join(CACHE, 'server-key');
 
 export interface ServersOptions {
@@ -43,8 +43,8 @@ export const outside = (argv: readonly string[]): readonly string[] => [
 /** Debian virtual machines on an isolated network, reachable as root over SSH. */
 export class Servers {
   readonly key = KEY;
-  readonly #scratch = makeRunFolder();
-  readonly #end = new AbortController();
+  readonly #scratch = createRunFolder();
+  readonly #shutdown = new AbortController();
   readonly #machines: Promise<void>[] = [];
   readonly #disks = new Map<ServerRelease, Promise<MachineImage>>();
   #count = 0;
@@ -65,13 +65,13 @@ export class Servers {
     await must(['ip', 'netns', 'add', NETWORK]);
     await must(outside(['ip', 'link', 'set', 'lo', 'up']));
     await must(outside(['ip', 'link', 'add', 'lan', 'type', 'bridge']));
-    await must(outside(['ip', 'address', 'add', `${OUTSIDE}/24`, 'dev', 'lan']));
+    await must(outside(['ip', 'address', 'add', `${GATEWAY_ADDRESS}/24`, 'dev', 'lan']));
     await must(outside(['ip', 'link', 'set', 'lan', 'up']));
   }
 
   /** Starts a plain HTTP registry on the gateway, pushes the sample images, and returns its address. */
   async startRegistry(): Promise<string> {
-    const address = `${OUTSIDE}:5000`;
+    const address = `${GATEWAY_ADDRESS}:5000`;
     const folder = join(this.#scratch, 'registry');
     this.#registry = await serveRegistry({ folder, address, at: outside([]), from: outside([]) });
     for (const kind of ['web', 'sample'] as const) {
@@ -96,10 +96,10 @@ export class Servers {
       ...['setpriv', '--pdeathsig', 'KILL'],
       ...['qemu-system-x86_64', ...serverQemu(machine, baseArguments(await chooseAccelerator()))],
     ];
-    const { signal } = this.#end;
+    const { signal } = this.#shutdown;
     const env = { ...process.env, TMPDIR: this.#scratch };
     this.#machines.push(
-      runLong({ argv: outside(qemu), signal, timeoutMs: LIFE_MS, env }).catch((error: unknown) => {
+      runLong({ argv: outside(qemu), signal, timeoutMs: MAX_LIFETIME_MS, env }).catch((error: unknown) => {
         if (!signal.aborted) {
           this.#options.say(String(error));
         }
@@ -112,7 +112,7 @@ export class Servers {
 
   /** Powers off all servers and removes everything except the cached disks. */
   async end(): Promise<void> {
-    this.#end.abort();
+    this.#shutdown.abort();
     await Promise.all(this.#machines);
     if (this.#registry !== undefined) {
       signalProcess(this.#registry, 'SIGTERM');
@@ -122,10 +122,10 @@ export class Servers {
   }
 
   async #provideDisk(release: ServerRelease): Promise<MachineImage> {
-    const { deb, say } = this.#options;
-    const needs = await must(['dpkg-deb', '--field', deb, 'Depends', 'Recommends']);
+    const { deb, say: log } = this.#options;
+    const dependencies = await must(['dpkg-deb', '--field', deb, 'Depends', 'Recommends']);
     const key = readFileSync(`${KEY}.pub`, 'utf8');
-    const digest = serverDigest(release, needs + key);
+    const digest = serverDigest(release, dependencies + key);
     removeStale(digest, release);
     const scratch = join(this.#scratch, release);
     mkdirSync(scratch, { recursive: true });
@@ -138,7 +138,7 @@ export class Servers {
         files: FILES,
         bootstrap: (directory, sources) => serverArguments({ release, customize }, directory, sources),
       },
-      { scratch, signal: this.#end.signal, say },
+      { scratch, signal: this.#shutdown.signal, say: log },
     );
   }
 }
@@ -174,7 +174,7 @@ export class Server {
 
   async untilUp(): Promise<void> {
     const isUp = async (): Promise<boolean> => (await this.run('true', 20_000)).exitCode === 0;
-    await waitUntil(`${this.name} is up`, isUp, { timeoutMs: BOOT_MS, everyMs: 1_000 });
+    await waitUntil(`${this.name} is up`, isUp, { timeoutMs: BOOT_TIMEOUT_MS, everyMs: 1_000 });
   }
 
   /** Reboots with `systemctl reboot` and waits until SSH is available again. */
@@ -182,16 +182,19 @@ export class Server {
     const bootId = 'cat /proc/sys/kernel/random/boot_id';
     const before = await this.must(bootId);
     await this.run('systemctl reboot');
-    const isNew = async (): Promise<boolean> => {
+    const hasRebooted = async (): Promise<boolean> => {
       const now = await this.run(bootId, 20_000);
       return now.exitCode === 0 && now.stdout.trim() !== before;
     };
-    await waitUntil(`${this.name} has started anew`, isNew, { timeoutMs: BOOT_MS, everyMs: 1_000 });
+    await waitUntil(`${this.name} has started anew`, hasRebooted, {
+      timeoutMs: BOOT_TIMEOUT_MS,
+      everyMs: 1_000,
+    });
   }
 
   #flags(): readonly string[] {
-    const known = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=ERROR'];
-    const options = ['BatchMode=yes', 'ConnectTimeout=10', 'ServerAliveInterval=20', ...known];
+    const hostKeyOptions = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=ERROR'];
+    const options = ['BatchMode=yes', 'ConnectTimeout=10', 'ServerAliveInterval=20', ...hostKeyOptions];
     return ['-i', this.#servers.key, ...options.flatMap((option) => ['-o', option])];
   }
 }

@@ -11,7 +11,7 @@ import { sampleArchives } from '../images/archive.ts';
 import { mustCall } from '../lab/local-api.ts';
 import { waitUntil } from '../lab/processes.ts';
 import { assertPortsFree } from './ports.ts';
-import { StartedSwarm, type StartPlace } from './swarm.ts';
+import { DevCluster, type DevClusterConfig } from './swarm.ts';
 
 const ROOT = '/var/lib/skep-start';
 const RUN_ROOT = '/run/skep';
@@ -41,18 +41,18 @@ function mainAddress(): string {
   return all.find(({ family, internal }) => family === 'IPv4' && !internal)?.address ?? '127.0.0.1';
 }
 
-const say = (line: string): void => {
+const log = (line: string): void => {
   process.stdout.write(`  ${line}\n`);
 };
 
-async function bringUp(swarm: StartedSwarm, options: Options): Promise<string> {
-  say('starting swarmd and the manager (swarm init)');
+async function bringUp(swarm: DevCluster, options: Options): Promise<string> {
+  log('starting swarmd and the manager (swarm init)');
   await swarm.start();
-  say('loading the sample images');
+  log('loading the sample images');
   for (const archive of sampleArchives()) {
     await swarm.loadImage(archive);
   }
-  say('deploying the sample stack');
+  log('deploying the sample stack');
   await mustCall(swarm.socket, {
     method: 'PUT',
     path: '/api/v1/stacks/sample',
@@ -79,7 +79,7 @@ async function isStackUp(socket: string): Promise<boolean> {
   );
 }
 
-function tell(link: string, options: Options): void {
+function printInstructions(link: string, options: Options): void {
   process.stdout.write(
     [
       '',
@@ -99,7 +99,7 @@ function tell(link: string, options: Options): void {
 
 async function main(): Promise<void> {
   const options = program.parse().opts<Options>();
-  const place: StartPlace = {
+  const config: DevClusterConfig = {
     name: hostname(),
     root: ROOT,
     runRoot: RUN_ROOT,
@@ -130,7 +130,7 @@ async function main(): Promise<void> {
       remedy: 'choose another with npm start -- --web-port 9080',
     },
   ]);
-  const swarm = new StartedSwarm(place);
+  const swarm = new DevCluster(config);
   const stopped = new Promise<string>((resolve) => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
       process.on(signal, () => resolve(signal));
@@ -142,10 +142,10 @@ async function main(): Promise<void> {
       let isStopping = false;
       swarm.onExit((code) => {
         if (!isStopping) {
-          process.stderr.write(`  swarmd exited unexpectedly (${String(code)}); see ${place.logFile}\n`);
+          process.stderr.write(`  swarmd exited unexpectedly (${String(code)}); see ${config.logFile}\n`);
         }
       });
-      tell(link, options);
+      printInstructions(link, options);
       await stopped;
       isStopping = true;
     }
@@ -154,9 +154,9 @@ async function main(): Promise<void> {
     process.stderr.write(`  ${errorMessage(error)}\n`);
     process.exitCode = 1;
   }
-  say('stopping and removing everything');
+  log('stopping and removing everything');
   const leftovers = await swarm.remove();
-  say(leftovers.length === 0 ? 'removed everything' : `could not remove ${leftovers.join(', ')}`);
+  log(leftovers.length === 0 ? 'removed everything' : `could not remove ${leftovers.join(', ')}`);
   if (leftovers.length > 0) {
     process.exitCode = 1;
   }

@@ -2,7 +2,7 @@ import { createServer } from 'node:net';
 
 import { SwarmError } from '@skep/kernel';
 
-export interface WantedPort {
+export interface RequiredPort {
   readonly port: number;
   readonly address: string;
   readonly purpose: string;
@@ -11,8 +11,8 @@ export interface WantedPort {
 }
 
 /** @throws SwarmError `failed_precondition` for the first port that is in use. */
-export async function assertPortsFree(wanted: readonly WantedPort[]): Promise<void> {
-  for (const { port, address, purpose, remedy } of wanted) {
+export async function assertPortsFree(ports: readonly RequiredPort[]): Promise<void> {
+  for (const { port, address, purpose, remedy } of ports) {
     if (!(await isFree(port, address))) {
       throw new SwarmError(
         'failed_precondition',

@@ -17,11 +17,11 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import { removeCgroup, remainingCgroups } from '../lab/cgroups.ts';
 import { run } from '../lab/command.ts';
 import { callSocket, mustCall } from '../lab/local-api.ts';
-import { CHECKOUT, agentArgv, type AgentPlace } from '../lab/program.ts';
+import { CHECKOUT, agentArgv, type AgentPaths } from '../lab/program.ts';
 import { readableProgram } from '../lab/readable-program.ts';
 import { isAlive, recordProcess, signalProcess, waitUntil, type ProcessRecord } from '../lab/processes.ts';
 
-export interface StartPlace extends AgentPlace {
+export interface DevClusterConfig extends AgentPaths {
   readonly root: string;
   readonly logFile: string;
   readonly advertiseAddr: string;
@@ -29,33 +29,33 @@ export interface StartPlace extends AgentPlace {
 }
 
 /** The single-node cluster of `npm start`. swarmd is a child process and stores all its data in one directory. */
-export class StartedSwarm {
-  readonly #place: StartPlace;
+export class DevCluster {
+  readonly #config: DevClusterConfig;
   #child: ChildProcess | undefined;
   #record: ProcessRecord | undefined;
 
-  constructor(place: StartPlace) {
-    this.#place = place;
+  constructor(config: DevClusterConfig) {
+    this.#config = config;
   }
 
   get socket(): string {
-    return join(this.#place.runRoot, 'skep.sock');
+    return join(this.#config.runRoot, 'skep.sock');
   }
 
   get dockerSocket(): string {
-    return join(this.#place.runRoot, 'docker.sock');
+    return join(this.#config.runRoot, 'docker.sock');
   }
 
   /** Starts swarmd and initializes the cluster. */
   async start(): Promise<void> {
-    mkdirSync(this.#place.runRoot, { recursive: true });
-    mkdirSync(this.#place.dataRoot, { recursive: true });
-    const log = openSync(this.#place.logFile, 'a');
-    const copy = join(this.#place.root, 'program');
+    mkdirSync(this.#config.runRoot, { recursive: true });
+    mkdirSync(this.#config.dataRoot, { recursive: true });
+    const log = openSync(this.#config.logFile, 'a');
+    const copy = join(this.#config.root, 'program');
     // A killed run may have left a copy of an older build.
     rmSync(copy, { recursive: true, force: true });
-    const [node = '', ...args] = agentArgv(this.#place, readableProgram(CHECKOUT, copy));
-    args.push(`--api-addr=${this.#place.apiAddr}`);
+    const [node = '', ...args] = agentArgv(this.#config, readableProgram(CHECKOUT, copy));
+    args.push(`--api-addr=${this.#config.apiAddr}`);
     // Use a separate process group, so that Ctrl-C reaches only this process and the shutdown is orderly.
     const child = spawn(node, args, { stdio: ['ignore', log, log], detached: true });
     closeSync(log);
@@ -75,17 +75,17 @@ export class StartedSwarm {
     await mustCall(this.socket, {
       method: 'POST',
       path: '/local/v1/init',
-      body: { advertiseAddr: this.#place.advertiseAddr },
+      body: { advertiseAddr: this.#config.advertiseAddr },
     });
   }
 
   /** Calls `listener` when swarmd exits. */
-  onExit(then: (code: number) => void): void {
-    this.#child?.once('exit', (code) => then(code ?? 1));
+  onExit(listener: (code: number) => void): void {
+    this.#child?.once('exit', (code) => listener(code ?? 1));
   }
 
   #lastLogLine(): string {
-    return readFileSync(this.#place.logFile, 'utf8').trim().split('\n').at(-1) ?? '';
+    return readFileSync(this.#config.logFile, 'utf8').trim().split('\n').at(-1) ?? '';
   }
 
   /** Loads an image archive through the Docker API, as `docker load` does. */
@@ -102,8 +102,8 @@ export class StartedSwarm {
           let body = '';
           incoming.on('data', (chunk: Buffer) => (body += chunk.toString()));
           incoming.on('end', () => {
-            const isBad = (incoming.statusCode ?? 500) >= 400 || body.includes('"errorDetail"');
-            if (isBad) {
+            const hasFailed = (incoming.statusCode ?? 500) >= 400 || body.includes('"errorDetail"');
+            if (hasFailed) {
               reject(new SwarmError('internal', `failed to load ${archive}: ${body.trim()}`));
             } else {
               resolve();
@@ -140,18 +140,18 @@ export class StartedSwarm {
       );
     }
     // swarmd pins its mount namespace with a bind mount, so that a restarted swarmd finds the containers' mounts.
-    const handles = join(this.#place.runRoot, 'namespaces');
+    const handles = join(this.#config.runRoot, 'namespaces');
     for (const mounted of [join(handles, 'mount'), handles]) {
       await run(['umount', mounted]);
     }
-    removeCgroup(this.#place.cgroup);
-    const folders = [this.#place.root, this.#place.runRoot].filter((path) => !isRemoved(path));
-    return [...remainingCgroups(this.#place.cgroup), ...folders];
+    removeCgroup(this.#config.cgroup);
+    const folders = [this.#config.root, this.#config.runRoot].filter((path) => !tryRemove(path));
+    return [...remainingCgroups(this.#config.cgroup), ...folders];
   }
 }
 
 /** Removes a directory. Returns false if it is busy. */
-function isRemoved(path: string): boolean {
+function tryRemove(path: string): boolean {
   try {
     rmSync(path, { recursive: true, force: true });
     return true;

@@ -7,7 +7,7 @@ import { isAlive, recordProcess } from '../lab/processes.ts';
 /** Holds cached disks and per-run scratch directories. Ignored by git. */
 export const CACHE = fileURLToPath(new URL('../../.cache/vm', import.meta.url));
 
-const OF_A_RUN = /^run-(\d+)-(\d+)$/;
+const RUN_FOLDER = /^run-(\d+)-(\d+)$/;
 
 /** Returns the cache directory of a disk image. */
 export function imageFolder(digest: string, kind = 'image'): string {
@@ -15,7 +15,7 @@ export function imageFolder(digest: string, kind = 'image'): string {
 }
 
 /** Creates a scratch directory whose name identifies this process. */
-export function makeRunFolder(): string {
+export function createRunFolder(): string {
   const { pid, startTicks } = recordProcess(process.pid);
   const folder = join(CACHE, `run-${String(pid)}-${startTicks}`);
   mkdirSync(folder, { recursive: true });
@@ -25,10 +25,10 @@ export function makeRunFolder(): string {
 /** Removes the scratch directories of dead runs, and images of this kind with another digest. */
 export function removeStale(digest: string, kind = 'image'): void {
   for (const name of entries()) {
-    const [, pid, startTicks = ''] = OF_A_RUN.exec(name) ?? [];
-    const isOver = pid !== undefined && !isAlive({ pid: Number(pid), startTicks });
+    const [, pid, startTicks = ''] = RUN_FOLDER.exec(name) ?? [];
+    const isDeadRun = pid !== undefined && !isAlive({ pid: Number(pid), startTicks });
     const isOld = name.startsWith(`${kind}-`) && name !== `${kind}-${digest}`;
-    if (isOver || isOld) {
+    if (isDeadRun || isOld) {
       remove(name);
     }
   }
@@ -36,19 +36,19 @@ export function removeStale(digest: string, kind = 'image'): void {
 
 /** Removes everything except the directories of active runs, and returns their number. */
 export function removeCache(): number {
-  let kept = 0;
+  let activeRuns = 0;
   for (const name of entries()) {
-    const [, pid, startTicks = ''] = OF_A_RUN.exec(name) ?? [];
+    const [, pid, startTicks = ''] = RUN_FOLDER.exec(name) ?? [];
     if (pid !== undefined && isAlive({ pid: Number(pid), startTicks })) {
-      kept += 1;
+      activeRuns += 1;
     } else {
       remove(name);
     }
   }
-  if (kept === 0) {
+  if (activeRuns === 0) {
     rmSync(CACHE, { recursive: true, force: true });
   }
-  return kept;
+  return activeRuns;
 }
 
 function entries(): string[] {

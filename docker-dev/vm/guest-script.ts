@@ -1,6 +1,6 @@
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 
-import { PROJECT_ROOT, REBOOTS, TARGET } from './image-recipe.ts';
+import { PROJECT_ROOT, REBOOT_MARKER, TARGET } from './image-recipe.ts';
 
 /** Rounds of the tests that kill the engine at random times. Kept low because emulation is about 10 times slower. */
 const ROUNDS = '4';
@@ -8,10 +8,10 @@ const ROUNDS = '4';
 /** Guest directory for state that must survive a reboot. */
 const STATE = '/var/lib/skep-guest';
 /** Services that a full boot would start and that would interfere with the tests. */
-const UNWANTED =
+const MASKED_UNITS =
   'docker.service docker.socket containerd.service docker-registry.service nfs-server.service rpcbind.socket';
 
-export interface GuestWork {
+export interface GuestOptions {
   readonly tests: readonly string[];
   /** Test name pattern, or null for all tests. */
   readonly testName: string | null;
@@ -24,7 +24,7 @@ export interface GuestWork {
  * To continue after a reboot, a test file appends its path to the file named by SKEP_AFTER_REBOOT. If no test failed,
  * the guest reboots cleanly into multi-user.target and runs those files again with SKEP_BOOT=2, and so on.
  */
-export function guestScript({ tests, testName }: GuestWork): string {
+export function guestScript({ tests, testName }: GuestOptions): string {
   const vitest = [
     ...['node', 'node_modules/vitest/vitest.mjs', 'run', '--config', 'vitest.itest.config.ts'],
     ...['--testTimeout=600000', '--hookTimeout=600000'],
@@ -58,8 +58,8 @@ code=$(cat /run/code)
 { cat /run/report.json; echo; } > ${STATE}/report-$SKEP_BOOT
 if [ $code = 0 ] && [ -s $SKEP_AFTER_REBOOT ]; then
   echo 'The machine reboots.'
-  touch ${REBOOTS}
-  systemctl --quiet mask ${UNWANTED}
+  touch ${REBOOT_MARKER}
+  systemctl --quiet mask ${MASKED_UNITS}
   systemctl --quiet add-wants ${TARGET} multi-user.target
   # Without a message bus it says so, and asks systemd itself.
   systemctl reboot 2>/dev/null

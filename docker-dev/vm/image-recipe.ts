@@ -17,7 +17,7 @@ export const RUN_SCRIPT = '.vm/run';
 /** Boot target that runs the script and then powers off, even after a failure. */
 export const TARGET = 'skep-guest.target';
 /** Marker file. If it exists, the guest reboots instead of powering off. */
-export const REBOOTS = '/run/skep-guest-reboots';
+export const REBOOT_MARKER = '/run/skep-guest-reboots';
 
 /**
  * Output goes to a virtio console, which has flow control. A serial port would drop output. The project is unpacked
@@ -35,7 +35,7 @@ StandardOutput=tty
 StandardError=tty
 TTYPath=/dev/hvc0
 ExecStart=/bin/sh -c 'cd ${PROJECT_ROOT} && { [ -e ${RUN_SCRIPT} ] || tar -xf /dev/vdb; } && exec /bin/sh ${RUN_SCRIPT}'
-ExecStopPost=/bin/sh -c '[ -e ${REBOOTS} ] || systemctl --force poweroff'
+ExecStopPost=/bin/sh -c '[ -e ${REBOOT_MARKER} ] || systemctl --force poweroff'
 `;
 
 /** Guest files that no package provides, by path. */

@@ -18,7 +18,7 @@ export interface MachineImage {
   readonly initrd: string;
 }
 
-export interface ImageWork {
+export interface BuildContext {
   /** Scratch directory on the same filesystem as the cache. */
   readonly scratch: string;
   readonly signal: AbortSignal;
@@ -37,37 +37,37 @@ export interface DiskPlan {
 }
 
 /** Returns the image of the test VM, and builds it if needed. */
-export function provideImage(work: ImageWork): Promise<MachineImage> {
+export function provideImage(context: BuildContext): Promise<MachineImage> {
   return provideDisk(
     {
       folder: imageFolder(recipeDigest()),
       bootstrap: (directory, sources) => bootstrapArguments(directory, sources, TEST_SYSTEM),
       files: FILES,
     },
-    work,
+    context,
   );
 }
 
 /** Returns a VM's disk, kernel and initrd. Builds them from Debian packages unless they are cached. */
-export async function provideDisk(plan: DiskPlan, work: ImageWork): Promise<MachineImage> {
+export async function provideDisk(plan: DiskPlan, context: BuildContext): Promise<MachineImage> {
   const { folder } = plan;
   if (!existsSync(folder)) {
-    await build(plan, work);
+    await build(plan, context);
   }
   return { root: join(folder, 'root.img'), kernel: join(folder, 'vmlinuz'), initrd: join(folder, 'initrd') };
 }
 
-async function build(plan: DiskPlan, { scratch, signal, say }: ImageWork): Promise<void> {
+async function build(plan: DiskPlan, { scratch, signal, say: log }: BuildContext): Promise<void> {
   const files = join(scratch, 'rootfs');
-  const made = join(scratch, 'image');
-  mkdirSync(made);
+  const staging = join(scratch, 'image');
+  mkdirSync(staging);
   const targets = await must(['apt-get', 'indextargets', '--format', '$(REPO_URI) $(RELEASE) $(COMPONENT)']);
   const sources = sourcesFor(targets, plan.release);
-  say(
+  log(
     `building the disk of the machine from ${sources.length === 0 ? "Debian's own source" : 'this host’s sources:'}`,
   );
   sources.forEach((line) => {
-    say(`  ${line}`);
+    log(`  ${line}`);
   });
   const timeoutMs = BOOTSTRAP_MINUTES * MINUTE_MS;
   const env = { ...process.env, TMPDIR: scratch };
@@ -83,8 +83,8 @@ async function build(plan: DiskPlan, { scratch, signal, say }: ImageWork): Promi
     mkdirSync(dirname(join(files, path)), { recursive: true });
     writeFileSync(join(files, path), content);
   }
-  say('writing it');
-  const root = join(made, 'root.img');
+  log('writing it');
+  const root = join(staging, 'root.img');
   writeFileSync(root, '');
   truncateSync(root, DISK_BYTES);
   await runLong({
@@ -94,11 +94,11 @@ async function build(plan: DiskPlan, { scratch, signal, say }: ImageWork): Promi
     env: { ...env, PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` },
   });
   for (const name of ['vmlinuz', 'initrd']) {
-    renameSync(join(files, 'boot', onlyOne(join(files, 'boot'), name)), join(made, name));
+    renameSync(join(files, 'boot', findByPrefix(join(files, 'boot'), name)), join(staging, name));
   }
   rmSync(files, { recursive: true, force: true });
   try {
-    renameSync(made, plan.folder);
+    renameSync(staging, plan.folder);
   } catch (cause) {
     // A concurrent run may have built the same image first.
     if (!existsSync(plan.folder)) {
@@ -107,7 +107,7 @@ async function build(plan: DiskPlan, { scratch, signal, say }: ImageWork): Promi
   }
 }
 
-function onlyOne(directory: string, prefix: string): string {
+function findByPrefix(directory: string, prefix: string): string {
   const [name] = readdirSync(directory).filter((each) => each.startsWith(prefix));
   if (name === undefined) {
     throw new SwarmError('internal', `Debian's kernel package brought no ${prefix} into ${directory}`);

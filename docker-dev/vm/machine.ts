@@ -5,7 +5,7 @@ import { runLong } from '@skep/machine-image';
 
 import { run } from '../lab/command.ts';
 import type { Accelerator } from './options.ts';
-import { machineArguments, probeArguments, type MachineDisks, type MachineShape } from './qemu-arguments.ts';
+import { machineArguments, probeArguments, type MachineDisks, type MachineSpec } from './qemu-arguments.ts';
 
 const QEMU = 'qemu-system-x86_64';
 const PROBE_TIMEOUT_MS = 20_000;
@@ -26,7 +26,7 @@ export async function chooseAccelerator(): Promise<Accelerator> {
  */
 export async function runMachine(machine: {
   readonly disks: MachineDisks;
-  readonly shape: MachineShape;
+  readonly shape: MachineSpec;
   readonly scratch: string;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;

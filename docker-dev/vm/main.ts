@@ -3,12 +3,12 @@ import { join } from 'node:path';
 
 import { errorMessage, isSwarmError } from '@skep/kernel';
 
-import { makeRunFolder, removeCache, removeStale } from './cache.ts';
+import { createRunFolder, removeCache, removeStale } from './cache.ts';
 import { provideImage } from './image.ts';
 import { recipeDigest } from './image-recipe.ts';
 import { chooseAccelerator, runMachine } from './machine.ts';
 import { USAGE, readOptions, type VmOptions } from './options.ts';
-import { makeProjectDisk } from './project-disk.ts';
+import { createProjectDisk } from './project-disk.ts';
 import { REPORT_BYTES, readReport, type TestOutcome } from './report.ts';
 
 /** `npm run vm`: runs integration tests in a Debian VM that has only cgroup v2. */
@@ -18,17 +18,17 @@ const EXIT_INTERRUPTED = 130;
 const MINUTE_MS = 60_000;
 const BOOT_LINES_SHOWN = 30;
 
-const say = (line: string): void => {
+const log = (line: string): void => {
   process.stdout.write(`${line}\n`);
 };
 
 async function runTests(options: VmOptions, signal: AbortSignal): Promise<TestOutcome> {
   removeStale(recipeDigest());
-  const scratch = makeRunFolder();
+  const scratch = createRunFolder();
   try {
-    const image = await provideImage({ scratch, signal, say });
-    say('packing the project');
-    const project = await makeProjectDisk({ scratch, signal, guest: options });
+    const image = await provideImage({ scratch, signal, say: log });
+    log('packing the project');
+    const project = await createProjectDisk({ scratch, signal, guest: options });
     const report = join(scratch, 'report.img');
     writeFileSync(report, '');
     truncateSync(report, REPORT_BYTES);
@@ -36,7 +36,7 @@ async function runTests(options: VmOptions, signal: AbortSignal): Promise<TestOu
     const accelerator = options.accelerator ?? (await chooseAccelerator());
     const isForced = options.accelerator !== null;
     const emulation = `software emulation${isForced ? '' : ' (KVM does not work here)'}, which takes some minutes`;
-    say(`booting with ${accelerator === 'kvm' ? 'KVM' : emulation}`);
+    log(`booting with ${accelerator === 'kvm' ? 'KVM' : emulation}`);
     const end = await runMachine({
       disks: { ...image, project, report, bootLog },
       shape: { ...options, accelerator },
@@ -48,12 +48,12 @@ async function runTests(options: VmOptions, signal: AbortSignal): Promise<TestOu
     const outcome = readReport(readFileSync(report));
     if (outcome === undefined) {
       const minutes = String(options.minutesMax);
-      say(
+      log(
         end === 'late'
           ? `The machine did not finish within ${minutes} minutes: give it more with --minutes.`
           : 'The machine switched itself off before the tests had ended. The last that its kernel said:',
       );
-      say(lastLines(bootLog));
+      log(lastLines(bootLog));
     }
     return outcome ?? { exitCode: 1, passed: 0, failed: 1, skipped: 0 };
   } finally {
@@ -73,12 +73,16 @@ async function main(): Promise<number> {
     return EXIT_USAGE;
   }
   if (options.value.verb === 'help') {
-    say(USAGE);
+    log(USAGE);
     return 0;
   }
   if (options.value.verb === 'clean') {
-    const kept = removeCache();
-    say(kept === 0 ? 'The kept disk is gone.' : `${String(kept)} run(s) under way keep their files.`);
+    const activeRuns = removeCache();
+    log(
+      activeRuns === 0
+        ? 'The kept disk is gone.'
+        : `${String(activeRuns)} run(s) under way keep their files.`,
+    );
     return 0;
   }
   const interruption = new AbortController();
@@ -89,7 +93,7 @@ async function main(): Promise<number> {
   }
   try {
     const { exitCode, passed, failed, skipped } = await runTests(options.value, interruption.signal);
-    say(`${String(passed)} passed, ${String(failed)} failed, ${String(skipped)} skipped`);
+    log(`${String(passed)} passed, ${String(failed)} failed, ${String(skipped)} skipped`);
     return exitCode;
   } catch (error: unknown) {
     process.stderr.write(`vm: ${errorMessage(error)}\n`);

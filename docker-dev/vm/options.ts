@@ -73,20 +73,20 @@ export function readOptions(argv: readonly string[]): Result<VmOptions> {
     return fail('invalid_argument', `--accel: ${String(accelerator)} is neither kvm nor tcg`);
   }
   const numbers = { cpus: [1, 64], memory: [512, 65_536], minutes: [1, 600] } as const;
-  for (const [name, [least, most]] of Object.entries(numbers)) {
+  for (const [name, [min, max]] of Object.entries(numbers)) {
     const value = Number(values[name]);
-    if (!Number.isInteger(value) || value < least || value > most) {
+    if (!Number.isInteger(value) || value < min || value > max) {
       return fail(
         'invalid_argument',
-        `--${name}: ${String(values[name])} is not a whole number from ${String(least)} to ${String(most)}`,
+        `--${name}: ${String(values[name])} is not a whole number from ${String(min)} to ${String(max)}`,
       );
     }
   }
-  const foreign = positionals.find((path) => !/^(agent|libs)\/[\w./-]+\.itest\.ts$/.test(path));
-  if (foreign !== undefined) {
+  const invalid = positionals.find((path) => !/^(agent|libs)\/[\w./-]+\.itest\.ts$/.test(path));
+  if (invalid !== undefined) {
     return fail(
       'invalid_argument',
-      `${foreign} is not an integration test of agent/ or libs/: name a path such as ${DEFAULT_TESTS[0] ?? ''}`,
+      `${invalid} is not an integration test of agent/ or libs/: name a path such as ${DEFAULT_TESTS[0] ?? ''}`,
     );
   }
   return ok({

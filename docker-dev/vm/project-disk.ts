@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 
 import { runLong } from '@skep/machine-image';
 
-import { guestScript, type GuestWork } from './guest-script.ts';
+import { guestScript, type GuestOptions } from './guest-script.ts';
 import { RUN_SCRIPT } from './image-recipe.ts';
 import { foldersNeededBy, type LockedPackage } from './project-files.ts';
 
@@ -24,24 +24,24 @@ const TIMEOUT_MS = 5 * 60_000;
 const SECTOR_BYTES = 512;
 
 /** Writes the project and the guest script as a tar archive that serves as a raw disk. Returns its path. */
-export async function makeProjectDisk(work: {
+export async function createProjectDisk(options: {
   readonly scratch: string;
   readonly signal: AbortSignal;
-  readonly guest: GuestWork;
+  readonly guest: GuestOptions;
 }): Promise<string> {
   const lock = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')) as {
     readonly packages: Readonly<Record<string, LockedPackage>>;
   };
   const folders = foldersNeededBy(lock.packages, PACKAGES).filter((path) => existsSync(join(ROOT, path)));
-  const added = join(work.scratch, 'added');
+  const added = join(options.scratch, 'added');
   mkdirSync(dirname(join(added, RUN_SCRIPT)), { recursive: true });
-  writeFileSync(join(added, RUN_SCRIPT), guestScript(work.guest));
-  const disk = join(work.scratch, 'project.img');
+  writeFileSync(join(added, RUN_SCRIPT), guestScript(options.guest));
+  const disk = join(options.scratch, 'project.img');
   const names = [...folders, ...SINGLE_FILES].join('\n');
   // A package nested in another's node_modules is also listed under its own name.
   await runLong({
     argv: ['tar', '-c', '-f', disk, '-C', ROOT, '--files-from=-', '-C', added, dirname(RUN_SCRIPT)],
-    signal: work.signal,
+    signal: options.signal,
     timeoutMs: TIMEOUT_MS,
     input: names,
   });

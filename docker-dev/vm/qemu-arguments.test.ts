@@ -12,7 +12,7 @@ const disks = {
 };
 
 function after(argv: readonly string[], option: string): string[] {
-  return argv.flatMap((word, index) => (word === option ? [argv[index + 1] ?? ''] : []));
+  return argv.flatMap((argument, index) => (argument === option ? [argv[index + 1] ?? ''] : []));
 }
 
 test('attaches three disks in the order that the guest expects, and no network', () => {
@@ -23,7 +23,7 @@ test('attaches three disks in the order that the guest expects, and no network',
     'file=/run/report.img,if=virtio,format=raw,cache=writethrough',
   ]);
   expect(argv).toContain('-nodefaults');
-  expect(argv.filter((word) => /^-(nic|net|netdev)$/.test(word))).toEqual([]);
+  expect(argv.filter((argument) => /^-(nic|net|netdev)$/.test(argument))).toEqual([]);
   expect(after(argv, '-device')).toEqual(['virtio-serial', 'virtconsole,chardev=words']);
   expect(after(argv, '-serial')).toEqual(['file:/run/boot.log']);
   expect([after(argv, '-smp'), after(argv, '-m'), after(argv, '-accel')]).toEqual([

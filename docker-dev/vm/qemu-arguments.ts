@@ -14,14 +14,14 @@ export interface MachineDisks {
   readonly initrd: string;
 }
 
-export interface MachineShape {
+export interface MachineSpec {
   readonly accelerator: Accelerator;
   readonly cpus: number;
   readonly memoryMib: number;
 }
 
 /** Selects cgroup v2 and logs to the serial port. After a panic the guest reboots and detects the interruption. */
-const KERNEL_LINE = [
+const KERNEL_CMDLINE = [
   'root=/dev/vda',
   'rw',
   'console=ttyS0',
@@ -36,14 +36,14 @@ const KERNEL_LINE = [
  * Returns the arguments of qemu-system-x86_64: no network, no display, test output on stdout. Writes to the root disk
  * survive a guest reboot.
  */
-export function machineArguments(disks: MachineDisks, shape: MachineShape): readonly string[] {
+export function machineArguments(disks: MachineDisks, spec: MachineSpec): readonly string[] {
   return [
-    ...baseArguments(shape.accelerator),
-    ...['-smp', String(shape.cpus), '-m', String(shape.memoryMib)],
+    ...baseArguments(spec.accelerator),
+    ...['-smp', String(spec.cpus), '-m', String(spec.memoryMib)],
     ...['-display', 'none', '-serial', `file:${disks.bootLog}`],
     ...['-chardev', 'stdio,id=words,signal=off', '-device', 'virtio-serial'],
     ...['-device', 'virtconsole,chardev=words'],
-    ...['-kernel', disks.kernel, '-initrd', disks.initrd, '-append', KERNEL_LINE],
+    ...['-kernel', disks.kernel, '-initrd', disks.initrd, '-append', KERNEL_CMDLINE],
     ...['-drive', drive(disks.root, 'snapshot=on,cache=unsafe')],
     ...['-drive', drive(disks.project, 'readonly=on')],
     ...['-drive', drive(disks.report, 'cache=writethrough')],
@@ -59,11 +59,11 @@ export function probeArguments(accelerator: Accelerator): readonly string[] {
  * Disables protection keys. V8 uses them to guard its code, and under emulation its check ("it->second.Size() >
  * offset") fails intermittently and aborts the process.
  */
-const PROCESSOR = 'max,pku=off';
+const CPU_MODEL = 'max,pku=off';
 
 export function baseArguments(accelerator: Accelerator): string[] {
   const accel = accelerator === 'tcg' ? 'tcg,thread=multi' : accelerator;
-  return ['-nodefaults', '-no-user-config', '-machine', 'q35', '-accel', accel, '-cpu', PROCESSOR];
+  return ['-nodefaults', '-no-user-config', '-machine', 'q35', '-accel', accel, '-cpu', CPU_MODEL];
 }
 
 /** QEMU escapes a comma by doubling it. */

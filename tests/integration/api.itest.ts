@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
-import { callSocket, mustCall, run, waitUntil, type LocalAnswer } from '@skep/lab';
+import { callSocket, mustCall, run, waitUntil, type LocalResponse } from '@skep/lab';
 
 import { LabFixture } from './lab-fixture.ts';
 import { readCurlExamples } from './manual-examples.ts';
@@ -241,7 +241,7 @@ describe('bad input gets a precise error and changes nothing', () => {
   }, 120_000);
 
   test('a wrong and a foreign join token', async () => {
-    const join_ = async (token: string): Promise<LocalAnswer> => {
+    const join_ = async (token: string): Promise<LocalResponse> => {
       // A swarmd of its own on h2's place is not at hand: h2 is a member, so the first refusal is that one.
       return callSocket(fixture.lab.host('h2').paths.apiSocket, {
         method: 'POST',

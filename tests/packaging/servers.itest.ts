@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { must, waitUntil } from '@skep/lab';
-import { OUTSIDE, Servers, outside, type Server } from '@skep/lab/servers';
+import { GATEWAY_ADDRESS, Servers, outside, type Server } from '@skep/lab/servers';
 
 /**
  * What an operator does with three fresh servers of Debian 12 and 13 in an afternoon, in virtual machines: half an hour
@@ -152,7 +152,7 @@ test.runIf(isWanted)('the sample stack answers at every host, and closed ports s
   const images = `WEB_IMAGE=${registry}/skep/web:latest SAMPLE_IMAGE=${registry}/skep/sample:latest`;
   await one!.must(`${images} swarm stack deploy -c sample.yaml sample`, 10 * MINUTE_MS);
   await inTurn(async (server) => {
-    expect(JSON.parse(await answer(server))).toMatchObject({ client: OUTSIDE });
+    expect(JSON.parse(await answer(server))).toMatchObject({ client: GATEWAY_ADDRESS });
     await server.must('systemd-run --quiet --unit=closed python3 -m http.server 9000 && sleep 3');
     await expect(answer(server, 9000)).rejects.toThrow(/curl/);
     await server.must('systemctl stop closed');
