@@ -2,10 +2,10 @@ import { benchOptions, figureTable, median, type BenchFigure } from '@skep/kerne
 
 import type { Lab } from '../lab/lab.ts';
 import { BenchCluster } from './bench-cluster.ts';
-import { measureManyTasks, measureOneReplica, measureOverlay } from './deploy-rows.ts';
+import { measureManyTasks, measureOneReplica, measureOverlay } from './measure-deploys.ts';
 import { hasDocker, withDockerLab } from './docker-lab.ts';
-import { measureLeaderLoss } from './failover-rows.ts';
-import { withTemporaryLab } from './short-lab.ts';
+import { measureLeaderLoss } from './measure-failover.ts';
+import { withTemporaryLab } from './temporary-lab.ts';
 
 /** Benchmarks deployments and failover in a lab. Repeats the measurements with Docker if it is installed. */
 const flags = benchOptions() as {

@@ -5,7 +5,7 @@ import type { Lab } from '../lab/lab.ts';
 import { mustCall } from '../lab/local-api.ts';
 import { REGISTRY } from '../lab/paths.ts';
 import type { HostEngine } from '../lab/program.ts';
-import { withTemporaryLab } from './short-lab.ts';
+import { withTemporaryLab } from './temporary-lab.ts';
 
 /** Gives each dockerd a private /run, because some of its paths there are not configurable. */
 const PRIVATE_RUN_SCRIPT = 'mount -t tmpfs tmpfs /run && exec "$@"';

@@ -12,7 +12,7 @@ import type { Lab } from '../lab/lab.ts';
 import { mustCall } from '../lab/local-api.ts';
 import { REGISTRY } from '../lab/paths.ts';
 import { BenchCluster } from './bench-cluster.ts';
-import { withTemporaryLab } from './short-lab.ts';
+import { withTemporaryLab } from './temporary-lab.ts';
 
 /**
  * Benchmarks the distribution of an image from one host to all others, alternating between peer-to-peer transfer and

@@ -7,7 +7,7 @@ import type { Lab } from '../lab/lab.ts';
 import { BenchCluster } from './bench-cluster.ts';
 import { hasDocker, withDockerLab } from './docker-lab.ts';
 import { hostMemory, type ProgramMemory } from './host-memory.ts';
-import { withTemporaryLab } from './short-lab.ts';
+import { withTemporaryLab } from './temporary-lab.ts';
 
 /**
  * Benchmarks the memory of a worker and a manager with idle tasks, of the worker after task churn, and of Docker with

@@ -5,7 +5,7 @@ import { benchOptions, median, type BenchFigure } from '@skep/kernel/testing';
 
 import { must } from '../lab/command.ts';
 import { hostPaths, labPaths } from '../lab/paths.ts';
-import { withTemporaryLab } from './short-lab.ts';
+import { withTemporaryLab } from './temporary-lab.ts';
 import {
   ECHO_PORT,
   withEchoServer,
@@ -14,7 +14,7 @@ import {
   withServer,
   type NetworkPath,
   type NetworkPaths,
-} from './wire-lab.ts';
+} from './network-paths.ts';
 
 /**
  * Benchmarks container networking: cross-host throughput and latency against plain VXLAN, DNS, and the cost of one

@@ -23,7 +23,7 @@ import type { Lab } from '../lab/lab.ts';
 import { callSocket, mustCall } from '../lab/local-api.ts';
 import { SAMPLE_IMAGE } from '../lab/paths.ts';
 import { waitUntil } from '../lab/processes.ts';
-import { withTemporaryLab } from './short-lab.ts';
+import { withTemporaryLab } from './temporary-lab.ts';
 
 /** Moves and backs up a volume between two hosts of a lab, and copies the same files with tar. */
 
