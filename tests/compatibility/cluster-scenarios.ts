@@ -160,7 +160,7 @@ export const CLUSTER_SCENARIOS: readonly Scenario[] = [
     title: 'roles and removal of nodes',
     lowestRole: 'admin',
     async run({ call, lab }) {
-      // Both keep the role they have: a second manager would cost as much as all other scenarios.
+      // Both nodes keep their roles, because a second manager would cost as much as all other scenarios together.
       await call('promoteNode', { params: { node: 'h1' } });
       await call('demoteNode', { params: { node: 'h2' } });
       await post(lab.fixture.lab.host('h2'), '/local/v1/leave', { force: false });

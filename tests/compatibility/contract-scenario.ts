@@ -9,7 +9,7 @@ export interface ScenarioContext {
   /** Reports whether the release has an operation. */
   readonly has: (operation: Operation) => boolean;
   readonly role: UserRole;
-  /** A name for the objects that the scenario creates; each run has its own. */
+  /** Name for the objects that the scenario creates, unique per run. */
   readonly name: string;
   readonly lab: ClientLab;
 }

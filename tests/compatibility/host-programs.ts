@@ -9,7 +9,7 @@ import type { Release } from './releases.ts';
 
 const START = { timeoutMs: 120_000, everyMs: 200 };
 
-/** Switches a lab host between today's programs and those of a release. Its flags, disk and containers stay. */
+/** Switches a lab host between the current build and a release. Its flags, disk and containers are preserved. */
 export class HostPrograms {
   readonly #host: Host;
   readonly #today: readonly string[];

@@ -40,7 +40,10 @@ describe.each(RELEASES)('a cluster of three $version managers', (release) => {
     return items.map(({ id, desiredState }) => `${id} ${desiredState}`).sort();
   }
 
-  /** Every manager has the original state and history, and the original containers still serve on every host. */
+  /**
+   * Asserts that every manager has the original state and history, and that the original containers still serve on
+   * every host.
+   */
   async function expectIntact(): Promise<void> {
     for (const each of fixture.lab.hosts) {
       // A restarted manager needs time to catch up.
@@ -62,7 +65,7 @@ describe.each(RELEASES)('a cluster of three $version managers', (release) => {
   const transfer = (node: string): Promise<unknown> =>
     post(host('h1'), '/api/v1/cluster/raft/transfer', { node });
 
-  /** A transfer is rejected until the target has caught up. */
+  /** Transfers leadership, with retries: a transfer is rejected until the target has caught up. */
   async function elect(name: string): Promise<void> {
     await vi.waitFor(async () => {
       await transfer(name);
@@ -70,7 +73,7 @@ describe.each(RELEASES)('a cluster of three $version managers', (release) => {
     }, EVENTUALLY);
   }
 
-  /** A write through each manager reaches all managers. */
+  /** Asserts that a write through each manager reaches all managers. */
   async function expectReplication(): Promise<void> {
     for (const writer of fixture.lab.hosts) {
       const labels = { written: crypto.randomUUID() };
@@ -133,7 +136,7 @@ describe.each(RELEASES)('a cluster of three $version managers', (release) => {
         least: 'error',
       };
       const path = '/api/v1/cluster/notification-channels/ops';
-      // Today's client, connected to a released manager.
+      // The current client, connected to a released manager.
       const client = createClient(async (request) => {
         const sent = { ...request, body: JSON.parse(request.body ?? '{}') as unknown };
         const response = await callSocket(host('h2').paths.apiSocket, sent);

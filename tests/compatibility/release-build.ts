@@ -41,8 +41,8 @@ export interface ReleaseBuild {
 }
 
 /**
- * Builds a release from git history with today's npm packages, or returns the cached build. Parallel callers wait for
- * one build, and a directory gets its final name only when it is complete.
+ * Builds a release from git history with the current npm packages, or returns the cached build. Concurrent callers wait
+ * for one build, and the directory is renamed into place only when it is complete.
  */
 export async function buildRelease(release: Release): Promise<ReleaseBuild> {
   const prefix = `release-${release.version}-`;
@@ -68,8 +68,8 @@ export async function buildRelease(release: Release): Promise<ReleaseBuild> {
 }
 
 /**
- * Returns a build of `release` below `root`, the directory from which a lab runs today's programs. That is a copy of the
- * checkout if the manager's user cannot read the checkout itself, and the release is then added to the copy.
+ * Returns a build of `release` below `root`, the directory from which a lab runs the current build. If the manager's
+ * user cannot read the checkout, `root` is a copy of it, and the release is added to that copy.
  */
 export async function installRelease(release: Release, root: string): Promise<ReleaseBuild> {
   const built = await buildRelease(release);
@@ -84,7 +84,7 @@ export async function installRelease(release: Release, root: string): Promise<Re
 
 function withDependencies(names: readonly string[]): Set<string> {
   const found = new Set(names);
-  // A set also iterates over what is added meanwhile.
+  // Set iteration also visits the entries added during the loop.
   for (const name of found) {
     const manifest = readFileSync(join(ROOT, 'node_modules', name, 'package.json'), 'utf8');
     const { dependencies = {} } = JSON.parse(manifest) as { dependencies?: object };

@@ -25,7 +25,7 @@ interface Command {
   name(): string;
 }
 
-/** Every command of a released CLI that does something itself, such as `service create`. */
+/** Returns every runnable command of a released CLI, such as `service create`. */
 export function listCommands(build: ReleaseBuild): string[] {
   const { createProgram } = loadReleased(build.cliProgram) as { createProgram: () => Command };
   const below = (parent: Command, prefix: string): string[] =>

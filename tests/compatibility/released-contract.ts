@@ -7,7 +7,7 @@ import type { UserRole } from '@skep/model';
 
 import type { ReleaseBuild } from './release-build.ts';
 
-/** The exports of a release's `@skep/contract` that the tests use. Today's types stand in for the released ones. */
+/** The exports of a release's `@skep/contract` that the tests use. The current types stand in for the released ones. */
 export interface ReleasedContract {
   readonly ENDPOINTS: Readonly<Record<string, Endpoint>>;
   readonly PERMISSIONS: readonly string[];

@@ -7,7 +7,7 @@ export interface KnownDifference {
   readonly reason: string;
 }
 
-/** A released version that today's programs stay compatible with. */
+/** A released version that the current build stays compatible with. */
 export interface Release {
   readonly version: string;
   readonly commit: string;
@@ -15,11 +15,11 @@ export interface Release {
   readonly storeLevel: number;
   readonly hasHistoryInBackups: boolean;
   readonly hasVolumeBackups: boolean;
-  /** Flags of today's swarmd that its swarmd rejects. */
+  /** Flags of the current swarmd that the released swarmd rejects. */
   readonly unknownAgentFlags: readonly string[];
-  /** npm packages that its manager loads from node_modules and today's manager bundles. */
+  /** npm packages that the released manager loads from node_modules and the current manager bundles. */
   readonly unbundledPackages: readonly string[];
-  /** Operations that now need a higher role than its contract states. The changelog names each. */
+  /** Operations that require a higher role than the released contract states. The changelog lists each. */
   readonly raisedRoles: Readonly<Record<string, UserRole>>;
   readonly knownDifferences: readonly KnownDifference[];
 }

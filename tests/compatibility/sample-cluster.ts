@@ -60,7 +60,7 @@ export async function createWorkloads(fixture: LabFixture): Promise<void> {
   });
 }
 
-/** The replicated state as a manager returns it. Later versions may add keys, so compare it with `toMatchObject`. */
+/** Returns the replicated state from a manager. Later versions may add keys, so compare it with `toMatchObject`. */
 export async function readState(host: Host): Promise<object> {
   const list = async (kind: string, keys: readonly string[]): Promise<object[]> => {
     const { items } = (await get(host, `/api/v1/${kind}`)) as { items: Record<string, unknown>[] };
@@ -83,7 +83,7 @@ export async function readState(host: Host): Promise<object> {
   };
 }
 
-/** The audit log and the revisions of `web` in a manager's database. */
+/** Returns the audit log and the revisions of `web` from a manager's database. */
 export async function readHistory(host: Host): Promise<string[]> {
   const audit = (await get(host, '/api/v1/audit?limit=1000')) as ResponseOf<'listAudit'>;
   expect(audit.source).toBe('database');
@@ -103,7 +103,7 @@ export function waitForHistory(host: Host): Promise<string[]> {
   }, EVENTUALLY);
 }
 
-/** Name, id and start time of each running container of a host. */
+/** Returns the name, ID and start time of each running container of a host. */
 export async function readContainers(host: Host): Promise<string[]> {
   const listed = (await inspect(host, '/containers/json')) as { Id: string }[];
   const lines = listed.map(async ({ Id }) => {

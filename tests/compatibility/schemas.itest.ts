@@ -9,7 +9,7 @@ import { findRejected } from './schema-diff.ts';
 
 const ENDPOINTS: Readonly<Record<string, today.Endpoint>> = today.ENDPOINTS;
 
-/** Values that today's manager can send and the release rejects, and the reverse. */
+/** Returns the values that the current manager can send and the release rejects, and the reverse. */
 function findIncompatibilities(released: ReleasedContract): string[] {
   const label = (name: string, found: readonly string[]): string[] => found.map((line) => name + line);
   const operations = Object.entries(released.ENDPOINTS).flatMap(([name, old]) => {

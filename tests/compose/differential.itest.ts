@@ -8,23 +8,23 @@ import { findDebianClient, findDocker } from '@skep/lab/clients';
 import { FOLDER, NAMES, VARIABLES, readStack, textOf } from './stack-files.ts';
 
 /**
- * Docker's own tools write out what a compose file means: short forms become long ones, variables are filled in. Read
- * here, both texts have to make the same services.
+ * A Docker tool that prints a Compose file in canonical form, with short syntax expanded and variables interpolated.
+ * Skep must derive the same services from the original file and from that output.
  */
 interface Tool {
   readonly argv: readonly string[];
-  /** Files that it does not take at all. */
+  /** Files that the tool rejects. */
   readonly refuses: readonly string[];
-  /** Files of which it leaves out what it cannot do. */
+  /** Files from which the tool drops unsupported settings. */
   readonly weakens: readonly string[];
-  /** What it writes out is taken as it stands: its dollar signs are no variables. */
+  /** True if dollar signs in the output are literal and must not be interpolated again. */
   readonly isFinal: boolean;
 }
 
 const docker = findDocker() ?? 'docker';
 const compose = findDebianClient('compose') ?? 'docker-compose-2';
 
-/** `docker stack` knows the third version of the format, as it was when Swarm was made. */
+/** Files that need more than Compose file format 3, which `docker stack` implements. */
 const TOO_NEW = [
   ...[
     'airflow',
@@ -57,12 +57,15 @@ const TOOLS: Readonly<Record<string, Tool>> = {
   },
   'docker compose config': {
     argv: [compose, '--project-name', 'shop', '--file'],
-    // An empty `networks:` is as if it were not there.
+    // Skep treats an empty `networks:` as absent.
     ...{ refuses: ['empty-values.yaml'], weakens: [], isFinal: false },
   },
 };
 
-/** What the tools write out where nothing was said, and it means the same. They make paths absolute, which drops the label. */
+/**
+ * Removes the defaults that the tools print explicitly. The tools also make paths absolute, which drops the data
+ * directories label.
+ */
 function withoutDefaults(service: StackSpecs['services'][number]): typeof service {
   const isDefault = (key: string, value: unknown): boolean =>
     (key === 'delayNs' && value === 0) || key === 'createMountpoint' || key === 'skep.data-directories';
@@ -74,7 +77,7 @@ function withoutDefaults(service: StackSpecs['services'][number]): typeof servic
   ) as typeof service;
 }
 
-/** Order has no meaning between services, networks and variables; the tools sort them. */
+/** Sorts services, networks and variables, whose order is not significant and which the tools sort. */
 function comparable({ services, networks, secrets, configs }: StackSpecs): unknown {
   const byName = <T extends { readonly name: string }>(items: readonly T[]): T[] =>
     items.toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -87,7 +90,7 @@ function comparable({ services, networks, secrets, configs }: StackSpecs): unkno
         networks: task.networks?.toSorted((a, b) => (a.target < b.target ? -1 : 1)),
       },
     })),
-    // What a file calls a network has no meaning outside of it.
+    // A network's key is local to its file.
     networks: networks
       .map(({ spec, isExternal }) => ({ spec, isExternal }))
       .toSorted((a, b) => (a.spec.name < b.spec.name ? -1 : 1)),
@@ -115,7 +118,7 @@ describe.each(Object.entries(TOOLS))('%s', (name, { argv, refuses, weakens, isFi
   });
 });
 
-/** Secrets are never written out: they stay as the cluster has them. */
+/** Drops secret values, which an export never contains. */
 const withoutSecretData = (stack: StackSpecs): StackSpecs => ({
   ...stack,
   secrets: stack.secrets.map(({ name, labels }) => ({ name, labels })),

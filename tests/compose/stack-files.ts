@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 
 import { formatListing, parseStack, type StackSpecs } from '@skep/compose';
 
-/** The compose files that the tests read, compare and deploy. */
+/** Directory of the Compose files that the tests parse, compare and deploy. */
 export const FOLDER = fileURLToPath(new URL('files', import.meta.url));
 export const NAMES = readdirSync(FOLDER).filter((name) => name.endsWith('.yaml'));
 export const VARIABLES = { TAG: '1.2' };
@@ -12,18 +12,18 @@ export const VARIABLES = { TAG: '1.2' };
 export interface StackReading {
   readonly stack: StackSpecs | undefined;
   readonly errors: readonly string[];
-  /** The files that the text speaks of, by their paths in it. */
+  /** Files that the source references, keyed by their paths in it. */
   readonly files: Readonly<Record<string, Uint8Array>>;
 }
 
 interface Reader {
-  /** Of the stack. */
+  /** Stack name. */
   readonly name?: string;
-  /** What services mount from the folder travels with the stack, as it does with the CLI. */
+  /** Includes the files that services bind-mount from the directory, as the CLI does. */
   readonly bringsMounted?: boolean;
 }
 
-/** Reads a text that lies in {@link FOLDER}, with the files that it speaks of. */
+/** Parses a Compose source relative to {@link FOLDER} and loads the files that it references. */
 export function readStack(text: string, { name = 'shop', bringsMounted = false }: Reader = {}): StackReading {
   const files: Record<string, Uint8Array> = {};
   for (;;) {
@@ -47,7 +47,7 @@ export function readStack(text: string, { name = 'shop', bringsMounted = false }
   }
 }
 
-/** What lies at a path that a service mounts; folders of these files have no others in them. */
+/** Returns the listing of a mounted file or directory. The sample directories have no subdirectories. */
 function list(place: string): Uint8Array {
   const names = statSync(place).isDirectory() ? readdirSync(place) : [''];
   return formatListing(names.map((path) => ({ path, size: statSync(resolve(place, path)).size })));

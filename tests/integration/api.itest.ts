@@ -10,7 +10,7 @@ import { LabFixture } from './lab-fixture.ts';
 import { readCurlExamples } from './manual-examples.ts';
 import { ShellClient } from './shell-client.ts';
 
-/** The REST API from outside, its history, and what it says to bad input. */
+/** Tests the REST API over the network, its history and its handling of invalid input. */
 const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
 let folder = '';
 
@@ -29,7 +29,7 @@ interface Answer {
   readonly type: string;
 }
 
-/** Any request over the network, from the client's side, with the administrator's token unless another is given. */
+/** Sends a request from the client namespace, by default with the administrator's token. */
 async function curl(path: string, args: readonly string[] = [], token?: string): Promise<Answer> {
   const bearer = token ?? readFileSync(fixture.report.admin.tokenFile, 'utf8').trim();
   const result = await fixture.client(
@@ -71,7 +71,7 @@ beforeAll(async () => {
     path: '/api/v1/cluster',
   })) as { ca: { certificatePem: string } };
   writeFileSync(join(folder, 'ca.pem'), cluster.ca.certificatePem);
-  // The first start of PostgreSQL takes seconds, and nothing waits for it but those who ask for history.
+  // The first start of PostgreSQL takes seconds, and only history requests depend on it.
   await waitUntil('the history is there', async () => (await curl('/api/v1/audit')).status === 200, {
     timeoutMs: 60_000,
     everyMs: 200,
@@ -242,7 +242,7 @@ describe('bad input gets a precise error and changes nothing', () => {
 
   test('a wrong and a foreign join token', async () => {
     const join_ = async (token: string): Promise<LocalResponse> => {
-      // A swarmd of its own on h2's place is not at hand: h2 is a member, so the first refusal is that one.
+      // The lab has no spare swarmd. h2 is already a member, so the join fails for that reason first.
       return callSocket(fixture.lab.host('h2').paths.apiSocket, {
         method: 'POST',
         path: '/local/v1/join',

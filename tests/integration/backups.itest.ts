@@ -8,14 +8,11 @@ import { must, waitUntil } from '@skep/lab';
 
 import { LabFixture } from './lab-fixture.ts';
 
-/**
- * What an administrator relies on day by day: the real use of hosts and tasks, and backups on a schedule. The tests follow
- * each other.
- */
+/** Tests resource usage of hosts and tasks, and scheduled backups. The tests run in order and share state. */
 const fixture = new LabFixture({ hosts: 3, managers: 3, isReusable: true });
 vi.setConfig({ testTimeout: 200_000 });
 const soon = { timeoutMs: 60_000, everyMs: 200 };
-/** Fills a volume as a database would, with an owner and a mode of its own, and then works on. */
+/** Fills a volume as a database would, with a specific owner and mode, and then spins the CPU. */
 const WORK = [
   'head -c 20000000 /dev/urandom > /data/rows',
   'sha256sum /data/rows > /data/sum',
@@ -31,7 +28,7 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-scheduled-'));
   passphrase = `${folder}.passphrase`;
   writeFileSync(passphrase, 'only for this test, of course\n');
-  // Managers run as a user of their own.
+  // Managers run as a dedicated user.
   chmodSync(folder, 0o777);
   await fixture.dockerOk(
     'h1',
@@ -51,7 +48,7 @@ afterAll(async () => {
   }
 });
 
-/** What a task uses, as `/metrics` of a host's manager has it. */
+/** Returns a task's metric from `/metrics` of a host's manager. */
 async function metric(host: string, name: string, task: string): Promise<number | undefined> {
   const socket = fixture.lab.host(host).paths.apiSocket;
   const ask = ['curl', '--silent', '--max-time', '20', '--unix-socket', socket, 'http://skep/metrics'];
@@ -96,7 +93,8 @@ test('every manager shows what a task on another host really uses', async () => 
 });
 
 test('volumes are in it when asked, and come back to their node or another', async () => {
-  // A backup that a new leader makes before all nodes are back lacks their volumes, and is made again: none goes for it.
+  // A new leader repeats a backup that lacks the volumes of nodes that have not reconnected. High retention keeps that
+  // from pruning one.
   const keep = ['--keep-last', '20'];
   const flags = ['--interval', '6h', '--directory', folder, '--volumes', 'data', ...keep];
   await fixture.swarmOk('h1', 'backup', 'schedule', ...flags);

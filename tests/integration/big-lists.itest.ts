@@ -29,20 +29,20 @@ async function raftOf(host: string): Promise<RaftAnswer> {
   return (await mustCall(socketOf(host), { method: 'GET', path: '/api/v1/cluster/raft' })) as RaftAnswer;
 }
 
-/** What clients were told. */
+/** Results of all clients. */
 interface Tally {
   lists: number;
   pages: number;
-  /** Refused because too many lists were under way. */
+  /** Requests rejected because too many lists were in progress. */
   busy: number;
   readonly failures: string[];
 }
 
-/** A client that reads all tasks page by page, over and over, and counts them. */
+/** Repeatedly lists all tasks page by page and counts them. */
 async function runClient(host: string, endMs: number, tally: Tally): Promise<void> {
   let cursor: string | undefined;
   let count = 0;
-  // However slow the machine is, one list has to be completed.
+  // At least one list must complete, even on a slow machine.
   while (performance.now() < endMs || tally.lists + tally.failures.length === 0) {
     const query = cursor === undefined ? '' : `?cursor=${cursor}`;
     const answer = await callSocket(socketOf(host), { method: 'GET', path: `/api/v1/tasks${query}` }).catch(
@@ -71,7 +71,7 @@ async function runClient(host: string, endMs: number, tally: Tally): Promise<voi
   }
 }
 
-/** Bytes that no compression makes less. */
+/** Returns incompressible bytes. */
 function noise(sizeBytes: number): Uint8Array {
   const bytes = new Uint32Array(Math.ceil(sizeBytes / 4));
   let state = 1;
@@ -88,7 +88,7 @@ function imageArchive(): Uint8Array {
   return buildArchive(buildImage({ layers: [[file]], config: { cmd: ['/big'] } }), ['big:1']);
 }
 
-/** Made before the lab is up: packing it stops everything else here for seconds. */
+/** Built before the lab starts, because packing it blocks the event loop for seconds. */
 const archive = imageArchive();
 
 async function upload(host: string): Promise<void> {
@@ -116,13 +116,12 @@ function memoryMiB(host: string): number {
   return Math.round(Number(kib) / 1024);
 }
 
-/** Slowest of what was measured. */
 const slowest = (values: readonly number[]): number => Math.round(Math.max(0, ...values));
 
 test(
   'the leader leads on while clients list all tasks and an image is uploaded',
   async () => {
-    // No node has the label: the tasks are there and wait, which costs the hosts nothing.
+    // No node has the label, so the tasks stay pending and cost the hosts nothing.
     await mustCall(socketOf('h1'), {
       method: 'POST',
       path: '/api/v1/services',
@@ -161,7 +160,7 @@ test(
         uploads.push(performance.now() - startMs);
       } while (performance.now() < endMs);
     })();
-    // Another manager sees every change of term, at any time.
+    // A follower observes any change of term.
     const observer = HOSTS.find((host) => host !== leader) ?? '';
     const terms = new Set<number>();
     const nodeStates = new Set<string>();

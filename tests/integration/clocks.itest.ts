@@ -9,12 +9,12 @@ import { waitUntil } from '@skep/lab';
 
 import { LabFixture } from './lab-fixture.ts';
 
-/** Hosts whose clocks are wrong, and hosts that were off for longer than their certificates last. */
+/** Tests clock skew, and hosts that were off until their certificates expired. */
 const fixture = new LabFixture({ hosts: 4, managers: 3, hasClocks: true, readsHistory: false });
 vi.setConfig({ testTimeout: 300_000 });
 
 const HOSTS = ['h1', 'h2', 'h3', 'h4'];
-/** A jump shows within a second, and a node is down after three missed heartbeats of a second each. */
+/** A clock jump takes effect within a second, and a node is down after three missed one-second heartbeats. */
 const OBSERVE_MS = testSize({ gate: 5000, soak: 12_000 });
 const soon = { timeoutMs: 120_000, everyMs: 300 };
 
@@ -26,7 +26,7 @@ async function allReady(): Promise<void> {
   await waitUntil('all hosts are Ready', async () => (await fixture.lab.readyNodes()) === 4, soon);
 }
 
-/** The tasks of a service by id, with where they run. */
+/** Returns the ID and node of each running task of a service. */
 async function tasks(service: string): Promise<string[]> {
   const format = '{{.ID}} {{.Node}}';
   const rows = await fixture.dockerOk(
@@ -36,7 +36,7 @@ async function tasks(service: string): Promise<string[]> {
   return rows.split('\n').sort();
 }
 
-/** Whether a certificate of a host is good for another 30 days, by the machine's clock and so many days more. */
+/** Reports whether a host's certificate is valid for another 30 days, `days` after the machine's real time. */
 function isGoodAfter(name: string, days: number): boolean {
   const file = join(fixture.lab.host(name).paths.dataRoot, 'node', 'node.crt');
   const { validToDate } = new X509Certificate(readFileSync(file));
@@ -103,7 +103,7 @@ describe('clocks', () => {
     await Promise.all(HOSTS.map((name) => fixture.lab.crash(name)));
     setClocks('+200d');
     await Promise.all(HOSTS.map((name) => fixture.lab.start(name)));
-    // A new leader believes for some seconds what was so before: the certificates come first.
+    // A new leader reports stale node states for a few seconds, so check the certificates first.
     await renewed(HOSTS, 200);
     await allReady();
     await canWrite('after-200-days');

@@ -16,7 +16,7 @@ const HOST_MOUNTS = ['/usr', '/lib', '/lib64']
   .filter((path) => existsSync(path))
   .map((path) => `${path}:${path}:ro`);
 
-/** A script that runs `script` as the owner of `/data`. */
+/** Wraps `script` so that it runs as the owner of `/data`. */
 function asPostgres(script: string): string {
   return [
     `export PATH=$PATH:${postgresBinaries()} LC_ALL=C`,
@@ -48,13 +48,13 @@ done`;
 
 export interface DatabaseStack {
   readonly image: string;
-  /** A directory of the machine, for the file `acknowledged`. */
+  /** Host directory for the file `acknowledged`. */
   readonly logDirectory: string;
   readonly version: number;
   readonly transactionsPerSecond: number;
 }
 
-/** A compose file without any constraint on the database, and with the update order that harms it. */
+/** Returns a Compose file with no placement constraint on the database and the unsafe update order start-first. */
 export function databaseStack({
   image,
   logDirectory,
@@ -95,7 +95,7 @@ export const DISTINCT_SUMS = `select count(distinct coalesce(total, 0)) as sums 
   'select sum(delta) from pgbench_history',
 ].join(' union all ')}) as totals`;
 
-/** The command, inside the client's container, that prints the result of a query. */
+/** Returns the command that prints the result of a query inside the client's container. */
 export const psql = (query: string): string[] => [
   `${postgresBinaries()}/psql`,
   '-h',

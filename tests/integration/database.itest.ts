@@ -10,7 +10,10 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { DISTINCT_SUMS, databaseStack, psql, queryVolume } from './database-stack.ts';
 import { LabFixture } from './lab-fixture.ts';
 
-/** PostgreSQL under load keeps every acknowledged row, whatever happens to its service. The tests follow each other. */
+/**
+ * PostgreSQL under load must keep every acknowledged row through each operation on its service. The tests run in order
+ * and share state.
+ */
 const fixture = new LabFixture({ hosts: 3, managers: 3, isReusable: true });
 vi.setConfig({ testTimeout: testSize({ gate: 200_000, soak: 900_000 }) });
 
@@ -24,11 +27,11 @@ const api = async <T>(method: string, path: string, body?: unknown): Promise<T> 
 const placements = async (): Promise<VolumePlacementView[]> =>
   (await api<{ items: VolumePlacementView[] }>('GET', `/volume-placements?volume=${VOLUME}`)).items;
 
-/** The node that the database is bound to. */
+/** Returns the node that the database is bound to. */
 const home = async (): Promise<string> =>
   (await placements()).find(({ users }) => users.length > 0)?.node ?? '';
 
-/** The host for the next move. It is never h1, which has the client and is never stopped. */
+/** Returns the target of the next move. It is never h1, which runs the client and is never stopped. */
 const otherHost = async (): Promise<string> => ((await home()) === 'h2' ? 'h3' : 'h2');
 
 function acknowledged(): string[] {

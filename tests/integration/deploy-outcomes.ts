@@ -4,7 +4,7 @@ import { waitUntil, type CommandResult } from '@skep/lab';
 
 import type { LabFixture } from './lab-fixture.ts';
 
-/** Tests of how deploys end. They run in the lab of the calling file; `file` writes a temporary file and returns its path. */
+/** Declares the tests of deploy outcomes in the caller's lab. `file` writes a temporary file and returns its path. */
 export function describeDeployOutcomes(
   fixture: LabFixture,
   file: (name: string, text: string) => string,

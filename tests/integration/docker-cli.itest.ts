@@ -8,7 +8,7 @@ import { run, waitUntil } from '@skep/lab';
 
 import { LabFixture } from './lab-fixture.ts';
 
-/** The part of `docker service inspect` that is looked at here. */
+/** The fields of `docker service inspect` that the tests check. */
 interface InspectedService {
   readonly Spec: {
     readonly TaskTemplate: {
@@ -162,7 +162,7 @@ describe('docker CLI: a service', () => {
     expect(await docker('service', 'inspect', 'made', '--format', format)).toMatch(
       /^made-here:latest@sha256:/,
     );
-    // A name that is not here, and in no registry either.
+    // The tag exists neither on h4 nor in a registry.
     expect(await fixture.dockerOk('h4', 'pull', 'made-here')).toContain('other nodes in the cluster');
     await docker('service', 'rm', 'made');
     await noContainersLeft();
@@ -221,7 +221,7 @@ describe('docker CLI: a stack', () => {
       );
       expect(await docker('secret', 'ls', '--quiet')).toBe('');
       expect(await docker('config', 'ls', '--quiet')).toBe('');
-      // The stack is gone before its containers have stopped; what follows counts the containers of a host.
+      // Stack removal returns before its containers stop, and later tests count containers.
       await noContainersLeft();
     } finally {
       rmSync(folder, { recursive: true, force: true });

@@ -8,7 +8,7 @@ import { run, waitUntil } from '@skep/lab';
 import { LabFixture } from './lab-fixture.ts';
 import { ShellClient } from './shell-client.ts';
 
-/** What the cluster must survive: each failure by the lab's own verbs. */
+/** Failures that the cluster must survive, injected with the lab's commands. */
 const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
 const WAIT = { timeoutMs: 60_000, everyMs: 200 };
 const managers = ['h1', 'h2', 'h3'];
@@ -47,7 +47,7 @@ describe('failures', () => {
     const task = await fixture.dockerOk('h1', 'service ps steady --quiet --no-trunc');
     const shell = new ShellClient(fixture.lab.host('h1').paths.apiSocket, `tasks/${task}`);
     await shell.say('exec sleep 4242', /sleep 4242/);
-    // A swarmd that is away for three heartbeats loses its tasks, and on a busy machine its start may take as long.
+    // A node that misses three heartbeats loses its tasks, and swarmd can take that long to start on a busy machine.
     await fixture.dockerOk('h1', 'swarm update --dispatcher-heartbeat 10s');
     await fixture.lab.host('h4').killAgent();
     const inner = before.split(' ')[0] ?? '';
@@ -201,7 +201,7 @@ describe('failures', () => {
   });
 });
 
-/** Runs `work` while the data root of a host is on a tmpfs with little room. */
+/** Runs `work` while the data root of a host is on a small tmpfs. */
 async function onSmallDisk(host: string, work: () => Promise<void>): Promise<void> {
   const cwd = dirname(dirname(fixture.lab.host(host).paths.apiSocket));
   const restartAfter = async (script: string): Promise<void> => {

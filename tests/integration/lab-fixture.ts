@@ -8,23 +8,23 @@ import { callSocket, run, waitUntil, type CommandResult, type Lab, type LabRepor
 import { troubleOf } from './lab-trouble.ts';
 import { acquireLab, hasNextFile, releaseLab } from './shared-lab.ts';
 
-/** Another name lets two runs stand side by side on one machine. */
+/** Set SKEP_LAB to run two labs on one machine. */
 export const LAB_NAME = process.env['SKEP_LAB'] ?? 'test';
 
 /** The built `swarm` command. */
 export const SWARM_CLI = fileURLToPath(new URL('../../apps/cli/dist/swarm.mjs', import.meta.url));
 
-/** Saves the garbage collections while the command loads: a seventh of its CPU time. */
+/** Avoids garbage collections while the CLI loads, which saves a seventh of its CPU time. */
 const FAST_START = '--min-semi-space-size=32';
 
-/** Without colours: the test runner asks for them, and the command itself takes a CI for a terminal. */
+/** Disables colors: the test runner forces them, and the CLI treats CI as a terminal. */
 const { FORCE_COLOR: _colours, ...environment } = process.env;
 const PLAIN = { ...environment, NO_COLOR: '1' };
 
 export interface LabSize {
   readonly hosts: number;
   readonly managers: number;
-  /** The hosts are in no swarm yet. */
+  /** Leaves the hosts outside any swarm. */
   readonly isBare?: boolean;
   readonly hasClocks?: boolean;
   /** False if no test reads the history. The gate then saves the CPU time of PostgreSQL; a soak run still starts it. */
@@ -33,7 +33,10 @@ export interface LabSize {
   readonly isReusable?: boolean;
 }
 
-/** A lab for the tests of one file: up before the first test, and passed on or removed without leftovers after the last. */
+/**
+ * Lab for the tests of one file. It starts before the first test. After the last, it is handed to the next file or torn
+ * down and checked for leaks.
+ */
 export class LabFixture {
   #lab: Lab | undefined;
   #report: LabReport | undefined;
@@ -53,7 +56,7 @@ export class LabFixture {
       hasClocks,
       hasDatabase: testSize({ gate: readsHistory, soak: true }),
     };
-    // Unknown until a test has run: after a failed `beforeAll` none does.
+    // Stays undefined if no test runs, as after a failed `beforeAll`.
     let hasPassed: boolean | undefined;
     let file = '';
     beforeAll(async () => {
@@ -97,15 +100,15 @@ export class LabFixture {
   }
 
   /**
-   * Runs the unmodified docker CLI against a host's socket. When all tasks of a service run, it goes on to wait for as long as
-   * the service's `--update-monitor` says: five seconds, if nobody gives a shorter time (0 is none given).
+   * Runs the unmodified docker CLI against a host's socket. Once all tasks of a service run, the CLI waits for the
+   * service's `--update-monitor` period, which is five seconds if it is unset or 0.
    */
   docker(host: string, ...args: readonly string[]): Promise<CommandResult> {
     const socket = this.lab.host(host).paths.dockerSocket;
     return run(['docker', '--host', `unix://${socket}`, ...commandWords(args)], { timeoutMs: 90_000 });
   }
 
-  /** Like {@link docker}, for commands that must succeed; answers what it printed, trimmed. */
+  /** Like {@link docker}, but asserts success and returns the trimmed output. */
   async dockerOk(host: string, ...args: readonly string[]): Promise<string> {
     const result = await this.docker(host, ...args);
     const trouble = result.exitCode === 0 ? '' : await this.#failedTasks(host);
@@ -115,7 +118,7 @@ export class LabFixture {
     return result.stdout.trim();
   }
 
-  /** A line for each task that ended with an error: the reason a command failed is often there alone. */
+  /** Returns a line for each task with an error, which is often the only record of why a command failed. */
   async #failedTasks(host: string): Promise<string> {
     const nodes = (await this.docker(host, 'node', 'ls', '--quiet')).stdout.split(/\s+/).filter(Boolean);
     const format = '{{if .Error}}{{.Name}} {{.ID}} {{.Node}} {{.CurrentState}} {{.Error}}{{end}}';
@@ -148,7 +151,10 @@ export class LabFixture {
     return run(this.lab.client(argv), { timeoutMs: 30_000, env: PLAIN });
   }
 
-  /** Waits until `docker service ls` would show the wanted count, such as `3/3`; asks as it does, without its start. */
+  /**
+   * Waits until `docker service ls` would show `replicas`, such as `3/3`. Calls the API directly to avoid the CLI's
+   * startup cost.
+   */
   async waitReplicas(host: string, service: string, replicas: string, timeoutMs = 60_000): Promise<void> {
     const socket = this.lab.host(host).paths.dockerSocket;
     const filters = encodeURIComponent(JSON.stringify({ name: { [service]: true } }));
@@ -156,7 +162,7 @@ export class LabFixture {
     await waitUntil(
       `${service} ${replicas}`,
       async () => {
-        // A host that was just lost or started answers later.
+        // A host that just crashed or started may not respond yet.
         const answer = await callSocket(socket, { method: 'GET', path }).catch(() => undefined);
         return (
           answer?.status === 200 &&
@@ -167,7 +173,7 @@ export class LabFixture {
     );
   }
 
-  /** Name of the lab host whose manager leads, as seen from `from`. */
+  /** Returns the name of the leader's host, as seen from `from`. */
   async leader(from: string): Promise<string> {
     const nodes = await this.dockerOk(from, 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}');
     const line = nodes.split('\n').find((row) => row.endsWith(' Leader'));

@@ -5,7 +5,10 @@ import { run, type Lab } from '@skep/lab';
 
 const LINES_MAX = 25;
 
-/** What each host says of the nodes, and its last warnings: a test that failed leaves nothing else of its lab. */
+/**
+ * Returns each host's node list and recent warnings. The lab is removed after a failed test, so this is the only
+ * evidence.
+ */
 export async function troubleOf(lab: Lab): Promise<string> {
   const parts = await Promise.all(
     lab.hosts.map(async ({ paths }) => {
@@ -21,7 +24,7 @@ export async function troubleOf(lab: Lab): Promise<string> {
   return parts.join('\n');
 }
 
-/** Both logs are lines of JSON; one writes levels as words, the other as numbers. */
+/** Both logs are JSON lines. One has string levels and the other numeric levels. */
 function warningsIn(text: string): readonly string[] {
   return text
     .split('\n')

@@ -17,7 +17,7 @@ const SECONDS = Number(process.env['SKEP_LINEARIZABILITY_SECONDS'] ?? testSize({
 const FAULTS = ['crash', 'pause', 'partition', 'kill-manager', 'kill-agent'] as const;
 /** A fault lasts longer than an election takes, and at most this much longer. */
 const EXTRA_HOLD_MS = testSize({ gate: 1000, soak: 4000 });
-/** Between two operations of a client. */
+/** Delay between two operations of a client. */
 const PAUSE_MS = testSize({ gate: 40, soak: 0 });
 const SEED = BigInt(process.env['SKEP_SEED'] ?? testSize({ gate: 1, soak: Date.now() }));
 const HOSTS = ['h1', 'h2', 'h3'];
@@ -67,7 +67,7 @@ async function fault(random: Prng, kind: (typeof FAULTS)[number], hitsLeader: bo
       await lab.switch.heal();
       break;
     case 'kill-manager':
-      // After a fault before, the others may answer while this one is still being started.
+      // This manager may still be starting after the previous fault, while the others already respond.
       await waitUntil('a manager to kill', () => Promise.resolve(host.manager !== undefined), {
         timeoutMs: 30_000,
         everyMs: 50,
@@ -91,7 +91,7 @@ function choose(random: Prng, value: string, lastVersion: number): RegisterInput
   return what < 7 ? { op: 'write', value } : { op: 'cas', version: lastVersion, value };
 }
 
-/** A client of its own pace: it goes on with the version it saw last, which may be out of date by then. */
+/** Runs random operations. A compare-and-set uses the last version that this client saw, which may be stale. */
 async function runClient(
   id: number,
   isOver: () => boolean,
@@ -147,7 +147,7 @@ test(
         for (const kind of [...FAULTS.slice(offset), ...FAULTS.slice(0, offset)]) {
           // Stale reads and lost writes come from a deposed leader, so the first round always hits the leader.
           faults.push(await fault(random, kind, round === 0));
-          // Two faults at once would only stop everything, and a history without successes proves nothing.
+          // Overlapping faults would lose quorum, and a history without successes proves nothing.
           const [writes, swaps, reads] = [
             count('write', 'written'),
             count('cas', 'written'),

@@ -7,7 +7,9 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { LabFixture } from './lab-fixture.ts';
 
-/** Every host loses its disk and is installed again, with its name and address. The tests follow each other. */
+/**
+ * Every host loses its disk and is reinstalled with the same name and address. The tests run in order and share state.
+ */
 const fixture = new LabFixture({ hosts: 2, managers: 1 });
 vi.setConfig({ testTimeout: 200_000 });
 let folder = '';

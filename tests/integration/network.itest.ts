@@ -10,11 +10,11 @@ import { findDebianClient } from '@skep/lab/clients';
 
 import { LabFixture } from './lab-fixture.ts';
 
-/** Overlay, service names, virtual addresses and the routing mesh between three real hosts. */
+/** Tests overlay networks, service discovery, virtual IPs and the routing mesh across three real hosts. */
 const fixture = new LabFixture({ hosts: 3, managers: 1, readsHistory: false });
 const docker = (...args: string[]) => fixture.dockerOk('h1', ...args);
 
-/** A container of a service on a host, as the docker CLI of that host lists it. */
+/** Returns the ID of a service's container on a host. */
 async function containerOf(host: string, service: string): Promise<string> {
   return (
     (
@@ -296,7 +296,7 @@ networks:
     await fixture.waitReplicas('h1', 'own_db', '1/1');
     await fixture.waitReplicas('h1', 'own_asker', '1/1');
 
-    // The cluster knows h2 by the second address, so the task is there.
+    // The second host IP is the address of h2, so the task runs there.
     expect((await who('h2', '127.0.0.1:5432')).stdout).toMatch(/^h2 /);
     expect((await who('h1', '10.88.0.2:5433')).stdout).toMatch(/^h2 /);
     expect((await who('h1', '10.88.0.2:5432')).exitCode).not.toBe(0);

@@ -231,7 +231,7 @@ export const CASES: ReadonlyMap<string, Case> = new Map([
 export const ROOT = '/project';
 export const RESULTS = new URL('results.jsonl', import.meta.url);
 
-/** What `docker compose config` returned. */
+/** Recorded output of `docker compose config`. */
 interface Recorded {
   readonly name: string;
   /** Absent if Compose rejected the project. */
@@ -248,7 +248,7 @@ export function recordedResults(): ReadonlyMap<string, Recorded> {
   return new Map(results.map((result) => [result.name, result]));
 }
 
-/** The working directory and environment of a case whose files are in `root`. */
+/** Returns the working directory and environment of a case whose files are in `root`. */
 export function commandOf(
   { env, cwd = '' }: Case,
   root: string,

@@ -1,4 +1,4 @@
-// Records what Compose makes of each case. Usage: node tests/compose/reference/record.ts PATH_OF_DOCKER_COMPOSE
+// Records Docker Compose's output for each case. Usage: node tests/compose/reference/record.ts PATH_OF_DOCKER_COMPOSE
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
