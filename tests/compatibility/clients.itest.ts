@@ -35,7 +35,7 @@ const BUILT = await Promise.all(
   RELEASES.map(async (release) => ({ ...release, build: await buildRelease(release) })),
 );
 
-describe.each(BUILT)("the clients of $version with today's manager", ({ build, ...release }) => {
+describe.each(BUILT)('the $version clients with the current manager', ({ build, ...release }) => {
   const fixture = new LabFixture({ hosts: 2, managers: 1, isBare: true });
   const lab = new ClientLab(fixture);
   const cli = new ReleasedCli(lab, build);

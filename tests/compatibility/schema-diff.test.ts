@@ -31,6 +31,6 @@ test('zod reports a new key in a nullable object in the way that released client
   ]);
 });
 
-test('a request must not have a key that the manager no longer knows', () => {
+test('reports a request key that the manager does not accept', () => {
   expect(findRejected(grown, a, { io: 'input' })).toEqual(['.more: unknown key']);
 });

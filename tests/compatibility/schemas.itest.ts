@@ -42,7 +42,7 @@ describe.each(RELEASES)('the schemas of $version', (release) => {
     released = loadContract(await buildRelease(release));
   });
 
-  test("match today's requests, responses and errors, except for the known differences", () => {
+  test('match the current requests, responses and errors, except for the known differences', () => {
     const found = findIncompatibilities(released);
     const patterns = release.knownDifferences.map(({ pattern }) => pattern);
     expect(found.filter((line) => !patterns.some((pattern) => pattern.test(line)))).toEqual([]);

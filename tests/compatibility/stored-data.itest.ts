@@ -28,7 +28,7 @@ import {
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 400_000 });
 
 /** One manager only: in a larger cluster the leader would repair what a follower failed to read from its disk. */
-describe.each(RELEASES)('the data that $version stored', (release) => {
+describe.each(RELEASES)('data stored by $version', (release) => {
   const fixture = new LabFixture({ hosts: 1, managers: 1, isBare: true });
   const host = (): Host => fixture.lab.host('h1');
   const file = (name: string): string => join(fixture.lab.paths.root, name);
@@ -132,16 +132,16 @@ describe.each(RELEASES)('the data that $version stored', (release) => {
     await waitForManager(host(), VERSION);
   });
 
-  test('has its Raft snapshot and log after a power loss', async () => {
+  test('preserves the Raft snapshot and log across a power loss', async () => {
     expect(await readState(host())).toMatchObject(original.state);
   });
 
-  test('has its history in the same PostgreSQL database', async () => {
+  test('preserves the history in the same PostgreSQL database', async () => {
     await expectHistory();
     expect(databaseCreatedAt()).toEqual(original.databaseCreatedAt);
   });
 
-  test('has its images, containers and volumes, and runs its workloads again', async () => {
+  test('preserves images, containers and volumes, and restarts the workloads', async () => {
     expect(await readEngine()).toEqual(original.engine);
     await expectServing();
     await vi.waitFor(async () => {
@@ -149,7 +149,7 @@ describe.each(RELEASES)('the data that $version stored', (release) => {
     }, EVENTUALLY);
   });
 
-  test('has its services bound where they run, and keeps volume failover until it is turned off', async () => {
+  test('binds services to their volumes and leaves volume failover on until it is disabled', async () => {
     const doctor = async (): Promise<string> => (await fixture.swarm('h1', 'doctor')).stdout;
     await vi.waitFor(async () => {
       expect(await fixture.swarmOk('h1', 'volume', 'ls')).toMatch(/^rows +h1 .* bound +db /m);
@@ -160,7 +160,7 @@ describe.each(RELEASES)('the data that $version stored', (release) => {
   });
 
   test.each(release.hasVolumeBackups ? ['data'] : [])(
-    'has a backup of the volume %s that restores',
+    'includes a restorable backup of the volume %s',
     async (name) => {
       const [oldest = ''] = (await fixture.swarmOk('h1', 'backup', 'ls', '--quiet')).split('\n').sort();
       await fixture.swarmOk('h1', 'volume', 'restore', name, '--from', oldest, '--as', 'copy');
@@ -169,7 +169,7 @@ describe.each(RELEASES)('the data that $version stored', (release) => {
     },
   );
 
-  test("is restored from its backup by today's manager", async () => {
+  test('is restored from its backup by the current manager', async () => {
     await fixture.dockerOk('h1', 'service rm web db');
     await restore('complete.backup', VERSION);
     expect(await readState(host())).toMatchObject(original.state);

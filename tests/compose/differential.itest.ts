@@ -100,7 +100,7 @@ function comparable({ services, networks, secrets, configs }: StackSpecs): unkno
 }
 
 describe.each(Object.entries(TOOLS))('%s', (name, { argv, refuses, weakens, isFinal }) => {
-  test.each(NAMES.filter((file) => !weakens.includes(file)))('means the same by %s', (file) => {
+  test.each(NAMES.filter((file) => !weakens.includes(file)))('expands %s to an equivalent stack', (file) => {
     const [program = '', ...args] = argv;
     const more = name.includes('compose') ? ['config'] : [];
     const said = spawnSync(program, [...args, file, ...more], {
@@ -124,7 +124,7 @@ const withoutSecretData = (stack: StackSpecs): StackSpecs => ({
   secrets: stack.secrets.map(({ name, labels }) => ({ name, labels })),
 });
 
-test.each(NAMES)('%s is made again by what is exported of its stack', (file) => {
+test.each(NAMES)('%s round-trips through a stack export', (file) => {
   const { stack } = readStack(textOf(file));
   const { name, services, networks, secrets, configs } = stack!;
   const own = <T extends { readonly data?: Uint8Array }>(payloads: readonly T[]): T[] =>

@@ -102,7 +102,7 @@ describe('docs/clients.md', () => {
   });
 });
 
-describe('bad input gets a precise error and changes nothing', () => {
+describe('invalid input gets a precise error', () => {
   test.each<[string, () => Promise<Answer>, number, RegExp]>([
     ['malformed JSON', () => curl('/api/v1/services', json('{"name": ')), 400, /JSON/],
     ['an unknown field', () => curl('/api/v1/services', json(service({ colour: 'red' }))), 400, /colour/],
@@ -178,7 +178,7 @@ describe('bad input gets a precise error and changes nothing', () => {
     expect(`${answer.body.detail ?? ''} ${JSON.stringify(answer.body.errors ?? [])}`).toMatch(text);
   });
 
-  test('an impossible constraint and an unknown image: the task says why', async () => {
+  test('tasks report an unsatisfiable constraint and an unknown image', async () => {
     await curl(
       '/api/v1/services',
       json(
@@ -213,7 +213,7 @@ describe('bad input gets a precise error and changes nothing', () => {
     }
   });
 
-  test('ten of the largest texts at a time keep neither agents nor people waiting', async () => {
+  test('ten concurrent plans of maximum size block neither agents nor other clients', async () => {
     const text =
       'k: 1\n'.repeat(10_000) + Array.from({ length: 40_000 }, (_, i) => `k${String(i)}: 1\n`).join('');
     const file = join(folder, 'heavy.json');
@@ -240,7 +240,7 @@ describe('bad input gets a precise error and changes nothing', () => {
     expect((body as unknown as { items: unknown[] }).items).toEqual([]);
   }, 120_000);
 
-  test('a wrong and a foreign join token', async () => {
+  test('rejects a join with an invalid token', async () => {
     const join_ = async (token: string): Promise<LocalResponse> => {
       // The lab has no spare swarmd. h2 is already a member, so the join fails for that reason first.
       return callSocket(fixture.lab.host('h2').paths.apiSocket, {
@@ -255,8 +255,8 @@ describe('bad input gets a precise error and changes nothing', () => {
   });
 });
 
-describe('what is on the hosts', () => {
-  test('is seen and changed from a manager, down to the files of a volume', async () => {
+describe('host resources', () => {
+  test('a manager lists and modifies containers, images, volumes and volume files', async () => {
     const script = `echo hello; echo '{"code":"kept"}' > /data/note; sleep 1000`;
     const plain = ['--name', 'plain', '-v', 'stuff:/data', fixture.image, 'sh', '-c', script];
     await fixture.dockerOk('h2', 'run', '-d', ...plain);
@@ -291,7 +291,7 @@ describe('what is on the hosts', () => {
 });
 
 describe('history', () => {
-  test('audit says who did what, from where, with what outcome', async () => {
+  test('the audit log records the action, source address and outcome', async () => {
     await curl('/api/v1/services', json(service({ name: 'audited' })));
     await curl('/api/v1/services', json(service({ name: 'audited' })));
     interface Entry {
@@ -311,7 +311,7 @@ describe('history', () => {
     expect(entries[0]?.actor.from).toBe('10.88.0.200');
   });
 
-  test('with the database stopped the cluster works, and catches up after', async () => {
+  test('the cluster works while the database is stopped, and the history catches up', async () => {
     const signalPostgres = async (signal: string): Promise<void> => {
       const pidFile = join(fixture.lab.host('h1').paths.dataRoot, 'postgres', 'postmaster.pid');
       const found = await run([

@@ -62,7 +62,7 @@ async function metric(host: string, name: string, task: string): Promise<number 
 const names = async (host: string): Promise<string[]> =>
   (await fixture.swarmOk(host, 'backup', 'ls', '--quiet')).split('\n').filter((name) => name !== '');
 
-test('the first backup is made at once, and can be restored', async () => {
+test('a new schedule creates a restorable backup immediately', async () => {
   const flags = ['--interval', '6h', '--directory', folder, '--passphrase-file', passphrase];
   expect(await fixture.swarmOk('h2', 'backup', 'schedule', ...flags)).toContain(`${folder} on the leader`);
   await waitUntil('there is a backup', async () => (await names('h3')).length === 1, soon);
@@ -73,7 +73,7 @@ test('the first backup is made at once, and can be restored', async () => {
   expect(await fixture.swarmOk('h1', 'doctor')).toMatch(/ok {3}backups: last backup completed/);
 });
 
-test('every manager shows what a task on another host really uses', async () => {
+test('every manager reports the usage of a task on another host', async () => {
   const top = () => fixture.swarmOk('h3', 'top', 'tasks', 'busy', '--no-stream', '--format', 'json');
   await waitUntil('it was measured twice', async () => (await top()).includes('cpusUsed'), soon);
   expect(await top()).toMatch(/"cpusUsed": ?0\.[0-5]/);
@@ -92,7 +92,7 @@ test('every manager shows what a task on another host really uses', async () => 
   expect(Number(processes)).toBeGreaterThan(0);
 });
 
-test('volumes are in it when asked, and come back to their node or another', async () => {
+test('backs up selected volumes and restores them to the same or another node', async () => {
   // A new leader repeats a backup that lacks the volumes of nodes that have not reconnected. High retention keeps that
   // from pruning one.
   const keep = ['--keep-last', '20'];
@@ -122,7 +122,7 @@ test('volumes are in it when asked, and come back to their node or another', asy
   expect(again.stderr).toMatch(/volume data is not empty/);
 });
 
-test('the next leader makes none twice, and goes on', async () => {
+test('the next leader continues the backups and its list matches the directory', async () => {
   const leader = (await fixture.dockerOk('h1', 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}'))
     .split('\n')
     .find((line) => line.endsWith('Leader'))
@@ -144,7 +144,7 @@ test('the next leader makes none twice, and goes on', async () => {
   ).toEqual(after.sort());
 });
 
-test('a folder that is missing is refused in one sentence', async () => {
+test('rejects a missing directory and keeps the schedule', async () => {
   const flags = ['--interval', '6h', '--directory', `${folder}/missing`];
   const refused = await fixture.swarm('h1', 'backup', 'schedule', ...flags);
   expect(refused.stderr).toMatch(/directory .*missing on h\d does not exist; create or mount it/);

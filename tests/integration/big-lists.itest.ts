@@ -119,7 +119,7 @@ function memoryMiB(host: string): number {
 const slowest = (values: readonly number[]): number => Math.round(Math.max(0, ...values));
 
 test(
-  'the leader leads on while clients list all tasks and an image is uploaded',
+  'the leader stays elected while clients list all tasks and an image is uploaded',
   async () => {
     // No node has the label, so the tasks stay pending and cost the hosts nothing.
     await mustCall(socketOf('h1'), {

@@ -60,7 +60,7 @@ async function canWrite(name: string): Promise<void> {
 }
 
 describe('clocks', () => {
-  test('that jump by an hour, forth and back, on one host or on all but one, move no task', async () => {
+  test('a jump of an hour in either direction, on one or several hosts, reschedules no task', async () => {
     await fixture.dockerOk(
       'h1',
       ...['service', 'create', '--name', 'spread', '--replicas', '4', '--detach=false', '--quiet'],
@@ -87,7 +87,7 @@ describe('clocks', () => {
     setClocks('+0');
   });
 
-  test('100 days later, a host that was off comes back without joining anew', async () => {
+  test('a host that was off for 100 days reconnects without rejoining', async () => {
     const running = HOSTS.slice(0, 3);
     await fixture.lab.crash('h4');
     setClocks('+100d');
@@ -99,7 +99,7 @@ describe('clocks', () => {
     expect(isGoodAfter('h4', 100)).toBe(true);
   });
 
-  test('a whole cluster comes back after 100 days more, with its services', async () => {
+  test('a cluster that was off for 100 days recovers with its services', async () => {
     await Promise.all(HOSTS.map((name) => fixture.lab.crash(name)));
     setClocks('+200d');
     await Promise.all(HOSTS.map((name) => fixture.lab.start(name)));

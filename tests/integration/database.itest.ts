@@ -93,7 +93,7 @@ test('an update keeps the database on its volume, with one writer at a time', as
   expect((await placements()).map(({ node }) => node)).toEqual([first]);
 });
 
-test('a move takes the service along and keeps the source', async () => {
+test('a volume move relocates the service and keeps the source copy', async () => {
   const [from, to] = [await home(), await otherHost()];
   await fixture.swarmOk('h2', 'volume', 'move', VOLUME, '--to', to);
   await expectEveryRow();

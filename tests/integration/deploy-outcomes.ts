@@ -23,42 +23,45 @@ export function describeDeployOutcomes(
   const sh = (script: string): { command: string[] } => ({ command: ['sh', '-c', script] });
   const update = { update_config: { monitor: '1s' } };
 
-  describe.concurrent('the outcome of a deploy', () => {
+  describe.concurrent('deploy outcome', () => {
     test.for([
       ['once', { restart: 'no', deploy: update }],
       ['job', { deploy: { mode: 'replicated-job', restart_policy: { condition: 'none' } } }],
-    ] as const)('follows its migration (%s)', async ([stack, policy], { onTestFinished }) => {
-      onTestFinished(async () => {
-        await swarm('stack', 'rm', stack);
-      });
-      const version = (name: string, code: number): Promise<CommandResult> =>
-        deploy(stack, {
-          migrate: { ...policy, ...sh(`echo ran ${name}; exit ${String(code)}`) },
-          web: {
-            ...sh(`echo ${name}; sleep 999`),
-            deploy: update,
-            depends_on: { migrate: { condition: 'service_completed_successfully' } },
-          },
+    ] as const)(
+      'depends on the result of its migration (%s)',
+      async ([stack, policy], { onTestFinished }) => {
+        onTestFinished(async () => {
+          await swarm('stack', 'rm', stack);
         });
-      for (const name of ['v1', 'v2']) {
-        const deployed = await version(name, 0);
-        expect(deployed, deployed.stderr).toMatchObject({ exitCode: 0 });
-      }
-      expect(await swarmOk('stack', 'ls')).toMatch(new RegExp(`^${stack} +2 +1/1 `, 'm'));
+        const version = (name: string, code: number): Promise<CommandResult> =>
+          deploy(stack, {
+            migrate: { ...policy, ...sh(`echo ran ${name}; exit ${String(code)}`) },
+            web: {
+              ...sh(`echo ${name}; sleep 999`),
+              deploy: update,
+              depends_on: { migrate: { condition: 'service_completed_successfully' } },
+            },
+          });
+        for (const name of ['v1', 'v2']) {
+          const deployed = await version(name, 0);
+          expect(deployed, deployed.stderr).toMatchObject({ exitCode: 0 });
+        }
+        expect(await swarmOk('stack', 'ls')).toMatch(new RegExp(`^${stack} +2 +1/1 `, 'm'));
 
-      const failed = await version('v3', 1);
-      expect(failed, failed.stderr).toMatchObject({ exitCode: 6 });
-      const blocked = `Blocked by dependency ${stack}_migrate`;
-      expect(failed.stderr).toContain(`service ${stack}_web: ${blocked}`);
-      await until('why reports it', async () =>
-        (await swarm('why', `${stack}_web`)).stdout.includes(blocked),
-      );
-      for (const { stdout } of await Promise.all([swarm('doctor'), swarm('service', 'ls')])) {
-        expect(stdout).toContain(blocked);
-      }
-      expect(await swarmOk('service', 'logs', `${stack}_migrate`)).toMatch(/ran v1.*ran v2.*ran v3/s);
-      expect((await swarm('logs', `${stack}_web.2`)).stderr).toContain(`${stack}_web is scaled to 1`);
-    });
+        const failed = await version('v3', 1);
+        expect(failed, failed.stderr).toMatchObject({ exitCode: 6 });
+        const blocked = `Blocked by dependency ${stack}_migrate`;
+        expect(failed.stderr).toContain(`service ${stack}_web: ${blocked}`);
+        await until('why reports it', async () =>
+          (await swarm('why', `${stack}_web`)).stdout.includes(blocked),
+        );
+        for (const { stdout } of await Promise.all([swarm('doctor'), swarm('service', 'ls')])) {
+          expect(stdout).toContain(blocked);
+        }
+        expect(await swarmOk('service', 'logs', `${stack}_migrate`)).toMatch(/ran v1.*ran v2.*ran v3/s);
+        expect((await swarm('logs', `${stack}_web.2`)).stderr).toContain(`${stack}_web is scaled to 1`);
+      },
+    );
 
     test('is a success for a service without restart that exits with 0', async ({ onTestFinished }) => {
       onTestFinished(async () => {
@@ -69,7 +72,7 @@ export function describeDeployOutcomes(
       expect(await swarmOk('service', 'ls')).toMatch(/plain_setup .*\(1 completed\)/);
     });
 
-    test('names the services that were rolled back, and the others', async ({ onTestFinished }) => {
+    test('lists the services that were and were not rolled back', async ({ onTestFinished }) => {
       onTestFinished(async () => {
         await swarm('stack', 'rm', 'part');
       });

@@ -36,8 +36,8 @@ async function noContainersLeft(): Promise<void> {
   );
 }
 
-describe('docker CLI: the cluster', () => {
-  test('version, info and node ls speak of the swarm', async () => {
+describe('docker CLI: cluster', () => {
+  test('version, info and node ls report the swarm', async () => {
     expect(await docker('version', '--format', '{{.Server.APIVersion}}')).toMatch(/^1\.\d+$/);
     const info = JSON.parse(await docker('info', '--format', '{{json .Swarm}}')) as Record<string, unknown>;
     expect(info).toMatchObject({ LocalNodeState: 'active', ControlAvailable: true, Nodes: 4, Managers: 3 });
@@ -52,20 +52,20 @@ describe('docker CLI: the cluster', () => {
     expect(nodes.filter((line) => line.endsWith('Reachable'))).toHaveLength(2);
   });
 
-  test("a worker answers swarm commands with Docker's own sentence", async () => {
+  test("a worker rejects swarm commands with Docker's error message", async () => {
     const result = await fixture.docker('h4', 'node', 'ls');
     expect(result.exitCode).toBe(1);
     expect(result.stderr).toContain('This node is not a swarm manager');
   });
 
-  test('node labels and availability are set and shown', async () => {
+  test('sets and shows node labels', async () => {
     await docker('node', 'update', '--label-add', 'zone=east', 'h4');
     expect(await docker('node', 'inspect', 'h4', '--format', '{{.Spec.Labels.zone}}')).toBe('east');
   });
 });
 
-describe('docker CLI: a service', () => {
-  test('is created with a network, a port, a constraint, a volume and a limit, and runs', async () => {
+describe('docker CLI: services', () => {
+  test('creates a service with a network, a port, a constraint, a volume and a limit', async () => {
     await docker('network', 'create', '-d', 'overlay', 'front');
     await docker(
       `service create --stop-grace-period 1s --detach=false --quiet --name web --replicas 6
@@ -87,7 +87,7 @@ describe('docker CLI: a service', () => {
     }
   });
 
-  test('inspect gives back what was asked for', async () => {
+  test('inspect returns the requested spec', async () => {
     const [service] = JSON.parse(await docker('service', 'inspect', 'web')) as [InspectedService];
     const container = service.Spec.TaskTemplate.ContainerSpec;
     expect(container.Env).toEqual(['GREETING=hello']);
@@ -114,7 +114,7 @@ describe('docker CLI: a service', () => {
     await fixture.waitReplicas('h1', 'web', '3/3');
   });
 
-  test('rolls back a change of replicas alone, which replaces no task', async () => {
+  test('rolls back a change of only the replica count', async () => {
     const running = async () =>
       (await docker('service ps --quiet --filter desired-state=running web')).split('\n');
     await docker('service scale web=4');
@@ -124,7 +124,7 @@ describe('docker CLI: a service', () => {
     expect(await docker('service inspect --pretty web')).toMatch(/State:\s+rollback_completed/);
   });
 
-  test('its logs come from every host', async () => {
+  test('logs include every host', async () => {
     await docker(
       'service create --stop-grace-period 1s --update-monitor 1s --quiet --detach=false --name talk --mode global',
       fixture.image,
@@ -143,14 +143,14 @@ describe('docker CLI: a service', () => {
     expect([...hosts].sort()).toEqual(['@h1', '@h2', '@h3', '@h4']);
   });
 
-  test('rm removes it with its tasks', async () => {
+  test('rm removes services and their tasks', async () => {
     await docker('service', 'rm', 'web', 'talk');
     expect(await docker('service', 'ls', '--quiet')).toBe('');
     await noContainersLeft();
     await docker('network', 'rm', 'front');
   });
 
-  test('runs an image that was made on one host and is in no registry on all of them', async () => {
+  test('runs a local-only image on all hosts', async () => {
     await docker('create', '--name', 'seed', fixture.image, 'sleep', '1d');
     await docker('commit', 'seed', 'made-here');
     await docker('rm', 'seed');
@@ -169,7 +169,7 @@ describe('docker CLI: a service', () => {
   });
 });
 
-describe('docker CLI: a stack', () => {
+describe('docker CLI: stacks', () => {
   test('deploys, lists and removes a compose file with a secret and a config', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'skep-stack-'));
     writeFileSync(join(folder, 'key.txt'), 's3cret');
@@ -228,7 +228,7 @@ describe('docker CLI: a stack', () => {
     }
   });
 
-  test('secret create and config create take standard input and refuse a second one of that name', async () => {
+  test('secret create and config create read standard input and reject a duplicate name', async () => {
     const socket = fixture.lab.host('h1').paths.dockerSocket;
     for (const kind of ['secret', 'config']) {
       const create = () =>
@@ -240,7 +240,7 @@ describe('docker CLI: a stack', () => {
   });
 });
 
-describe('docker CLI: containers of one host', () => {
+describe('docker CLI: standalone containers', () => {
   test('run, ps, exec and logs', async () => {
     expect(await fixture.dockerOk('h4', 'run', '--rm', fixture.image, 'echo', 'hello')).toBe('hello');
     const id = await fixture.dockerOk(

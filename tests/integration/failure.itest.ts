@@ -33,7 +33,7 @@ const sleeper = (name: string, replicas: number, ...more: string[]) => [
 ];
 
 describe('failures', () => {
-  test('kill-agent: containers keep running and are adopted, and a shell that was open in one is ended', async () => {
+  test('kill-agent: containers keep running and are adopted, and an open exec session is terminated', async () => {
     await fixture.dockerOk('h1', ...sleeper('steady', 1, '--constraint', 'node.hostname==h4'));
     const pid = async () =>
       fixture.dockerOk(
@@ -65,7 +65,7 @@ describe('failures', () => {
     await fixture.dockerOk('h1', 'swarm update --dispatcher-heartbeat 1s');
   });
 
-  test('kill-manager: it comes back with everything, and a shell through it goes on', async () => {
+  test('kill-manager: the manager restarts with its state, and an exec session through it resumes', async () => {
     const before = await fixture.dockerOk('h2', 'service', 'ls', '--format', '{{.ID}} {{.Name}}');
     const { apiSocket } = fixture.lab.host('h2').paths;
     const task = `tasks/${await fixture.dockerOk('h2', 'service ps steady --quiet --no-trunc')}`;
@@ -88,7 +88,7 @@ describe('failures', () => {
     again.end();
   });
 
-  test("the leader's host crashes: writes go on, its tasks run elsewhere", async () => {
+  test("after the leader's host crashes, writes resume and its tasks are rescheduled", async () => {
     await fixture.dockerOk('h1', ...sleeper('spread', 6));
     const leader = await fixture.leader('h1');
     const other = managers.find((name) => name !== leader) ?? 'h1';
@@ -133,7 +133,7 @@ describe('failures', () => {
     await fixture.dockerOk('h1', 'service', 'rm', 'spread', 'after');
   });
 
-  test('a minority refuses writes with a clear error, and heals', async () => {
+  test('a minority partition rejects writes with a clear error and catches up after healing', async () => {
     const leader = await fixture.leader('h1');
     const rest = ['h1', 'h2', 'h3', 'h4'].filter((name) => name !== leader);
     const majority = managers.find((name) => name !== leader) ?? 'h2';
@@ -169,7 +169,7 @@ describe('failures', () => {
     await fixture.dockerOk(leader, 'service', 'rm', 'majority');
   });
 
-  test('three managers crash at once: all acknowledged state returns', async () => {
+  test('all acknowledged writes survive a simultaneous crash of three managers', async () => {
     const names: string[] = [];
     for (let i = 0; i < 20; i += 1) {
       names.push(`kept-${String(i)}`);
@@ -221,7 +221,7 @@ async function onSmallDisk(host: string, work: () => Promise<void>): Promise<voi
   }
 }
 
-test('a full disk: the node reports it, gets no tasks, removes things, and recovers', async () => {
+test('a node with a full disk reports it, gets no tasks, allows removals and recovers', async () => {
   const says = (what: string, pattern: RegExp): Promise<unknown> =>
     waitUntil(`why ${what}`, async () => pattern.test((await fixture.swarm('h1', 'why', what)).stdout), WAIT);
   await fixture.dockerOk('h1', 'network create --driver overlay --attachable full');

@@ -115,7 +115,7 @@ async function runClient(
 }
 
 test(
-  'registers stay linearizable while hosts crash, stop and are cut off',
+  'registers stay linearizable under crashes, pauses and partitions',
   async () => {
     process.stdout.write(`linearizability: SKEP_SEED=${String(SEED)}\n`);
     const initial = new Map<string, number>();

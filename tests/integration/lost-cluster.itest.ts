@@ -53,7 +53,7 @@ async function reinstall(name: string): Promise<void> {
   await fixture.lab.start(name);
 }
 
-test('a restored cluster holds its services and its backups until the volumes are back', async () => {
+test('a restored cluster suspends its services and backups until the volumes are restored', async () => {
   const newest = (await fixture.swarmOk('h1', 'backup', 'ls', '--quiet')).split('\n')[0] ?? '';
   await Promise.all(['h1', 'h2'].map(reinstall));
   const file = join(folder, 'backups', newest);

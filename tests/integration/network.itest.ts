@@ -33,7 +33,7 @@ const SHOW_HOST =
   'mkdir -p /www/cgi-bin; printf "#!/bin/sh\\necho; echo $(hostname) \\$REMOTE_ADDR\\n" > /www/cgi-bin/who; chmod +x /www/cgi-bin/who; exec httpd -f -p 80 -h /www';
 
 describe('overlay and mesh', () => {
-  test('a service on every host and a client service on every host', async () => {
+  test('starts a global server and a global client service', async () => {
     await docker('network', 'create', '-d', 'overlay', 'front');
     await docker(
       `service create --stop-grace-period 1s --update-monitor 2s --quiet --detach=false --name who --mode global
@@ -54,16 +54,13 @@ describe('overlay and mesh', () => {
     await fixture.waitReplicas('h1', 'caller', '3/3');
   });
 
-  test.each(['h1', 'h2', 'h3'])(
-    'from %s the name leads through the virtual address to all hosts',
-    async (host) => {
-      const caller = await containerOf(host, 'caller');
-      const script = 'for i in $(seq 30); do timeout 5 wget -qO- http://who/cgi-bin/who || exit; done';
-      const pages = await fixture.dockerOk(host, 'exec', caller, 'sh', '-c', script);
-      const answers = new Set(pages.split('\n').map((page) => page.split(' ')[0]));
-      expect([...answers].sort()).toEqual(['h1', 'h2', 'h3']);
-    },
-  );
+  test.each(['h1', 'h2', 'h3'])('from %s the service name load-balances across all hosts', async (host) => {
+    const caller = await containerOf(host, 'caller');
+    const script = 'for i in $(seq 30); do timeout 5 wget -qO- http://who/cgi-bin/who || exit; done';
+    const pages = await fixture.dockerOk(host, 'exec', caller, 'sh', '-c', script);
+    const answers = new Set(pages.split('\n').map((page) => page.split(' ')[0]));
+    expect([...answers].sort()).toEqual(['h1', 'h2', 'h3']);
+  });
 
   test('tasks get the endpoint options of their service', async () => {
     const caller = await containerOf('h1', 'caller');
@@ -89,7 +86,7 @@ describe('overlay and mesh', () => {
     expect(pruned.filter((name) => ['unused', 'front', 'ingress'].includes(name))).toEqual(['unused']);
   });
 
-  test('the name has one address, tasks.<name> has one per task', async () => {
+  test('the service name resolves to one address, and tasks.<name> to one per task', async () => {
     const caller = await containerOf('h2', 'caller');
     const lookUp = async (name: string) => [
       ...new Set(
@@ -103,7 +100,7 @@ describe('overlay and mesh', () => {
   });
 
   test.each(['10.88.0.1', '10.88.0.2', '10.88.0.3'])(
-    "the published port answers on %s, and the service sees the client's own address",
+    'the published port responds on %s and preserves the client address',
     async (address) => {
       for (let i = 0; i < 5; i += 1) {
         const page = await fixture.client(
@@ -119,7 +116,7 @@ describe('overlay and mesh', () => {
     },
   );
 
-  test('a port is answered by the tasks of the host it came to, or by all alike', async () => {
+  test('the mesh prefers local tasks unless a label selects even balancing', async () => {
     const answering = async () => {
       const answers = new Set<string>();
       for (let i = 0; i < 30; i += 1) {
@@ -138,14 +135,14 @@ describe('overlay and mesh', () => {
     );
   });
 
-  test("a subnet that would hide the hosts' own network is refused", async () => {
+  test('rejects a subnet that overlaps the host network', async () => {
     const refused = await fixture.docker('h1', 'network create -d overlay --subnet 10.88.0.0/24 own');
     expect(refused.exitCode).toBe(1);
     expect(refused.stderr).toContain('subnet 10.88.0.0/24 overlaps');
     expect(refused.stderr).toContain('choose another subnet');
   });
 
-  test('the mesh answers on a host that runs no task of the service', async () => {
+  test('the mesh responds on a host that runs no task of the service', async () => {
     await docker(
       `service create --stop-grace-period 1s --update-monitor 2s --quiet --detach=false --name single --publish 8081:80
         --constraint node.hostname==h3 --hostname {{.Node.Hostname}}`,
@@ -210,7 +207,7 @@ describe('overlay and mesh', () => {
       .not.toContain(warning);
   });
 
-  test('an overlay network refuses a bridge option', async () => {
+  test('rejects a bridge option on an overlay network', async () => {
     const option = 'com.docker.network.bridge.enable_icc=false';
     const refused = await fixture.docker('h1', `network create -d overlay -o ${option} closed`);
     expect(refused.stderr).toContain(`${option} is not supported on an overlay network`);
@@ -259,7 +256,7 @@ describe('overlay and mesh', () => {
   });
 });
 
-describe('addresses that a compose file names', () => {
+describe('static addresses in a Compose file', () => {
   const compose = (image: string): string => `
 services:
   db:
@@ -285,7 +282,7 @@ networks:
         .enter(['timeout', '3', 'busybox', 'wget', '-qO-', `http://${address}/cgi-bin/who`]),
     );
 
-  test('a port is open on its address alone, and a service is reached at its own', async () => {
+  test('publishes a port only on its host IP and assigns a service its static IP', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'skep-addresses-'));
     const file = join(folder, 'compose.yaml');
     writeFileSync(file, compose(fixture.image));
@@ -312,7 +309,7 @@ networks:
   });
 });
 
-describe('containers that are no tasks', () => {
+describe('standalone containers', () => {
   const serve = (word: string): string[] => [
     fixture.image,
     ...['sh', '-c', `mkdir /www; echo ${word} > /www/index.html; exec httpd -f -p 80 -h /www`],
@@ -324,7 +321,7 @@ describe('containers that are no tasks', () => {
   const addressOf = (host: string, container: string) =>
     fixture.dockerOk(host, 'inspect', container, '-f', '{{.NetworkSettings.Networks.open.IPAddress}}');
 
-  test('join an attachable network on hosts that have never seen it, and are found by name', async () => {
+  test('join an attachable network that is new to their host, and resolve by name', async () => {
     await docker('network create -d overlay --attachable --subnet 10.77.0.0/24 open');
     await docker(
       ...'service create --stop-grace-period 1s --update-monitor 2s --quiet --name api --network open'.split(
@@ -381,7 +378,7 @@ describe('containers that are no tasks', () => {
     await expect.poll(removed, { timeout: 10_000 }).toBe('');
   });
 
-  test('are refused where Docker refuses them, and an address that is taken', async () => {
+  test('cannot use a non-attachable network or an address in use', async () => {
     await docker('network create -d overlay shut');
     const refused = async (...options: string[]) =>
       (await fixture.docker('h3', 'run', '--rm', ...options, fixture.image, 'true')).stderr;
@@ -391,7 +388,7 @@ describe('containers that are no tasks', () => {
     expect(await refused('--network', 'open', '--ip', '10.77.0.99')).toContain('is in use by container peer');
   });
 
-  test('keep their address when they start again, also without a manager, and free it in the end', async () => {
+  test('keep their address across a restart, even without a manager, and release it on removal', async () => {
     const before = await addressOf('h3', 'box');
     await fixture.dockerOk('h3', 'run', '-d', '--name', 'later', fixture.image, 'sleep', '1000');
     await fixture.lab.host('h3').killAgent();

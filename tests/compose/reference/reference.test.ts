@@ -110,7 +110,7 @@ test('every case has a recorded result', () => {
 });
 
 test.each(compared.filter(({ config }) => config !== undefined))(
-  '$name means what Compose expands it to',
+  "$name is equivalent to Compose's expansion",
   ({ input, config, unset = [] }) => {
     const { result, messages } = read(input);
     expect(result.ok, messages).toBe(true);
