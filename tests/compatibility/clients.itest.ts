@@ -47,9 +47,9 @@ describe.each(BUILT)('the $version clients with the current manager', ({ build, 
   ) as Record<UserRole, ContractSession>;
   const { admin } = sessions;
 
-  async function cliOk(words: string, input?: string): Promise<string> {
-    const { exitCode, output } = await cli.run(words.split(' '), input);
-    expect(exitCode, `swarm ${words}\n${output}`).toBe(0);
+  async function cliOk(commandLine: string, input?: string): Promise<string> {
+    const { exitCode, output } = await cli.run(commandLine.split(' '), input);
+    expect(exitCode, `swarm ${commandLine}\n${output}`).toBe(0);
     return output.trim();
   }
 

@@ -12,23 +12,23 @@ const START = { timeoutMs: 120_000, everyMs: 200 };
 /** Switches a lab host between the current build and a release. Its flags, disk and containers are preserved. */
 export class HostPrograms {
   readonly #host: Host;
-  readonly #today: readonly string[];
+  readonly #currentArgv: readonly string[];
 
   /** @param extraFlags are added to the flags with which the lab started swarmd. */
   constructor(host: Host, extraFlags: readonly string[] = []) {
     this.#host = host;
     const argv = readFileSync(`/proc/${String(host.agent?.pid)}/cmdline`, 'utf8').split('\0');
-    this.#today = [...argv.filter(Boolean), ...extraFlags];
+    this.#currentArgv = [...argv.filter(Boolean), ...extraFlags];
   }
 
   async switchToRelease(release: Release): Promise<void> {
-    const [node = ''] = this.#today;
-    const program = this.#today.findIndex((word) => word.endsWith('/agent/dist/swarmd.mjs'));
+    const [node = ''] = this.#currentArgv;
+    const program = this.#currentArgv.findIndex((word) => word.endsWith('/agent/dist/swarmd.mjs'));
     const { swarmd, manager } = await installRelease(
       release,
-      resolve(this.#today[program] ?? '', '../../..'),
+      resolve(this.#currentArgv[program] ?? '', '../../..'),
     );
-    const flags = this.#today
+    const flags = this.#currentArgv
       .slice(program + 1)
       .filter((flag) => !release.unknownAgentFlags.some((name) => flag.startsWith(`${name}=`)))
       .map((flag) => (flag.startsWith('--manager-bin=') ? `--manager-bin=${manager}` : flag));
@@ -36,7 +36,7 @@ export class HostPrograms {
   }
 
   switchToToday(): Promise<void> {
-    return this.#restart(this.#today, VERSION);
+    return this.#restart(this.#currentArgv, VERSION);
   }
 
   async #restart(argv: readonly string[], version: string): Promise<void> {

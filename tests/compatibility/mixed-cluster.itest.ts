@@ -89,8 +89,9 @@ describe.each(RELEASES)('a cluster of three $version managers', (release) => {
   }
 
   beforeAll(async () => {
-    const of = (name: string): HostPrograms => new HostPrograms(host(name), ['--upgrade-command=/bin/true']);
-    programs = { h1: of('h1'), h2: of('h2'), h3: of('h3') };
+    const programsOf = (name: string): HostPrograms =>
+      new HostPrograms(host(name), ['--upgrade-command=/bin/true']);
+    programs = { h1: programsOf('h1'), h2: programsOf('h2'), h3: programsOf('h3') };
     await Promise.all(Object.values(programs).map((each) => each.switchToRelease(release)));
     const { address } = host('h1').paths;
     await post(host('h1'), '/local/v1/init', { advertiseAddr: address });

@@ -28,13 +28,13 @@ interface Command {
 /** Returns every runnable command of a released CLI, such as `service create`. */
 export function listCommands(build: ReleaseBuild): string[] {
   const { createProgram } = loadReleased(build.cliProgram) as { createProgram: () => Command };
-  const below = (parent: Command, prefix: string): string[] =>
+  const commandsBelow = (parent: Command, prefix: string): string[] =>
     parent.commands.flatMap((command) => {
       const path = prefix + command.name();
       const isGroup = command.commands.length > 0 && command.registeredArguments.length === 0;
-      return [...(isGroup ? [] : [path]), ...below(command, `${path} `)];
+      return [...(isGroup ? [] : [path]), ...commandsBelow(command, `${path} `)];
     });
-  return below(createProgram(), '');
+  return commandsBelow(createProgram(), '');
 }
 
 /** Runs a released CLI in the client's network namespace. */
@@ -49,14 +49,14 @@ export class ReleasedCli {
   }
 
   /** A command with `input` gets its own process. In the gate, the others share one. */
-  async run(words: readonly string[], input?: string): Promise<CliResult> {
+  async run(argv: readonly string[], input?: string): Promise<CliResult> {
     if (USES_WORKER && input === undefined) {
-      const { exitCode, errorCode, output } = await this.#runInWorker(words);
+      const { exitCode, errorCode, output } = await this.#runInWorker(argv);
       const code = ERROR_CODES.find((known) => known === errorCode);
       return { exitCode: code === undefined ? exitCode : ERROR_MAPPINGS[code].exitCode, output };
     }
     const options = { env: this.#environment(), input: input ?? '', timeoutMs: 120_000 };
-    const { exitCode, stdout, stderr } = await run(this.#node(this.#build.cli, ...words), options);
+    const { exitCode, stdout, stderr } = await run(this.#node(this.#build.cli, ...argv), options);
     return { exitCode, output: stdout + stderr };
   }
 
@@ -64,7 +64,7 @@ export class ReleasedCli {
     this.#worker?.kill();
   }
 
-  #runInWorker(words: readonly string[]): Promise<WorkerResult> {
+  #runInWorker(argv: readonly string[]): Promise<WorkerResult> {
     const [program = '', ...args] = this.#node(WORKER, this.#build.cliProgram);
     const worker = (this.#worker ??= spawn(program, args, {
       env: this.#environment(),
@@ -73,13 +73,13 @@ export class ReleasedCli {
     return new Promise((resolve, reject) => {
       const onExit = (code: number | null): void => {
         this.#worker = undefined;
-        reject(new Error(`the CLI exited with code ${String(code)} in: swarm ${words.join(' ')}`));
+        reject(new Error(`the CLI exited with code ${String(code)} in: swarm ${argv.join(' ')}`));
       };
       worker.once('exit', onExit).once('message', (result) => {
         worker.off('exit', onExit);
         resolve(result as WorkerResult);
       });
-      worker.send(words);
+      worker.send(argv);
     });
   }
 

@@ -43,9 +43,9 @@ export class ReleasedSocket implements Disposable {
 
   /** Waits for a frame of type `t` that has the given fields. */
   waitFor(t: string, fields: Frame = {}): Promise<Frame> {
-    const wanted = Object.entries({ t, ...fields });
+    const expected = Object.entries({ t, ...fields });
     const find = (): Frame => {
-      const frame = this.received.find((each) => wanted.every(([key, value]) => each[key] === value));
+      const frame = this.received.find((each) => expected.every(([key, value]) => each[key] === value));
       if (frame === undefined) {
         throw new Error(`no "${t}" frame among ${JSON.stringify(this.received).slice(0, 2000)}`);
       }

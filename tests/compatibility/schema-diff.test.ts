@@ -5,7 +5,7 @@ import { findRejected } from './schema-diff.ts';
 
 const a = z.strictObject({ t: z.literal('a') });
 const b = z.strictObject({ t: z.literal('b') });
-const grown = a.extend({ more: z.int() });
+const extended = a.extend({ more: z.int() });
 
 test.each<[string, z.ZodType, z.ZodType, string[]]>([
   ['a new enum value', z.array(z.enum(['x', 'y'])), z.array(z.enum(['x'])), ['[]: enum']],
@@ -14,10 +14,10 @@ test.each<[string, z.ZodType, z.ZodType, string[]]>([
   ['a new union member', z.discriminatedUnion('t', [a, b]), z.discriminatedUnion('t', [a]), ['.t: const']],
   ['a value that became nullable', z.int().nullable(), z.int(), [': type']],
   ['a key that became optional', a.partial(), a, ['.t: required']],
-  ['a new key', grown, a, []],
-  ['a new key in a discriminated union', grown, z.discriminatedUnion('t', [a, b]), []],
-  ['a new key in a nullable object', grown.nullable(), a.nullable(), []],
-  ['a new key in a plain union', grown, z.union([a, b]), ['.more: unknown key']],
+  ['a new key', extended, a, []],
+  ['a new key in a discriminated union', extended, z.discriminatedUnion('t', [a, b]), []],
+  ['a new key in a nullable object', extended.nullable(), a.nullable(), []],
+  ['a new key in a plain union', extended, z.union([a, b]), ['.more: unknown key']],
   ['a wider range', z.int().min(0).max(9), z.int().min(1).max(8), [': minimum', ': maximum']],
   ['another pattern', z.string().regex(/a+/), z.string().regex(/a/), [': pattern']],
   ['another record value', z.record(z.string(), z.int()), z.record(z.string(), z.string()), ['{}: type']],
@@ -32,5 +32,5 @@ test('zod reports a new key in a nullable object in the way that released client
 });
 
 test('reports a request key that the manager does not accept', () => {
-  expect(findRejected(grown, a, { io: 'input' })).toEqual(['.more: unknown key']);
+  expect(findRejected(extended, a, { io: 'input' })).toEqual(['.more: unknown key']);
 });

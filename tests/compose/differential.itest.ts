@@ -102,16 +102,16 @@ function comparable({ services, networks, secrets, configs }: StackSpecs): unkno
 describe.each(Object.entries(TOOLS))('%s', (name, { argv, refuses, weakens, isFinal }) => {
   test.each(NAMES.filter((file) => !weakens.includes(file)))('expands %s to an equivalent stack', (file) => {
     const [program = '', ...args] = argv;
-    const more = name.includes('compose') ? ['config'] : [];
-    const said = spawnSync(program, [...args, file, ...more], {
+    const subcommand = name.includes('compose') ? ['config'] : [];
+    const result = spawnSync(program, [...args, file, ...subcommand], {
       ...{ cwd: FOLDER, encoding: 'utf8' },
       env: { PATH: process.env['PATH'], ...VARIABLES },
     });
-    if (said.status !== 0) {
-      expect(refuses, said.stderr).toContain(file);
+    if (result.status !== 0) {
+      expect(refuses, result.stderr).toContain(file);
       return;
     }
-    const theirs = readStack(isFinal ? said.stdout.replaceAll('$', '$$$$') : said.stdout);
+    const theirs = readStack(isFinal ? result.stdout.replaceAll('$', '$$$$') : result.stdout);
     const ours = readStack(textOf(file));
     expect([ours.errors, theirs.errors]).toEqual([[], []]);
     expect(comparable(ours.stack!)).toEqual(comparable(theirs.stack!));
@@ -127,14 +127,18 @@ const withoutSecretData = (stack: StackSpecs): StackSpecs => ({
 test.each(NAMES)('%s round-trips through a stack export', (file) => {
   const { stack } = readStack(textOf(file));
   const { name, services, networks, secrets, configs } = stack!;
-  const own = <T extends { readonly data?: Uint8Array }>(payloads: readonly T[]): T[] =>
+  const withData = <T extends { readonly data?: Uint8Array }>(payloads: readonly T[]): T[] =>
     payloads.filter(({ data }) => data !== undefined);
   const text = exportStack({
-    ...{ name, services, secrets: own(secrets), configs: own(configs) },
+    ...{ name, services, secrets: withData(secrets), configs: withData(configs) },
     networks: networks.filter(({ isExternal }) => !isExternal).map(({ spec }) => spec),
   });
-  const again = readStack(text);
-  expect(again.errors, text).toEqual([]);
-  expect(again.stack?.services.map(({ labels }) => labels)).toEqual(services.map(({ labels }) => labels));
-  expect(comparable(withoutSecretData(again.stack!)), text).toEqual(comparable(withoutSecretData(stack!)));
+  const reimported = readStack(text);
+  expect(reimported.errors, text).toEqual([]);
+  expect(reimported.stack?.services.map(({ labels }) => labels)).toEqual(
+    services.map(({ labels }) => labels),
+  );
+  expect(comparable(withoutSecretData(reimported.stack!)), text).toEqual(
+    comparable(withoutSecretData(stack!)),
+  );
 });

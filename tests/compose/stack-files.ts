@@ -9,14 +9,14 @@ export const FOLDER = fileURLToPath(new URL('files', import.meta.url));
 export const NAMES = readdirSync(FOLDER).filter((name) => name.endsWith('.yaml'));
 export const VARIABLES = { TAG: '1.2' };
 
-export interface StackReading {
+export interface ParsedStack {
   readonly stack: StackSpecs | undefined;
   readonly errors: readonly string[];
   /** Files that the source references, keyed by their paths in it. */
   readonly files: Readonly<Record<string, Uint8Array>>;
 }
 
-interface Reader {
+interface ReadOptions {
   /** Stack name. */
   readonly name?: string;
   /** Includes the files that services bind-mount from the directory, as the CLI does. */
@@ -24,19 +24,22 @@ interface Reader {
 }
 
 /** Parses a Compose source relative to {@link FOLDER} and loads the files that it references. */
-export function readStack(text: string, { name = 'shop', bringsMounted = false }: Reader = {}): StackReading {
+export function readStack(
+  text: string,
+  { name = 'shop', bringsMounted = false }: ReadOptions = {},
+): ParsedStack {
   const files: Record<string, Uint8Array> = {};
   for (;;) {
     const variables = { ...VARIABLES, STACK_FOLDER: FOLDER };
     const result = parseStack({ name, text, variables, files });
-    const wanted = result.missing.filter(
+    const toLoad = result.missing.filter(
       (path) => files[path] === undefined && (bringsMounted || !path.endsWith('/')),
     );
-    wanted.forEach((path) => {
-      const place = resolve(FOLDER, path);
-      files[path] = path.endsWith('/') ? list(place) : new Uint8Array(readFileSync(place));
+    toLoad.forEach((path) => {
+      const absolutePath = resolve(FOLDER, path);
+      files[path] = path.endsWith('/') ? listingOf(absolutePath) : new Uint8Array(readFileSync(absolutePath));
     });
-    if (wanted.length === 0) {
+    if (toLoad.length === 0) {
       const errors = result.diagnostics.filter(({ severity }) => severity === 'error');
       return {
         stack: result.ok ? result.stack : undefined,
@@ -48,9 +51,9 @@ export function readStack(text: string, { name = 'shop', bringsMounted = false }
 }
 
 /** Returns the listing of a mounted file or directory. The sample directories have no subdirectories. */
-function list(place: string): Uint8Array {
-  const names = statSync(place).isDirectory() ? readdirSync(place) : [''];
-  return formatListing(names.map((path) => ({ path, size: statSync(resolve(place, path)).size })));
+function listingOf(absolutePath: string): Uint8Array {
+  const names = statSync(absolutePath).isDirectory() ? readdirSync(absolutePath) : [''];
+  return formatListing(names.map((path) => ({ path, size: statSync(resolve(absolutePath, path)).size })));
 }
 
 export const textOf = (file: string): string => readFileSync(resolve(FOLDER, file), 'utf8');

@@ -14,7 +14,7 @@ import { ShellClient } from './shell-client.ts';
 const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
 let folder = '';
 
-interface Answer {
+interface CurlResponse {
   readonly status: number;
   readonly body: {
     readonly code?: string;
@@ -30,7 +30,7 @@ interface Answer {
 }
 
 /** Sends a request from the client namespace, by default with the administrator's token. */
-async function curl(path: string, args: readonly string[] = [], token?: string): Promise<Answer> {
+async function curl(path: string, args: readonly string[] = [], token?: string): Promise<CurlResponse> {
   const bearer = token ?? readFileSync(fixture.report.admin.tokenFile, 'utf8').trim();
   const result = await fixture.client(
     'curl',
@@ -48,7 +48,11 @@ async function curl(path: string, args: readonly string[] = [], token?: string):
   );
   const lines = result.stdout.split('\n');
   const [status = '0', type = ''] = (lines.pop() ?? '').split(' ');
-  return { status: Number(status), type, body: JSON.parse(lines.join('\n') || 'null') as Answer['body'] };
+  return {
+    status: Number(status),
+    type,
+    body: JSON.parse(lines.join('\n') || 'null') as CurlResponse['body'],
+  };
 }
 
 const json = (body: unknown): string[] => [
@@ -57,11 +61,11 @@ const json = (body: unknown): string[] => [
   '-d',
   typeof body === 'string' ? body : JSON.stringify(body),
 ];
-const service = (over: Record<string, unknown> = {}, container: Record<string, unknown> = {}) => ({
+const service = (overrides: Record<string, unknown> = {}, container: Record<string, unknown> = {}) => ({
   name: 'bad',
   mode: { type: 'replicated', replicas: 1 },
   task: { container: { image: fixture.image, args: ['sleep', '1000'], ...container } },
-  ...over,
+  ...overrides,
 });
 
 beforeAll(async () => {
@@ -103,7 +107,7 @@ describe('docs/clients.md', () => {
 });
 
 describe('invalid input gets a precise error', () => {
-  test.each<[string, () => Promise<Answer>, number, RegExp]>([
+  test.each<[string, () => Promise<CurlResponse>, number, RegExp]>([
     ['malformed JSON', () => curl('/api/v1/services', json('{"name": ')), 400, /JSON/],
     ['an unknown field', () => curl('/api/v1/services', json(service({ colour: 'red' }))), 400, /colour/],
     ['a name with blanks', () => curl('/api/v1/services', json(service({ name: 'my web' }))), 400, /name/],
@@ -172,10 +176,10 @@ describe('invalid input gets a precise error', () => {
       /./,
     ],
   ])('%s', async (_name, request, status, text) => {
-    const answer = await request();
-    expect(answer, JSON.stringify(answer.body)).toMatchObject({ status });
-    expect(answer.type).toContain('application/problem+json');
-    expect(`${answer.body.detail ?? ''} ${JSON.stringify(answer.body.errors ?? [])}`).toMatch(text);
+    const response = await request();
+    expect(response, JSON.stringify(response.body)).toMatchObject({ status });
+    expect(response.type).toContain('application/problem+json');
+    expect(`${response.body.detail ?? ''} ${JSON.stringify(response.body.errors ?? [])}`).toMatch(text);
   });
 
   test('tasks report an unsatisfiable constraint and an unknown image', async () => {
@@ -219,29 +223,29 @@ describe('invalid input gets a precise error', () => {
     const file = join(folder, 'heavy.json');
     writeFileSync(file, JSON.stringify({ source: text.slice(0, 512 * 1024) }));
     const sinceMs = Date.now();
-    let left = 10;
-    const plans = Array.from({ length: left }, async () => {
-      const answer = await curl('/api/v1/stacks/heavy/plan', ['--max-time', '60', '-d', `@${file}`]);
-      left -= 1;
-      return answer.status;
+    let remaining = 10;
+    const plans = Array.from({ length: remaining }, async () => {
+      const response = await curl('/api/v1/stacks/heavy/plan', ['--max-time', '60', '-d', `@${file}`]);
+      remaining -= 1;
+      return response.status;
     });
-    const tookMs: number[] = [];
-    while (left > 0) {
+    const latenciesMs: number[] = [];
+    while (remaining > 0) {
       const startMs = performance.now();
       expect((await curl('/api/v1/nodes')).status).toBe(200);
-      tookMs.push(performance.now() - startMs);
+      latenciesMs.push(performance.now() - startMs);
     }
     const statuses = await Promise.all(plans);
     expect(statuses.filter((status) => ![200, 413, 429].includes(status))).toEqual([]);
     expect(statuses).toContain(200);
-    expect(tookMs.length).toBeGreaterThan(10);
-    expect(Math.max(...tookMs)).toBeLessThan(5000);
+    expect(latenciesMs.length).toBeGreaterThan(10);
+    expect(Math.max(...latenciesMs)).toBeLessThan(5000);
     const { body } = await curl(`/api/v1/events?action=node&sinceMs=${String(sinceMs)}`);
     expect((body as unknown as { items: unknown[] }).items).toEqual([]);
   }, 120_000);
 
   test('rejects a join with an invalid token', async () => {
-    const join_ = async (token: string): Promise<LocalResponse> => {
+    const joinWith = async (token: string): Promise<LocalResponse> => {
       // The lab has no spare swarmd. h2 is already a member, so the join fails for that reason first.
       return callSocket(fixture.lab.host('h2').paths.apiSocket, {
         method: 'POST',
@@ -249,9 +253,9 @@ describe('invalid input gets a precise error', () => {
         body: { remoteAddrs: ['10.88.0.1:2377'], token },
       });
     };
-    const answer = await join_('SWMTKN-1-nonsense');
-    expect(answer.status).toBeGreaterThanOrEqual(400);
-    expect(answer.status).not.toBe(500);
+    const response = await joinWith('SWMTKN-1-nonsense');
+    expect(response.status).toBeGreaterThanOrEqual(400);
+    expect(response.status).not.toBe(500);
   });
 });
 

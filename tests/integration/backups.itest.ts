@@ -11,9 +11,9 @@ import { LabFixture } from './lab-fixture.ts';
 /** Tests resource usage of hosts and tasks, and scheduled backups. The tests run in order and share state. */
 const fixture = new LabFixture({ hosts: 3, managers: 3, isReusable: true });
 vi.setConfig({ testTimeout: 200_000 });
-const soon = { timeoutMs: 60_000, everyMs: 200 };
+const WAIT = { timeoutMs: 60_000, everyMs: 200 };
 /** Fills a volume as a database would, with a specific owner and mode, and then spins the CPU. */
-const WORK = [
+const WORKLOAD = [
   'head -c 20000000 /dev/urandom > /data/rows',
   'sha256sum /data/rows > /data/sum',
   'ln -s rows /data/newest',
@@ -35,7 +35,7 @@ beforeAll(async () => {
     ...['service', 'create', '--detach', '--name', 'busy', '--constraint', 'node.hostname==h2'],
     ...['--limit-cpu', '0.2', '--stop-signal', 'SIGKILL'],
     ...['--mount', 'type=volume,source=data,target=/data', fixture.image],
-    ...['sh', '-c', WORK],
+    ...['sh', '-c', WORKLOAD],
   );
 });
 afterAll(async () => {
@@ -51,22 +51,22 @@ afterAll(async () => {
 /** Returns a task's metric from `/metrics` of a host's manager. */
 async function metric(host: string, name: string, task: string): Promise<number | undefined> {
   const socket = fixture.lab.host(host).paths.apiSocket;
-  const ask = ['curl', '--silent', '--max-time', '20', '--unix-socket', socket, 'http://skep/metrics'];
-  const text = await must(ask);
+  const curl = ['curl', '--silent', '--max-time', '20', '--unix-socket', socket, 'http://skep/metrics'];
+  const text = await must(curl);
   const line = text
     .split('\n')
     .find((each) => each.startsWith(`${name}{`) && each.includes(`task="${task}"`));
   return line === undefined ? undefined : Number(line.split(' ').at(-1));
 }
 
-const names = async (host: string): Promise<string[]> =>
+const backupNames = async (host: string): Promise<string[]> =>
   (await fixture.swarmOk(host, 'backup', 'ls', '--quiet')).split('\n').filter((name) => name !== '');
 
 test('a new schedule creates a restorable backup immediately', async () => {
   const flags = ['--interval', '6h', '--directory', folder, '--passphrase-file', passphrase];
   expect(await fixture.swarmOk('h2', 'backup', 'schedule', ...flags)).toContain(`${folder} on the leader`);
-  await waitUntil('there is a backup', async () => (await names('h3')).length === 1, soon);
-  expect(readdirSync(folder)).toEqual(await names('h1'));
+  await waitUntil('there is a backup', async () => (await backupNames('h3')).length === 1, WAIT);
+  expect(readdirSync(folder)).toEqual(await backupNames('h1'));
   expect(await fixture.swarmOk('h3', 'backup', 'check')).toMatch(
     /can be restored.*node: 3.*history: \d+ records, since/s,
   );
@@ -75,7 +75,7 @@ test('a new schedule creates a restorable backup immediately', async () => {
 
 test('every manager reports the usage of a task on another host', async () => {
   const top = () => fixture.swarmOk('h3', 'top', 'tasks', 'busy', '--no-stream', '--format', 'json');
-  await waitUntil('it was measured twice', async () => (await top()).includes('cpusUsed'), soon);
+  await waitUntil('it was measured twice', async () => (await top()).includes('cpusUsed'), WAIT);
   expect(await top()).toMatch(/"cpusUsed": ?0\.[0-5]/);
   expect(await fixture.swarmOk('h3', 'top', 'nodes', '--no-stream')).toMatch(/h2 +ready +1 +[\d.]+ %/);
 
@@ -98,24 +98,24 @@ test('backs up selected volumes and restores them to the same or another node', 
   const keep = ['--keep-last', '20'];
   const flags = ['--interval', '6h', '--directory', folder, '--volumes', 'data', ...keep];
   await fixture.swarmOk('h1', 'backup', 'schedule', ...flags);
-  await waitUntil('there is another backup', async () => (await names('h3')).length === 2, soon);
+  await waitUntil('there is another backup', async () => (await backupNames('h3')).length === 2, WAIT);
   expect(await fixture.swarmOk('h3', 'backup', 'check')).toMatch(/volume h2\/data: 19\.\d MiB/);
   await fixture.dockerOk('h1', 'service', 'rm', 'busy');
   await waitUntil(
     'the volume is removed',
     async () => (await fixture.docker('h2', 'volume', 'rm', 'data')).exitCode === 0,
-    soon,
+    WAIT,
   );
   expect(await fixture.swarmOk('h3', 'backup', 'restore-volume', 'data')).toMatch(
     /was restored from \S+ to h2/,
   );
   await fixture.swarmOk('h1', 'backup', 'restore-volume', 'h2/data', '--to', 'h3', '--as', 'copy');
-  const look = 'cd /data && sha256sum -c sum && readlink newest && stat -c "%a %u %n" . rows';
+  const verify = 'cd /data && sha256sum -c sum && readlink newest && stat -c "%a %u %n" . rows';
   for (const [host, volume] of [
     ['h2', 'data'],
     ['h3', 'copy'],
   ] as const) {
-    const run = ['run', '--rm', '--volume', `${volume}:/data`, fixture.image, 'sh', '-c', look];
+    const run = ['run', '--rm', '--volume', `${volume}:/data`, fixture.image, 'sh', '-c', verify];
     expect(await fixture.dockerOk(host, ...run)).toMatch(/rows: OK\nrows\n700 70 \.\n\d+ 70 rows$/);
   }
   const again = await fixture.swarm('h1', 'backup', 'restore-volume', 'data');
@@ -128,14 +128,14 @@ test('the next leader continues the backups and its list matches the directory',
     .find((line) => line.endsWith('Leader'))
     ?.split(' ')[0];
   const other = leader === 'h1' ? 'h2' : 'h1';
-  const before = await names(other);
+  const before = await backupNames(other);
   await fixture.lab.host(leader ?? '').killManager();
   await waitUntil(
     'another one leads and makes a backup',
     async () => (await fixture.swarm(other, 'backup', 'run')).exitCode === 0,
-    soon,
+    WAIT,
   );
-  const after = await names(other);
+  const after = await backupNames(other);
   expect(after).toEqual(expect.arrayContaining(before));
   expect(
     readdirSync(folder)
@@ -146,7 +146,7 @@ test('the next leader continues the backups and its list matches the directory',
 
 test('rejects a missing directory and keeps the schedule', async () => {
   const flags = ['--interval', '6h', '--directory', `${folder}/missing`];
-  const refused = await fixture.swarm('h1', 'backup', 'schedule', ...flags);
-  expect(refused.stderr).toMatch(/directory .*missing on h\d does not exist; create or mount it/);
+  const rejected = await fixture.swarm('h1', 'backup', 'schedule', ...flags);
+  expect(rejected.stderr).toMatch(/directory .*missing on h\d does not exist; create or mount it/);
   expect(await fixture.swarmOk('h1', 'backup', 'schedule')).toContain(`${folder} on the leader`);
 });

@@ -20,13 +20,13 @@ const HOSTS = ['h1', 'h2', 'h3'];
 const fixture = new LabFixture({ hosts: 3, managers: 3 });
 const socketOf = (host: string): string => fixture.lab.host(host).paths.apiSocket;
 
-interface RaftAnswer {
+interface RaftStatus {
   readonly term: number;
   readonly isLeader: boolean;
 }
 
-async function raftOf(host: string): Promise<RaftAnswer> {
-  return (await mustCall(socketOf(host), { method: 'GET', path: '/api/v1/cluster/raft' })) as RaftAnswer;
+async function raftOf(host: string): Promise<RaftStatus> {
+  return (await mustCall(socketOf(host), { method: 'GET', path: '/api/v1/cluster/raft' })) as RaftStatus;
 }
 
 /** Results of all clients. */
@@ -45,19 +45,19 @@ async function runClient(host: string, endMs: number, tally: Tally): Promise<voi
   // At least one list must complete, even on a slow machine.
   while (performance.now() < endMs || tally.lists + tally.failures.length === 0) {
     const query = cursor === undefined ? '' : `?cursor=${cursor}`;
-    const answer = await callSocket(socketOf(host), { method: 'GET', path: `/api/v1/tasks${query}` }).catch(
+    const response = await callSocket(socketOf(host), { method: 'GET', path: `/api/v1/tasks${query}` }).catch(
       (error: unknown) => ({ status: 0, body: String(error) }),
     );
-    if (answer.status === 503 || answer.status === 429) {
+    if (response.status === 503 || response.status === 429) {
       tally.busy += 1;
       await delay(1000);
       continue;
     }
-    if (answer.status !== 200) {
-      tally.failures.push(`${String(answer.status)} ${JSON.stringify(answer.body).slice(0, 200)}`);
+    if (response.status !== 200) {
+      tally.failures.push(`${String(response.status)} ${JSON.stringify(response.body).slice(0, 200)}`);
       return;
     }
-    const page = answer.body as { readonly items: readonly unknown[]; readonly next?: string };
+    const page = response.body as { readonly items: readonly unknown[]; readonly next?: string };
     tally.pages += 1;
     count += page.items.length;
     cursor = page.next;
@@ -134,7 +134,7 @@ test(
         },
       },
     });
-    const madeMs = performance.now();
+    const createdMs = performance.now();
     await waitUntil(
       'all tasks are there',
       async () => {
@@ -144,7 +144,7 @@ test(
       },
       { timeoutMs: 240_000, everyMs: 500 },
     );
-    const makingS = ((performance.now() - madeMs) / 1000).toFixed(1);
+    const creationSeconds = ((performance.now() - createdMs) / 1000).toFixed(1);
     const before = await Promise.all(HOSTS.map(raftOf));
     const leader = HOSTS[before.findIndex(({ isLeader }) => isLeader)] ?? '';
     const { term } = await raftOf(leader);
@@ -174,16 +174,20 @@ test(
       const startMs = performance.now();
       const name = `note-${String(writes.length)}`;
       const body = { name, labels: {}, data: Buffer.from('-').toString('base64') };
-      const answer = await callSocket(socketOf(observer), { method: 'POST', path: '/api/v1/configs', body });
+      const response = await callSocket(socketOf(observer), {
+        method: 'POST',
+        path: '/api/v1/configs',
+        body,
+      });
       writes.push(performance.now() - startMs);
-      expect(answer, `a write beside the lists: ${JSON.stringify(answer.body)}`).toMatchObject({
+      expect(response, `a write beside the lists: ${JSON.stringify(response.body)}`).toMatchObject({
         status: 201,
       });
       await delay(200);
     }
     await Promise.all([...clients, uploader]);
     process.stdout.write(
-      `big lists: ${String(TASKS)} tasks made in ${makingS} s; ${String(SECONDS)} s: ${String(tally.lists)} lists, ` +
+      `big lists: ${String(TASKS)} tasks made in ${creationSeconds} s; ${String(SECONDS)} s: ${String(tally.lists)} lists, ` +
         `${String(tally.pages)} pages, ${String(tally.busy)} refused as busy; ${String(uploads.length)} uploads of ` +
         `${String(IMAGE_BYTES / 1e6)} MB, slowest ${String(slowest(uploads))} ms; ${String(writes.length)} writes, slowest ` +
         `${String(slowest(writes))} ms; manager of the leader at most ${String(memoryMiB(leader))} MiB; terms ${[...terms].join(' ')}\n`,

@@ -16,14 +16,14 @@ vi.setConfig({ testTimeout: 300_000 });
 const HOSTS = ['h1', 'h2', 'h3', 'h4'];
 /** A clock jump takes effect within a second, and a node is down after three missed one-second heartbeats. */
 const OBSERVE_MS = testSize({ gate: 5000, soak: 12_000 });
-const soon = { timeoutMs: 120_000, everyMs: 300 };
+const WAIT = { timeoutMs: 120_000, everyMs: 300 };
 
 function setClocks(offset: string, hosts: readonly string[] = HOSTS): void {
   hosts.forEach((name) => fixture.lab.host(name).clock.set(offset));
 }
 
-async function allReady(): Promise<void> {
-  await waitUntil('all hosts are Ready', async () => (await fixture.lab.readyNodes()) === 4, soon);
+async function waitAllReady(): Promise<void> {
+  await waitUntil('all hosts are Ready', async () => (await fixture.lab.readyNodes()) === 4, WAIT);
 }
 
 /** Returns the ID and node of each running task of a service. */
@@ -37,25 +37,25 @@ async function tasks(service: string): Promise<string[]> {
 }
 
 /** Reports whether a host's certificate is valid for another 30 days, `days` after the machine's real time. */
-function isGoodAfter(name: string, days: number): boolean {
+function isValidAfter(name: string, days: number): boolean {
   const file = join(fixture.lab.host(name).paths.dataRoot, 'node', 'node.crt');
   const { validToDate } = new X509Certificate(readFileSync(file));
   return validToDate.getTime() > Date.now() + (days + 30) * 86_400_000;
 }
 
-async function renewed(names: readonly string[], days: number): Promise<void> {
+async function waitRenewed(names: readonly string[], days: number): Promise<void> {
   await waitUntil(
     `${names.join(', ')} have renewed their certificates`,
-    () => names.every((name) => isGoodAfter(name, days)),
-    soon,
+    () => names.every((name) => isValidAfter(name, days)),
+    WAIT,
   );
 }
 
-async function canWrite(name: string): Promise<void> {
+async function waitWritable(name: string): Promise<void> {
   await waitUntil(
     `config ${name} is taken`,
     async () => (await fixture.docker('h1', 'config', 'create', name, '/etc/hostname')).exitCode === 0,
-    soon,
+    WAIT,
   );
 }
 
@@ -80,7 +80,7 @@ describe('clocks', () => {
       await new Promise((resolve) => setTimeout(resolve, OBSERVE_MS));
       expect(await fixture.lab.readyNodes(), `${offset} on ${hosts.join(', ')}`).toBe(4);
       expect(await tasks('spread')).toEqual(before);
-      await canWrite(
+      await waitWritable(
         `at${offset.slice(1)}-${String(hosts.length)}-${offset.startsWith('+') ? 'on' : 'back'}`,
       );
     }
@@ -91,12 +91,12 @@ describe('clocks', () => {
     const running = HOSTS.slice(0, 3);
     await fixture.lab.crash('h4');
     setClocks('+100d');
-    await renewed(running, 100);
-    await canWrite('after-100-days');
-    expect(isGoodAfter('h4', 100)).toBe(false);
+    await waitRenewed(running, 100);
+    await waitWritable('after-100-days');
+    expect(isValidAfter('h4', 100)).toBe(false);
     await fixture.lab.start('h4');
-    await allReady();
-    expect(isGoodAfter('h4', 100)).toBe(true);
+    await waitAllReady();
+    expect(isValidAfter('h4', 100)).toBe(true);
   });
 
   test('a cluster that was off for 100 days recovers with its services', async () => {
@@ -104,9 +104,9 @@ describe('clocks', () => {
     setClocks('+200d');
     await Promise.all(HOSTS.map((name) => fixture.lab.start(name)));
     // A new leader reports stale node states for a few seconds, so check the certificates first.
-    await renewed(HOSTS, 200);
-    await allReady();
-    await canWrite('after-200-days');
+    await waitRenewed(HOSTS, 200);
+    await waitAllReady();
+    await waitWritable('after-200-days');
     await fixture.waitReplicas('h1', 'spread', '4/4');
   });
 });

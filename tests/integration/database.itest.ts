@@ -17,7 +17,7 @@ import { LabFixture } from './lab-fixture.ts';
 const fixture = new LabFixture({ hosts: 3, managers: 3, isReusable: true });
 vi.setConfig({ testTimeout: testSize({ gate: 200_000, soak: 900_000 }) });
 
-const soon = { timeoutMs: 90_000, everyMs: 100 };
+const WAIT = { timeoutMs: 90_000, everyMs: 100 };
 const VOLUME = 'shop_data';
 let folder = '';
 
@@ -28,28 +28,28 @@ const placements = async (): Promise<VolumePlacementView[]> =>
   (await api<{ items: VolumePlacementView[] }>('GET', `/volume-placements?volume=${VOLUME}`)).items;
 
 /** Returns the node that the database is bound to. */
-const home = async (): Promise<string> =>
+const boundNode = async (): Promise<string> =>
   (await placements()).find(({ users }) => users.length > 0)?.node ?? '';
 
 /** Returns the target of the next move. It is never h1, which runs the client and is never stopped. */
-const otherHost = async (): Promise<string> => ((await home()) === 'h2' ? 'h3' : 'h2');
+const otherHost = async (): Promise<string> => ((await boundNode()) === 'h2' ? 'h3' : 'h2');
 
 function acknowledged(): string[] {
   const file = join(folder, 'acknowledged');
   return existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : [];
 }
 
-async function writesResume(): Promise<void> {
+async function waitForWrites(): Promise<void> {
   const before = acknowledged().length;
   await waitUntil(
     'the database acknowledges rows',
     () => Promise.resolve(acknowledged().length > before + 1),
-    soon,
+    WAIT,
   );
 }
 
 async function expectEveryRow(expected?: readonly string[]): Promise<void> {
-  await writesResume();
+  await waitForWrites();
   const rows = expected ?? acknowledged();
   const query = psql(
     `select id::text from orders union all select 'sums ' || sums from (${DISTINCT_SUMS}) as s`,
@@ -86,15 +86,15 @@ afterAll(async () => {
 
 test('an update keeps the database on its volume, with one writer at a time', async () => {
   await deploy(1);
-  await writesResume();
-  const first = await home();
+  await waitForWrites();
+  const first = await boundNode();
   expect(await deploy(2)).toContain('stop-first');
   await expectEveryRow();
   expect((await placements()).map(({ node }) => node)).toEqual([first]);
 });
 
 test('a volume move relocates the service and keeps the source copy', async () => {
-  const [from, to] = [await home(), await otherHost()];
+  const [from, to] = [await boundNode(), await otherHost()];
   await fixture.swarmOk('h2', 'volume', 'move', VOLUME, '--to', to);
   await expectEveryRow();
   const states = Object.fromEntries((await placements()).map(({ node, state }) => [node, state]));
@@ -103,7 +103,7 @@ test('a volume move relocates the service and keeps the source copy', async () =
 });
 
 test('a drain makes the database wait for its volume', async () => {
-  const node = await home();
+  const node = await boundNode();
   const drained = await fixture.swarm('h1', 'node', 'drain', node);
   expect(drained.stdout + drained.stderr).toContain(VOLUME);
   await fixture.waitReplicas('h1', 'shop_db', '0/1');
@@ -121,7 +121,7 @@ test.each(
     ),
   }),
 )('a crash of the %s while a move is %s loses nothing', async (victim, phase) => {
-  const [from, to] = [await home(), await otherHost()];
+  const [from, to] = [await boundNode(), await otherHost()];
   const { item } = await api<{ item: VolumeTransferView }>('POST', '/volume-transfers', {
     volume: VOLUME,
     to,
@@ -135,18 +135,18 @@ test.each(
   const phases = ['copying', 'stopping', 'syncing', 'switching', 'completed'];
   const hasReached = async () => phases.indexOf((await read())?.phase ?? '') >= phases.indexOf(phase);
   const leader = await fixture.leader('h1');
-  await waitUntil(`the move is ${phase}`, hasReached, { ...soon, everyMs: 10 });
+  await waitUntil(`the move is ${phase}`, hasReached, { ...WAIT, everyMs: 10 });
   if (victim === 'leader') {
     await fixture.lab.host(leader).killManager();
   } else {
     await fixture.lab.crash(victim === 'source' ? from : to);
     await fixture.lab.start(victim === 'source' ? from : to);
   }
-  await waitUntil('the move has ended', async () => (await read())?.endedAtMs !== undefined, soon);
+  await waitUntil('the move has ended', async () => (await read())?.endedAtMs !== undefined, WAIT);
   expect(await read()).toMatchObject({ phase: 'completed' });
   await fixture.lab.waitReady(3);
   await expectEveryRow();
-  expect(await home()).toBe(to);
+  expect(await boundNode()).toBe(to);
 });
 
 test('backups taken under load restore to a consistent database', async () => {
@@ -170,12 +170,12 @@ test('backups taken under load restore to a consistent database', async () => {
 test('the database of a lost node waits, and one command recovers it from its last backup', async () => {
   const backedUp = acknowledged();
   await fixture.swarmOk('h1', 'backup', 'run');
-  const lost = await home();
+  const lost = await boundNode();
   await fixture.lab.crash(lost);
   await waitUntil(
     'the volume is lost',
     async () => (await placements().catch(() => [])).some(({ state }) => state === 'lost'),
-    soon,
+    WAIT,
   );
   await fixture.waitReplicas('h1', 'shop_db', '0/1');
   // This backup lacks the volume, and the retention rule would keep no other.
@@ -185,6 +185,6 @@ test('the database of a lost node waits, and one command recovers it from its la
   await expectEveryRow(backedUp);
   await fixture.lab.start(lost);
   await fixture.lab.waitReady(3);
-  expect(await home()).toBe('h1');
+  expect(await boundNode()).toBe('h1');
   expect((await placements()).find(({ node }) => node === lost)?.state).toBe('stale');
 });

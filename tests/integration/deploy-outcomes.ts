@@ -76,12 +76,15 @@ export function describeDeployOutcomes(
       onTestFinished(async () => {
         await swarm('stack', 'rm', 'part');
       });
-      const back = {
+      const rollbackPolicy = {
         update_config: { failure_action: 'rollback', monitor: '3s' },
         rollback_config: { monitor: '1s' },
       };
       const version = (web: string, worker: string): Promise<CommandResult> =>
-        deploy('part', { web: { ...sh(web), deploy: back }, worker: { ...sh(worker), deploy: update } });
+        deploy('part', {
+          web: { ...sh(web), deploy: rollbackPolicy },
+          worker: { ...sh(worker), deploy: update },
+        });
       await version('sleep 998', 'sleep 998');
       const { stderr } = await version('exit 1', 'sleep 999');
       expect(stderr).toContain('rolled back: part_web; not rolled back: part_worker');

@@ -23,7 +23,7 @@ interface InspectedService {
 const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
 const docker = (...args: string[]) => fixture.dockerOk('h1', ...args);
 
-async function noContainersLeft(): Promise<void> {
+async function waitForNoContainers(): Promise<void> {
   await waitUntil(
     'no container left',
     async () => {
@@ -146,7 +146,7 @@ describe('docker CLI: services', () => {
   test('rm removes services and their tasks', async () => {
     await docker('service', 'rm', 'web', 'talk');
     expect(await docker('service', 'ls', '--quiet')).toBe('');
-    await noContainersLeft();
+    await waitForNoContainers();
     await docker('network', 'rm', 'front');
   });
 
@@ -165,7 +165,7 @@ describe('docker CLI: services', () => {
     // The tag exists neither on h4 nor in a registry.
     expect(await fixture.dockerOk('h4', 'pull', 'made-here')).toContain('other nodes in the cluster');
     await docker('service', 'rm', 'made');
-    await noContainersLeft();
+    await waitForNoContainers();
   });
 });
 
@@ -222,7 +222,7 @@ describe('docker CLI: stacks', () => {
       expect(await docker('secret', 'ls', '--quiet')).toBe('');
       expect(await docker('config', 'ls', '--quiet')).toBe('');
       // Stack removal returns before its containers stop, and later tests count containers.
-      await noContainersLeft();
+      await waitForNoContainers();
     } finally {
       rmSync(folder, { recursive: true, force: true });
     }

@@ -13,7 +13,7 @@ const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
 const WAIT = { timeoutMs: 60_000, everyMs: 200 };
 const managers = ['h1', 'h2', 'h3'];
 
-const sleeper = (name: string, replicas: number, ...more: string[]) => [
+const sleeper = (name: string, replicas: number, ...flags: string[]) => [
   'service',
   'create',
   '--stop-grace-period',
@@ -26,7 +26,7 @@ const sleeper = (name: string, replicas: number, ...more: string[]) => [
   name,
   '--replicas',
   String(replicas),
-  ...more,
+  ...flags,
   fixture.image,
   'sleep',
   '100000',
@@ -83,9 +83,9 @@ describe('failures', () => {
       timeoutMs: 30_000,
       everyMs: 200,
     });
-    const again = new ShellClient(apiSocket, task, shell.place);
-    await again.say('echo still-$x', /still-kept/);
-    again.end();
+    const resumed = new ShellClient(apiSocket, task, shell.place);
+    await resumed.say('echo still-$x', /still-kept/);
+    resumed.end();
   });
 
   test("after the leader's host crashes, writes resume and its tasks are rescheduled", async () => {
@@ -150,9 +150,9 @@ describe('failures', () => {
           ).exitCode === 0,
         { timeoutMs: 20_000, everyMs: 200 },
       );
-      const refused = await fixture.docker(leader, 'config', 'create', 'minority', '/etc/hostname');
-      expect(refused.exitCode).not.toBe(0);
-      expect(refused.stderr).toMatch(/quorum|majority|leader/i);
+      const rejected = await fixture.docker(leader, 'config', 'create', 'minority', '/etc/hostname');
+      expect(rejected.exitCode).not.toBe(0);
+      expect(rejected.stderr).toMatch(/quorum|majority|leader/i);
     } finally {
       await fixture.lab.switch.heal();
     }
@@ -174,11 +174,11 @@ describe('failures', () => {
     for (let i = 0; i < 20; i += 1) {
       names.push(`kept-${String(i)}`);
       const socket = fixture.lab.host('h1').paths.dockerSocket;
-      const made = await run(
+      const created = await run(
         ['docker', '--host', `unix://${socket}`, 'config', 'create', names[i] ?? '', '-'],
         { input: `value ${String(i)}` },
       );
-      expect(made.exitCode, made.stderr).toBe(0);
+      expect(created.exitCode, created.stderr).toBe(0);
     }
     await Promise.all(managers.map((name) => fixture.lab.crash(name)));
     await Promise.all(managers.map((name) => fixture.lab.start(name)));
@@ -222,8 +222,12 @@ async function onSmallDisk(host: string, work: () => Promise<void>): Promise<voi
 }
 
 test('a node with a full disk reports it, gets no tasks, allows removals and recovers', async () => {
-  const says = (what: string, pattern: RegExp): Promise<unknown> =>
-    waitUntil(`why ${what}`, async () => pattern.test((await fixture.swarm('h1', 'why', what)).stdout), WAIT);
+  const waitForWhy = (target: string, pattern: RegExp): Promise<unknown> =>
+    waitUntil(
+      `why ${target}`,
+      async () => pattern.test((await fixture.swarm('h1', 'why', target)).stdout),
+      WAIT,
+    );
   await fixture.dockerOk('h1', 'network create --driver overlay --attachable full');
   await onSmallDisk('h4', async () => {
     const fill = 'while :; do cat /dev/zero >> /f/z; sleep 0.5; done 2>/dev/null';
@@ -235,7 +239,7 @@ test('a node with a full disk reports it, gets no tasks, allows removals and rec
       '-c',
       fill,
     );
-    await says('h4', /The disk of h4 \(.*\) is (?:99|100)% full/);
+    await waitForWhy('h4', /The disk of h4 \(.*\) is (?:99|100)% full/);
     expect(await fixture.swarmOk('h1', 'node ls')).toMatch(/h4 +ready .* diskPressure$/m);
     const { stdout: onWorker } = await fixture.swarm('h4', 'doctor');
     expect(onWorker.match(/^BAD .*/gm)).toEqual([expect.stringContaining('this host: The disk of h4')]);
@@ -245,7 +249,7 @@ test('a node with a full disk reports it, gets no tasks, allows removals and rec
     expect(await fixture.dockerOk('h1', 'service ps beside --format {{.Node}}')).not.toContain('h4');
     const bound = sleeper('bound', 1, '--constraint', 'node.hostname==h4');
     await fixture.dockerOk('h1', ...bound.map((arg) => arg.replace('--detach=false', '--detach')));
-    await says('bound', /The disk of h4 \(.*\) is almost full/);
+    await waitForWhy('bound', /The disk of h4 \(.*\) is almost full/);
     await fixture.dockerOk('h4', 'rm --force hog');
     await fixture.dockerOk('h4', 'volume rm hog');
     await fixture.waitReplicas('h1', 'bound', '1/1');

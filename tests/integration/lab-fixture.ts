@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, expect } from 'vitest';
 
 import { callSocket, run, waitUntil, type CommandResult, type Lab, type LabReport } from '@skep/lab';
 
-import { troubleOf } from './lab-trouble.ts';
+import { collectDiagnostics } from './lab-trouble.ts';
 import { acquireLab, hasNextFile, releaseLab } from './shared-lab.ts';
 
 /** Set SKEP_LAB to run two labs on one machine. */
@@ -19,9 +19,9 @@ const FAST_START = '--min-semi-space-size=32';
 
 /** Disables colors: the test runner forces them, and the CLI treats CI as a terminal. */
 const { FORCE_COLOR: _colours, ...environment } = process.env;
-const PLAIN = { ...environment, NO_COLOR: '1' };
+const NO_COLOR_ENV = { ...environment, NO_COLOR: '1' };
 
-export interface LabSize {
+export interface LabFixtureOptions {
   readonly hosts: number;
   readonly managers: number;
   /** Leaves the hosts outside any swarm. */
@@ -48,7 +48,7 @@ export class LabFixture {
     hasClocks = false,
     readsHistory = true,
     isReusable = false,
-  }: LabSize) {
+  }: LabFixtureOptions) {
     const options = {
       hosts,
       managers,
@@ -68,7 +68,7 @@ export class LabFixture {
       hasPassed = hasPassed !== false && !hasFailed;
       file = task.file.filepath;
       if (hasFailed && this.#lab !== undefined) {
-        process.stderr.write(`after "${task.name}":\n${await troubleOf(this.#lab)}\n`);
+        process.stderr.write(`after "${task.name}":\n${await collectDiagnostics(this.#lab)}\n`);
       }
     }, 60_000);
     afterAll(async () => {
@@ -111,8 +111,8 @@ export class LabFixture {
   /** Like {@link docker}, but asserts success and returns the trimmed output. */
   async dockerOk(host: string, ...args: readonly string[]): Promise<string> {
     const result = await this.docker(host, ...args);
-    const trouble = result.exitCode === 0 ? '' : await this.#failedTasks(host);
-    expect(result, `docker ${args.join(' ')}: ${result.stderr}${result.stdout}${trouble}`).toMatchObject({
+    const taskErrors = result.exitCode === 0 ? '' : await this.#failedTasks(host);
+    expect(result, `docker ${args.join(' ')}: ${result.stderr}${result.stdout}${taskErrors}`).toMatchObject({
       exitCode: 0,
     });
     return result.stdout.trim();
@@ -133,7 +133,7 @@ export class LabFixture {
       [process.execPath, FAST_START, '--', SWARM_CLI, '--host', `unix://${socket}`, ...commandWords(args)],
       {
         timeoutMs: 90_000,
-        env: PLAIN,
+        env: NO_COLOR_ENV,
       },
     );
   }
@@ -148,7 +148,7 @@ export class LabFixture {
 
   /** Runs a command in the client's namespace. */
   client(...argv: readonly string[]): Promise<CommandResult> {
-    return run(this.lab.client(argv), { timeoutMs: 30_000, env: PLAIN });
+    return run(this.lab.client(argv), { timeoutMs: 30_000, env: NO_COLOR_ENV });
   }
 
   /**
@@ -163,10 +163,10 @@ export class LabFixture {
       `${service} ${replicas}`,
       async () => {
         // A host that just crashed or started may not respond yet.
-        const answer = await callSocket(socket, { method: 'GET', path }).catch(() => undefined);
+        const response = await callSocket(socket, { method: 'GET', path }).catch(() => undefined);
         return (
-          answer?.status === 200 &&
-          (answer.body as ListedService[]).some((one) => isAt(one, service, replicas))
+          response?.status === 200 &&
+          (response.body as ListedService[]).some((one) => hasReplicas(one, service, replicas))
         );
       },
       { timeoutMs, everyMs: 200 },
@@ -186,7 +186,7 @@ interface ListedService {
   readonly ServiceStatus?: { readonly RunningTasks: number; readonly DesiredTasks: number };
 }
 
-function isAt({ Spec, ServiceStatus }: ListedService, service: string, replicas: string): boolean {
+function hasReplicas({ Spec, ServiceStatus }: ListedService, service: string, replicas: string): boolean {
   const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
   return Spec.Name === service && `${String(RunningTasks)}/${String(DesiredTasks)}` === replicas;
 }

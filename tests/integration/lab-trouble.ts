@@ -9,7 +9,7 @@ const LINES_MAX = 25;
  * Returns each host's node list and recent warnings. The lab is removed after a failed test, so this is the only
  * evidence.
  */
-export async function troubleOf(lab: Lab): Promise<string> {
+export async function collectDiagnostics(lab: Lab): Promise<string> {
   const parts = await Promise.all(
     lab.hosts.map(async ({ paths }) => {
       const { name, dockerSocket, agentLog, dataRoot } = paths;

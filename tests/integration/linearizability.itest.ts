@@ -41,7 +41,11 @@ async function findLeader(): Promise<string | undefined> {
 }
 
 /** Injects one fault, holds it for a while and ends it. */
-async function fault(random: Prng, kind: (typeof FAULTS)[number], hitsLeader: boolean): Promise<string> {
+async function injectFault(
+  random: Prng,
+  kind: (typeof FAULTS)[number],
+  hitsLeader: boolean,
+): Promise<string> {
   const drawn = pick(random, HOSTS);
   const victim = (hitsLeader ? await findLeader() : undefined) ?? drawn;
   const holdMs = 1000 + random.nextInt(EXTRA_HOLD_MS);
@@ -83,12 +87,12 @@ async function fault(random: Prng, kind: (typeof FAULTS)[number], hitsLeader: bo
   return `${kind} ${victim}`;
 }
 
-function choose(random: Prng, value: string, lastVersion: number): RegisterInput {
-  const what = random.nextInt(10);
-  if (what < 5) {
+function randomInput(random: Prng, value: string, lastVersion: number): RegisterInput {
+  const roll = random.nextInt(10);
+  if (roll < 5) {
     return { op: 'read' };
   }
-  return what < 7 ? { op: 'write', value } : { op: 'cas', version: lastVersion, value };
+  return roll < 7 ? { op: 'write', value } : { op: 'cas', version: lastVersion, value };
 }
 
 /** Runs random operations. A compare-and-set uses the last version that this client saw, which may be stale. */
@@ -102,15 +106,15 @@ async function runClient(
   const versions = new Map<string, number>();
   for (let count = 0; !isOver(); count += 1) {
     const key = pick(random, KEYS);
-    const input = choose(random, `${String(id)}-${String(count)}`, versions.get(key) ?? 0);
-    const done = await client.run(socketOf(pick(random, HOSTS)), key, input);
-    if (done !== undefined) {
-      record(done);
-      if (done.output.kind === 'value' || done.output.kind === 'written') {
-        versions.set(key, done.output.version);
+    const input = randomInput(random, `${String(id)}-${String(count)}`, versions.get(key) ?? 0);
+    const operation = await client.run(socketOf(pick(random, HOSTS)), key, input);
+    if (operation !== undefined) {
+      record(operation);
+      if (operation.output.kind === 'value' || operation.output.kind === 'written') {
+        versions.set(key, operation.output.version);
       }
     }
-    await delay(done === undefined ? Math.max(20, PAUSE_MS) : PAUSE_MS);
+    await delay(operation === undefined ? Math.max(20, PAUSE_MS) : PAUSE_MS);
   }
 }
 
@@ -120,12 +124,12 @@ test(
     process.stdout.write(`linearizability: SKEP_SEED=${String(SEED)}\n`);
     const initial = new Map<string, number>();
     for (const name of KEYS) {
-      const made = (await mustCall(socketOf('h1'), {
+      const created = (await mustCall(socketOf('h1'), {
         method: 'POST',
         path: '/api/v1/configs',
         body: { name, labels: { v: 'initial' }, data: Buffer.from('-').toString('base64') },
       })) as { rev: number };
-      initial.set(name, made.rev);
+      initial.set(name, created.rev);
     }
     const history: RecordedOperation[] = [];
     const faults: string[] = [];
@@ -146,7 +150,7 @@ test(
         const offset = random.nextInt(FAULTS.length);
         for (const kind of [...FAULTS.slice(offset), ...FAULTS.slice(0, offset)]) {
           // Stale reads and lost writes come from a deposed leader, so the first round always hits the leader.
-          faults.push(await fault(random, kind, round === 0));
+          faults.push(await injectFault(random, kind, round === 0));
           // Overlapping faults would lose quorum, and a history without successes proves nothing.
           const [writes, swaps, reads] = [
             count('write', 'written'),

@@ -29,7 +29,7 @@ async function containerOf(host: string, service: string): Promise<string> {
   );
 }
 
-const SHOW_HOST =
+const SERVE_HOSTNAME =
   'mkdir -p /www/cgi-bin; printf "#!/bin/sh\\necho; echo $(hostname) \\$REMOTE_ADDR\\n" > /www/cgi-bin/who; chmod +x /www/cgi-bin/who; exec httpd -f -p 80 -h /www';
 
 describe('overlay and mesh', () => {
@@ -41,7 +41,7 @@ describe('overlay and mesh', () => {
       fixture.image,
       'sh',
       '-c',
-      SHOW_HOST,
+      SERVE_HOSTNAME,
     );
     await docker(
       `service create --stop-grace-period 1s --update-monitor 2s --quiet --detach=false --name caller --mode global
@@ -58,8 +58,8 @@ describe('overlay and mesh', () => {
     const caller = await containerOf(host, 'caller');
     const script = 'for i in $(seq 30); do timeout 5 wget -qO- http://who/cgi-bin/who || exit; done';
     const pages = await fixture.dockerOk(host, 'exec', caller, 'sh', '-c', script);
-    const answers = new Set(pages.split('\n').map((page) => page.split(' ')[0]));
-    expect([...answers].sort()).toEqual(['h1', 'h2', 'h3']);
+    const responders = new Set(pages.split('\n').map((page) => page.split(' ')[0]));
+    expect([...responders].sort()).toEqual(['h1', 'h2', 'h3']);
   });
 
   test('tasks get the endpoint options of their service', async () => {
@@ -117,29 +117,29 @@ describe('overlay and mesh', () => {
   );
 
   test('the mesh prefers local tasks unless a label selects even balancing', async () => {
-    const answering = async () => {
-      const answers = new Set<string>();
+    const respondingHosts = async () => {
+      const responders = new Set<string>();
       for (let i = 0; i < 30; i += 1) {
         const url = 'http://10.88.0.2:8080/cgi-bin/who';
         const page = await fixture.client('timeout', '5', 'busybox', 'wget', '-qO-', url);
-        answers.add(page.stdout.split(' ')[0] ?? '');
+        responders.add(page.stdout.split(' ')[0] ?? '');
       }
-      return [...answers].sort();
+      return [...responders].sort();
     };
-    expect(await answering()).toEqual(['h2']);
+    expect(await respondingHosts()).toEqual(['h2']);
     await docker('service', 'update', '--quiet', '--label-add', 'skep.mesh.8080=even', 'who');
-    await expect.poll(answering, { timeout: 20_000 }).toEqual(['h1', 'h2', 'h3']);
-    const refused = await fixture.docker('h1', 'service update --label-add skep.mesh.8081=even who');
-    expect(refused.stderr).toContain(
+    await expect.poll(respondingHosts, { timeout: 20_000 }).toEqual(['h1', 'h2', 'h3']);
+    const rejected = await fixture.docker('h1', 'service update --label-add skep.mesh.8081=even who');
+    expect(rejected.stderr).toContain(
       'label skep.mesh.8081: the service does not publish port 8081 through the routing mesh',
     );
   });
 
   test('rejects a subnet that overlaps the host network', async () => {
-    const refused = await fixture.docker('h1', 'network create -d overlay --subnet 10.88.0.0/24 own');
-    expect(refused.exitCode).toBe(1);
-    expect(refused.stderr).toContain('subnet 10.88.0.0/24 overlaps');
-    expect(refused.stderr).toContain('choose another subnet');
+    const rejected = await fixture.docker('h1', 'network create -d overlay --subnet 10.88.0.0/24 own');
+    expect(rejected.exitCode).toBe(1);
+    expect(rejected.stderr).toContain('subnet 10.88.0.0/24 overlaps');
+    expect(rejected.stderr).toContain('choose another subnet');
   });
 
   test('the mesh responds on a host that runs no task of the service', async () => {
@@ -149,7 +149,7 @@ describe('overlay and mesh', () => {
       fixture.image,
       'sh',
       '-c',
-      SHOW_HOST,
+      SERVE_HOSTNAME,
     );
     for (const address of ['10.88.0.1', '10.88.0.2', '10.88.0.3']) {
       const page = await fixture.client(
@@ -176,7 +176,7 @@ describe('overlay and mesh', () => {
       fixture.image,
       'sh',
       '-c',
-      SHOW_HOST,
+      SERVE_HOSTNAME,
     );
     await fixture.waitReplicas('h1', 'zk', '2/2');
     await docker('service rm zk');
@@ -209,8 +209,8 @@ describe('overlay and mesh', () => {
 
   test('rejects a bridge option on an overlay network', async () => {
     const option = 'com.docker.network.bridge.enable_icc=false';
-    const refused = await fixture.docker('h1', `network create -d overlay -o ${option} closed`);
-    expect(refused.stderr).toContain(`${option} is not supported on an overlay network`);
+    const rejected = await fixture.docker('h1', `network create -d overlay -o ${option} closed`);
+    expect(rejected.stderr).toContain(`${option} is not supported on an overlay network`);
   });
 
   test('networks are isolated from each other', async () => {
@@ -261,7 +261,7 @@ describe('static addresses in a Compose file', () => {
 services:
   db:
     image: ${image}
-    command: [sh, -c, ${JSON.stringify(SHOW_HOST.replaceAll('$', '$$$$'))}]
+    command: [sh, -c, ${JSON.stringify(SERVE_HOSTNAME.replaceAll('$', '$$$$'))}]
     hostname: "{{.Node.Hostname}}"
     stop_grace_period: 1s
     ports: ["127.0.0.1:5432:80", "10.88.0.2:5433:80"]
@@ -275,7 +275,7 @@ services:
 networks:
   inner: {ipam: {config: [{subnet: 10.20.0.0/24}]}}
 `;
-  const who = (host: string, address: string) =>
+  const fetchFrom = (host: string, address: string) =>
     run(
       fixture.lab
         .host(host)
@@ -294,16 +294,16 @@ networks:
     await fixture.waitReplicas('h1', 'own_asker', '1/1');
 
     // The second host IP is the address of h2, so the task runs there.
-    expect((await who('h2', '127.0.0.1:5432')).stdout).toMatch(/^h2 /);
-    expect((await who('h1', '10.88.0.2:5433')).stdout).toMatch(/^h2 /);
-    expect((await who('h1', '10.88.0.2:5432')).exitCode).not.toBe(0);
-    expect((await who('h1', '127.0.0.1:5432')).exitCode).not.toBe(0);
-    expect((await who('h2', '127.0.0.1:5433')).exitCode).not.toBe(0);
+    expect((await fetchFrom('h2', '127.0.0.1:5432')).stdout).toMatch(/^h2 /);
+    expect((await fetchFrom('h1', '10.88.0.2:5433')).stdout).toMatch(/^h2 /);
+    expect((await fetchFrom('h1', '10.88.0.2:5432')).exitCode).not.toBe(0);
+    expect((await fetchFrom('h1', '127.0.0.1:5432')).exitCode).not.toBe(0);
+    expect((await fetchFrom('h2', '127.0.0.1:5433')).exitCode).not.toBe(0);
 
-    const asker = await containerOf('h3', 'own_asker');
+    const client = await containerOf('h3', 'own_asker');
     const page = await fixture.dockerOk(
       'h3',
-      ...['exec', asker, 'timeout', '5', 'wget', '-qO-', 'http://10.20.0.53/cgi-bin/who'],
+      ...['exec', client, 'timeout', '5', 'wget', '-qO-', 'http://10.20.0.53/cgi-bin/who'],
     );
     expect(page).toMatch(/^h2 /);
   });
@@ -341,11 +341,11 @@ describe('standalone containers', () => {
     await expect.poll(() => page('h1', 'peer', 'crate')).toBe('box');
     await expect.poll(() => page('h3', 'box', 'peer')).toBe('peer');
     expect(await addressOf('h1', 'peer')).toBe('10.77.0.99');
-    const shown = await fixture.dockerOk(
+    const inspected = await fixture.dockerOk(
       'h3',
       'network inspect open -f {{range.Containers}}{{.Name}}{{end}}',
     );
-    expect(shown).toContain('box');
+    expect(inspected).toContain('box');
   });
 
   const compose = findDebianClient('compose');
@@ -363,7 +363,7 @@ describe('standalone containers', () => {
       });
     const up = await project('up', '-d');
     expect(up.exitCode, up.stderr).toBe(0);
-    const ask = async () =>
+    const fetchShop = async () =>
       (
         await docker(
           'run --rm --network shared',
@@ -371,7 +371,7 @@ describe('standalone containers', () => {
           ...'timeout 5 wget -qO- http://shop/'.split(' '),
         )
       ).trim();
-    expect(await ask()).toBe('shop');
+    expect(await fetchShop()).toBe('shop');
     expect((await project('down', '-t', '0')).exitCode).toBe(0);
     rmSync(folder, { recursive: true });
     const removed = async () => (await fixture.docker('h1', 'network rm shared')).stderr;
@@ -380,12 +380,14 @@ describe('standalone containers', () => {
 
   test('cannot use a non-attachable network or an address in use', async () => {
     await docker('network create -d overlay shut');
-    const refused = async (...options: string[]) =>
+    const rejected = async (...options: string[]) =>
       (await fixture.docker('h3', 'run', '--rm', ...options, fixture.image, 'true')).stderr;
-    expect(await refused('--network', 'shut')).toContain(
+    expect(await rejected('--network', 'shut')).toContain(
       'Could not attach to network shut: rpc error: code = PermissionDenied desc = network shut not manually attachable',
     );
-    expect(await refused('--network', 'open', '--ip', '10.77.0.99')).toContain('is in use by container peer');
+    expect(await rejected('--network', 'open', '--ip', '10.77.0.99')).toContain(
+      'is in use by container peer',
+    );
   });
 
   test('keep their address across a restart, even without a manager, and release it on removal', async () => {
@@ -398,8 +400,8 @@ describe('standalone containers', () => {
     await fixture.dockerOk('h3', 'restart', '-t', '0', 'box');
     expect(await addressOf('h3', 'box')).toBe(before);
     expect(await page('h3', 'box', 'api')).toBe('api');
-    const refused = await fixture.docker('h3', 'network connect open later');
-    expect(refused.stderr).toContain('Could not attach to network open: no manager is reachable');
+    const rejected = await fixture.docker('h3', 'network connect open later');
+    expect(rejected.stderr).toContain('Could not attach to network open: no manager is reachable');
     await fixture.lab.switch.heal();
     const connect = async () => (await fixture.docker('h3', 'network connect open later')).stderr;
     await expect.poll(connect, { timeout: 30_000 }).toBe('');
@@ -417,13 +419,13 @@ describe('standalone containers', () => {
 
 /** These come last, because they change the addresses of the hosts. */
 describe('underlay failures', () => {
-  const soon = { timeout: 90_000, interval: 500 };
+  const POLL = { timeout: 90_000, interval: 500 };
   const shell = (host: string, script: string) => must(fixture.lab.host(host).enter(['sh', '-c', script]));
   const doctor = async () => (await fixture.swarm('h1', 'doctor')).stdout;
   const HEALTHY = 'ok   data path: small and full-size probes pass between 3 nodes';
 
   test('doctor names a one-way block and a small MTU, with both nodes', async () => {
-    await expect.poll(doctor, soon).toContain(HEALTHY);
+    await expect.poll(doctor, POLL).toContain(HEALTHY);
     await shell(
       'h3',
       `nft 'add table ip underlay; add chain ip underlay in { type filter hook input priority 0; };
@@ -432,7 +434,7 @@ describe('underlay failures', () => {
     );
     try {
       await expect
-        .poll(doctor, soon)
+        .poll(doctor, POLL)
         .toContain('packets of 1500 bytes are lost, packets of 1400 bytes arrive');
       const text = await doctor();
       expect(text).toContain(
@@ -444,7 +446,7 @@ describe('underlay failures', () => {
     } finally {
       await shell('h3', 'nft delete table ip underlay');
     }
-    await expect.poll(doctor, soon).toContain(HEALTHY);
+    await expect.poll(doctor, POLL).toContain(HEALTHY);
   }, 180_000);
 
   test('a worker and the only manager rejoin after their addresses change', async () => {
@@ -453,7 +455,7 @@ describe('underlay failures', () => {
     await docker(
       `service create --quiet --detach --stop-signal KILL --name moving --mode global --network moving
         --hostname {{.Node.Hostname}}`,
-      ...[fixture.image, 'sh', '-c', SHOW_HOST],
+      ...[fixture.image, 'sh', '-c', SERVE_HOSTNAME],
     );
     const move = (host: string, from: string, to: string) =>
       shell(host, `ip address del ${from}/24 dev eth0 && ip address add ${to}/24 dev eth0`);
@@ -478,15 +480,15 @@ describe('underlay failures', () => {
     await fixture.lab.host('h3').killAgent();
     await move('h3', '10.88.0.3', '10.88.0.33');
     await fixture.lab.start('h3');
-    await expect.poll(inspect, soon).toBe('ready/10.88.0.33/7');
+    await expect.poll(inspect, POLL).toBe('ready/10.88.0.33/7');
     await move('h1', '10.88.0.1', '10.88.0.11');
-    await expect.poll(() => fixture.swarmOk('h1', 'join-token', 'worker'), soon).toContain('10.88.0.11:2377');
-    await expect.poll(reachedFromH2, soon).toEqual(['h1', 'h2', 'h3']);
-    await expect.poll(doctor, soon).toContain(HEALTHY);
+    await expect.poll(() => fixture.swarmOk('h1', 'join-token', 'worker'), POLL).toContain('10.88.0.11:2377');
+    await expect.poll(reachedFromH2, POLL).toEqual(['h1', 'h2', 'h3']);
+    await expect.poll(doctor, POLL).toContain(HEALTHY);
     expect(await shell('h3', 'ss -Hltn')).toContain('10.88.0.33:7946');
     const certificate = join(fixture.lab.host('h1').paths.dataRoot, 'node', 'node.crt');
     await expect
-      .poll(() => new X509Certificate(readFileSync(certificate)).subjectAltName, soon)
+      .poll(() => new X509Certificate(readFileSync(certificate)).subjectAltName, POLL)
       .toContain('10.88.0.11');
   }, 180_000);
 });
