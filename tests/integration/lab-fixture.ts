@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, expect } from 'vitest';
 
 import { callSocket, run, waitUntil, type CommandResult, type Lab, type LabReport } from '@skep/lab';
 
-import { collectDiagnostics } from './lab-trouble.ts';
+import { collectDiagnostics } from './lab-diagnostics.ts';
 import { acquireLab, hasNextFile, releaseLab } from './shared-lab.ts';
 
 /** Set SKEP_LAB to run two labs on one machine. */
