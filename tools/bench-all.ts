@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { errorMessage } from '@skep/kernel';
 import { benchOptions, figureTable, type BenchFigure } from '@skep/kernel/testing';
 
-/** `npm run bench -- all [name...]`: benchmarks one after the other, and what each says in one table. */
+/** `npm run bench -- all [name...]`: runs benchmarks sequentially and prints their results in one table. */
 
-/** What each benchmark prints with `--json`, beside its details. */
+/** The part of the `--json` output that all benchmarks share. */
 interface Report {
   readonly table: readonly BenchFigure[];
 }

@@ -1,7 +1,7 @@
-/** One concept a file: what is longer has more than one. */
+/** A longer file usually holds more than one concept. */
 export const FILE_LINES_MAX = 500;
 
-/** The files that have more lines than a file may have, as `path (lines)`. */
+/** Returns the files that exceed the limit, as `path (lines)`. */
 export function tooLong(files: readonly { readonly path: string; readonly text: string }[]): string[] {
   return files
     .map(({ path, text }) => ({ path, lines: text.split('\n').length }))

@@ -1,4 +1,4 @@
-// npm run lab: prepares what the lab needs and hands over to docker-dev/lab on the pinned Node.
+// npm run lab: installs the prerequisites, then runs docker-dev/lab on the pinned Node.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ await withObstacles(async () => {
       stdio: 'inherit',
     },
   );
-  // A terminal's Ctrl-C reaches the child too; it decides.
+  // Ctrl-C in a terminal also reaches the child, which handles it.
   process.on('SIGINT', () => undefined);
   process.exitCode = await new Promise((resolve) => child.on('close', (code) => resolve(code ?? 1)));
 });

@@ -1,4 +1,4 @@
-/** A rule of the linter that refuses what a selector of the syntax tree finds; oxlint.config.ts says which. */
+/** An oxlint plugin that reports the nodes matching an AST selector. oxlint.config.ts defines the selectors. */
 type Refused = { readonly selector: string; readonly message: string };
 
 type Context = {

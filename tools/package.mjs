@@ -1,5 +1,5 @@
-// npm run package: makes what is installed on hosts, into packages/. Needs neither root nor a network once npm's packages
-// and Debian's tini are there; those of the other architecture are fetched.
+// npm run package: builds the installable packages into packages/. It needs neither root nor a network if the npm
+// packages and Debian's tini are installed. Those of another architecture are downloaded.
 import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
@@ -44,14 +44,14 @@ const USAGE = `npm run package -- [options]
 `;
 
 const KINDS = ['deb', 'tar', 'npm'];
-/** The image for swarm machine: made of Debian's packages, by root. */
+/** The image for swarm machine. It is built from Debian packages and requires root. */
 const MACHINE = 'machine';
-/** Where everything lies on a host; below it, as in the repository. */
+/** Installation directory. Its layout matches the repository's. */
 const LIBRARY = 'usr/lib/skep';
 const PROGRAMS = ['agent', 'manager', 'cli'];
 /** Parts of the repository that the programs read. */
 const DATA = ['apps/console/out', 'apps/manager/monitoring', 'prisma/migrations', 'LICENSE'];
-/** Files of packaging/ that go to places of their own. */
+/** Directories of packaging/ and where they are installed. */
 const PLACES = {
   bin: 'usr/bin',
   systemd: 'usr/lib/systemd/system',
@@ -74,7 +74,7 @@ const MACHINES = { x64: 'x86_64', arm64: 'aarch64' };
 
 const say = (line) => process.stdout.write(`${line}\n`);
 
-/** @returns what the command printed */
+/** @returns the command's stdout */
 function run(argv, { cwd = ROOT, env = {} } = {}) {
   const { status, stdout, stderr, error } = spawnSync(argv[0], argv.slice(1), {
     cwd,
@@ -108,7 +108,7 @@ function readOptions() {
     if (unknown !== undefined) {
       throw new Error(`--only ${JSON.stringify(unknown)}: must be one of ${KINDS.join(', ')}, ${MACHINE}`);
     }
-    // As seen from where npm was called, which itself goes to the project's folder.
+    // npm changes to the project directory, so resolve against the directory where it was invoked.
     const out = resolve(process.env.INIT_CWD ?? '.', values.out);
     return { ...values, out, kinds, architecture: architectureOf(values.arch) };
   } catch (error) {
@@ -116,7 +116,7 @@ function readOptions() {
   }
 }
 
-/** Version, time and maintainer of the packages: the commit's, so that the same commit gives the same bytes. */
+/** Derives the version, timestamp and maintainer from the commit, so that builds are reproducible. */
 function identify(given) {
   const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
   const isCheckout = existsSync(join(ROOT, '.git'));
@@ -141,7 +141,7 @@ function copy(from, to) {
   cpSync(from, to, { recursive: true, verbatimSymlinks: true });
 }
 
-/** The programs and what they read, as in the repository. */
+/** Stages the bundled programs and their data files in the repository's layout. */
 async function stageProgram(root, { version, architecture }) {
   const used = [];
   for (const name of PROGRAMS) {
@@ -150,7 +150,7 @@ async function stageProgram(root, { version, architecture }) {
   for (const path of DATA) {
     copy(join(ROOT, path), join(root, path));
   }
-  // The console is made by a bundler of its own, which does not tell: everything that it may have taken.
+  // The console's bundler does not report its inputs, so list all of the console's dependencies.
   const console_ = dependenciesOf(lockedPackages(), 'apps/console').map((name) =>
     join(ROOT, 'node_modules', name),
   );
@@ -178,7 +178,7 @@ function stageInit(root, { npm, debian }) {
 
 const lockedPackages = () => JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')).packages;
 
-/** An npm package as licenses.ts wants it. */
+/** Returns the license information of an npm package, in the format of licenses.ts. */
 function describePackage(folder) {
   const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const file = readdirSync(folder, { withFileTypes: true }).find(
@@ -188,7 +188,7 @@ function describePackage(folder) {
   return { name, version, license: String(license?.type ?? license ?? 'see the license text'), text };
 }
 
-/** Where an npm package of the lock file is: here, or fetched when it is another architecture's. */
+/** Returns the directory of a locked npm package. Downloads it if it is for another architecture. */
 function findPackage(name, version, cache) {
   const own = [join(ROOT, 'node_modules', name), join(ROOT, 'node_modules/node/node_modules', name)];
   const found = own.find((folder) => existsSync(join(folder, 'package.json')));
@@ -224,10 +224,7 @@ function stageNative(root, architecture, cache) {
   shrinkPrograms(root, architecture, cache);
 }
 
-/**
- * Takes out symbols for debuggers (19 MB) and what ICU knows of languages for PostgreSQL (26 MB). Another architecture
- * needs tools of its own.
- */
+/** Strips debug symbols (19 MB) and PostgreSQL's ICU locale data (26 MB). Another architecture needs cross binutils. */
 function shrinkPrograms(root, architecture, scratch) {
   const triplet = `${MACHINES[architecture.npm]}-linux-gnu`;
   const [prefix, from] =
@@ -254,7 +251,7 @@ function shrinkPrograms(root, architecture, scratch) {
   }
 }
 
-/** Everything at its place on a host, below `tree`. */
+/** Stages the complete installation in `tree`. */
 function stageHost(tree, program, { architecture, version }, cache) {
   const library = join(tree, LIBRARY);
   copy(program, library);
@@ -264,7 +261,7 @@ function stageHost(tree, program, { architecture, version }, cache) {
       copy(join(ROOT, 'packaging', from), join(tree, to));
     }
   }
-  // Settings as they came, for `swarm node add`: those in /etc are changed on each host.
+  // Pristine copy of the configuration for `swarm node add`. The one in /etc is edited on each host.
   copy(join(tree, 'etc'), join(library, 'shipped/etc'));
   const completion = join(tree, 'usr/share/bash-completion/completions/swarm');
   mkdirSync(dirname(completion), { recursive: true });
@@ -273,7 +270,7 @@ function stageHost(tree, program, { architecture, version }, cache) {
     `${run([process.execPath, join(library, 'apps/cli/dist/swarm.mjs'), 'completion'])}\n`,
   );
   for (const { name, section, program: path, description } of MANUALS) {
-    // That of the checkout, which this machine can run whatever the package is for.
+    // Run the checkout's build, which works on this machine regardless of the target architecture.
     const help = run([process.execPath, '--', join(ROOT, path), '--help']);
     const page = join(tree, `usr/share/man/man${section}/${name}.${section}.gz`);
     mkdirSync(dirname(page), { recursive: true });
@@ -282,7 +279,7 @@ function stageHost(tree, program, { architecture, version }, cache) {
   settleModes(tree);
 }
 
-/** Modes as on every host, whatever the umask of this one: programs stay programs, and libraries are none. */
+/** Sets modes independently of the umask: 755 for directories and programs, 644 for libraries and other files. */
 function settleModes(folder) {
   chmodSync(folder, 0o755);
   for (const name of readdirSync(folder)) {
@@ -341,7 +338,7 @@ function makeDeb(tree, { architecture, version, epoch, maintainer, out, quick })
   }
   const target = join(out, `skep_${debianVersion(version)}_${architecture.debian}.deb`);
   const compression = quick ? ['-Zzstd', '-z1'] : ['-Zxz', '-z6', '--threads-max=1'];
-  // The control files with gzip, which a manager can look into without other programs.
+  // Compress the control archive with gzip, so that a manager can read it without external programs.
   const options = ['--root-owner-group', '--no-uniform-compression', ...compression];
   run(['dpkg-deb', ...options, '--build', tree, target], { env: { SOURCE_DATE_EPOCH: epoch } });
   rmSync(control, { recursive: true });
@@ -385,7 +382,7 @@ function makeNpm(work, program, { version, out }) {
   return join(out, name);
 }
 
-/** The image for swarm machine, with the `deb` in it. */
+/** Builds the image for swarm machine, with `deb` installed. */
 async function makeMachine(deb, work, { architecture, version, out, quick }) {
   const { buildMachineImage } = await import('../packaging/machine/build.ts');
   const scratch = join(work, 'machine');
@@ -415,7 +412,7 @@ function assertBuilt() {
 }
 
 async function main() {
-  // Whoever makes them, everybody can read what is installed.
+  // Installed files must be world-readable, regardless of the builder's umask.
   process.umask(0o022);
   const options = readOptions();
   if (options.help) {
@@ -454,7 +451,7 @@ async function main() {
       stageHost(tree, program, facts, join(work, 'fetched'));
       say(`\nSkep ${facts.version} for ${facts.architecture.debian}, unpacked:`);
       sizeLines(filesBelow(tree)).forEach(say);
-      // First the tarball: the other one adds files of its own.
+      // Build the tarball first, because the .deb adds files to the tree.
       if (facts.kinds.includes('tar')) {
         made.push(makeTarball(tree, work, facts));
       }

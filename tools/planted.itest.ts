@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { tooLong } from './file-length.ts';
 
-/** The rules of `npm run check` are seen to catch what they are for, in a small copy of the tree's shape. */
+/** Verifies that the static checks of `npm run check` detect violations planted in a small fake repository. */
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const FILES: Readonly<Record<string, string>> = {
   'package.json': '{"name":"planted","private":true,"type":"module","workspaces":["libs/*"]}',

@@ -1,19 +1,21 @@
-// npm runs this (`prepare`) for whoever installs Skep from git, in a clone of its own, and also after every `npm ci` of a
-// checkout. Only the first needs the programs built now. Plain JavaScript: it runs on whatever Node started npm.
+// npm's `prepare` script. It runs in a temporary clone when Skep is installed from git, and also after every `npm ci`
+// in a checkout. Only the first case needs a build. Plain JavaScript: it runs on whatever Node started npm.
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const ROOT = realpathSync(fileURLToPath(new URL('..', import.meta.url)));
 
-/** npm works in the clone for a folder elsewhere. In a checkout it is told of the checkout, or of what lies in it. */
+/**
+ * During an install from git, npm's prefix is outside the clone. In a checkout, it is the checkout or a subdirectory.
+ */
 const place = process.env.npm_config_local_prefix ?? ROOT;
 const isClone = !`${realpathSync(place)}/`.startsWith(`${ROOT}/`);
 
 if (isClone) {
   if (process.env.npm_config_global === 'true') {
     removeLinkToClone();
-    // What npm is asked to do from here on is about the clone.
+    // The following npm commands operate on the clone.
     process.env.npm_config_global = 'false';
     delete process.env.npm_config_prefix;
   }
@@ -28,8 +30,8 @@ if (isClone) {
 }
 
 /**
- * Many versions of npm, asked for a global installation from git, first install the clone itself globally, as a link,
- * instead of what it depends on. The package would be unpacked through that link, and vanish with the clone.
+ * For a global install from git, many npm versions first link the clone itself globally instead of installing its
+ * dependencies. The package would be unpacked through that link and deleted with the clone.
  */
 function removeLinkToClone() {
   const installed = join(process.env.npm_config_global_prefix ?? '', 'lib/node_modules/skep');

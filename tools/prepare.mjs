@@ -1,5 +1,5 @@
-// Makes a checkout ready to run: machine, Debian packages, npm packages, build. Each step is skipped when its result
-// is there and nothing it depends on has changed. Plain JavaScript without dependencies, like prerequisites.mjs.
+// Prepares a checkout: machine checks, Debian packages, npm packages, build. A step is skipped if its result is up to
+// date. Plain JavaScript without dependencies, like prerequisites.mjs.
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { Obstacle, checkMachine, checkNetworking, installMissing } from './prere
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
-/** Environment of every child: no telemetry, no downloads that a closed network would refuse. */
+/** Environment of all child processes. Disables telemetry and downloads that would fail on an isolated network. */
 export const CHILD_ENV = {
   ...process.env,
   PATH: `${join(ROOT, 'node_modules/.bin')}:${process.env.PATH}:/usr/sbin:/sbin`,
@@ -21,12 +21,12 @@ export const CHILD_ENV = {
   SCARF_ANALYTICS: 'false',
 };
 
-/** Node 24 as the project pins it, once npm packages are installed. */
+/** The pinned Node 24 binary. It exists once the npm packages are installed. */
 export const NODE = join(ROOT, 'node_modules/node/bin/node');
 
 /**
- * Runs a command quietly; its output is shown only when it fails.
- * @returns what it printed
+ * Runs a command and shows its output only if it fails.
+ * @returns the output
  */
 export function quiet(argv, { what, cwd = ROOT } = {}) {
   return new Promise((resolve, reject) => {
@@ -44,7 +44,7 @@ export function quiet(argv, { what, cwd = ROOT } = {}) {
   });
 }
 
-/** Brings everything up to date for a profile of prerequisites.mjs. */
+/** Installs the prerequisites of a profile (see prerequisites.mjs) and builds. */
 export async function prepare(profile, say) {
   await prepareHost(profile, say);
   await build(say);
@@ -53,7 +53,7 @@ export async function prepare(profile, say) {
 /** Installs the Debian packages of a profile and, at the same time, the npm packages. */
 export async function prepareHost(profile, say) {
   checkMachine();
-  // npm has been started when installPackages returns, and works while apt blocks this process.
+  // installPackages spawns npm before it returns, so npm runs while apt blocks this process.
   const npm = installPackages(say);
   try {
     installMissing(profile, say);
@@ -63,7 +63,7 @@ export async function prepareHost(profile, say) {
   }
 }
 
-/** `npm ci` when node_modules does not stem from this lock file. */
+/** Runs `npm ci` unless node_modules matches the lock file. */
 export async function installPackages(say) {
   const stamp = join(ROOT, 'node_modules/.skep-lock');
   const wanted = createHash('sha256')
@@ -82,8 +82,8 @@ export async function installPackages(say) {
 }
 
 /**
- * npm leaves out what refuses the Node that it runs on, and some packages end the installation. That of Debian 12 is too old:
- * there the project's own is fetched first, beside it, and is the first that everything finds meanwhile.
+ * Runs `work` with a temporary copy of the pinned Node first on the PATH. On an old Node, such as Debian 12's, npm
+ * skips packages that require a newer one, and some install scripts fail.
  */
 async function onOwnNode(work) {
   const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
@@ -100,7 +100,7 @@ async function onOwnNode(work) {
   }
 }
 
-/** Whether packages that are needed refuse a version of Node. */
+/** Reports whether a Node version is too old for the project's dependencies. */
 export function isNodeOld(version) {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   return major < 20 || (major === 20 && minor < 19);
@@ -114,7 +114,7 @@ export async function build(say) {
   await quiet([join(ROOT, 'node_modules/.bin/turbo'), 'run', 'build', '--output-logs=errors-only'], {
     what: 'build',
   });
-  // Some versions of npm tell nobody that a script of a package has failed.
+  // Some npm versions do not report that a package's script failed.
   const missing = BUILT.find((path) => !existsSync(join(ROOT, path)));
   if (missing !== undefined) {
     const log = join(ROOT, dirname(missing), '.turbo/turbo-build.log');
@@ -122,7 +122,7 @@ export async function build(say) {
   }
 }
 
-/** Runs `main`; an obstacle is told in its own sentence, without a stack. */
+/** Runs `main`, and prints a {@link SetupError} as a message without a stack trace. */
 export async function withObstacles(main) {
   try {
     await main();

@@ -1,17 +1,17 @@
-// Finds out whether this machine can run Skep, and installs the Debian packages that are missing.
-// Plain JavaScript without dependencies: it runs on whatever Node started npm, before anything is installed.
+// Checks that this machine can run Skep, and installs missing Debian packages. Plain JavaScript without dependencies:
+// it runs on whatever Node started npm, before anything is installed.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
 
-/** Programs that swarmd drives, with the Debian package that brings each. */
+/** Programs that swarmd runs, and the Debian package that provides each. */
 const RUNTIME = {
   crun: 'crun',
   conmon: 'conmon',
   'tini-static': 'tini',
   nft: 'nftables',
   ip: 'iproute2',
-  // The very file that the sample image is made of.
+  // The sample image is built from exactly this file.
   '/bin/busybox': 'busybox-static',
   git: 'git',
   socat: 'socat',
@@ -23,7 +23,7 @@ const RUNTIME = {
   ps: 'procps',
 };
 
-/** What the lab and the tests need besides. */
+/** Additional programs for the lab and the tests. */
 const LAB = { 'docker-registry': 'docker-registry' };
 const TESTS = {
   ...LAB,
@@ -46,7 +46,7 @@ const TESTS = {
   '/usr/lib/python3/dist-packages/docker/__init__.py': 'python3-docker',
 };
 
-/** What makes and runs a virtual machine. */
+/** Programs that build and run a virtual machine. */
 const VM = {
   'qemu-system-x86_64': 'qemu-system-x86',
   mmdebstrap: 'mmdebstrap',
@@ -65,10 +65,10 @@ const PROFILES = {
   soak: { ...RUNTIME, ...TESTS, ...VM, 'mkfs.xfs': 'xfsprogs' },
 };
 
-/** A condition that stops everything, in one sentence. */
+/** A fatal setup problem. It is shown to the user without a stack trace. */
 export class Obstacle extends Error {}
 
-/** Throws an {@link Obstacle} when the machine lacks what no package can bring. */
+/** Throws a {@link SetupError} if the machine lacks a feature that no package can provide. */
 export function checkMachine() {
   if (process.platform !== 'linux') {
     throw new Obstacle(`Skep requires Linux; this host runs ${process.platform}.`);
@@ -92,7 +92,7 @@ export function checkMachine() {
   }
 }
 
-/** Throws an {@link Obstacle} when the kernel's packet filter is not there. Call after installing: it needs nft and ip. */
+/** Throws a {@link SetupError} if the kernel lacks nftables NAT, veth or VXLAN. Requires nft and ip to be installed. */
 export function checkNetworking() {
   const probe = 'skep_probe';
   const table = run(
@@ -130,7 +130,10 @@ export function checkNetworking() {
   }
 }
 
-/** Installs what a profile (`runtime`, `lab`, `tests`, `vm`, `soak`) lacks. Says so through `say`; throws an {@link Obstacle} when it cannot. */
+/**
+ * Installs the missing packages of a profile (`runtime`, `lab`, `tests`, `vm`, `soak`). Throws a {@link SetupError} on
+ * failure.
+ */
 export function installMissing(profile, say) {
   const missing = [
     ...new Set(
@@ -177,8 +180,8 @@ export function isInstalled(program) {
 }
 
 /**
- * Whether a program needs no libraries: the sample image holds busybox and nothing else, and the one that comes with
- * initramfs-tools is linked to the libc of the host. An ELF file with an interpreter (segment type 3) is dynamic.
+ * Reports whether an ELF file is statically linked, that is, has no PT_INTERP segment (type 3). The sample image
+ * contains only busybox, and the busybox from initramfs-tools needs the host's libc.
  */
 export function isStatic(elf) {
   if (elf.length < 64 || elf.readUInt32BE(0) !== 0x7f454c46) {

@@ -13,7 +13,7 @@ const { isInstalled, isStatic } = (await import(new URL('prerequisites.mjs', imp
 const LOADED = 1;
 const INTERPRETER = 3;
 
-/** The headers of a 64-bit program with segments of these types: this test runs where no busybox is installed yet. */
+/** Builds the headers of a 64-bit ELF file with these segment types. The test cannot rely on an installed busybox. */
 function program(...segments: readonly number[]): Buffer {
   const elf = Buffer.alloc(64 + 56 * segments.length);
   elf.write('\x7fELF\x02\x01\x01', 'latin1');

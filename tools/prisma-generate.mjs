@@ -1,6 +1,5 @@
-// Generates the Prisma client of the history database (apps/manager/src/history/generated), when the schema changed.
-// Prisma's command line wants to download an engine that `generate` does not use; naming any executable in its place
-// keeps it off the network.
+// Generates the Prisma client of the history database (apps/manager/src/history/generated) if the schema changed. The
+// Prisma CLI tries to download an engine that `generate` does not use. Pointing it at any executable prevents that.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';

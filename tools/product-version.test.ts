@@ -16,7 +16,7 @@ interface Manifest {
 
 const readJson = (path: string): unknown => JSON.parse(readFileSync(`${ROOT}${path}`, 'utf8'));
 
-/** What a package says of its own version, and of those of its neighbours. */
+/** Returns a manifest's own version and the versions that it requires of other workspace packages. */
 const toldBy = (place: string, { version, dependencies, devDependencies }: Manifest): [string, string][] => [
   [place, version ?? 'none'],
   ...Object.entries({ ...dependencies, ...devDependencies })

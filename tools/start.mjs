@@ -1,4 +1,5 @@
-// npm start: from a bare Debian host to a one-node swarm with the sample stack, in the foreground; Ctrl-C removes it all.
+// npm start: sets up a bare Debian host and runs a single-node cluster with the sample stack in the foreground. Ctrl-C
+// removes it.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 
@@ -15,7 +16,7 @@ await withObstacles(async () => {
     ...process.argv.slice(2),
   ];
   const child = spawn(NODE, argv, { env: CHILD_ENV, stdio: 'inherit' });
-  // A terminal sends Ctrl-C to the child as well; a plain kill of this process is passed on.
+  // Ctrl-C in a terminal also reaches the child. SIGTERM must be forwarded.
   process.on('SIGINT', () => undefined);
   process.on('SIGTERM', () => child.kill('SIGTERM'));
   process.exitCode = await new Promise((resolve) => child.on('close', (code) => resolve(code ?? 1)));

@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 
 import { FILE_LINES_MAX, tooLong } from './file-length.ts';
 
-/** House rules that no linter knows, as tests over the files git tracks. */
+/** Repository conventions that no linter checks. */
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
 const tracked = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], {

@@ -1,4 +1,4 @@
-// npm run vm: prepares what a virtual machine needs and hands over to docker-dev/vm on the pinned Node.
+// npm run vm: installs the prerequisites, then runs docker-dev/vm on the pinned Node.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 
@@ -16,7 +16,7 @@ await withObstacles(async () => {
   }
   const argv = ['--disable-warning=ExperimentalWarning', join(ROOT, 'docker-dev/vm/main.ts'), ...args];
   const child = spawn(NODE, argv, { env: CHILD_ENV, stdio: 'inherit' });
-  // A terminal's Ctrl-C reaches the child too, and it decides; a plain kill of this process is passed on.
+  // Ctrl-C in a terminal also reaches the child, which handles it. SIGTERM must be forwarded.
   process.on('SIGINT', () => undefined);
   process.on('SIGTERM', () => child.kill('SIGTERM'));
   process.exitCode = await new Promise((resolve) => child.on('close', (code) => resolve(code ?? 1)));

@@ -1,4 +1,4 @@
-/** Room on the disk that the machine writes its report to. */
+/** Size of the disk that the guest writes its report to. */
 export const REPORT_BYTES = 4 * 1024 * 1024;
 
 export interface TestOutcome {
@@ -20,9 +20,8 @@ interface VitestReport {
 }
 
 /**
- * Reads the report disk: the exit code on the first line, vitest's JSON for each time that the machine has run, a line
- * each, zeros to the end. Undefined when the machine never wrote it. A run that failed without saying how counts as one
- * failure.
+ * Parses the report disk: the exit code on the first line, one line of vitest JSON per boot, then zeros. Returns
+ * undefined if the guest wrote nothing. A non-zero exit code without a failed test counts as one failure.
  */
 export function readReport(disk: Buffer): TestOutcome | undefined {
   const end = disk.indexOf(0);
@@ -56,7 +55,7 @@ function countSkipped(reports: readonly VitestReport[]): number {
   return [...byTest.values()].filter((runs) => runs.every(({ status }) => status === 'skipped')).length;
 }
 
-/** A file that could not be loaded has no tests that could fail. */
+/** A file that failed to load has no tests, so it counts as one failure. */
 function failuresIn({ numFailedTests, testResults }: VitestReport): number {
   const broken = testResults.filter(
     ({ status, assertionResults }) => status === 'failed' && assertionResults.length === 0,

@@ -20,15 +20,15 @@ import { customizeScript, essentialScript, machineBootstrap, type MachineArchite
 
 const GUEST_FILES = fileURLToPath(new URL('./rootfs', import.meta.url));
 const MINUTE_MS = 60_000;
-/** Room for the system; the machine's own disk is larger, and the file system grows at its first start. */
+/** Large enough for the system. The filesystem grows to the machine's disk size at first boot. */
 const DISK_BYTES = 3 * 1024 ** 3;
 
 export interface MachineBuild {
-  /** Skep's own package, which the machine has installed. */
+  /** Skep's package, which is installed in the image. */
   readonly deb: string;
   readonly version: string;
   readonly architecture: MachineArchitecture;
-  /** An empty folder with room for 4 GB. */
+  /** An empty directory with 4 GB of free space. */
   readonly scratch: string;
   readonly out: string;
   readonly isQuick: boolean;
@@ -37,8 +37,8 @@ export interface MachineBuild {
 }
 
 /**
- * Makes the image that `swarm machine create` takes, of Debian's packages and Skep's own: a tar archive with kernel,
- * first stage, compressed disk, the command itself, and machine.json that says what it is. Needs root. Answers its path.
+ * Builds the image for `swarm machine create` from Debian's packages and Skep's, and returns its path. The image is a
+ * tar archive with the kernel, the initrd, the compressed disk, the CLI and machine.json. Requires root.
  */
 export async function buildMachineImage(build: MachineBuild): Promise<string> {
   const { scratch, signal, say, version, architecture } = build;
@@ -67,7 +67,7 @@ export async function buildMachineImage(build: MachineBuild): Promise<string> {
     sourcesFor(targets),
     machineBootstrap({ architecture, scripts }),
   );
-  // It mounts /proc and /sys below: in a mount namespace of its own they cannot stay.
+  // mmdebstrap mounts /proc and /sys. A private mount namespace prevents these mounts from leaking.
   await runLong({
     ...long,
     argv: ['unshare', '--mount', '--propagation', 'private', 'mmdebstrap', ...bootstrap],
@@ -75,7 +75,7 @@ export async function buildMachineImage(build: MachineBuild): Promise<string> {
   for (const name of ['vmlinuz', 'initrd']) {
     renameSync(join(tree, 'boot', onlyOne(join(tree, 'boot'), name)), join(made, name));
   }
-  // Laptops of other systems have no package of Skep: they get the command from here.
+  // Other operating systems have no Skep package, so they get the CLI from the image.
   copyFileSync(join(tree, 'usr/lib/skep/apps/cli/dist/swarm.mjs'), join(made, 'swarm.mjs'));
   say('writing the disk image');
   const disk = join(made, 'disk.img');
@@ -86,7 +86,7 @@ export async function buildMachineImage(build: MachineBuild): Promise<string> {
   await runLong({ ...long, argv: ['zstd', '-q', '--rm', build.isQuick ? '-3' : '-15', disk] });
   writeFileSync(join(made, 'machine.json'), `${JSON.stringify({ version, architecture })}\n`);
   const target = join(build.out, `skep-machine_${version}_${architecture}.tar`);
-  // What it is comes first, so that it can be read without the rest.
+  // The metadata comes first, so that it can be read without the rest.
   const members = ['machine.json', 'swarm.mjs', 'vmlinuz', 'initrd', 'disk.img.zst'];
   await runLong({
     ...long,
@@ -96,7 +96,7 @@ export async function buildMachineImage(build: MachineBuild): Promise<string> {
 }
 
 function onlyOne(directory: string, prefix: string): string {
-  // Links to them have no version in their names.
+  // Skip the symlinks, whose names have no version.
   const [name] = readdirSync(directory).filter(
     (each) => each.startsWith(prefix) && /-\d.*-[a-z\d]+$/.test(each),
   );

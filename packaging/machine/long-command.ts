@@ -2,26 +2,25 @@ import { spawn } from 'node:child_process';
 
 import { SwarmError, defined } from '@skep/kernel';
 
-/** As much as explains a failure. */
+/** Enough output to explain a failure. */
 const COMPLAINT_BYTES_MAX = 4000;
 const GRACE_MS = 10_000;
 
 export interface LongCommand {
   readonly argv: readonly string[];
-  /** Ends the program, which may tidy up for a moment. */
+  /** Stops the program with SIGTERM, then SIGKILL after a grace period. */
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
   readonly env?: NodeJS.ProcessEnv;
   readonly cwd?: string;
   readonly input?: string;
-  /** Gets what the program prints as it comes; otherwise nothing is shown. */
+  /** Receives the output as it arrives. Without it, nothing is shown. */
   readonly onOutput?: (chunk: Buffer) => void;
 }
 
 /**
- * Runs a program that may take minutes, and ends it by its pid when it takes too long or is no longer wanted. The
- * kernel ends it when this process dies.
- * @throws SwarmError `internal` with the program's last words, `deadline_exceeded`, or `cancelled`.
+ * Runs a long-running program, and stops it on timeout or cancellation. The kernel kills it if this process dies.
+ * @throws SwarmError `internal` with the end of the output, `deadline_exceeded`, or `cancelled`.
  */
 export function runLong(command: LongCommand): Promise<void> {
   const [program = ''] = command.argv;
@@ -31,7 +30,7 @@ export function runLong(command: LongCommand): Promise<void> {
       reject(new SwarmError('cancelled', 'interrupted'));
       return;
     }
-    // In a process group of its own: a terminal's Ctrl-C comes to us alone, and we end it in order.
+    // Use a separate process group, so that Ctrl-C reaches only this process and the shutdown is orderly.
     const child = spawn(
       'setpriv',
       ['--pdeathsig', 'KILL', ...command.argv],

@@ -2,19 +2,19 @@ import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 
 import type { Bootstrap } from './bootstrap.ts';
 
-/** Debian's names of architectures, and the kernel's package of each: the cloud's small one cannot share folders. */
+/** Kernel package by Debian architecture. The smaller cloud kernel does not support shared folders. */
 const KERNELS = { amd64: 'linux-image-amd64', arm64: 'linux-image-arm64' } as const;
 
 export type MachineArchitecture = keyof typeof KERNELS;
 
-/** Skep's package brings its own list; what it only recommends is there too, so that builds and `--init` work. */
+/** Includes Skep's recommended packages, so that builds and `--init` work. Its dependencies are installed with it. */
 const PACKAGES: readonly string[] = [
   ...['systemd-sysv', 'udev', 'kmod', 'e2fsprogs', 'openssh-server', 'ca-certificates', 'zstd'],
   ...['bzip2', 'xz-utils'],
   ...['crun', 'conmon', 'nftables', 'iproute2', 'procps', 'apparmor', 'git'],
 ];
 
-/** Drivers that a machine of qemu can need; the others are half of the disk. */
+/** Drivers that a QEMU guest may need. The others would take half of the disk. */
 const DRIVERS: readonly string[] = [
   ...['virtio/*', 'block/virtio_blk.ko', 'block/loop.ko', 'char/virtio_console.ko', 'char/hw_random/*'],
   ...['firmware/qemu_fw_cfg.ko', 'acpi/button.ko', 'ptp/*', 'rtc/*', 'md/*', 'crypto/virtio/*'],
@@ -29,15 +29,15 @@ const DRIVERS: readonly string[] = [
   ...['net/ipvlan/*', 'net/tun.ko', 'net/dummy.ko', 'net/ifb.ko', 'net/wireguard/*', 'net/vrf.ko'],
 ];
 const MODULES = '/lib/modules/*/kernel';
-/** What a machine that is emulated would load for nothing, at the cost of seconds. */
+/** Unneeded modules that would take seconds to load under emulation. */
 const NOT_LOADED: readonly string[] = [
   ...['sound', 'drivers', 'arch/x86/kvm', 'net/wireless', 'net/mac80211', 'net/bluetooth', 'net/rfkill'],
 ];
 
-/** Debian's own addresses, as its apt brings them. */
+/** Debian's default sources, as shipped with apt. */
 const SOURCES_EXAMPLE = '/usr/share/doc/apt/examples/sources.list';
 
-/** What the first stage of the boot needs to find the disk. */
+/** Modules that the initrd needs to mount the root disk. */
 const INITRD_MODULES: readonly string[] = [
   'virtio_pci',
   'virtio_mmio',
@@ -47,8 +47,8 @@ const INITRD_MODULES: readonly string[] = [
 ];
 
 /**
- * What mmdebstrap makes of Debian's packages and Skep's own, `deb`. `scripts` are files that run on the tree:
- * `essential` before the kernel is installed, `customize` last.
+ * Describes the machine's root filesystem for mmdebstrap. The `essential` hook runs before the kernel is installed, and
+ * the `customize` hook runs last.
  */
 export function machineBootstrap(made: {
   readonly architecture: MachineArchitecture;
@@ -60,7 +60,7 @@ export function machineBootstrap(made: {
     options: [
       ...NOT_LOADED.map((path) => `--dpkgopt=path-exclude=${MODULES}/${path}/*`),
       ...DRIVERS.map((path) => `--dpkgopt=path-include=${MODULES}/drivers/${path}`),
-      // With the folders on the way to it: dpkg makes none for a file.
+      // Include the parent directories, because dpkg does not create them for a file.
       `--dpkgopt=path-include=${SOURCES_EXAMPLE.replace('/examples/sources.list', '*')}`,
       `--essential-hook=${made.scripts.essential}`,
       `--customize-hook=${made.scripts.customize}`,
@@ -68,7 +68,9 @@ export function machineBootstrap(made: {
   };
 }
 
-/** Runs once Debian's base is there: `$1` is the tree. The boot's first stage gets what it needs and nothing else. */
+/**
+ * Returns the hook that runs after the base system is installed in `$1`. It limits the initrd to the required modules.
+ */
 export function essentialScript(): string {
   return `#!/bin/sh
 set -e
@@ -78,7 +80,10 @@ printf '%s\\n' ${INITRD_MODULES.join(' ')} > "$1/usr/share/initramfs-tools/modul
 `;
 }
 
-/** Runs last: Skep from its package, the machine's own files, and nothing that two machines must not share. */
+/**
+ * Returns the final hook. It installs Skep and the guest files, and removes what machines must not share, such as SSH
+ * host keys.
+ */
 export function customizeScript(made: { readonly deb: string; readonly files: string }): string {
   return `#!/bin/sh
 set -e

@@ -19,7 +19,7 @@ export interface ChildOptions {
 }
 
 export interface ChildResult {
-  /** How the child ended, if not with exit code 0. */
+  /** The exit status, unless it is 0. */
   readonly error: string | undefined;
   /** The end of the log. */
   readonly output: string;
@@ -93,7 +93,7 @@ function setSessionNice(pid: number, nice: number): void {
     setPriority(pid, Math.max(0, nice));
     writeFileSync(`/proc/${pid}/autogroup`, String(nice));
   } catch {
-    // The process has ended, the kernel has no autogroups, or a negative value needs root.
+    // The process has exited, the kernel has no autogroups, or a negative value needs root.
   }
 }
 
@@ -101,6 +101,6 @@ function signalIfAlive(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // It has ended.
+    // The process has already exited.
   }
 }

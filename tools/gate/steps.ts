@@ -195,7 +195,7 @@ function vitestJob(suite: Suite, id: string, files: readonly string[]): Job {
   };
 }
 
-/** The suite without paths takes every file that no other has, so no file can be left out. */
+/** The suite without paths receives all unmatched files, so none can be left out. */
 function integrationJobs(mode: Mode, files: readonly string[]): readonly Job[] {
   const indexIn = ({ paths }: Suite, file: string): number => paths.findIndex((path) => isWithin(file, path));
   const fallback = SUITES.find(({ paths }) => paths.length === 0);
@@ -319,7 +319,7 @@ export function planJobs(mode: Mode, files: readonly string[], randomSeed: numbe
     ...BUILD,
     // CPU-bound jobs come first: labs and browsers use CPU time while they wait, so they must not be slowed down.
     ...unitJobs(files.filter(isUnitTest)),
-    // Early, so that a slip fails the gate within minutes. In `check` they only give way to the unit tests.
+    // Early, so that a mistake fails the gate within minutes. In `check` they yield only to the unit tests.
     ...STATIC.map((job): Job => ({ ...job, load: mode === 'check' ? 'background' : 'normal' })),
     ...simulationJobs(mode, randomSeed),
     ...browserJobs(matching(/\.spec\.ts$/)),

@@ -42,7 +42,7 @@ export function formatFailures(failures: readonly Failure[]): readonly string[] 
   return more > 0 ? [...shown, `${more} more failures are in the logs.`] : shown;
 }
 
-/** Returns the time and CPU use of each step, the slowest files, and the totals. */
+/** Returns the time and CPU usage of each step, the slowest files, and the totals. */
 export function formatTimes(results: readonly JobResult[], run: RunTime): readonly string[] {
   const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
   const row = (step: string, ...cells: readonly string[]): string =>

@@ -1,6 +1,6 @@
-/** Names that one processor has in each place. */
+/** A CPU architecture, as each packaging system names it. */
 export interface Architecture {
-  /** Node's and npm's. */
+  /** The name in Node and npm. */
   readonly npm: 'x64' | 'arm64';
   readonly debian: 'amd64' | 'arm64';
 }
@@ -10,7 +10,7 @@ export const ARCHITECTURES: readonly Architecture[] = [
   { npm: 'arm64', debian: 'arm64' },
 ];
 
-/** @throws Error that lists the names. */
+/** @throws Error that lists the supported architectures. */
 export function architectureOf(name: string): Architecture {
   const found = ARCHITECTURES.find(({ npm, debian }) => name === npm || name === debian);
   if (found === undefined) {

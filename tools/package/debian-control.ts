@@ -4,8 +4,8 @@ import type { Architecture } from './architecture.ts';
 import { debianVersion } from './version.ts';
 
 /**
- * Versions and alternatives hold on Debian 12 and 13, Ubuntu 22.04 and 24.04. The programs in the package are linked to
- * the C and C++ libraries of the oldest. Packages that every Debian has, such as tar and util-linux, are not named.
+ * Valid on Debian 12 and 13 and on Ubuntu 22.04 and 24.04. The bundled programs are linked against the C and C++
+ * libraries of the oldest. Essential packages, such as tar and util-linux, are omitted.
  */
 const DEPENDS: readonly string[] = [
   'libc6 (>= 2.28)',
@@ -20,7 +20,7 @@ const DEPENDS: readonly string[] = [
   'procps',
 ];
 
-/** Only single features need these, such as AppArmor profiles, and stacks and builds from git. */
+/** Needed only by individual features, such as AppArmor profiles, and stacks and builds from git. */
 const RECOMMENDS: readonly string[] = [
   'apparmor',
   'ca-certificates',
@@ -33,10 +33,10 @@ const RECOMMENDS: readonly string[] = [
 
 export interface ControlFacts {
   readonly version: string;
-  /** With an address: `Name <user@host>`. */
+  /** `Name <user@host>`. */
   readonly maintainer: string;
   readonly architecture: Architecture;
-  /** Of the unpacked files. */
+  /** Installed size. */
   readonly bytes: number;
 }
 
@@ -62,7 +62,7 @@ export function controlFile({ version, maintainer, architecture, bytes }: Contro
   ].join('\n');
 }
 
-/** Files below /etc: dpkg keeps what the administrator changed in them. */
+/** Lists the files under /etc, whose local changes dpkg preserves. */
 export function conffiles(paths: readonly string[]): string {
   return paths
     .filter((path) => path.startsWith('etc/'))

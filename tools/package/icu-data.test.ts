@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { icuAssembly, trimIcuData } from './icu-data.ts';
 
-/** The header of ICU's own files, 32 bytes long here. */
+/** Returns a 32-byte ICU data header. */
 function header(): Buffer {
   const bytes = Buffer.alloc(32);
   bytes.writeUInt16LE(bytes.length);
@@ -11,7 +11,7 @@ function header(): Buffer {
   return bytes;
 }
 
-/** ICU's data as its own tools write it: offsets from behind the header. */
+/** Builds an ICU data package as ICU's tools do. Offsets are relative to the end of the header. */
 function icuData(items: Readonly<Record<string, string>>): Buffer {
   const names = Object.keys(items).toSorted();
   const table = Buffer.alloc(4 + names.length * 8);

@@ -1,25 +1,24 @@
-/** Items begin where any processor can read them. */
+/** Item alignment that is sufficient for every CPU. */
 const ALIGNMENT = 16;
-/** Kind of file, which stands in ICU's header. */
+/** Data format identifier in the ICU header. */
 const KIND = 'CmnD';
 const KIND_AT = 12;
 
 /**
- * What comparing texts takes, in the order of Unicode itself: PostgreSQL looks at it whenever it makes a database. The
- * history uses no language's own order.
+ * The root collation, which PostgreSQL opens whenever it creates a database. The history database uses no
+ * locale-specific collation.
  */
 const NEEDED: ReadonlySet<string> = new Set(['root.res', 'coll/root.res', 'coll/ucadata.icu']);
 
 interface Item {
-  /** With the name of the whole before it: `icudt60l/coll/root.res`. */
+  /** Includes the package name: `icudt60l/coll/root.res`. */
   readonly name: string;
   readonly content: Buffer;
 }
 
 /**
- * Of `library`, the shared library that is nothing but ICU's data, the data without languages and countries. It is a
- * header, a table of contents in the order of the names (their number, then a pair of offsets for each), the names, and
- * the items.
+ * Extracts the data package from libicudata and removes all locales. The format is a header, a table of contents sorted
+ * by name (a count, then two offsets per item), the names, and the items.
  */
 export function trimIcuData(library: Buffer): Buffer {
   const start = library.indexOf(KIND, 0, 'latin1') - KIND_AT;
@@ -68,13 +67,13 @@ function writeItems(items: readonly Item[]): Buffer {
   return Buffer.concat([table, text, ...contents]);
 }
 
-/** With zeros up to the next place for an item, when `offset` bytes stand before it. */
+/** Pads `content`, which starts at `offset`, with zeros to the next alignment boundary. */
 function padded(content: Buffer, offset = 0): Buffer {
   const rest = (offset + content.length) % ALIGNMENT;
   return rest === 0 ? content : Buffer.concat([content, Buffer.alloc(ALIGNMENT - rest)]);
 }
 
-/** For the assembler: a library with the data in `file`, where programs linked to `name` (`libicudata.so.60`) look. */
+/** Returns assembly source that embeds `file` under the symbol that users of `name` (`libicudata.so.60`) expect. */
 export function icuAssembly(name: string, file: string): string {
   const symbol = `icudt${name.replace(/^.*\.so\./, '')}_dat`;
   return [

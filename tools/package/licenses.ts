@@ -1,27 +1,27 @@
-/** An npm package that became part of a program, with its own words on who may use it. */
+/** A bundled npm package and its license. */
 export interface UsedPackage {
   readonly name: string;
   readonly version: string;
   readonly license: string;
-  /** Empty when it comes without. */
+  /** Empty if the package has no license file. */
   readonly text: string;
 }
 
-/** An entry of package-lock.json, as far as it matters here. */
+/** The relevant fields of a package-lock.json entry. */
 export interface LockedPackage {
-  /** Of a link: the folder in the project that it leads to. */
+  /** For a link, the workspace directory that it points to. */
   readonly resolved?: string;
   readonly link?: boolean;
   readonly dependencies?: Readonly<Record<string, string>>;
 }
 
-/** The folders of the packages that files lie in; of packages within packages the innermost. */
+/** Returns the directories of the packages that contain `files`. For nested packages, the innermost counts. */
 export function packageFolders(files: readonly string[]): string[] {
   const folders = files.map((file) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(file)?.[0]);
   return [...new Set(folders.filter((folder) => folder !== undefined))].toSorted();
 }
 
-/** Names of the packages that `from` stands on, directly or not; those of the project itself are passed through. */
+/** Returns the transitive dependencies of `from`. Workspace packages are traversed but not listed. */
 export function dependenciesOf(
   packages: Readonly<Record<string, LockedPackage | undefined>>,
   from: string,
@@ -41,7 +41,7 @@ export function dependenciesOf(
   return [...found].filter((name) => !name.startsWith('@skep/')).toSorted();
 }
 
-/** One text for all; packages that share their words share a paragraph. */
+/** Returns the combined notice. Packages with an identical license text share a section. */
 export function licenseText(packages: readonly UsedPackage[]): string {
   const byText = new Map<string, string[]>();
   for (const { name, version, license, text } of packages) {

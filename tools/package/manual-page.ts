@@ -1,17 +1,17 @@
 export interface Manual {
   readonly name: string;
-  /** 1 for everybody's commands, 8 for the administrator's. */
+  /** 1 for user commands, 8 for administration commands. */
   readonly section: number;
   readonly version: string;
-  /** Stands before what the help says. */
+  /** Precedes the help text. */
   readonly description: string;
-  /** What the program prints for --help. */
+  /** The output of --help. */
   readonly help: string;
 }
 
 /**
- * A page for man(1), made of a program's help: `Title:` begins a section, two columns are a term and its meaning, which
- * goes on in lines that begin further right, and everything else is text.
+ * Converts help output into a man page. `Title:` starts a section. Two columns are a term and its description, which
+ * may continue on indented lines. Everything else is plain text.
  */
 export function manualPage({ name, section, version, description, help }: Manual): string {
   const [, about = ''] = /^\w+: (\S.*)$/m.exec(help.replace(/^Usage: .*$/m, '')) ?? [];
@@ -45,7 +45,7 @@ function describe(line: string): string[] {
   return [text === '' ? '.PP' : escape(text)];
 }
 
-/** As it stands: a hyphen that can be copied, and no line that is taken for a command. */
+/** Escapes text for roff, so that hyphens can be copied and no line is interpreted as a request. */
 function escape(text: string): string {
   return text
     .replaceAll('\\', String.raw`\e`)

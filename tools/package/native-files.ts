@@ -11,8 +11,8 @@ const files = (...patterns: readonly string[]): RegExp =>
   new RegExp(`^(?:package\\.json|${LICENSE}|${patterns.join('|')})$`, 'i');
 
 /**
- * Without: sources, documentation, other systems' binaries; of PostgreSQL the clients, what only developers link with,
- * encodings other than UTF-8, and extensions, none of which the history uses.
+ * Omits sources, documentation and binaries for other platforms. For PostgreSQL, also omits the clients, development
+ * libraries, encodings other than UTF-8, and extensions, none of which the history database uses.
  */
 export function nativePackages({ npm }: Architecture): readonly NativePackage[] {
   return [
@@ -26,7 +26,7 @@ export function nativePackages({ npm }: Architecture): readonly NativePackage[] 
       needs: files(
         'dist/index\\.js',
         'native/bin/(?:postgres|initdb)',
-        // By the name that programs ask the dynamic linker for.
+        // Installed under their sonames.
         'native/lib/lib(?:crypto|icudata|icui18n|icuuc|lzma|pq|ssl|xml2|z)\\.so\\.[\\d.]+',
         'native/lib/postgresql/(?:plpgsql|dict_snowball)\\.so',
         'native/share/postgresql/(?:[^/]+|timezone/.+|timezonesets/.+|tsearch_data/.+|extension/plpgsql.+)',
@@ -35,13 +35,13 @@ export function nativePackages({ npm }: Architecture): readonly NativePackage[] 
   ];
 }
 
-/** A link that an npm package makes at its installation, as its list has it. */
+/** A symlink that an npm package's install script creates. */
 export interface LibraryLink {
   readonly source: string;
   readonly target: string;
 }
 
-/** `libpq.so.5.18` is asked for as `libpq.so.5`: the only name it needs. */
+/** Returns the soname of a library, such as `libpq.so.5` for `libpq.so.5.18`. It needs no other name. */
 export function linkerName(file: string, links: readonly LibraryLink[]): string {
   return links.find(({ source, target }) => source === file && /\.so\.\d+$/.test(target))?.target ?? file;
 }

@@ -1,4 +1,4 @@
-/** What the root's package.json says of the installed package. */
+/** The fields of the root package.json that describe the installed package. */
 export interface RootManifest {
   readonly name: string;
   readonly description: string;
@@ -9,8 +9,8 @@ export interface RootManifest {
 }
 
 /**
- * The manifest of the released npm package. Node comes as the packages that hold nothing but its program: unlike `node`
- * they need no script at their installation, which npm may be told to leave out.
+ * Returns the manifest of the released npm package. It depends on the binary-only Node packages because, unlike `node`,
+ * they also work with --ignore-scripts.
  */
 export function npmManifest(
   { name, description, license, bin, dependencies }: RootManifest,

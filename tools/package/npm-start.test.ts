@@ -29,7 +29,7 @@ beforeEach(() => {
   for (const name of ['swarm', 'swarmd']) {
     symlinkSync('../lib/node_modules/skep/packaging/npm/start.sh', join(prefix, 'bin', name));
   }
-  // The one of this machine, whatever it is, is hidden by an old one.
+  // Shadow this machine's Node with one that is too old.
   placeNode('old/node', false);
 });
 
@@ -37,7 +37,7 @@ afterEach(() => {
   rmSync(prefix, { recursive: true, force: true });
 });
 
-/** A Node that says what it is asked to run, and of what version it is when it is asked that. */
+/** Installs a fake Node that prints its arguments. `isNew` decides the result of the version check. */
 function placeNode(path: string, isNew = true): void {
   const program = join(installed, path);
   mkdirSync(dirname(program), { recursive: true });

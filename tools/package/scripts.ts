@@ -1,11 +1,11 @@
-/** What the scripts of a package have to know of systemd's units in it. */
+/** The systemd units that the maintainer scripts manage. */
 export interface UnitNames {
-  /** With an `[Install]` section: what an installation enables and starts. */
+  /** Units with an `[Install]` section, which an installation enables and starts. */
   readonly enabled: readonly string[];
   readonly all: readonly string[];
 }
 
-/** Sorts units by what is done with them; templates (`name@.service`) have no instance to start. */
+/** Classifies units. Templates (`name@.service`) are skipped, because they have no instance to start. */
 export function unitNames(units: Readonly<Record<string, string>>): UnitNames {
   const all = Object.keys(units)
     .filter((name) => !name.includes('@'))
@@ -13,7 +13,7 @@ export function unitNames(units: Readonly<Record<string, string>>): UnitNames {
   return { all, enabled: all.filter((name) => /^\[Install\]$/m.test(units[name] ?? '')) };
 }
 
-/** A script that stands alone: with the shared functions in it, and all `@NAMES@` replaced. */
+/** Returns a self-contained script: inlines the shared functions and replaces all `@NAME@` placeholders. */
 export function fillScript(
   script: string,
   shared: string,
