@@ -14,14 +14,10 @@ afterAll(() => {
   rmSync(root, { recursive: true, force: true });
 });
 
-test(
-  'a released program shows its version, and asks for no Node of the host',
-  { timeout: 120_000 },
-  async () => {
-    await bundle('cli', { root, version: '9.8.7' });
-    const program = join(root, 'apps/cli/dist/swarm.mjs');
-    expect(readFileSync(program, 'utf8')).toMatch(/^import /);
-    expect(statSync(program).mode & 0o111).toBe(0);
-    expect(execFileSync(process.execPath, [program, '--version'], { encoding: 'utf8' })).toBe('9.8.7\n');
-  },
-);
+test('a release bundle reports its version and has no shebang', { timeout: 120_000 }, async () => {
+  await bundle('cli', { root, version: '9.8.7' });
+  const program = join(root, 'apps/cli/dist/swarm.mjs');
+  expect(readFileSync(program, 'utf8')).toMatch(/^import /);
+  expect(statSync(program).mode & 0o111).toBe(0);
+  expect(execFileSync(process.execPath, [program, '--version'], { encoding: 'utf8' })).toBe('9.8.7\n');
+});

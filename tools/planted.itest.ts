@@ -66,35 +66,35 @@ function run(program: string, args: readonly string[]): Promise<{ code: number; 
   });
 }
 
-test('an import against the layers is refused, and named', async () => {
+test('depcruise reports an import that violates the package layers', async () => {
   const { code, output } = await run('depcruise', ['--config', '.dependency-cruiser.cjs', 'libs']);
   expect(code).toBeGreaterThan(0);
   expect(output).toMatch(/layer-libs-raft: libs\/raft\/src\/used\.ts → libs\/store\/src\/index\.ts/);
   expect(output).toMatch(/no-deep-imports|layer-libs-raft/);
 });
 
-test('an import up from a room is refused, and named', async () => {
+test('depcruise reports an import that violates the folder layers', async () => {
   const { output } = await run('depcruise', ['--config', '.dependency-cruiser.cjs', 'agent']);
   expect(output).toMatch(/layer-agent-src-engine-api: \S+api\/words\.ts → \S+container\/stop\.ts/);
   expect(output).toMatch(/layer-agent-src-engine-container: \S+stop\.ts → \S+engine\.ts/);
   expect(output).toMatch(/layer-agent-src-engine-unlisted: \S+one\.ts → \S+two\.ts/);
 });
 
-test('an export that nobody uses is refused', async () => {
+test('knip reports an unused export', async () => {
   const { code, output } = await run('knip', ['--no-progress', '--include', 'exports']);
   expect(code).toBeGreaterThan(0);
   expect(output).toMatch(/forgotten.*libs\/raft\/src\/used\.ts/);
   expect(output).not.toMatch(/\bused\b.*libs\/raft\/src\/index\.ts/);
 });
 
-test('a promise that nobody waits for is refused, and a wait in a pure package', async () => {
+test('oxlint reports a floating promise, and async code in a pure package', async () => {
   const { code, output } = await run('oxlint', ['--type-aware', 'libs']);
   expect(code).toBeGreaterThan(0);
   expect(output).toContain('no-floating-promises');
   expect(output).toContain('Pure packages are synchronous.');
 });
 
-test('a file of more than 500 lines is refused, one of 500 is not', () => {
+test('the length check rejects 501 lines and accepts 500', () => {
   const text = (lines: number) => Array.from({ length: lines }, () => 'x').join('\n');
   expect(
     tooLong([

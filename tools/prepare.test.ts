@@ -11,6 +11,6 @@ test.each([
   ['20.19.2', false],
   ['22.12.0', false],
   ['24.21.0', false],
-])('install scripts run on Node %s: too old %s', (version, isOld) => {
+])('isNodeOld(%s) is %s', (version, isOld) => {
   expect(isNodeOld(version)).toBe(isOld);
 });

@@ -24,14 +24,14 @@ function program(...segments: readonly number[]): Buffer {
   return elf;
 }
 
-test('a busybox that needs the libc of the host is not the one for images', () => {
+test('distinguishes static binaries from dynamic binaries and scripts', () => {
   expect(isStatic(program(LOADED, LOADED))).toBe(true);
   expect(isStatic(program(LOADED, INTERPRETER, LOADED))).toBe(false);
   expect(isStatic(readFileSync('/bin/ls'))).toBe(false);
   expect(isStatic(Buffer.from('#!/bin/sh\n'))).toBe(false);
 });
 
-test('the busybox that images are made of is looked at, wherever another one comes first on the PATH', () => {
+test('busybox counts as installed only if the given file is static', () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-busybox-'));
   const busybox = join(folder, 'busybox');
   const found = [undefined, program(LOADED, INTERPRETER), program(LOADED)].map((content) => {

@@ -24,7 +24,7 @@ const toldBy = (place: string, { version, dependencies, devDependencies }: Manif
     .map(([name, wanted]): [string, string] => [`${place} for ${name}`, wanted]),
 ];
 
-test('every package of the project has the version that the programs show', () => {
+test('all manifests and the lock file have the product version', () => {
   const manifests = execFileSync('git', ['ls-files', 'package.json', '*/package.json'], {
     cwd: ROOT,
     encoding: 'utf8',

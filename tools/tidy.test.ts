@@ -35,7 +35,7 @@ describe('files', () => {
     expect(tooLong(files)).toEqual([]);
   });
 
-  test('have names that say what is in them', () => {
+  test('have no generic names such as utils or helpers', () => {
     const vague = sources.filter((path) => /(^|\/)(utils?|helpers?|types|common|misc)\.tsx?$/.test(path));
     expect(vague).toEqual([]);
   });
@@ -55,7 +55,7 @@ describe('texts', () => {
       /\.(ts|tsx|mjs|cjs|md|json|ya?ml|css|sql)$/.test(path) && path !== 'package-lock.json' && path !== self,
   );
 
-  test('leave nothing open', () => {
+  test('contain no to-do markers', () => {
     expect(linesMatching(prose, /\b(TODO|FIXME|XXX)\b/)).toEqual([]);
   });
 
@@ -94,7 +94,7 @@ describe('texts', () => {
     expect(bad).toEqual([]);
   });
 
-  test('link to files that exist, and to headings that are there', () => {
+  test('link only to existing files and headings', () => {
     const anchors = (path: string) =>
       new Set(
         read(path)
@@ -134,7 +134,7 @@ describe('texts', () => {
     expect(broken).toEqual([]);
   });
 
-  test('name in comments only pages that exist', () => {
+  test('in source files mention only existing pages', () => {
     const isThere = (page: string): boolean =>
       tracked.some((path) => `/${path}`.endsWith(`/${page.replace(/^(\.\.?\/)+/, '')}`));
     const named = sources.flatMap((path) =>
@@ -144,7 +144,7 @@ describe('texts', () => {
     expect(named.filter(({ page }) => !isThere(page))).toEqual([]);
   });
 
-  test('use the words of docs/nomenclature.md', () => {
+  test('avoid the terms that docs/nomenclature.md excludes', () => {
     const banned = /\b(pod|pods|kubelet|blacklist|whitelist)\b/i;
     expect(
       linesMatching(
@@ -160,7 +160,7 @@ describe('packages', () => {
     /^(libs|apps|packaging)\/[^/]+\/package\.json$|^(agent|docker-dev)\/package\.json$/.test(path),
   );
 
-  test('say in a README what they are', () => {
+  test('have a README', () => {
     expect(packages.filter((path) => !tracked.includes(path.replace('package.json', 'README.md')))).toEqual(
       [],
     );
@@ -180,8 +180,8 @@ describe('packages', () => {
   });
 });
 
-describe('decisions', () => {
-  test('are numbered without gaps', () => {
+describe('ADRs', () => {
+  test('have unique numbers', () => {
     const numbers = tracked
       .flatMap((path) => /^docs\/internals\/adr\/(\d{4})-/.exec(path)?.[1] ?? [])
       .map(Number);

@@ -5,7 +5,7 @@ import { bootstrapArguments, sourcesFor } from './bootstrap.ts';
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 
 describe('sourcesFor', () => {
-  test("takes the host's mirrors of Debian 12, each once, and nothing else", () => {
+  test("returns only the host's Debian 12 mirrors, without duplicates", () => {
     const targets = [
       'http://mirror.test/debian/ bookworm main',
       'http://mirror.test/debian/ bookworm main',
@@ -20,14 +20,14 @@ describe('sourcesFor', () => {
     ]);
   });
 
-  test('on hosts of another release none: mmdebstrap knows where Debian is', () => {
+  test('returns nothing on another release, so that mmdebstrap uses its default mirror', () => {
     expect(sourcesFor('http://archive.test/ubuntu noble main\n')).toEqual([]);
     expect(sourcesFor('http://mirror.test/debian-security bookworm-security main')).toEqual([]);
     expect(sourcesFor('')).toEqual([]);
   });
 });
 
-test('the bootstrap names the release, the directory and the sources last', () => {
+test('the arguments end with the release, the directory and the sources', () => {
   const system = { architecture: 'amd64', packages: ['udev'], options: [] };
   expect(bootstrapArguments('/made', ['deb a', 'deb b'], system).slice(-4)).toEqual([
     'bookworm',

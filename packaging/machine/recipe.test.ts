@@ -11,14 +11,14 @@ import { customizeScript, essentialScript, machineBootstrap } from './recipe.ts'
 
 const scripts = { essential: '/s/essential', customize: '/s/customize' };
 
-describe("the machine's disk", () => {
-  test('has the kernel of its architecture, which can share folders', () => {
+describe('the machine image', () => {
+  test('has the generic kernel of its architecture, which supports shared folders', () => {
     const made = bootstrapArguments('/made', [], machineBootstrap({ architecture: 'arm64', scripts }));
     expect(made).toContain('--architectures=arm64');
     expect(made.find((option) => option.startsWith('--include='))).toMatch(/,linux-image-arm64$/);
   });
 
-  test('leaves out all drivers before it takes those of qemu', () => {
+  test('excludes all drivers, then includes those for QEMU', () => {
     const { options } = machineBootstrap({ architecture: 'amd64', scripts });
     const excluded = options.findIndex((option) =>
       option.endsWith('path-exclude=/lib/modules/*/kernel/drivers/*'),
@@ -28,7 +28,7 @@ describe("the machine's disk", () => {
     expect(included).toBeGreaterThan(excluded);
   });
 
-  test('is made by scripts that a shell can read, whatever the paths are', () => {
+  test('has hooks that are valid shell, even with special characters in paths', () => {
     const words = [essentialScript(), customizeScript({ deb: "/it's/a b.deb", files: '/files' })];
     for (const script of words) {
       expect(spawnSync('sh', ['-n'], { input: script, encoding: 'utf8' })).toMatchObject({
@@ -38,7 +38,7 @@ describe("the machine's disk", () => {
     }
   });
 
-  test('gets the modules of its first boot stage from a list', () => {
+  test('lists the initrd modules explicitly', () => {
     const tree = mkdtempSync(join(tmpdir(), 'skep-tree-'));
     try {
       const { status } = spawnSync('sh', ['-s', tree], { input: essentialScript() });
@@ -52,7 +52,7 @@ describe("the machine's disk", () => {
   });
 });
 
-test('the setup inside is a script that a shell can read', () => {
+test("the guest's setup script is valid shell", () => {
   const setup = fileURLToPath(new URL('./rootfs/usr/lib/skep-machine/setup', import.meta.url));
   expect(spawnSync('sh', ['-n', setup], { encoding: 'utf8' })).toMatchObject({ status: 0, stderr: '' });
 });

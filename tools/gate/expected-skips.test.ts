@@ -28,7 +28,7 @@ test('a skip is expected only on a machine that cannot run the test', () => {
   expect(skipReason(promtool, { ...machine, hasProgram: () => false })).toBe('promtool is not installed');
 });
 
-test('tests that a failed hook skipped are not failures of their own', () => {
+test('tests skipped by a failed hook are not counted as additional failures', () => {
   const failed = {
     ...EMPTY_OUTCOME,
     failures: [{ name: client.file, message: 'beforeAll' }],

@@ -15,7 +15,7 @@ const spec = (
   ],
 });
 
-test('counts nested suites, and takes a pass on a retry as a failure', () => {
+test('counts nested suites, and treats a pass on a retry as a failure', () => {
   const nested = { specs: [spec('unexpected', 'not visible'), spec('flaky', 'first try'), spec('skipped')] };
   const report = {
     config: { rootDir: '/repo/tests/e2e' },

@@ -88,7 +88,7 @@ test('a job runs after another if that is in the queue, also if it fails', async
   expect((await simulate([lint])).started).toEqual(['lint']);
 });
 
-test('a job whose need has failed fails without running', async () => {
+test('a job fails without running if its dependency failed', async () => {
   const jobs = [testJob('build'), testJob('lab', { needs: ['build'] }), testJob('after', { needs: ['lab'] })];
   const { started, results } = await simulate(jobs, { failing: 'build' });
   expect(started).toEqual(['build']);

@@ -33,7 +33,7 @@ describe('the plan', () => {
     expect(ids(others)).toEqual(['generate', 'unit-tests']);
   });
 
-  test('takes an integration test in a new folder', () => {
+  test('includes an integration test in a new folder', () => {
     expect(planJobs('test', ['libs/new/src/a.itest.ts'], 1).flatMap(filesOf)).toEqual([
       'libs/new/src/a.itest.ts',
     ]);
@@ -48,7 +48,7 @@ describe('the plan', () => {
 describe('a target', () => {
   const select = (...targets: string[]) => withNeeds(gate, unwrap(selectJobs(gate, targets)));
 
-  test('names a step or a job, and brings only what that needs', () => {
+  test('selects a step or a job, and adds only its dependencies', () => {
     expect(steps(select('engine'))).toEqual(['engine']);
     expect(ids(select('lint', 'e2e'))).toEqual(['generate', 'programs', 'lint', 'e2e-browser']);
   });

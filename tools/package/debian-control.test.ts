@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { architectureOf } from './architecture.ts';
 import { conffiles, controlFile, md5Line } from './debian-control.ts';
 
-test('control has what dpkg needs, one field a line', () => {
+test('the control file has the fields that dpkg needs, one per line', () => {
   const control = controlFile({
     version: '1.2.3-rc.1',
     maintainer: 'A Person <person@example.org>',
@@ -19,19 +19,19 @@ test('control has what dpkg needs, one field a line', () => {
   expect(control.split('\n').slice(0, -1)).not.toContain('');
 });
 
-test('a processor without packages is refused with those there are', () => {
+test('rejects an unsupported architecture and lists the supported ones', () => {
   expect(architectureOf('x64')).toBe(architectureOf('amd64'));
   expect(() => architectureOf('riscv64')).toThrow('must be one of amd64, arm64');
 });
 
-test('dpkg looks after the files below /etc alone', () => {
+test('only files under /etc are conffiles', () => {
   expect(conffiles(['usr/bin/swarm', 'etc/skep/swarmd.yaml', 'etc/skep/a'])).toBe(
     '/etc/skep/a\n/etc/skep/swarmd.yaml\n',
   );
   expect(conffiles(['usr/bin/etc/swarm'])).toBe('');
 });
 
-test('sums are as md5sum writes them', () => {
+test('checksums use the format of md5sum', () => {
   expect(md5Line('usr/bin/swarm', Buffer.from('hello\n'))).toBe(
     'b1946ac92492d2347c6235b4d2611184  usr/bin/swarm\n',
   );

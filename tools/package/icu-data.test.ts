@@ -34,7 +34,7 @@ function icuData(items: Readonly<Record<string, string>>): Buffer {
 
 const NEEDED = { 'coll/root.res': 'order', 'coll/ucadata.icu': 'x'.repeat(17), 'root.res': 'rest' };
 
-test('languages go, the order of Unicode stays, at places that ICU takes', () => {
+test('removes locales and keeps the root collation, with aligned items', () => {
   const all = icuData({ ...NEEDED, 'coll/de.res': 'German', 'de.res': 'German', 'zone/de.res': 'times' });
   const library = Buffer.concat([Buffer.from('\x7fELF and more'), all]);
   const trimmed = trimIcuData(library);
@@ -55,12 +55,12 @@ test('languages go, the order of Unicode stays, at places that ICU takes', () =>
   ]);
 });
 
-test('what has no such data, or not all of it, is refused', () => {
+test('rejects missing or incomplete ICU data', () => {
   expect(() => trimIcuData(Buffer.from('\x7fELF'))).toThrow('no ICU data found');
   expect(() => trimIcuData(icuData({ 'root.res': '' }))).toThrow('found only 1 of the required ICU items');
 });
 
-test('the library has the data under the name of its version', () => {
+test('exports the data under the versioned symbol name', () => {
   const lines = icuAssembly('libicudata.so.60', 'icu.dat').split('\n');
   expect(lines).toContain('.globl icudt60_dat');
   expect(lines).toContain('icudt60_dat: .incbin "icu.dat"');

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { dependenciesOf, licenseText, packageFolders } from './licenses.ts';
 
-test('files belong to the innermost package around them', () => {
+test('attributes a file to the innermost package that contains it', () => {
   const files = [
     '/skep/node_modules/ws/lib/sender.js',
     '/skep/node_modules/ws/index.js',
@@ -17,7 +17,7 @@ test('files belong to the innermost package around them', () => {
   ]);
 });
 
-test('what the console stands on is found through the packages of the project, and in circles', () => {
+test('finds transitive dependencies through workspace links and cycles', () => {
   const packages = {
     'apps/console': { dependencies: { react: '1', '@skep/model': '1' } },
     'node_modules/@skep/model': { link: true, resolved: 'libs/model' },
@@ -28,7 +28,7 @@ test('what the console stands on is found through the packages of the project, a
   expect(dependenciesOf(packages, 'apps/console')).toEqual(['react', 'scheduler', 'zod']);
 });
 
-test('each package is named, and the same words stand there once', () => {
+test('lists every package, and each distinct license text once', () => {
   const mit = { license: 'MIT', text: 'Permission is granted.\n' };
   const text = licenseText([
     { name: 'b', version: '2.0.0', ...mit },

@@ -5,7 +5,7 @@ import { manualPage } from './manual-page.ts';
 const page = (help: string): string =>
   manualPage({ name: 'tool', section: 8, version: '1.2.3', description: 'Use it.', help });
 
-test('help becomes a page with a name, sections, and a paragraph for each flag', () => {
+test('converts help into a man page with a name, sections and a paragraph per flag', () => {
   const help = [
     'Usage: tool [options] <file>',
     '',
@@ -44,7 +44,7 @@ test('a section title can have two words', () => {
   expect(page('tool: works\n\nExit codes:\n  0  success')).toContain('.SH EXIT CODES\n.TP\n.B 0\nsuccess');
 });
 
-test('text is never taken for a command of the page', () => {
+test('escapes text that roff would interpret as a request', () => {
   const lines = page("tool: works\n\n.hidden C:\\x\n'quoted' words").split('\n');
   expect(lines).toContain(String.raw`\&.hidden C:\ex`);
   expect(lines).toContain(String.raw`\&'quoted' words`);

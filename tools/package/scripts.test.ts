@@ -9,7 +9,7 @@ import { fillScript, unitNames } from './scripts.ts';
 const FOLDER = fileURLToPath(new URL('../../packaging/scripts/', import.meta.url));
 const read = (name: string): string => readFileSync(FOLDER + name, 'utf8');
 
-test('units are sorted by what is done with them', () => {
+test('enables only units with an [Install] section, and ignores templates', () => {
   const installed = '[Unit]\n[Install]\nWantedBy=multi-user.target\n';
   const names = unitNames({
     'b.socket': installed,
@@ -25,7 +25,7 @@ test('units are sorted by what is done with them', () => {
 
 const UNITS = { all: ['a.service', 'b.socket', 'c.service'], enabled: ['a.service', 'b.socket'] };
 
-test('every script is whole, and the shell can read it', () => {
+test('every expanded script is valid shell without placeholders', () => {
   for (const name of readdirSync(FOLDER).filter((one) => one !== 'host.sh')) {
     const text = fillScript(read(name), read('host.sh'), UNITS, { VERSION: '1.2.3', MACHINE: 'x86_64' });
     expect(text).toContain('ENABLED="a.service b.socket"');
@@ -39,6 +39,6 @@ test('every script is whole, and the shell can read it', () => {
   }
 });
 
-test('a name without a value is a mistake', () => {
+test('rejects a placeholder without a value', () => {
   expect(() => fillScript('@MACHINE@', '', UNITS)).toThrow('@MACHINE@ has no value');
 });

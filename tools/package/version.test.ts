@@ -7,12 +7,12 @@ import { checkVersion, debianVersion, packageVersion } from './version.ts';
 const NOON = Date.UTC(2026, 11, 20, 12) / 1000;
 const commit = { time: NOON, id: '5150bf4cafe', isChanged: false };
 
-describe('version of a package', () => {
-  test('tells when the commit was made, and which', () => {
+describe('package version', () => {
+  test("includes the commit's time and hash", () => {
     expect(packageVersion('0.1.0', commit)).toBe('0.1.0+20261220120000.5150bf4');
   });
 
-  test('is what dpkg, too, takes for newer when the commit is', () => {
+  test('sorts in commit order according to dpkg', () => {
     const versions = [
       '1.0.0-rc.1',
       '1.0.0',
@@ -27,7 +27,7 @@ describe('version of a package', () => {
     expect(versions.slice(1).filter((version, index) => !isOlder(versions[index], version))).toEqual([]);
   });
 
-  test('may be chosen, as long as npm and file names take it', () => {
+  test('can be overridden with a version that is valid for npm and file names', () => {
     expect(checkVersion('1.2.3-rc.1+build.5')).toBe('1.2.3-rc.1+build.5');
     for (const wrong of ['1.2', 'v1.2.3', '1.2.3 4', '../1.2.3', '']) {
       expect(() => checkVersion(wrong)).toThrow('must be like 1.2.3');
