@@ -11,7 +11,7 @@ interface Report {
   readonly table: readonly BenchFigure[];
 }
 
-async function reportOf(name: string): Promise<Report> {
+async function runBenchmark(name: string): Promise<Report> {
   const script = join(import.meta.dirname, 'bench.mjs');
   const child = spawn(process.execPath, [script, name, '--json'], { stdio: ['ignore', 'pipe', 'inherit'] });
   const chunks: Buffer[] = [];
@@ -32,7 +32,7 @@ const figures: BenchFigure[] = [];
 for (const name of flags.names) {
   process.stderr.write(`\n== ${name}\n`);
   try {
-    figures.push(...(await reportOf(name)).table);
+    figures.push(...(await runBenchmark(name)).table);
   } catch (error) {
     process.stderr.write(`${name}: ${errorMessage(error)}\n`);
     process.exitCode = 1;

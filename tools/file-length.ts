@@ -2,7 +2,9 @@
 export const FILE_LINES_MAX = 500;
 
 /** Returns the files that exceed the limit, as `path (lines)`. */
-export function tooLong(files: readonly { readonly path: string; readonly text: string }[]): string[] {
+export function findOverlongFiles(
+  files: readonly { readonly path: string; readonly text: string }[],
+): string[] {
   return files
     .map(({ path, text }) => ({ path, lines: text.split('\n').length }))
     .filter(({ lines }) => lines > FILE_LINES_MAX)

@@ -3,17 +3,17 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { CHILD_ENV, NODE, ROOT, build, installPackages, prepare, withObstacles } from './prepare.mjs';
+import { CHILD_ENV, NODE, ROOT, build, installPackages, prepare, reportSetupErrors } from './prepare.mjs';
 
 const args = process.argv.slice(2);
-const say = (line) => process.stderr.write(`${line}\n`);
+const log = (line) => process.stderr.write(`${line}\n`);
 
-await withObstacles(async () => {
+await reportSetupErrors(async () => {
   if (args.includes('up')) {
-    await prepare('lab', say);
+    await prepare('lab', log);
   } else if (!existsSync(NODE)) {
-    await installPackages(say);
-    await build(say);
+    await installPackages(log);
+    await build(log);
   }
   const child = spawn(
     NODE,

@@ -1,8 +1,8 @@
 /** An oxlint plugin that reports the nodes matching an AST selector. oxlint.config.ts defines the selectors. */
-type Refused = { readonly selector: string; readonly message: string };
+type Restriction = { readonly selector: string; readonly message: string };
 
 type Context = {
-  readonly options: readonly Refused[];
+  readonly options: readonly Restriction[];
   report(problem: { node: unknown; message: string }): void;
 };
 

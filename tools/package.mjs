@@ -25,13 +25,13 @@ import { conffiles, controlFile, md5Line } from './package/debian-control.ts';
 import { icuAssembly, trimIcuData } from './package/icu-data.ts';
 import { dependenciesOf, licenseText, packageFolders } from './package/licenses.ts';
 import { manualPage } from './package/manual-page.ts';
-import { linkerName, nativePackages } from './package/native-files.ts';
+import { sonameOf, nativePackages } from './package/native-files.ts';
 import { npmManifest } from './package/npm-manifest.ts';
 import { fillScript, unitNames } from './package/scripts.ts';
 import { filesBelow, megabytes, sizeLines } from './package/staged-files.ts';
 import { checkVersion, debianVersion, packageVersion } from './package/version.ts';
-import { CHILD_ENV, ROOT, build, installPackages, withObstacles } from './prepare.mjs';
-import { Obstacle, installMissing } from './prerequisites.mjs';
+import { CHILD_ENV, ROOT, build, installPackages, reportSetupErrors } from './prepare.mjs';
+import { SetupError, installMissing } from './prerequisites.mjs';
 
 const USAGE = `npm run package -- [options]
 
@@ -52,7 +52,7 @@ const PROGRAMS = ['agent', 'manager', 'cli'];
 /** Parts of the repository that the programs read. */
 const DATA = ['apps/console/out', 'apps/manager/monitoring', 'prisma/migrations', 'LICENSE'];
 /** Directories of packaging/ and where they are installed. */
-const PLACES = {
+const DESTINATIONS = {
   bin: 'usr/bin',
   systemd: 'usr/lib/systemd/system',
   etc: 'etc/skep',
@@ -72,7 +72,7 @@ const MANUALS = [
 ];
 const MACHINES = { x64: 'x86_64', arm64: 'aarch64' };
 
-const say = (line) => process.stdout.write(`${line}\n`);
+const log = (line) => process.stdout.write(`${line}\n`);
 
 /** @returns the command's stdout */
 function run(argv, { cwd = ROOT, env = {} } = {}) {
@@ -83,7 +83,7 @@ function run(argv, { cwd = ROOT, env = {} } = {}) {
     maxBuffer: 64 * 1024 * 1024,
   });
   if (status !== 0) {
-    throw new Obstacle(`${argv.slice(0, 2).join(' ')} failed: ${error?.message ?? stderr.trim()}`);
+    throw new SetupError(`${argv.slice(0, 2).join(' ')} failed: ${error?.message ?? stderr.trim()}`);
   }
   return stdout.trim();
 }
@@ -112,28 +112,28 @@ function readOptions() {
     const out = resolve(process.env.INIT_CWD ?? '.', values.out);
     return { ...values, out, kinds, architecture: architectureOf(values.arch) };
   } catch (error) {
-    throw new Obstacle(`${error.message}\n\n${USAGE}`);
+    throw new SetupError(`${error.message}\n\n${USAGE}`);
   }
 }
 
 /** Derives the version, timestamp and maintainer from the commit, so that builds are reproducible. */
-function identify(given) {
+function resolveReleaseInfo(requestedVersion) {
   const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
   const isCheckout = existsSync(join(ROOT, '.git'));
-  if (!isCheckout && (given === undefined || process.env.SOURCE_DATE_EPOCH === undefined)) {
-    throw new Obstacle(
+  if (!isCheckout && (requestedVersion === undefined || process.env.SOURCE_DATE_EPOCH === undefined)) {
+    throw new SetupError(
       'Cannot determine the version and time outside a git checkout: set --version and SOURCE_DATE_EPOCH.',
     );
   }
   const [time, id, author = 'Skep <skep@localhost>'] = isCheckout
     ? run(['git', 'log', '-1', '--format=%ct%n%H%n%an <%ae>']).split('\n')
     : [];
-  const facts = { epoch: process.env.SOURCE_DATE_EPOCH ?? time, maintainer: author };
-  if (given !== undefined) {
-    return { ...facts, version: checkVersion(given) };
+  const release = { epoch: process.env.SOURCE_DATE_EPOCH ?? time, maintainer: author };
+  if (requestedVersion !== undefined) {
+    return { ...release, version: checkVersion(requestedVersion) };
   }
   const isChanged = run(['git', 'status', '--porcelain', '--untracked-files=no']) !== '';
-  return { ...facts, version: packageVersion(version, { time: Number(time), id, isChanged }) };
+  return { ...release, version: packageVersion(version, { time: Number(time), id, isChanged }) };
 }
 
 function copy(from, to) {
@@ -151,10 +151,10 @@ async function stageProgram(root, { version, architecture }) {
     copy(join(ROOT, path), join(root, path));
   }
   // The console's bundler does not report its inputs, so list all of the console's dependencies.
-  const console_ = dependenciesOf(lockedPackages(), 'apps/console').map((name) =>
+  const consolePackages = dependenciesOf(lockedPackages(), 'apps/console').map((name) =>
     join(ROOT, 'node_modules', name),
   );
-  const folders = [...packageFolders(used), ...console_].filter((folder) =>
+  const folders = [...packageFolders(used), ...consolePackages].filter((folder) =>
     existsSync(join(folder, 'package.json')),
   );
   const init = stageInit(root, architecture);
@@ -167,7 +167,7 @@ function stageInit(root, { npm, debian }) {
   const hasFiles = (folder) => [program, copyright].every((path) => existsSync(join(folder, path)));
   const from = npm === process.arch && hasFiles('/') ? '/' : fetchTini(debian);
   if (!hasFiles(from)) {
-    throw new Obstacle(
+    throw new SetupError(
       `Cannot download Debian's tini for ${debian}. Build on a host with that architecture, after apt install tini.`,
     );
   }
@@ -190,8 +190,8 @@ function describePackage(folder) {
 
 /** Returns the directory of a locked npm package. Downloads it if it is for another architecture. */
 function findPackage(name, version, cache) {
-  const own = [join(ROOT, 'node_modules', name), join(ROOT, 'node_modules/node/node_modules', name)];
-  const found = own.find((folder) => existsSync(join(folder, 'package.json')));
+  const candidates = [join(ROOT, 'node_modules', name), join(ROOT, 'node_modules/node/node_modules', name)];
+  const found = candidates.find((folder) => existsSync(join(folder, 'package.json')));
   if (found !== undefined) {
     return found;
   }
@@ -213,7 +213,7 @@ function stageNative(root, architecture, cache) {
     const links = existsSync(list) ? JSON.parse(readFileSync(list, 'utf8')) : [];
     for (const { path } of filesBelow(from).filter((file) => !file.isLink && needs.test(file.path))) {
       mkdirSync(dirname(join(to, path)), { recursive: true });
-      copyFileSync(join(from, path), join(to, linkerName(path, links)));
+      copyFileSync(join(from, path), join(to, sonameOf(path, links)));
     }
   }
   const version = packages['node_modules/node'].version;
@@ -232,7 +232,7 @@ function shrinkPrograms(root, architecture, scratch) {
       ? ['', 'binutils']
       : [`${triplet}-`, `binutils-${triplet.replace('_', '-')}`];
   if (!hasProgram(`${prefix}strip`)) {
-    say(
+    log(
       `  Node and PostgreSQL are 45 MB larger because ${prefix}strip is not installed (Debian package ${from})`,
     );
     return;
@@ -256,7 +256,7 @@ function stageHost(tree, program, { architecture, version }, cache) {
   const library = join(tree, LIBRARY);
   copy(program, library);
   stageNative(library, architecture, cache);
-  for (const [from, to] of Object.entries(PLACES)) {
+  for (const [from, to] of Object.entries(DESTINATIONS)) {
     if (existsSync(join(ROOT, 'packaging', from))) {
       copy(join(ROOT, 'packaging', from), join(tree, to));
     }
@@ -276,17 +276,17 @@ function stageHost(tree, program, { architecture, version }, cache) {
     mkdirSync(dirname(page), { recursive: true });
     writeFileSync(page, gzipSync(manualPage({ name, section, version, description, help }), { level: 9 }));
   }
-  settleModes(tree);
+  normalizeModes(tree);
 }
 
 /** Sets modes independently of the umask: 755 for directories and programs, 644 for libraries and other files. */
-function settleModes(folder) {
+function normalizeModes(folder) {
   chmodSync(folder, 0o755);
   for (const name of readdirSync(folder)) {
     const path = join(folder, name);
     const stat = lstatSync(path);
     if (stat.isDirectory()) {
-      settleModes(path);
+      normalizeModes(path);
     } else if (!stat.isSymbolicLink()) {
       const isProgram = (stat.mode & 0o100) !== 0 && !/\.so(\.[\d.]+)?$/.test(name);
       chmodSync(path, isProgram ? 0o755 : 0o644);
@@ -302,12 +302,12 @@ function units() {
   return unitNames(Object.fromEntries(names.map((name) => [name, readFileSync(join(folder, name), 'utf8')])));
 }
 
-function script(name, facts) {
+function script(name, release) {
   const read = (file) => readFileSync(join(ROOT, 'packaging/scripts', file), 'utf8');
-  return fillScript(read(name), read('host.sh'), units(), facts);
+  return fillScript(read(name), read('host.sh'), units(), release);
 }
 
-function makeDeb(tree, { architecture, version, epoch, maintainer, out, quick }) {
+function buildDeb(tree, { architecture, version, epoch, maintainer, out, quick }) {
   const documentation = join(tree, 'usr/share/doc/skep');
   mkdirSync(documentation, { recursive: true });
   copyFileSync(join(ROOT, 'packaging/copyright'), join(documentation, 'copyright'));
@@ -315,7 +315,7 @@ function makeDeb(tree, { architecture, version, epoch, maintainer, out, quick })
   const date = new Date(Number(epoch) * 1000).toUTCString().replace('GMT', '+0000');
   const change = `skep (${debianVersion(version)}) unstable; urgency=medium\n\n  * See CHANGELOG.md in the project repository.\n\n -- ${maintainer}  ${date}\n`;
   writeFileSync(join(documentation, 'changelog.gz'), gzipSync(change, { level: 9 }));
-  settleModes(tree);
+  normalizeModes(tree);
   const files = filesBelow(tree);
   const control = join(tree, 'DEBIAN');
   mkdirSync(control);
@@ -332,7 +332,7 @@ function makeDeb(tree, { architecture, version, epoch, maintainer, out, quick })
   for (const name of ['postinst', 'prerm', 'postrm']) {
     writeFileSync(join(control, name), script(name));
   }
-  settleModes(control);
+  normalizeModes(control);
   for (const name of ['postinst', 'prerm', 'postrm']) {
     chmodSync(join(control, name), 0o755);
   }
@@ -345,7 +345,7 @@ function makeDeb(tree, { architecture, version, epoch, maintainer, out, quick })
   return target;
 }
 
-function makeTarball(tree, work, { architecture, version, epoch, out, quick }) {
+function buildTarball(tree, work, { architecture, version, epoch, out, quick }) {
   const name = `skep-${version}-linux-${architecture.npm}`;
   const folder = join(work, name);
   mkdirSync(folder);
@@ -364,7 +364,7 @@ function makeTarball(tree, work, { architecture, version, epoch, out, quick }) {
   return target;
 }
 
-function makeNpm(work, program, { version, out }) {
+function buildNpm(work, program, { version, out }) {
   const folder = join(work, 'npm');
   copy(program, folder);
   copy(join(ROOT, 'packaging/npm'), join(folder, 'packaging/npm'));
@@ -375,7 +375,7 @@ function makeNpm(work, program, { version, out }) {
     join(folder, 'package.json'),
     `${JSON.stringify(npmManifest(manifest, version, cpus), undefined, 2)}\n`,
   );
-  settleModes(folder);
+  normalizeModes(folder);
   const name = run(['npm', 'pack', '--silent', '--pack-destination', out], { cwd: folder })
     .split('\n')
     .at(-1);
@@ -383,7 +383,7 @@ function makeNpm(work, program, { version, out }) {
 }
 
 /** Builds the image for swarm machine, with `deb` installed. */
-async function makeMachine(deb, work, { architecture, version, out, quick }) {
+async function buildMachine(deb, work, { architecture, version, out, quick }) {
   const { buildMachineImage } = await import('../packaging/machine/build.ts');
   const scratch = join(work, 'machine');
   mkdirSync(scratch);
@@ -392,7 +392,7 @@ async function makeMachine(deb, work, { architecture, version, out, quick }) {
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
   try {
     return await buildMachineImage({
-      ...{ deb, version, scratch, out, say },
+      ...{ deb, version, scratch, out, say: log },
       architecture: architecture.debian,
       isQuick: quick,
       signal: interruption.signal,
@@ -407,7 +407,7 @@ function assertBuilt() {
   const needed = [...DATA, ...MANUALS.map(({ program }) => program)];
   const missing = needed.find((path) => !existsSync(join(ROOT, path)));
   if (missing !== undefined) {
-    throw new Obstacle(`${missing} is missing: run npm run build, or omit --no-build.`);
+    throw new SetupError(`${missing} is missing: run npm run build, or omit --no-build.`);
   }
 }
 
@@ -416,63 +416,65 @@ async function main() {
   process.umask(0o022);
   const options = readOptions();
   if (options.help) {
-    say(USAGE.trimEnd());
+    log(USAGE.trimEnd());
     return;
   }
   const isMachine = options.kinds.includes(MACHINE);
   if (isMachine) {
     if (process.getuid() !== 0) {
-      throw new Obstacle('Building the machine image requires root: run it with sudo.');
+      throw new SetupError('Building the machine image requires root: run it with sudo.');
     }
-    installMissing('vm', say);
+    installMissing('vm', log);
   }
   if ((isMachine || options.kinds.includes('deb')) && !hasProgram('dpkg-deb')) {
-    throw new Obstacle(
+    throw new SetupError(
       'Building the .deb requires dpkg-deb, which is not installed; skip it with --only tar,npm.',
     );
   }
-  const facts = { ...options, ...identify(options.version) };
+  const release = { ...options, ...resolveReleaseInfo(options.version) };
   if (options['no-build']) {
     assertBuilt();
   } else {
-    await installPackages(say);
-    await build(say);
+    await installPackages(log);
+    await build(log);
   }
-  mkdirSync(facts.out, { recursive: true });
-  const work = join(facts.out, '.work');
+  mkdirSync(release.out, { recursive: true });
+  const work = join(release.out, '.work');
   rmSync(work, { recursive: true, force: true });
   mkdirSync(work);
   try {
-    const made = [];
+    const artifacts = [];
     const program = join(work, 'program');
-    await stageProgram(program, facts);
-    if (facts.kinds.some((kind) => kind !== 'npm')) {
+    await stageProgram(program, release);
+    if (release.kinds.some((kind) => kind !== 'npm')) {
       const tree = join(work, 'host');
-      stageHost(tree, program, facts, join(work, 'fetched'));
-      say(`\nSkep ${facts.version} for ${facts.architecture.debian}, unpacked:`);
-      sizeLines(filesBelow(tree)).forEach(say);
+      stageHost(tree, program, release, join(work, 'fetched'));
+      log(`\nSkep ${release.version} for ${release.architecture.debian}, unpacked:`);
+      sizeLines(filesBelow(tree)).forEach(log);
       // Build the tarball first, because the .deb adds files to the tree.
-      if (facts.kinds.includes('tar')) {
-        made.push(makeTarball(tree, work, facts));
+      if (release.kinds.includes('tar')) {
+        artifacts.push(buildTarball(tree, work, release));
       }
-      if (facts.kinds.includes('deb')) {
-        made.push(makeDeb(tree, facts));
+      if (release.kinds.includes('deb')) {
+        artifacts.push(buildDeb(tree, release));
       }
       if (isMachine) {
-        const [deb] = made.filter((path) => path.endsWith('.deb'));
-        made.push(await makeMachine(deb ?? makeDeb(tree, { ...facts, out: work, quick: true }), work, facts));
+        const [deb] = artifacts.filter((path) => path.endsWith('.deb'));
+        artifacts.push(
+          await buildMachine(deb ?? buildDeb(tree, { ...release, out: work, quick: true }), work, release),
+        );
       }
     }
-    if (facts.kinds.includes('npm')) {
-      made.push(makeNpm(work, program, facts));
+    if (release.kinds.includes('npm')) {
+      artifacts.push(buildNpm(work, program, release));
     }
-    say('\nMade:');
-    for (const file of made) {
-      say(`${megabytes(lstatSync(file).size).padStart(9)}  ${join(basename(facts.out), basename(file))}`);
+    log('\nMade:');
+    for (const file of artifacts) {
+      log(`${megabytes(lstatSync(file).size).padStart(9)}  ${join(basename(release.out), basename(file))}`);
     }
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
 }
 
-await withObstacles(main);
+await reportSetupErrors(main);

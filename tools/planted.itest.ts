@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { tooLong } from './file-length.ts';
+import { findOverlongFiles } from './file-length.ts';
 
 /** Verifies that the static checks of `npm run check` detect violations planted in a small fake repository. */
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
@@ -97,7 +97,7 @@ test('oxlint reports a floating promise, and async code in a pure package', asyn
 test('the length check rejects 501 lines and accepts 500', () => {
   const text = (lines: number) => Array.from({ length: lines }, () => 'x').join('\n');
   expect(
-    tooLong([
+    findOverlongFiles([
       { path: 'a.ts', text: text(501) },
       { path: 'b.ts', text: text(500) },
     ]),

@@ -9,8 +9,8 @@ const ROOT = realpathSync(fileURLToPath(new URL('..', import.meta.url)));
 /**
  * During an install from git, npm's prefix is outside the clone. In a checkout, it is the checkout or a subdirectory.
  */
-const place = process.env.npm_config_local_prefix ?? ROOT;
-const isClone = !`${realpathSync(place)}/`.startsWith(`${ROOT}/`);
+const prefix = process.env.npm_config_local_prefix ?? ROOT;
+const isClone = !`${realpathSync(prefix)}/`.startsWith(`${ROOT}/`);
 
 if (isClone) {
   if (process.env.npm_config_global === 'true') {
@@ -19,13 +19,13 @@ if (isClone) {
     process.env.npm_config_global = 'false';
     delete process.env.npm_config_prefix;
   }
-  const { build, installPackages, withObstacles } = await import('./prepare.mjs');
-  const quietly = () => undefined;
+  const { build, installPackages, reportSetupErrors: withObstacles } = await import('./prepare.mjs');
+  const discardLog = () => undefined;
   await withObstacles(async () => {
     if (!existsSync(join(ROOT, 'node_modules/.bin/turbo'))) {
-      await installPackages(quietly);
+      await installPackages(discardLog);
     }
-    await build(quietly);
+    await build(discardLog);
   });
 }
 

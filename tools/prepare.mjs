@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { Obstacle, checkMachine, checkNetworking, installMissing } from './prerequisites.mjs';
+import { SetupError, checkMachine, checkNetworking, installMissing } from './prerequisites.mjs';
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
@@ -28,35 +28,35 @@ export const NODE = join(ROOT, 'node_modules/node/bin/node');
  * Runs a command and shows its output only if it fails.
  * @returns the output
  */
-export function quiet(argv, { what, cwd = ROOT } = {}) {
+export function runQuietly(argv, { what, cwd = ROOT } = {}) {
   return new Promise((resolve, reject) => {
     const child = spawn(argv[0], argv.slice(1), { cwd, env: CHILD_ENV, stdio: ['ignore', 'pipe', 'pipe'] });
     let output = '';
     for (const stream of [child.stdout, child.stderr]) {
       stream.on('data', (chunk) => (output = (output + chunk).slice(-200_000)));
     }
-    child.on('error', (error) => reject(new Obstacle(`${what ?? argv[0]}: ${error.message}`)));
+    child.on('error', (error) => reject(new SetupError(`${what ?? argv[0]}: ${error.message}`)));
     child.on('close', (code) =>
       code === 0
         ? resolve(output)
-        : reject(new Obstacle(`${what ?? argv.join(' ')} failed:\n${output.trim()}`)),
+        : reject(new SetupError(`${what ?? argv.join(' ')} failed:\n${output.trim()}`)),
     );
   });
 }
 
 /** Installs the prerequisites of a profile (see prerequisites.mjs) and builds. */
-export async function prepare(profile, say) {
-  await prepareHost(profile, say);
-  await build(say);
+export async function prepare(profile, log) {
+  await prepareHost(profile, log);
+  await build(log);
 }
 
 /** Installs the Debian packages of a profile and, at the same time, the npm packages. */
-export async function prepareHost(profile, say) {
+export async function prepareHost(profile, log) {
   checkMachine();
   // installPackages spawns npm before it returns, so npm runs while apt blocks this process.
-  const npm = installPackages(say);
+  const npm = installPackages(log);
   try {
-    installMissing(profile, say);
+    installMissing(profile, log);
     checkNetworking();
   } finally {
     await npm;
@@ -64,39 +64,48 @@ export async function prepareHost(profile, say) {
 }
 
 /** Runs `npm ci` unless node_modules matches the lock file. */
-export async function installPackages(say) {
+export async function installPackages(log) {
   const stamp = join(ROOT, 'node_modules/.skep-lock');
-  const wanted = createHash('sha256')
+  const lockHash = createHash('sha256')
     .update(readFileSync(join(ROOT, 'package-lock.json')))
     .digest('hex');
-  const isCurrent = existsSync(NODE) && existsSync(stamp) && readFileSync(stamp, 'utf8') === wanted;
+  const isCurrent = existsSync(NODE) && existsSync(stamp) && readFileSync(stamp, 'utf8') === lockHash;
   if (isCurrent) {
     return;
   }
-  say('installing npm packages (about a minute the first time)');
+  log('installing npm packages (about a minute the first time)');
   const install = () =>
-    quiet(['npm', 'ci', '--no-audit', '--no-fund', '--loglevel=error'], { what: 'npm ci' });
-  await (isNodeOld(process.versions.node) ? onOwnNode(install) : install());
+    runQuietly(['npm', 'ci', '--no-audit', '--no-fund', '--loglevel=error'], { what: 'npm ci' });
+  await (isNodeOld(process.versions.node) ? withPinnedNode(install) : install());
   mkdirSync(join(ROOT, 'node_modules'), { recursive: true });
-  writeFileSync(stamp, wanted);
+  writeFileSync(stamp, lockHash);
 }
 
 /**
  * Runs `work` with a temporary copy of the pinned Node first on the PATH. On an old Node, such as Debian 12's, npm
  * skips packages that require a newer one, and some install scripts fail.
  */
-async function onOwnNode(work) {
+async function withPinnedNode(work) {
   const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
-  const own = `node@${packages['node_modules/node'].version}`;
-  const place = join(ROOT, '.cache/node');
+  const nodeSpec = `node@${packages['node_modules/node'].version}`;
+  const prefix = join(ROOT, '.cache/node');
   const path = CHILD_ENV.PATH;
   try {
-    await quiet(['npm', 'install', '--prefix', place, '--no-audit', '--no-fund', '--loglevel=error', own]);
-    CHILD_ENV.PATH = `${join(place, 'node_modules/node/bin')}:${path}`;
+    await runQuietly([
+      'npm',
+      'install',
+      '--prefix',
+      prefix,
+      '--no-audit',
+      '--no-fund',
+      '--loglevel=error',
+      nodeSpec,
+    ]);
+    CHILD_ENV.PATH = `${join(prefix, 'node_modules/node/bin')}:${path}`;
     await work();
   } finally {
     CHILD_ENV.PATH = path;
-    rmSync(place, { recursive: true, force: true });
+    rmSync(prefix, { recursive: true, force: true });
   }
 }
 
@@ -109,25 +118,25 @@ export function isNodeOld(version) {
 const BUILT = ['agent/dist', 'apps/manager/dist', 'apps/cli/dist', 'apps/console/out'];
 
 /** Builds agent, manager, CLI and console; turbo skips what has not changed. */
-export async function build(say) {
-  say('building');
-  await quiet([join(ROOT, 'node_modules/.bin/turbo'), 'run', 'build', '--output-logs=errors-only'], {
+export async function build(log) {
+  log('building');
+  await runQuietly([join(ROOT, 'node_modules/.bin/turbo'), 'run', 'build', '--output-logs=errors-only'], {
     what: 'build',
   });
   // Some npm versions do not report that a package's script failed.
   const missing = BUILT.find((path) => !existsSync(join(ROOT, path)));
   if (missing !== undefined) {
     const log = join(ROOT, dirname(missing), '.turbo/turbo-build.log');
-    throw new Obstacle(`the build did not produce ${missing}; see ${log}`);
+    throw new SetupError(`the build did not produce ${missing}; see ${log}`);
   }
 }
 
 /** Runs `main`, and prints a {@link SetupError} as a message without a stack trace. */
-export async function withObstacles(main) {
+export async function reportSetupErrors(main) {
   try {
     await main();
   } catch (error) {
-    if (!(error instanceof Obstacle)) {
+    if (!(error instanceof SetupError)) {
       throw error;
     }
     process.stderr.write(`${error.message}\n`);

@@ -66,27 +66,29 @@ const PROFILES = {
 };
 
 /** A fatal setup problem. It is shown to the user without a stack trace. */
-export class Obstacle extends Error {}
+export class SetupError extends Error {}
 
 /** Throws a {@link SetupError} if the machine lacks a feature that no package can provide. */
 export function checkMachine() {
   if (process.platform !== 'linux') {
-    throw new Obstacle(`Skep requires Linux; this host runs ${process.platform}.`);
+    throw new SetupError(`Skep requires Linux; this host runs ${process.platform}.`);
   }
   if (process.getuid() !== 0) {
-    throw new Obstacle('Skep must run as root to create namespaces, mounts and networks: run it with sudo.');
+    throw new SetupError(
+      'Skep must run as root to create namespaces, mounts and networks: run it with sudo.',
+    );
   }
   const filesystems = readFileSync('/proc/filesystems', 'utf8');
   if (!/\boverlay$/m.test(filesystems) && run('modprobe', ['overlay']).status !== 0) {
-    throw new Obstacle(
+    throw new SetupError(
       'This kernel does not support overlayfs (CONFIG_OVERLAY_FS), which is required to mount container images.',
     );
   }
   if (!existsSync('/proc/self/ns/net') || !existsSync('/proc/self/ns/pid')) {
-    throw new Obstacle('This kernel does not support network or PID namespaces, which containers require.');
+    throw new SetupError('This kernel does not support network or PID namespaces, which containers require.');
   }
   if (!existsSync('/sys/fs/cgroup')) {
-    throw new Obstacle(
+    throw new SetupError(
       'No cgroup file system is mounted at /sys/fs/cgroup; it is required for resource limits.',
     );
   }
@@ -101,12 +103,12 @@ export function checkNetworking() {
     `add table inet ${probe}\nadd chain inet ${probe} c { type nat hook prerouting priority 0; }\ndelete table inet ${probe}\n`,
   );
   if (table.status !== 0) {
-    throw new Obstacle(
+    throw new SetupError(
       `This kernel does not support NAT with nftables (CONFIG_NFT_NAT): ${firstLine(table.stderr)}`,
     );
   }
   for (const kind of ['veth', 'vxlan']) {
-    const made =
+    const result =
       kind === 'veth'
         ? run('ip', ['link', 'add', 'skepprobe0', 'type', 'veth', 'peer', 'name', 'skepprobe1'])
         : run('ip', [
@@ -122,9 +124,9 @@ export function checkNetworking() {
             'nolearning',
           ]);
     run('ip', ['link', 'delete', 'skepprobe0']);
-    if (made.status !== 0) {
-      throw new Obstacle(
-        `This kernel does not support ${kind} devices (CONFIG_${kind.toUpperCase()}): ${firstLine(made.stderr)}`,
+    if (result.status !== 0) {
+      throw new SetupError(
+        `This kernel does not support ${kind} devices (CONFIG_${kind.toUpperCase()}): ${firstLine(result.stderr)}`,
       );
     }
   }
@@ -134,7 +136,7 @@ export function checkNetworking() {
  * Installs the missing packages of a profile (`runtime`, `lab`, `tests`, `vm`, `soak`). Throws a {@link SetupError} on
  * failure.
  */
-export function installMissing(profile, say) {
+export function installMissing(profile, log) {
   const missing = [
     ...new Set(
       Object.entries(PROFILES[profile])
@@ -146,11 +148,11 @@ export function installMissing(profile, say) {
     return;
   }
   if (!isInstalled('apt-get')) {
-    throw new Obstacle(
+    throw new SetupError(
       `These packages are missing: ${missing.join(', ')}. Install them with your distribution's package manager.`,
     );
   }
-  say(`installing ${missing.join(', ')}`);
+  log(`installing ${missing.join(', ')}`);
   const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
   const install = () =>
     spawnSync('apt-get', ['install', '-y', '-qq', '--no-install-recommends', ...missing], {
@@ -163,19 +165,19 @@ export function installMissing(profile, say) {
     result = install();
   }
   if (result.status !== 0) {
-    throw new Obstacle(`apt-get could not install ${missing.join(', ')}: ${lastLine(result.stderr)}`);
+    throw new SetupError(`apt-get could not install ${missing.join(', ')}: ${lastLine(result.stderr)}`);
   }
 }
 
 /** `program` is a name on the PATH, or the path of a file. */
 export function isInstalled(program) {
-  const places = program.startsWith('/')
+  const candidates = program.startsWith('/')
     ? [program]
     : (process.env.PATH ?? '')
         .split(':')
         .concat('/usr/sbin', '/sbin')
         .map((folder) => `${folder}/${program}`);
-  const path = places.find((one) => existsSync(one));
+  const path = candidates.find((one) => existsSync(one));
   return path !== undefined && (basename(path) !== 'busybox' || isStatic(readFileSync(realpathSync(path))));
 }
 

@@ -10,8 +10,8 @@ const { isInstalled, isStatic } = (await import(new URL('prerequisites.mjs', imp
   readonly isStatic: (elf: Buffer) => boolean;
 };
 
-const LOADED = 1;
-const INTERPRETER = 3;
+const PT_LOAD = 1;
+const PT_INTERP = 3;
 
 /** Builds the headers of a 64-bit ELF file with these segment types. The test cannot rely on an installed busybox. */
 function program(...segments: readonly number[]): Buffer {
@@ -25,8 +25,8 @@ function program(...segments: readonly number[]): Buffer {
 }
 
 test('distinguishes static binaries from dynamic binaries and scripts', () => {
-  expect(isStatic(program(LOADED, LOADED))).toBe(true);
-  expect(isStatic(program(LOADED, INTERPRETER, LOADED))).toBe(false);
+  expect(isStatic(program(PT_LOAD, PT_LOAD))).toBe(true);
+  expect(isStatic(program(PT_LOAD, PT_INTERP, PT_LOAD))).toBe(false);
   expect(isStatic(readFileSync('/bin/ls'))).toBe(false);
   expect(isStatic(Buffer.from('#!/bin/sh\n'))).toBe(false);
 });
@@ -34,7 +34,7 @@ test('distinguishes static binaries from dynamic binaries and scripts', () => {
 test('busybox counts as installed only if the given file is static', () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-busybox-'));
   const busybox = join(folder, 'busybox');
-  const found = [undefined, program(LOADED, INTERPRETER), program(LOADED)].map((content) => {
+  const found = [undefined, program(PT_LOAD, PT_INTERP), program(PT_LOAD)].map((content) => {
     if (content !== undefined) {
       writeFileSync(busybox, content);
     }

@@ -17,11 +17,14 @@ interface Manifest {
 const readJson = (path: string): unknown => JSON.parse(readFileSync(`${ROOT}${path}`, 'utf8'));
 
 /** Returns a manifest's own version and the versions that it requires of other workspace packages. */
-const toldBy = (place: string, { version, dependencies, devDependencies }: Manifest): [string, string][] => [
-  [place, version ?? 'none'],
+const versionsIn = (
+  source: string,
+  { version, dependencies, devDependencies }: Manifest,
+): [string, string][] => [
+  [source, version ?? 'none'],
   ...Object.entries({ ...dependencies, ...devDependencies })
     .filter(([name]) => name.startsWith('@skep/'))
-    .map(([name, wanted]): [string, string] => [`${place} for ${name}`, wanted]),
+    .map(([name, required]): [string, string] => [`${source} for ${name}`, required]),
 ];
 
 test('all manifests and the lock file have the product version', () => {
@@ -37,10 +40,10 @@ test('all manifests and the lock file have the product version', () => {
   const locked = Object.entries(packages).filter(([folder]) => !folder.includes('node_modules/'));
   expect(locked).toHaveLength(manifests.length);
 
-  const told = [
-    ...manifests.flatMap((path) => toldBy(path, readJson(path) as Manifest)),
-    ...toldBy('package-lock.json', lock),
-    ...locked.flatMap(([folder, entry]) => toldBy(`package-lock.json "${folder}"`, entry)),
+  const versions = [
+    ...manifests.flatMap((path) => versionsIn(path, readJson(path) as Manifest)),
+    ...versionsIn('package-lock.json', lock),
+    ...locked.flatMap(([folder, entry]) => versionsIn(`package-lock.json "${folder}"`, entry)),
   ];
-  expect(told.filter(([, version]) => version !== VERSION)).toEqual([]);
+  expect(versions.filter(([, version]) => version !== VERSION)).toEqual([]);
 });

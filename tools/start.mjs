@@ -3,13 +3,13 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 
-import { CHILD_ENV, NODE, ROOT, prepare, withObstacles } from './prepare.mjs';
+import { CHILD_ENV, NODE, ROOT, prepare, reportSetupErrors } from './prepare.mjs';
 
-const say = (line) => process.stdout.write(`  ${line}\n`);
+const log = (line) => process.stdout.write(`  ${line}\n`);
 
-await withObstacles(async () => {
+await reportSetupErrors(async () => {
   process.stdout.write('Skep\n');
-  await prepare('runtime', say);
+  await prepare('runtime', log);
   const argv = [
     '--disable-warning=ExperimentalWarning',
     join(ROOT, 'docker-dev/start/main.ts'),

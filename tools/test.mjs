@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { cpus } from 'node:os';
 import { join } from 'node:path';
 
-import { CHILD_ENV, NODE, ROOT, installPackages, prepareHost, withObstacles } from './prepare.mjs';
+import { CHILD_ENV, NODE, ROOT, installPackages, prepareHost, reportSetupErrors } from './prepare.mjs';
 
 /** The prerequisites of each mode. `check` needs neither root nor Debian packages. */
 const PROFILES = { check: undefined, test: 'tests', soak: 'soak' };
@@ -15,7 +15,7 @@ const start = JSON.stringify({ ms: Date.now(), cpus: cpus() });
 const runsTests = !args.some((arg) => ['--help', '-h', '--list'].includes(arg));
 
 let isPrepared = false;
-await withObstacles(async () => {
+await reportSetupErrors(async () => {
   await (runsTests && PROFILES[mode] !== undefined ? prepareHost(PROFILES[mode], log) : installPackages(log));
   isPrepared = true;
 });

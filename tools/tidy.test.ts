@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 import { describe, expect, test } from 'vitest';
 
-import { FILE_LINES_MAX, tooLong } from './file-length.ts';
+import { FILE_LINES_MAX, findOverlongFiles } from './file-length.ts';
 
 /** Repository conventions that no linter checks. */
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
@@ -32,7 +32,7 @@ export function linesMatching(paths: readonly string[], pattern: RegExp): string
 describe('files', () => {
   test(`have at most ${String(FILE_LINES_MAX)} lines: one concept each`, () => {
     const files = sources.filter((path) => !isTest(path)).map((path) => ({ path, text: read(path) }));
-    expect(tooLong(files)).toEqual([]);
+    expect(findOverlongFiles(files)).toEqual([]);
   });
 
   test('have no generic names such as utils or helpers', () => {
@@ -135,13 +135,13 @@ describe('texts', () => {
   });
 
   test('in source files mention only existing pages', () => {
-    const isThere = (page: string): boolean =>
+    const exists = (page: string): boolean =>
       tracked.some((path) => `/${path}`.endsWith(`/${page.replace(/^(\.\.?\/)+/, '')}`));
     const named = sources.flatMap((path) =>
       [...read(path).matchAll(/[\w./-]+\.md\b/g)].map(([page]) => ({ path, page })),
     );
     expect(named.length).toBeGreaterThan(3);
-    expect(named.filter(({ page }) => !isThere(page))).toEqual([]);
+    expect(named.filter(({ page }) => !exists(page))).toEqual([]);
   });
 
   test('avoid the terms that docs/nomenclature.md excludes', () => {

@@ -3,16 +3,16 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 
 import { checkMachine, installMissing } from './prerequisites.mjs';
-import { CHILD_ENV, NODE, ROOT, installPackages, withObstacles } from './prepare.mjs';
+import { CHILD_ENV, NODE, ROOT, installPackages, reportSetupErrors } from './prepare.mjs';
 
 const args = process.argv.slice(2);
-const say = (line) => process.stderr.write(`${line}\n`);
+const log = (line) => process.stderr.write(`${line}\n`);
 
-await withObstacles(async () => {
-  await installPackages(say);
+await reportSetupErrors(async () => {
+  await installPackages(log);
   if (!args.includes('--help') && !args.includes('--clean')) {
     checkMachine();
-    installMissing('vm', say);
+    installMissing('vm', log);
   }
   const argv = ['--disable-warning=ExperimentalWarning', join(ROOT, 'docker-dev/vm/main.ts'), ...args];
   const child = spawn(NODE, argv, { env: CHILD_ENV, stdio: 'inherit' });

@@ -43,15 +43,15 @@ export interface MachineBuild {
 export async function buildMachineImage(build: MachineBuild): Promise<string> {
   const { scratch, signal, say, version, architecture } = build;
   const tree = join(scratch, 'tree');
-  const made = join(scratch, 'made');
-  mkdirSync(made);
+  const staging = join(scratch, 'made');
+  mkdirSync(staging);
   const scripts = { essential: join(scratch, 'essential'), customize: join(scratch, 'customize') };
   writeFileSync(scripts.essential, essentialScript());
   writeFileSync(scripts.customize, customizeScript({ deb: build.deb, files: GUEST_FILES }));
   Object.values(scripts).forEach((path) => {
     chmodSync(path, 0o755);
   });
-  const long = {
+  const runOptions = {
     signal,
     timeoutMs: 30 * MINUTE_MS,
     env: { ...process.env, TMPDIR: scratch, PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` },
@@ -69,33 +69,33 @@ export async function buildMachineImage(build: MachineBuild): Promise<string> {
   );
   // mmdebstrap mounts /proc and /sys. A private mount namespace prevents these mounts from leaking.
   await runLong({
-    ...long,
+    ...runOptions,
     argv: ['unshare', '--mount', '--propagation', 'private', 'mmdebstrap', ...bootstrap],
   });
   for (const name of ['vmlinuz', 'initrd']) {
-    renameSync(join(tree, 'boot', onlyOne(join(tree, 'boot'), name)), join(made, name));
+    renameSync(join(tree, 'boot', findVersionedFile(join(tree, 'boot'), name)), join(staging, name));
   }
   // Other operating systems have no Skep package, so they get the CLI from the image.
-  copyFileSync(join(tree, 'usr/lib/skep/apps/cli/dist/swarm.mjs'), join(made, 'swarm.mjs'));
+  copyFileSync(join(tree, 'usr/lib/skep/apps/cli/dist/swarm.mjs'), join(staging, 'swarm.mjs'));
   say('writing the disk image');
-  const disk = join(made, 'disk.img');
+  const disk = join(staging, 'disk.img');
   writeFileSync(disk, '');
   truncateSync(disk, DISK_BYTES);
-  await runLong({ ...long, argv: ['mke2fs', '-q', '-F', '-t', 'ext4', '-m', '1', '-d', tree, disk] });
+  await runLong({ ...runOptions, argv: ['mke2fs', '-q', '-F', '-t', 'ext4', '-m', '1', '-d', tree, disk] });
   rmSync(tree, { recursive: true, force: true });
-  await runLong({ ...long, argv: ['zstd', '-q', '--rm', build.isQuick ? '-3' : '-15', disk] });
-  writeFileSync(join(made, 'machine.json'), `${JSON.stringify({ version, architecture })}\n`);
+  await runLong({ ...runOptions, argv: ['zstd', '-q', '--rm', build.isQuick ? '-3' : '-15', disk] });
+  writeFileSync(join(staging, 'machine.json'), `${JSON.stringify({ version, architecture })}\n`);
   const target = join(build.out, `skep-machine_${version}_${architecture}.tar`);
   // The metadata comes first, so that it can be read without the rest.
   const members = ['machine.json', 'swarm.mjs', 'vmlinuz', 'initrd', 'disk.img.zst'];
   await runLong({
-    ...long,
-    argv: ['tar', '-c', '--owner=0', '--group=0', '-f', target, '-C', made, ...members],
+    ...runOptions,
+    argv: ['tar', '-c', '--owner=0', '--group=0', '-f', target, '-C', staging, ...members],
   });
   return target;
 }
 
-function onlyOne(directory: string, prefix: string): string {
+function findVersionedFile(directory: string, prefix: string): string {
   // Skip the symlinks, whose names have no version.
   const [name] = readdirSync(directory).filter(
     (each) => each.startsWith(prefix) && /-\d.*-[a-z\d]+$/.test(each),

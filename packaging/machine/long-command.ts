@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { SwarmError, defined } from '@skep/kernel';
 
 /** Enough output to explain a failure. */
-const COMPLAINT_BYTES_MAX = 4000;
+const OUTPUT_TAIL_BYTES = 4000;
 const GRACE_MS = 10_000;
 
 export interface LongCommand {
@@ -41,21 +41,21 @@ export function runLong(command: LongCommand): Promise<void> {
         cwd: command.cwd,
       }),
     );
-    let complaint = '';
-    let isLate = false;
+    let outputTail = '';
+    let hasTimedOut = false;
     let killTimer: NodeJS.Timeout | undefined;
-    const end = (): void => {
+    const terminate = (): void => {
       child.kill('SIGTERM');
       killTimer = setTimeout(() => child.kill('SIGKILL'), GRACE_MS);
     };
     const timer = setTimeout(() => {
-      isLate = true;
-      end();
+      hasTimedOut = true;
+      terminate();
     }, command.timeoutMs);
-    signal.addEventListener('abort', end, { once: true });
+    signal.addEventListener('abort', terminate, { once: true });
     for (const stream of [child.stdout, child.stderr]) {
       stream.on('data', (chunk: Buffer) => {
-        complaint = (complaint + chunk.toString()).slice(-COMPLAINT_BYTES_MAX);
+        outputTail = (outputTail + chunk.toString()).slice(-OUTPUT_TAIL_BYTES);
         command.onOutput?.(chunk);
       });
     }
@@ -67,16 +67,16 @@ export function runLong(command: LongCommand): Promise<void> {
     child.on('close', (code) => {
       clearTimeout(timer);
       clearTimeout(killTimer);
-      signal.removeEventListener('abort', end);
+      signal.removeEventListener('abort', terminate);
       if (signal.aborted) {
         reject(new SwarmError('cancelled', 'interrupted'));
-      } else if (isLate) {
+      } else if (hasTimedOut) {
         const minutes = String(Math.round(command.timeoutMs / 60_000));
         reject(new SwarmError('deadline_exceeded', `${program} did not end within ${minutes} minutes`));
       } else if (code === 0) {
         resolve();
       } else {
-        reject(new SwarmError('internal', `${program} failed (${String(code)}):\n${complaint.trim()}`));
+        reject(new SwarmError('internal', `${program} failed (${String(code)}):\n${outputTail.trim()}`));
       }
     });
   });

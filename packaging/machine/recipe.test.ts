@@ -13,9 +13,9 @@ const scripts = { essential: '/s/essential', customize: '/s/customize' };
 
 describe('the machine image', () => {
   test('has the generic kernel of its architecture, which supports shared folders', () => {
-    const made = bootstrapArguments('/made', [], machineBootstrap({ architecture: 'arm64', scripts }));
-    expect(made).toContain('--architectures=arm64');
-    expect(made.find((option) => option.startsWith('--include='))).toMatch(/,linux-image-arm64$/);
+    const args = bootstrapArguments('/made', [], machineBootstrap({ architecture: 'arm64', scripts }));
+    expect(args).toContain('--architectures=arm64');
+    expect(args.find((option) => option.startsWith('--include='))).toMatch(/,linux-image-arm64$/);
   });
 
   test('excludes all drivers, then includes those for QEMU', () => {
@@ -29,8 +29,8 @@ describe('the machine image', () => {
   });
 
   test('has hooks that are valid shell, even with special characters in paths', () => {
-    const words = [essentialScript(), customizeScript({ deb: "/it's/a b.deb", files: '/files' })];
-    for (const script of words) {
+    const hooks = [essentialScript(), customizeScript({ deb: "/it's/a b.deb", files: '/files' })];
+    for (const script of hooks) {
       expect(spawnSync('sh', ['-n'], { input: script, encoding: 'utf8' })).toMatchObject({
         status: 0,
         stderr: '',

@@ -30,7 +30,7 @@ const DRIVERS: readonly string[] = [
 ];
 const MODULES = '/lib/modules/*/kernel';
 /** Unneeded modules that would take seconds to load under emulation. */
-const NOT_LOADED: readonly string[] = [
+const EXCLUDED_MODULES: readonly string[] = [
   ...['sound', 'drivers', 'arch/x86/kvm', 'net/wireless', 'net/mac80211', 'net/bluetooth', 'net/rfkill'],
 ];
 
@@ -50,20 +50,20 @@ const INITRD_MODULES: readonly string[] = [
  * Describes the machine's root filesystem for mmdebstrap. The `essential` hook runs before the kernel is installed, and
  * the `customize` hook runs last.
  */
-export function machineBootstrap(made: {
+export function machineBootstrap(image: {
   readonly architecture: MachineArchitecture;
   readonly scripts: { readonly essential: string; readonly customize: string };
 }): Bootstrap {
   return {
-    architecture: made.architecture,
-    packages: [...PACKAGES, KERNELS[made.architecture]],
+    architecture: image.architecture,
+    packages: [...PACKAGES, KERNELS[image.architecture]],
     options: [
-      ...NOT_LOADED.map((path) => `--dpkgopt=path-exclude=${MODULES}/${path}/*`),
+      ...EXCLUDED_MODULES.map((path) => `--dpkgopt=path-exclude=${MODULES}/${path}/*`),
       ...DRIVERS.map((path) => `--dpkgopt=path-include=${MODULES}/drivers/${path}`),
       // Include the parent directories, because dpkg does not create them for a file.
       `--dpkgopt=path-include=${SOURCES_EXAMPLE.replace('/examples/sources.list', '*')}`,
-      `--essential-hook=${made.scripts.essential}`,
-      `--customize-hook=${made.scripts.customize}`,
+      `--essential-hook=${image.scripts.essential}`,
+      `--customize-hook=${image.scripts.customize}`,
     ],
   };
 }
@@ -84,13 +84,13 @@ printf '%s\\n' ${INITRD_MODULES.join(' ')} > "$1/usr/share/initramfs-tools/modul
  * Returns the final hook. It installs Skep and the guest files, and removes what machines must not share, such as SSH
  * host keys.
  */
-export function customizeScript(made: { readonly deb: string; readonly files: string }): string {
+export function customizeScript(image: { readonly deb: string; readonly files: string }): string {
   return `#!/bin/sh
 set -e
-cp ${shellQuoteIfNeeded(made.deb)} "$1/skep.deb"
+cp ${shellQuoteIfNeeded(image.deb)} "$1/skep.deb"
 DEBIAN_FRONTEND=noninteractive chroot "$1" apt-get install --yes --no-install-recommends /skep.deb
 rm "$1/skep.deb"
-cp -R ${shellQuoteIfNeeded(made.files)}/. "$1/"
+cp -R ${shellQuoteIfNeeded(image.files)}/. "$1/"
 chroot "$1" systemctl enable systemd-networkd.service skep-machine.service skep-gate.service
 chroot "$1" systemctl mask apt-daily.timer apt-daily-upgrade.timer e2scrub_all.timer e2scrub_reap.service
 # Nobody sits at its consoles.

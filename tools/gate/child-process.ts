@@ -27,7 +27,7 @@ export interface ChildResult {
   readonly cpuSeconds: number | undefined;
 }
 
-const OUTPUT_KEPT = 20_000;
+const OUTPUT_TAIL_CHARS = 20_000;
 const STOP_GRACE_MS = 10_000;
 
 let started = 0;
@@ -43,7 +43,7 @@ export async function runChild(argv: readonly string[], options: ChildOptions): 
   }
   return {
     error,
-    output: readFileSync(options.logFile, 'utf8').slice(-OUTPUT_KEPT),
+    output: readFileSync(options.logFile, 'utf8').slice(-OUTPUT_TAIL_CHARS),
     cpuSeconds: meter?.close(),
   };
 }

@@ -17,7 +17,7 @@ import { ROOT, changedSince, listFiles, readDependencies } from './repository.ts
 import { runJob, type JobResult } from './run-job.ts';
 import { runQueue } from './run-queue.ts';
 import { capacityOf } from './scheduler.ts';
-import { selectJobs, withNeeds } from './selection.ts';
+import { selectJobs, withDependencies } from './selection.ts';
 import { COMMANDS, NODE, planJobs, type Mode } from './steps.ts';
 import {
   formatClock,
@@ -53,7 +53,7 @@ function chooseJobs({ mode, targets, changedSince: commit }: Options): readonly 
   const named = unwrap(selectJobs(all, targets));
   const selected =
     commit === undefined ? named : affectedJobs(named, changedSince(commit), readDependencies(files));
-  return withNeeds(all, selected);
+  return withDependencies(all, selected);
 }
 
 function run(

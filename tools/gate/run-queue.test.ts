@@ -17,7 +17,7 @@ async function simulate(
   { failing = '', abortAfter = '', capacity = capacityOf(2, 4) } = {},
 ) {
   const running = new Map<number, Job>();
-  const moments: Job[][] = [];
+  const snapshots: Job[][] = [];
   const interruption = new AbortController();
   const results = await runQueue(jobs, {
     capacity,
@@ -30,27 +30,32 @@ async function simulate(
     run: async (job, slot) => {
       expect(running.has(slot)).toBe(false);
       running.set(slot, job);
-      moments.push([...running.values()]);
+      snapshots.push([...running.values()]);
       await tick();
       running.delete(slot);
       const outcome = job.id === failing ? failedOutcome(job.id, 'broken') : EMPTY_OUTCOME;
       return { job, outcome, seconds: 1, cpuSeconds: 1 };
     },
   });
-  const most = (...loads: Load[]) =>
-    Math.max(...moments.map((moment) => moment.filter(({ load }) => loads.includes(load)).length));
-  return { results, moments, most, started: moments.map((moment) => moment.at(-1)?.id) };
+  const maxRunning = (...loads: Load[]) =>
+    Math.max(...snapshots.map((snapshot) => snapshot.filter(({ load }) => loads.includes(load)).length));
+  return {
+    results,
+    moments: snapshots,
+    most: maxRunning,
+    started: snapshots.map((snapshot) => snapshot.at(-1)?.id),
+  };
 }
 
 test('fills the capacity for each kind of load, and never exceeds it', async () => {
-  const { results, most, moments } = await simulate([
-    ...many('cluster', 6),
-    ...many('normal', 6),
-    ...many('background', 2),
-  ]);
+  const {
+    results,
+    most: maxRunning,
+    moments: snapshots,
+  } = await simulate([...many('cluster', 6), ...many('normal', 6), ...many('background', 2)]);
   expect(results).toHaveLength(14);
-  expect([most('cluster'), most('cluster', 'normal')]).toEqual([2, 4]);
-  expect(moments[4]?.map(({ id }) => id)).toEqual([
+  expect([maxRunning('cluster'), maxRunning('cluster', 'normal')]).toEqual([2, 4]);
+  expect(snapshots[4]?.map(({ id }) => id)).toEqual([
     'cluster0',
     'cluster1',
     'normal0',
@@ -64,12 +69,12 @@ test('background jobs use all CPUs when nothing else runs', async () => {
 });
 
 test('an exclusive job runs alone', async () => {
-  const { moments } = await simulate([
+  const { moments: snapshots } = await simulate([
     ...many('normal', 2),
     ...many('exclusive', 2),
     ...many('background', 3),
   ]);
-  const withExclusive = moments.filter((moment) => moment.some(({ load }) => load === 'exclusive'));
+  const withExclusive = snapshots.filter((snapshot) => snapshot.some(({ load }) => load === 'exclusive'));
   expect(withExclusive.map(({ length }) => length)).toEqual([1, 1]);
 });
 

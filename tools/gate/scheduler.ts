@@ -36,11 +36,11 @@ export function nextJob(state: QueueState, capacity: Capacity): Job | undefined 
   const unfinished = new Set([...state.waiting, ...state.running].map(({ id }) => id));
   return state.waiting.find(
     ({ needs, after = [], load }) =>
-      ![...needs, ...after].some((id) => unfinished.has(id)) && hasRoom(load, state.running, capacity),
+      ![...needs, ...after].some((id) => unfinished.has(id)) && hasCapacity(load, state.running, capacity),
   );
 }
 
-function hasRoom(load: Load, running: readonly Job[], capacity: Capacity): boolean {
+function hasCapacity(load: Load, running: readonly Job[], capacity: Capacity): boolean {
   const count = (...loads: readonly Load[]): number =>
     running.filter((job) => loads.includes(job.load)).length;
   if (count('exclusive') > 0) {

@@ -7,10 +7,10 @@ import { narrow, type Job } from './job.ts';
 /** Returns the jobs that the targets name. A target is a step, a job id, or the start of the path of test files. */
 export function selectJobs(jobs: readonly Job[], targets: readonly string[]): Result<readonly Job[]> {
   const isName = (target: string): boolean => jobs.some(({ step, id }) => target === step || target === id);
-  const select = (wanted: readonly string[]): readonly Job[] => {
-    const paths = wanted.filter((target) => !isName(target)).map((path) => posix.normalize(path));
+  const select = (requested: readonly string[]): readonly Job[] => {
+    const paths = requested.filter((target) => !isName(target)).map((path) => posix.normalize(path));
     return jobs.flatMap((job) =>
-      wanted.includes(job.step) || wanted.includes(job.id)
+      requested.includes(job.step) || requested.includes(job.id)
         ? [job]
         : (narrow(job, (file) => paths.some((path) => file.startsWith(path))) ?? []),
     );
@@ -27,7 +27,7 @@ export function selectJobs(jobs: readonly Job[], targets: readonly string[]): Re
 }
 
 /** Returns `selected` and the jobs that they need, in the order of `all`. */
-export function withNeeds(all: readonly Job[], selected: readonly Job[]): readonly Job[] {
+export function withDependencies(all: readonly Job[], selected: readonly Job[]): readonly Job[] {
   const chosen = new Map(selected.map((job) => [job.id, job]));
   for (const { needs } of chosen.values()) {
     all.filter(({ id }) => needs.includes(id) && !chosen.has(id)).forEach((job) => chosen.set(job.id, job));

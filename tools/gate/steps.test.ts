@@ -5,7 +5,7 @@ import { unwrap } from '@skep/kernel';
 import { affectedJobs, isTestFile, isUnitTest } from './changed.ts';
 import { filesOf, type Job } from './job.ts';
 import { listFiles, readDependencies } from './repository.ts';
-import { selectJobs, withNeeds } from './selection.ts';
+import { selectJobs, withDependencies } from './selection.ts';
 import { planJobs, stepsOf } from './steps.ts';
 
 const files = listFiles();
@@ -46,7 +46,7 @@ describe('the plan', () => {
 });
 
 describe('a target', () => {
-  const select = (...targets: string[]) => withNeeds(gate, unwrap(selectJobs(gate, targets)));
+  const select = (...targets: string[]) => withDependencies(gate, unwrap(selectJobs(gate, targets)));
 
   test('selects a step or a job, and adds only its dependencies', () => {
     expect(steps(select('engine'))).toEqual(['engine']);

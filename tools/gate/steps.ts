@@ -35,12 +35,12 @@ type Step = keyof typeof STEPS;
 
 export function stepsOf(mode: Mode): readonly Step[] {
   const all = Object.keys(STEPS) as Step[];
-  const left = {
+  const excluded = {
     check: all.filter((step) => !['static', 'unit'].includes(step)),
     test: ['vm'],
     soak: ['static'],
   };
-  return all.filter((step) => !left[mode].includes(step));
+  return all.filter((step) => !excluded[mode].includes(step));
 }
 
 export const NODE = [process.execPath, '--disable-warning=ExperimentalWarning'] as const;
@@ -204,13 +204,13 @@ function integrationJobs(mode: Mode, files: readonly string[]): readonly Job[] {
     (file) => SUITES.find((suite) => indexIn(suite, file) !== -1) ?? fallback,
   );
   return SUITES.flatMap((suite) => {
-    const own = (bySuite.get(suite) ?? []).toSorted((a, b) => indexIn(suite, a) - indexIn(suite, b));
+    const suiteFiles = (bySuite.get(suite) ?? []).toSorted((a, b) => indexIn(suite, a) - indexIn(suite, b));
     if (suite.id !== undefined) {
-      return own.length === 0
+      return suiteFiles.length === 0
         ? []
-        : [vitestJob({ ...suite, ...(mode === 'soak' ? suite.inSoak : {}) }, suite.id, own)];
+        : [vitestJob({ ...suite, ...(mode === 'soak' ? suite.inSoak : {}) }, suite.id, suiteFiles)];
     }
-    return own.map((file) => {
+    return suiteFiles.map((file) => {
       const name = basename(file, '.itest.ts');
       return vitestJob(suite, name.startsWith(suite.step) ? name : `${suite.step}-${name}`, [file]);
     });
@@ -220,10 +220,10 @@ function integrationJobs(mode: Mode, files: readonly string[]): readonly Job[] {
 /** The manager's API tests start a server for each test, which is too slow for `npm run check`. */
 function unitJobs(files: readonly string[]): readonly Job[] {
   const isApiTest = (file: string): boolean => isWithin(file, 'apps/manager/test');
-  const job = (step: Step, id: string, own: readonly string[]): Job => ({
+  const job = (step: Step, id: string, suiteFiles: readonly string[]): Job => ({
     id,
     step,
-    runner: { kind: 'vitest', config: 'vitest.config.ts', files: own },
+    runner: { kind: 'vitest', config: 'vitest.config.ts', files: suiteFiles },
     load: 'normal',
     // Three workers, and the main process, which transforms their modules.
     processes: 4,

@@ -47,10 +47,10 @@ export function formatTimes(results: readonly JobResult[], run: RunTime): readon
   const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
   const row = (step: string, ...cells: readonly string[]): string =>
     [step.padEnd(14), ...cells.map((cell) => cell.padStart(9))].join('');
-  const steps = [...Map.groupBy(results, ({ job }) => job.step)].map(([step, own]) => {
-    const cpu = own.flatMap(({ cpuSeconds }) => cpuSeconds ?? []);
-    const { passed } = mergeOutcomes(own.map(({ outcome }) => outcome));
-    const time = seconds(sum(own.map((result) => result.seconds)));
+  const steps = [...Map.groupBy(results, ({ job }) => job.step)].map(([step, stepResults]) => {
+    const cpu = stepResults.flatMap(({ cpuSeconds }) => cpuSeconds ?? []);
+    const { passed } = mergeOutcomes(stepResults.map(({ outcome }) => outcome));
+    const time = seconds(sum(stepResults.map((result) => result.seconds)));
     return row(step, String(passed), time, cpu.length === 0 ? '-' : seconds(sum(cpu)));
   });
   const slowest = results
@@ -70,8 +70,8 @@ export function formatTimes(results: readonly JobResult[], run: RunTime): readon
 
 /** Formats a duration as minutes and seconds, such as `19:05`. */
 export function formatClock(totalSeconds: number): string {
-  const whole = Math.round(totalSeconds);
-  return `${Math.floor(whole / 60)}:${String(whole % 60).padStart(2, '0')}`;
+  const rounded = Math.round(totalSeconds);
+  return `${Math.floor(rounded / 60)}:${String(rounded % 60).padStart(2, '0')}`;
 }
 
 /** Returns a line for each test file that ran a second time. */

@@ -60,8 +60,8 @@ export function vitestOutcome(name: string, requested: readonly string[], report
 }
 
 function fileOutcome({ file, seconds, isFinished, errors, tests }: FileReport): Partial<Outcome> {
-  const inState = (wanted: TestReport['state']): readonly TestReport[] =>
-    tests.filter(({ state }) => state === wanted);
+  const inState = (expected: TestReport['state']): readonly TestReport[] =>
+    tests.filter(({ state }) => state === expected);
   const fileErrors = isFinished ? errors : [...errors, 'the test process crashed'];
   return {
     passed: inState('passed').length,

@@ -31,7 +31,7 @@ const RECOMMENDS: readonly string[] = [
   'xz-utils',
 ];
 
-export interface ControlFacts {
+export interface ControlFields {
   readonly version: string;
   /** `Name <user@host>`. */
   readonly maintainer: string;
@@ -41,7 +41,7 @@ export interface ControlFacts {
 }
 
 /** The package's `control` file. */
-export function controlFile({ version, maintainer, architecture, bytes }: ControlFacts): string {
+export function controlFile({ version, maintainer, architecture, bytes }: ControlFields): string {
   return [
     'Package: skep',
     `Version: ${debianVersion(version)}`,

@@ -1,8 +1,8 @@
 /** Item alignment that is sufficient for every CPU. */
 const ALIGNMENT = 16;
 /** Data format identifier in the ICU header. */
-const KIND = 'CmnD';
-const KIND_AT = 12;
+const FORMAT = 'CmnD';
+const FORMAT_OFFSET = 12;
 
 /**
  * The root collation, which PostgreSQL opens whenever it creates a database. The history database uses no
@@ -21,7 +21,7 @@ interface Item {
  * by name (a count, then two offsets per item), the names, and the items.
  */
 export function trimIcuData(library: Buffer): Buffer {
-  const start = library.indexOf(KIND, 0, 'latin1') - KIND_AT;
+  const start = library.indexOf(FORMAT, 0, 'latin1') - FORMAT_OFFSET;
   if (start < 0) {
     throw new Error('no ICU data found');
   }

@@ -27,8 +27,8 @@ export function dependenciesOf(
   from: string,
 ): string[] {
   const found = new Set<string>();
-  const directOf = (place: string): string[] => {
-    const { link = false, resolved = '', dependencies = {} } = packages[place] ?? {};
+  const directOf = (path: string): string[] => {
+    const { link = false, resolved = '', dependencies = {} } = packages[path] ?? {};
     return link ? directOf(resolved) : Object.keys(dependencies);
   };
   const queue = directOf(from);
@@ -45,11 +45,11 @@ export function dependenciesOf(
 export function licenseText(packages: readonly UsedPackage[]): string {
   const byText = new Map<string, string[]>();
   for (const { name, version, license, text } of packages) {
-    const words = text.trim() === '' ? `License: ${license}` : text.trim();
-    byText.set(words, [...(byText.get(words) ?? []), `${name} ${version} (${license})`]);
+    const body = text.trim() === '' ? `License: ${license}` : text.trim();
+    byText.set(body, [...(byText.get(body) ?? []), `${name} ${version} (${license})`]);
   }
   return [...byText]
-    .map(([words, names]) => `${[...new Set(names)].toSorted().join('\n')}\n\n${words}\n`)
+    .map(([body, names]) => `${[...new Set(names)].toSorted().join('\n')}\n\n${body}\n`)
     .toSorted()
     .join(`\n${'-'.repeat(80)}\n\n`);
 }

@@ -42,6 +42,6 @@ export interface LibraryLink {
 }
 
 /** Returns the soname of a library, such as `libpq.so.5` for `libpq.so.5.18`. It needs no other name. */
-export function linkerName(file: string, links: readonly LibraryLink[]): string {
+export function sonameOf(file: string, links: readonly LibraryLink[]): string {
   return links.find(({ source, target }) => source === file && /\.so\.\d+$/.test(target))?.target ?? file;
 }

@@ -18,10 +18,10 @@ export function fillScript(
   script: string,
   shared: string,
   { enabled, all }: UnitNames,
-  facts: Readonly<Record<string, string>> = {},
+  variables: Readonly<Record<string, string>> = {},
 ): string {
   const values: Readonly<Record<string, string>> = {
-    ...facts,
+    ...variables,
     ALL: all.join(' '),
     ENABLED: enabled.join(' '),
     RESTARTED: enabled.filter((name) => name.endsWith('.service')).join(' '),
