@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync, existsSync, readFileSync } from 'node:fs';
 import { availableParallelism, cpus, type CpuInfo } from 'node:os';
 import { join, relative } from 'node:path';
 
@@ -8,9 +8,8 @@ import { isSwarmError, unwrap } from '@skep/kernel';
 
 import { affectedJobs } from './changed.ts';
 import { machineCpuSeconds } from './cpu-usage.ts';
-import { failUnexpectedSkips, formatSkips, skipReason } from './expected-skips.ts';
+import { failUnexpectedSkips, formatSkips, skipReason, type Machine } from './expected-skips.ts';
 import { filesOf, mayStartLab, type Job } from './job.ts';
-import { observeMachine } from './machine.ts';
 import { parseOptions, usage, type Options } from './options.ts';
 import { mergeOutcomes, type SkippedTest } from './outcome.ts';
 import { ROOT, changedSince, listFiles, readDependencies } from './repository.ts';
@@ -28,6 +27,18 @@ import {
   formatTimes,
   type RunTime,
 } from './summary.ts';
+
+const APPARMOR_ENABLED = '/sys/module/apparmor/parameters/enabled';
+
+function observeMachine(): Machine {
+  return {
+    isRoot: process.getuid?.() === 0,
+    hasAppArmor: existsSync(APPARMOR_ENABLED) && readFileSync(APPARMOR_ENABLED, 'utf8').startsWith('Y'),
+    hasCgroupV1: !existsSync('/sys/fs/cgroup/cgroup.controllers'),
+    hasProgram: (name) =>
+      (process.env['PATH'] ?? '').split(':').some((folder) => existsSync(join(folder, name))),
+  };
+}
 
 /** The test runner behind `npm test`, `npm run check` and `npm run soak`. tools/test.mjs starts it. */
 
