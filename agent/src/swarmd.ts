@@ -155,7 +155,7 @@ export class Swarmd {
       log: this.#log.child({ component: 'swarm-events' }),
     });
     this.#upgradeManager(this.#swarm, membership);
-    if (service.isThere) {
+    if (service.isEnabled) {
       this.#watchdog = this.#newWatchdog(engine, membership);
       this.#watchdog.start();
     }
@@ -199,18 +199,18 @@ export class Swarmd {
     if (fd === undefined) {
       return (server) => held.listen(server);
     }
-    held.endHolder();
+    held.killHolder();
     return (server) => startListening(server, { fd });
   }
 
   /** Moves container monitors out of the service's cgroup, which systemd kills when the service stops. */
   #evacuateServiceCgroup(engine: Engine): void {
-    const cgroup = new ServiceCgroup(this.#host.exits(this.#config.cgroupParent), this.#log);
+    const cgroup = new ServiceCgroup(this.#host.cgroupMoves(this.#config.cgroupParent), this.#log);
     this.#cgroup = cgroup;
     void cgroup.clear();
     engine.events.subscribe(({ kind, action }) => {
       if (kind === 'container' && action === 'start') {
-        cgroup.noticeStart();
+        cgroup.scheduleMove();
       }
     });
   }
@@ -264,7 +264,7 @@ export class Swarmd {
     const { dockerSocket, apiSocket } = agentPaths(this.#config);
     return new Watchdog({
       service: this.#host.service,
-      parts: [
+      probes: [
         { name: 'Docker API', probe: () => probeSocket(dockerSocket, '/_ping') },
         { name: 'local API', probe: () => probeSocket(apiSocket, '/local/v1/info') },
         { name: 'containers', probe: () => engine.containers.list() },
@@ -434,7 +434,7 @@ export class Swarmd {
       folder: agentPaths(this.#config).upgradeDir,
       command: upgradeCommand,
       program: process.argv[1] ?? '',
-      isService: this.#host.service.isThere,
+      isService: this.#host.service.isEnabled,
       client,
       log: this.#log.child({ component: 'upgrade' }),
     });
@@ -445,7 +445,7 @@ export class Swarmd {
       ...callbacks,
       welcomed: (welcome) => {
         callbacks.welcomed(welcome);
-        this.#attachments?.tellAnew();
+        this.#attachments?.forceReport();
       },
       log: this.#log.child({ component: 'worker' }),
       parallelStarts,
@@ -467,8 +467,8 @@ export class Swarmd {
         identity: () => identity.readTls(),
         log: this.#log,
       }),
-      upgradeCalled: () => {
-        upgrade.call();
+      upgradeRequested: () => {
+        upgrade.trigger();
       },
     });
     return this.#worker;
@@ -476,7 +476,7 @@ export class Swarmd {
 
   #runningManager(): RunningManager | undefined {
     const manager = this.#manager;
-    return manager?.isWanted === true
+    return manager?.isSupervised === true
       ? {
           version: manager.runningBuild?.version ?? '',
           build: manager.runningBuild?.digest ?? '',

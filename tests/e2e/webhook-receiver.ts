@@ -38,7 +38,7 @@ export class WebhookReceiver {
   }
 
   /** The names of the objects in firing alerts. */
-  get troubles(): readonly string[] {
+  get firingNames(): readonly string[] {
     return this.messages
       .filter(({ status }) => status === 'firing')
       .flatMap(({ objects }) => objects.map(({ name }) => name));

@@ -180,6 +180,6 @@ export function testWorkflows(pageOf: () => Page): void {
   });
 
   test('the webhook has received an alert for the failing service', async () => {
-    await expect.poll(() => webhook.troubles, { timeout: 80_000 }).toContain('broken');
+    await expect.poll(() => webhook.firingNames, { timeout: 80_000 }).toContain('broken');
   });
 }

@@ -56,10 +56,10 @@ function validateFlag({ name, rawName, value, inlineValue }: FlagToken): string 
 function mergeFlag(earlier: RawSetting | undefined, flag: string, value: string | undefined): RawSetting {
   const name = flag.slice(2) as OptionName;
   if (!('multiple' in OPTIONS[name]) || value === undefined) {
-    return { name, value: value ?? true, places: [flag] };
+    return { name, value: value ?? true, locations: [flag] };
   }
   const before = Array.isArray(earlier?.value) ? (earlier.value as readonly string[]) : [];
-  return { name, value: [...before, value], places: [...(earlier?.places ?? []), flag] };
+  return { name, value: [...before, value], locations: [...(earlier?.locations ?? []), flag] };
 }
 
 function suggestFlag(name: string): string {

@@ -10,7 +10,7 @@ export interface RawSetting {
   readonly name: OptionName;
   readonly value: string | boolean | readonly string[];
   /** The location for error messages, one for each value of a list. */
-  readonly places: readonly string[];
+  readonly locations: readonly string[];
 }
 
 /** The settings from one source (flags or file), and its error messages. */

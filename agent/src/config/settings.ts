@@ -33,7 +33,7 @@ export function mergeSettings(flags: RawSettings, file: RawSettings): Settings {
   const reported = new Set<string>();
   for (const { path, message } of checked.error?.issues ?? []) {
     const [name = '', index = 0] = path as [string?, number?];
-    const location = byName.get(name)?.places[index] ?? name;
+    const location = byName.get(name)?.locations[index] ?? name;
     const value = byName.get(name)?.value;
     const item = Array.isArray(value) ? (value as readonly string[])[index] : value;
     const shown = JSON.stringify(typeof item === 'string' ? withoutPasswords(name, item) : item);
@@ -46,7 +46,9 @@ export function mergeSettings(flags: RawSettings, file: RawSettings): Settings {
   return {
     values: problems.length === 0 ? checked.data : undefined,
     problems,
-    origins: new Map(merged.map(({ name, places }) => [name, (places[0] ?? name).replace(/: [\w-]+$/, '')])),
+    origins: new Map(
+      merged.map(({ name, locations: places }) => [name, (places[0] ?? name).replace(/: [\w-]+$/, '')]),
+    ),
   };
 }
 

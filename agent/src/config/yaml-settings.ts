@@ -70,18 +70,18 @@ function readPair(source: Source, { key, value }: Pair): RawSetting | string | u
   const values = texts.filter((each) => typeof each === 'object');
   if (isList) {
     const places = values.map((each) => `${path}:${String(each.line)}: ${name}`);
-    return { name, value: values.map((each) => each.text), places };
+    return { name, value: values.map((each) => each.text), locations: places };
   }
   return values[0] === undefined ? undefined : parseScalar(name, values[0].text, location);
 }
 
 function parseScalar(name: OptionName, text: string, location: string): RawSetting | string {
   if (OPTIONS[name].type === 'string') {
-    return { name, value: text, places: [location] };
+    return { name, value: text, locations: [location] };
   }
   const isTrue = TRUE.includes(text.toLowerCase());
   return isTrue || FALSE.includes(text.toLowerCase())
-    ? { name, value: isTrue, places: [location] }
+    ? { name, value: isTrue, locations: [location] }
     : `${location} ${JSON.stringify(text)}: must be true or false`;
 }
 

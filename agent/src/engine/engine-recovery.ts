@@ -24,7 +24,7 @@ export async function recover(context: EngineContext, lifecycle: ContainerLifecy
   const entries = context.containers.list();
   const wasUp = new Set(entries.filter(isUp).map((each) => each.record.id));
   for (const entry of entries) {
-    lifecycle.hold(entry);
+    lifecycle.pinLayers(entry);
     await normalizeAttachments(context, entry);
     await reconcileContainer(context, entry);
   }
@@ -43,7 +43,7 @@ export async function recover(context: EngineContext, lifecycle: ContainerLifecy
       detachRootfs(pid, context, entry.record);
     }
     lifecycle.adopted(entry);
-    await lifecycle.noticeExit(entry.record.id);
+    await lifecycle.handleExit(entry.record.id);
   }
   await context.volumes.unmountUnused();
   // The disk may be full. The next task with driver options records the origin again.

@@ -63,7 +63,7 @@ test('a prepared container has the status created, and can be started, renamed o
         name,
         cmd: ['sh', '-c', 'echo ran; sleep 60'],
       });
-      await containers.makeReady(id);
+      await containers.prepare(id);
       expect((await containers.inspect(id)).state).toMatchObject({ status: 'created', pid: 0 });
       expect(await fixture.logText(id)).toBe('');
       return id;
@@ -84,11 +84,11 @@ test('rolls back a prepared start when its signal aborts', async () => {
   const { id } = await containers.create({ image: 'busybox', ...none, autoRemove: true, cmd: ['true'] });
   const bundle = join(fixture.root, 'run/engine/bundles', id);
   const controller = new AbortController();
-  await containers.makeReady(id, controller.signal);
+  await containers.prepare(id, controller.signal);
   expect(existsSync(bundle)).toBe(true);
   controller.abort();
   await until(() => !existsSync(bundle));
-  await containers.makeReady(id, controller.signal);
+  await containers.prepare(id, controller.signal);
   expect(existsSync(bundle)).toBe(false);
   const removed = containers.wait(id, 'removed');
   await containers.start(id);

@@ -214,7 +214,7 @@ export class Engine implements EngineApi {
       remapping: options.idMap,
       inUse: containers.list().flatMap(({ record: { idMap } }) => (idMap === undefined ? [] : [idMap])),
       roots: [options.dataRoot, options.runRoot],
-      closed: [paths.dataRoot, paths.containers, paths.runRoot, paths.bundles, paths.secrets],
+      privateDirectories: [paths.dataRoot, paths.containers, paths.runRoot, paths.bundles, paths.secrets],
       probe: { source: paths.initLayer, target: join(paths.mapped, 'probe') },
     });
     const volumes = await LocalVolumes.open({
@@ -385,7 +385,7 @@ export class Engine implements EngineApi {
 
   async #noticeExit(containerId: string): Promise<void> {
     try {
-      await this.#lifecycle.noticeExit(containerId);
+      await this.#lifecycle.handleExit(containerId);
     } catch (err: unknown) {
       this.#context.log.error({ err, containerId }, 'failed to handle a container exit');
     }
@@ -408,7 +408,7 @@ export class Engine implements EngineApi {
         const limits = logLimits(record.config.logging);
         if (limits !== undefined) {
           const { log, bundle } = this.#context.paths.container(record.id);
-          await this.#logs.look(record.id, { path: log, controlPath: `${bundle}/ctl` }, limits);
+          await this.#logs.check(record.id, { path: log, controlPath: `${bundle}/ctl` }, limits);
         }
       } catch (err: unknown) {
         this.#context.log.warn({ err, containerId: record.id }, 'periodic container check failed');

@@ -217,7 +217,7 @@ test.each(['crun', 'runc'])(
     const [id, ready] = await Promise.all([
       fixture.start({ ...sleeping, mounts: [{ type: 'tmpfs', target: '/tmpfs' }] }),
       containers.create(sleeping).then(async (created) => {
-        await containers.makeReady(created.id);
+        await containers.prepare(created.id);
         return created.id;
       }),
     ]);
@@ -447,7 +447,7 @@ test('a freeze stops the writers of a volume, delays starts and commands, and fa
   const paused = await fixture.start({ ...sleeper, mounts });
   await containers.pause(paused);
   const { id: ready } = await containers.create({ ...sleeper, mounts });
-  await containers.makeReady(ready);
+  await containers.prepare(ready);
   const { actions } = recordEvents(fixture.engine);
   const { id, size } = await startWriter('frozen', { healthcheck });
   await until(() => readdirSync(directory).includes('probing'));

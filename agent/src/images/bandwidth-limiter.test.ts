@@ -16,7 +16,7 @@ function startTransfer(limiter: BandwidthLimiter, nodeId: string): { readonly se
   let sent = 0;
   const sendForever = async (): Promise<void> => {
     for (;;) {
-      await limiter.take(nodeId, 10);
+      await limiter.acquire(nodeId, 10);
       sent += 10;
     }
   };
@@ -39,7 +39,7 @@ test('without a limit every transfer starts at once and no timer is set', async 
   const limiter = new BandwidthLimiter(0, processTimers, () => Date.now());
   const started: string[] = [];
   for (const nodeId of ['a', 'a', 'b']) {
-    void limiter.take(nodeId, 1e9).then(() => started.push(nodeId));
+    void limiter.acquire(nodeId, 1e9).then(() => started.push(nodeId));
   }
   expect(vi.getTimerCount()).toBe(0);
   await vi.advanceTimersByTimeAsync(0);

@@ -23,7 +23,7 @@ export class BandwidthLimiter {
   }
 
   /** Resolves when `bytes` may be sent to the node. */
-  async take(nodeId: string, bytes: number): Promise<void> {
+  async acquire(nodeId: string, bytes: number): Promise<void> {
     if (this.#bytesPerSecond === 0) {
       return;
     }

@@ -40,7 +40,7 @@ test('reports at once on connect, and batches later changes', async () => {
   images.push(anImage('built'));
   reporter.changed();
   const onFlushed = vi.fn();
-  void reporter.told().then(onFlushed);
+  void reporter.flushed().then(onFlushed);
   await vi.advanceTimersByTimeAsync(90);
   expect([sent.length, onFlushed.mock.calls.length]).toEqual([1, 0]);
   await vi.advanceTimersByTimeAsync(10);

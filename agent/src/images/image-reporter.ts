@@ -42,7 +42,7 @@ export class ImageReporter {
   }
 
   /** Resolves when all changes are reported, or the session has ended. */
-  async told(): Promise<void> {
+  async flushed(): Promise<void> {
     if (this.#hasChanged) {
       await new Promise<void>((resolve) => this.#waiters.push(resolve));
     }

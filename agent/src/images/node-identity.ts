@@ -55,7 +55,7 @@ export function sourceNode(
     id: nodeId,
     addr,
     tls,
-    refuse: (socket) => verifyPeer(socket, { nodeId, own, nowMs: nowMs() }),
+    verify: (socket) => verifyPeer(socket, { nodeId, own, nowMs: nowMs() }),
   };
 }
 

@@ -69,8 +69,8 @@ test('pulls an image from a peer with its digests and the requested name', async
 });
 
 test('pulls from several peers in parallel and resumes a broken transfer from another one', async () => {
-  const broken = await builder.openLine(1.5 * MIB);
-  const healthy = await second.openLine(Number.POSITIVE_INFINITY);
+  const broken = await builder.openProxy(1.5 * MIB);
+  const healthy = await second.openProxy(Number.POSITIVE_INFINITY);
   const third = await openHost('third');
   const pinned = `docker.io/library/app@${image.manifestDigest}`;
   const from = [
@@ -95,7 +95,7 @@ test('serves the layers that it has before its own pull is complete', async () =
       Promise.resolve(builder.store.content.openBlob(layer.digest, offset)),
     );
   }
-  const proxy = await early.openLine(Number.POSITIVE_INFINITY);
+  const proxy = await early.openProxy(Number.POSITIVE_INFINITY);
   const { done, failed } = fetchTo(await openHost('late'), [{ nodeId: 'early', addr: proxy.addr }, builder]);
   expect((await done).imageId).toBe(image.id);
   expect(failed).toEqual([]);

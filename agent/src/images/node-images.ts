@@ -127,7 +127,7 @@ export class NodeImages implements ClusterImages {
   /** Pulls from the source that the leader chooses. */
   readonly obtain: ObtainImage = (image, pull, options = {}) => this.#obtain(image, { pull, options });
 
-  async pullInstead(image: string, options: Options, cause: unknown): Promise<PullResult> {
+  async pullFromPeers(image: string, options: Options, cause: unknown): Promise<PullResult> {
     const pull = (): Promise<never> =>
       Promise.reject(cause instanceof Error ? cause : new Error(String(cause)));
     try {
@@ -138,8 +138,8 @@ export class NodeImages implements ClusterImages {
     }
   }
 
-  async told(): Promise<void> {
-    await this.#reporter?.told();
+  async flushed(): Promise<void> {
+    await this.#reporter?.flushed();
   }
 
   async resolve(image: string): Promise<ResolvedImage | undefined> {
@@ -187,7 +187,7 @@ export class NodeImages implements ClusterImages {
       return await obtainImage(
         image,
         {
-          ask: (request) => {
+          locate: (request) => {
             if (options.signal?.aborted === true) {
               throw new SwarmError('cancelled', 'the transfer was cancelled');
             }
@@ -211,7 +211,7 @@ export class NodeImages implements ClusterImages {
       );
     } finally {
       // Report the image before closing the connection releases the pull lease, so that waiting nodes find it.
-      void (this.#reporter?.told() ?? Promise.resolve()).then(() => {
+      void (this.#reporter?.flushed() ?? Promise.resolve()).then(() => {
         locator.close();
       });
     }
@@ -297,7 +297,7 @@ export class NodeImages implements ClusterImages {
     const tls = await identity();
     const host = state().advertiseAddr;
     if (this.#listener?.host === host) {
-      this.#listener.server.renew(tls);
+      this.#listener.server.setCertificate(tls);
       return;
     }
     // The advertised address has changed.

@@ -18,7 +18,7 @@ const FULL = new SwarmError('resource_exhausted', 'no space left', { details: { 
 
 interface Scenario {
   /** The leader's responses in order. After the last, it is unreachable. */
-  readonly answers: readonly (RpcResponse<'findImage'> | SwarmError | undefined)[];
+  readonly responses: readonly (RpcResponse<'findImage'> | SwarmError | undefined)[];
   readonly broken?: readonly string[];
   readonly registry?: SwarmError;
   readonly disk?: SwarmError;
@@ -27,7 +27,7 @@ interface Scenario {
 
 /** Returns the steps taken and the outcome. */
 async function run({
-  answers,
+  responses: answers,
   broken = [],
   registry,
   disk,
@@ -36,7 +36,7 @@ async function run({
   const steps: string[] = [];
   const remaining = [...answers];
   const outcome = await obtainImage(image, {
-    ask: (request: RpcRequest<'findImage'>) => {
+    locate: (request: RpcRequest<'findImage'>) => {
       const failed = [...request.failedNodes, ...(request.hasRegistryFailed ? ['registry'] : [])];
       steps.push(failed.length === 0 ? 'ask' : `ask without ${failed.join()}`);
       const response = remaining.shift();
@@ -67,59 +67,59 @@ async function run({
 test.each<[string, Scenario, readonly string[]]>([
   [
     'pulls from the nodes that have the image',
-    { answers: [nodes('a', 'b')] },
+    { responses: [nodes('a', 'b')] },
     ['ask', 'fetch from a,b', 'fetched'],
   ],
-  ['uses the registry without a leader', { answers: [] }, ['ask', 'pull', 'pulled']],
-  ['uses the registry when it gets the pull lease', { answers: [REGISTRY] }, ['ask', 'pull', 'pulled']],
+  ['uses the registry without a leader', { responses: [] }, ['ask', 'pull', 'pulled']],
+  ['uses the registry when it gets the pull lease', { responses: [REGISTRY] }, ['ask', 'pull', 'pulled']],
   [
     'waits while another node holds the pull lease',
-    { answers: [{ t: 'wait', afterMs: 500 }, nodes('a')] },
+    { responses: [{ t: 'wait', afterMs: 500 }, nodes('a')] },
     ['ask', 'wait 500', 'ask', 'fetch from a', 'fetched'],
   ],
   [
     'tries other nodes after a failure',
-    { answers: [nodes('a', 'b'), nodes('b', 'c')], broken: ['a', 'b'] },
+    { responses: [nodes('a', 'b'), nodes('b', 'c')], broken: ['a', 'b'] },
     ['ask', 'fetch from a,b', 'ask without a,b', 'fetch from c', 'fetched'],
   ],
   [
     'uses the registry if the leader names only failed nodes',
-    { answers: [nodes('a'), nodes('a')], broken: ['a'] },
+    { responses: [nodes('a'), nodes('a')], broken: ['a'] },
     ['ask', 'fetch from a', 'ask without a', 'pull', 'pulled'],
   ],
   [
     'falls back to a node if the registry fails',
-    { answers: [REGISTRY, nodes('a')], registry: MISSING },
+    { responses: [REGISTRY, nodes('a')], registry: MISSING },
     ['ask', 'pull', 'ask without registry', 'fetch from a', 'fetched'],
   ],
   [
     'returns the registry error if no source has the image',
-    { answers: [REGISTRY, REGISTRY], registry: MISSING },
+    { responses: [REGISTRY, REGISTRY], registry: MISSING },
     ['ask', 'pull', 'ask without registry', 'no such manifest'],
   ],
   [
     'returns the registry error if the leader is lost',
-    { answers: [REGISTRY, undefined], registry: MISSING },
+    { responses: [REGISTRY, undefined], registry: MISSING },
     ['ask', 'pull', 'ask without registry', 'no such manifest'],
   ],
   [
     'returns the leader error for a digest that only lost nodes had',
-    { image: `app@${MANIFEST}`, answers: [REGISTRY, GONE], registry: MISSING },
+    { image: `app@${MANIFEST}`, responses: [REGISTRY, GONE], registry: MISSING },
     ['ask', 'pull', 'ask without registry', 'no node has it any more'],
   ],
   [
     'returns the registry error for an unknown tag',
-    { answers: [REGISTRY, GONE], registry: MISSING },
+    { responses: [REGISTRY, GONE], registry: MISSING },
     ['ask', 'pull', 'ask without registry', 'no such manifest'],
   ],
   [
     'returns an authentication error of the registry',
-    { answers: [REGISTRY, GONE], registry: PRIVATE },
+    { responses: [REGISTRY, GONE], registry: PRIVATE },
     ['ask', 'pull', 'ask without registry', 'log in'],
   ],
   [
     'stops if the local disk is full',
-    { answers: [nodes('a')], disk: FULL },
+    { responses: [nodes('a')], disk: FULL },
     ['ask', 'fetch from a', 'no space left'],
   ],
 ])('%s', async (_, scenario, expected) => {

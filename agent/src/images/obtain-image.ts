@@ -7,7 +7,7 @@ const FAILURES_MAX = 20;
 /** The operations by which an image is located and downloaded. */
 export interface ImageSources<T> {
   /** Queries the leader. Returns undefined if it is unavailable. */
-  ask(question: RpcRequest<'findImage'>): Promise<RpcResponse<'findImage'> | undefined>;
+  locate(question: RpcRequest<'findImage'>): Promise<RpcResponse<'findImage'> | undefined>;
   /** Pulls from peers, and calls `failed` for each one that fails. */
   fetch(manifest: string, sources: readonly ImageSource[], failed: (nodeId: string) => void): Promise<T>;
   /** Pulls from the registry. */
@@ -60,7 +60,7 @@ class ImageSearch<T> {
 
   async #locate(): Promise<RpcResponse<'findImage'> | undefined> {
     try {
-      return await this.#ports.ask({
+      return await this.#ports.locate({
         image: this.#image,
         failedNodes: [...this.#failedNodes],
         hasRegistryFailed: this.#registryFailure !== undefined,

@@ -91,7 +91,7 @@ export class PeerImageServer {
   }
 
   /** Uses this certificate for new connections. Established ones are unaffected. */
-  renew(tls: NodeTls): void {
+  setCertificate(tls: NodeTls): void {
     if (tls.certificatePem !== this.#tls.certificatePem || tls.caPem !== this.#tls.caPem) {
       this.#tls = tls;
       this.#server.setSecureContext({ ...tlsOptionsOf(tls), minVersion: 'TLSv1.3' });
@@ -199,7 +199,7 @@ export class PeerImageServer {
         if (bytesRead === 0) {
           throw new SwarmError('data_loss', `${path} was truncated`);
         }
-        await this.#limiter.take(nodeId, bytesRead);
+        await this.#limiter.acquire(nodeId, bytesRead);
         await writeAndFlush(response, block.subarray(0, bytesRead));
         at += bytesRead;
       }

@@ -28,7 +28,7 @@ async function serve(name: string, port: number): Promise<void> {
 }
 
 beforeAll(async () => {
-  hosts = await TestHosts.make(1);
+  hosts = await TestHosts.create(1);
   host = hosts.host(1);
   await host.start();
   await host.call('createLocalNetwork', { name: 'app' });

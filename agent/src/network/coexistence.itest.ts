@@ -62,7 +62,7 @@ async function until(expected: string, poll: () => Promise<string>): Promise<num
 }
 
 beforeAll(async () => {
-  hosts = await TestHosts.make(2);
+  hosts = await TestHosts.create(2);
   host = hosts.host(1);
   other = hosts.host(2);
   await Promise.all(hosts.all.map((one) => one.start()));

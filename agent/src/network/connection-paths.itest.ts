@@ -115,7 +115,7 @@ async function failures(scenarios: readonly string[]): Promise<string[]> {
 }
 
 beforeAll(async () => {
-  hosts = await TestHosts.make(2);
+  hosts = await TestHosts.create(2);
   // Simulates the kernel's default of 60 seconds, which the network manager must raise.
   await setTimeouts(1, 'close_wait');
   await Promise.all([hosts.host(1).start(), hosts.host(2).start('5.4.0', 'nftables v1.0.2')]);

@@ -108,24 +108,24 @@ export class NetworkManager implements NetworkApi {
     this.#reconciler = new KernelReconciler({
       naming: this.#naming,
       logger: this.#logger,
-      shortcuts: this.#fastPath,
+      fastPath: this.#fastPath,
       monotonicMs: () => performance.now(),
       plan: () => this.#plan(),
-      onLook: (observation) => {
+      onObserved: (observation) => {
         this.#onObserved(observation);
       },
-      onFollowed: (plan, isNewTable) => void this.#flows.applied(plan.udpPorts, isNewTable),
+      onReconciled: (plan, isNewTable) => void this.#flows.applied(plan.udpPorts, isNewTable),
     });
     this.#dns = new DnsServer(
       {
         decide: (containerId, question) =>
           decideDns(question, {
             index: this.#host.names(),
-            places: this.#containers.placesOf(containerId),
+            attachments: this.#containers.attachmentsOf(containerId),
             rotation: (this.#rotation = (this.#rotation + 1) % 0x10000),
           }),
         serversOf: (containerId) => this.#containers.serversOf(containerId),
-        socketToward: (containerId, server) => this.#containers.socketToward(containerId, server),
+        openSocketFor: (containerId, server) => this.#containers.socketToward(containerId, server),
       },
       this.#logger,
     );
@@ -133,7 +133,7 @@ export class NetworkManager implements NetworkApi {
       naming: this.#naming,
       host: this.#host,
       netns: this.#netns,
-      follower: this.#reconciler,
+      reconciler: this.#reconciler,
       dns: this.#dns,
       ports: this.#ports,
       hostResolvers: () => this.#resolvers.read(),
@@ -156,7 +156,7 @@ export class NetworkManager implements NetworkApi {
   async setClusterState(state: ClusterNetworkState): Promise<void> {
     this.#host.setCluster(state);
     this.#persistClusterSoon(state);
-    for (const clash of this.#host.refusedNetworks().values()) {
+    for (const clash of this.#host.conflictingNetworks().values()) {
       this.#logger.error(
         { clash },
         'skipped an overlay network whose subnet conflicts with an address in use',
@@ -164,7 +164,7 @@ export class NetworkManager implements NetworkApi {
     }
     if (this.#isAdopted) {
       this.#observeUnderlay(state.self.dataPathAddr);
-      await this.#flows.follow(state, this.#reconciler.follow());
+      await this.#flows.cleanAfter(state, this.#reconciler.reconcile());
     }
   }
 
@@ -173,7 +173,7 @@ export class NetworkManager implements NetworkApi {
     this.#flows.begin(undefined);
     this.#persistCluster();
     if (this.#isAdopted) {
-      await this.#reconciler.follow();
+      await this.#reconciler.reconcile();
     }
   }
 
@@ -273,7 +273,7 @@ export class NetworkManager implements NetworkApi {
       reconciles: stats.passes,
       lastReconcileMs: stats.lastPassMs,
       failures: stats.failures,
-      problems: [...stats.problems, ...this.#host.refusedNetworks().values()],
+      problems: [...stats.problems, ...this.#host.conflictingNetworks().values()],
       dns: { ...this.#dns.counters },
     };
   }
@@ -390,7 +390,7 @@ export class NetworkManager implements NetworkApi {
     if (this.#host.cluster !== undefined) {
       this.#observeUnderlay(this.#host.cluster.self.dataPathAddr);
     }
-    await this.#reconciler.follow();
+    await this.#reconciler.reconcile();
   }
 
   /** Returns the running containers that predate the `told_apart` set: none of their addresses is in it. */
@@ -406,10 +406,10 @@ export class NetworkManager implements NetworkApi {
   }
 
   #plan(): ReturnType<typeof planNetworks> {
-    this.#host.heldPorts = this.#ports.holdExactly(MESH_OWNER, this.#host.meshPorts());
+    this.#host.heldPorts = this.#ports.reserveExactly(MESH_OWNER, this.#host.meshPorts());
     this.#onPortConflicts?.(this.#host.heldPorts);
-    const hasFastPath = this.#host.cluster !== undefined && this.#fastPath.arePossible;
-    this.#host.observed = { ...this.#host.observed, hasShortcuts: hasFastPath };
+    const hasFastPath = this.#host.cluster !== undefined && this.#fastPath.isSupported;
+    this.#host.observed = { ...this.#host.observed, hasFastPath };
     return planNetworks(this.#host.planInput());
   }
 
@@ -450,7 +450,7 @@ export class NetworkManager implements NetworkApi {
 
   async #reconcileIfAdopted(): Promise<void> {
     if (this.#isAdopted) {
-      await this.#reconciler.follow();
+      await this.#reconciler.reconcile();
     }
   }
 

@@ -144,7 +144,7 @@ const serving = (name: string, isServing: boolean) =>
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 beforeAll(async () => {
-  hosts = await TestHosts.make(3);
+  hosts = await TestHosts.create(3);
   // Host 1 reports a kernel without tcx, so it attaches its programs as tc filters.
   await Promise.all(hosts.all.map((host) => host.start(host === hosts.host(1) ? '6.1.0' : undefined)));
   await push();

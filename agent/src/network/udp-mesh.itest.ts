@@ -50,7 +50,7 @@ const request = (host: number, clientPort: number): Promise<string> =>
   hosts.client(sender(clientPort, hosts.host(host).address, PORT, 8_000));
 
 beforeAll(async () => {
-  hosts = await TestHosts.make(2);
+  hosts = await TestHosts.create(2);
   await Promise.all(hosts.all.map((host) => host.start()));
   await setServing();
   for (const { name, host, address } of TASKS) {

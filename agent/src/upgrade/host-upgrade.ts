@@ -45,8 +45,8 @@ export class HostUpgrade {
     return this.#method === undefined ? {} : { [UPGRADE_LABEL]: this.#method };
   }
 
-  call(): void {
-    this.#follower?.call();
+  trigger(): void {
+    this.#follower?.trigger();
   }
 
   stop(): void {

@@ -72,7 +72,7 @@ function aFollower(installer: Pick<Installer, 'check' | 'start' | 'last'>): Upgr
   return new UpgradeFollower({
     folder,
     installer,
-    askAgainMs: 5,
+    pollMs: 5,
     log: pino({ level: 'silent' }),
     connect: () => ({
       call: (async (name: string, request: { report: UpgradeReport; offset: number }) =>
@@ -93,11 +93,11 @@ describe('UpgradeFollower', () => {
     );
     const follower = aFollower(installer);
     chunksLeft = 2;
-    follower.call();
+    follower.trigger();
     await until(() => chunksLeft < 0);
     chunksLeft = 1_000;
     await until(() => {
-      follower.call();
+      follower.trigger();
       return last()?.holds.includes(DEB.digest) === true;
     });
     order = { do: 'install', package: DEB, run: 'r1', attempt: 1 };
@@ -107,7 +107,7 @@ describe('UpgradeFollower', () => {
     // The swarmd that starts after the installation receives the same order again.
     const next = aFollower(installer);
     reports = [];
-    next.call();
+    next.trigger();
     await until(() => reports.length > 2);
     expect(last()?.installation).toEqual({ run: 'r1', attempt: 1, exitCode: 0, words: 'all is well' });
     expect(readFileSync(join(folder, 'installed')).equals(FILE)).toBe(true);
@@ -126,7 +126,7 @@ describe('UpgradeFollower', () => {
       start: () => undefined,
       last: () => undefined,
     });
-    follower.call();
+    follower.trigger();
     await until(() => last()?.problem !== undefined);
     expect(last()).toEqual({ holds: [], problem: { digest: DEB.digest, message: 'unmet dependencies' } });
     order = { do: 'wait' };
@@ -140,7 +140,7 @@ describe('UpgradeFollower', () => {
   test('deletes a corrupt package', async () => {
     sent = Buffer.from(FILE.toString().toUpperCase());
     const follower = aFollower(anInstaller('true'));
-    follower.call();
+    follower.trigger();
     await until(() => last()?.problem !== undefined);
     expect(last()?.problem?.message).toContain('the downloaded package is corrupt');
     expect(readdirSync(join(folder, 'packages'))).toEqual([]);

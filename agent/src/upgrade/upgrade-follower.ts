@@ -34,7 +34,7 @@ export interface UpgradeFollowerPorts {
   readonly installer: Pick<Installer, 'check' | 'start' | 'last'>;
   readonly connect: () => LeaderConnection;
   readonly log: Pick<Logger, 'info' | 'warn' | 'debug'>;
-  readonly askAgainMs?: number;
+  readonly pollMs?: number;
 }
 
 /**
@@ -52,7 +52,7 @@ export class UpgradeFollower {
   }
 
   /** Starts polling for orders, unless it is already running. */
-  call(): void {
+  trigger(): void {
     if (!this.#isRunning && !this.#stopped.signal.aborted) {
       this.#isRunning = true;
       void this.#run().finally(() => {
@@ -66,7 +66,7 @@ export class UpgradeFollower {
   }
 
   async #run(): Promise<void> {
-    const { connect, log, askAgainMs = POLL_MS } = this.#ports;
+    const { connect, log, pollMs: askAgainMs = POLL_MS } = this.#ports;
     const { signal } = this.#stopped;
     const leader = connect();
     const nextOrder = async (): Promise<UpgradeOrder> =>

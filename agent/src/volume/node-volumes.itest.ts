@@ -230,9 +230,9 @@ test('only tasks may run on a volume that is moved, and none during the final pa
 
   const host = new HostQueryHandler(source.fixture.engine, undefined, { volumes: source.volumes });
   const remove = { ask: 'removeVolume', volume: 'busy', withEndedTasks: true } as const;
-  await expect(host.answer(remove)).rejects.toThrow('volume is in use');
+  await expect(host.handle(remove)).rejects.toThrow('volume is in use');
   await source.fixture.engine.containers.kill(task);
-  await host.answer(remove);
+  await host.handle(remove);
   expect(source.reports.at(-1)?.volumes.map(({ name }) => name)).not.toContain('busy');
 });
 

@@ -36,7 +36,7 @@ function aHost(status: 'created' | 'running') {
     send: (message) => sent.push(message),
     isConnected: () => true,
     timers: processTimers,
-    memory: NO_STORE,
+    store: NO_STORE,
   });
   const hasEnded = () => sent.some((message) => message.t === 'stream' && message.end === true);
   const lines = () => sent.flatMap((message) => (message.t === 'stream' ? (message.lines ?? []) : []));
@@ -76,7 +76,7 @@ test('stops reading a volume if the stream was closed before it opened', async (
     send: () => undefined,
     isConnected: () => true,
     timers: processTimers,
-    memory: NO_STORE,
+    store: NO_STORE,
   });
   streams.open(1, { kind: 'saveVolume', name: 'data' });
   streams.close(1);
@@ -116,7 +116,7 @@ function aHostWithVolumes(volumes: Map<string, Buffer>) {
     send: (message) => sent.push(message),
     isConnected: () => true,
     timers: processTimers,
-    memory: NO_STORE,
+    store: NO_STORE,
   });
   const parts = () => sent.flatMap((message) => (message.t === 'stream' ? [message] : []));
   const received = () => Buffer.concat(parts().flatMap(({ data }) => data ?? []));
@@ -194,7 +194,7 @@ function aHostWithAProgram() {
     send: (message) => sent.push(message),
     isConnected: () => true,
     timers: processTimers,
-    memory: NO_STORE,
+    store: NO_STORE,
   });
   const type = (text: string): void => {
     streams.receive({ t: 'stream', streamId: 1, channel: 'stdin', data: Buffer.from(text) });

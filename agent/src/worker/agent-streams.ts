@@ -29,7 +29,7 @@ export interface AgentStreamPorts {
   send(message: AgentMessage): void;
   isConnected(): boolean;
   readonly timers: Timers;
-  readonly memory: ExecSessionStore;
+  readonly store: ExecSessionStore;
   /** Image source for pulls that users request. Defaults to the registry. */
   readonly obtainImage?: ObtainImage | undefined;
   readonly volumes?: NodeVolumes | undefined;
@@ -51,7 +51,7 @@ export class AgentStreams {
       execs: ports.engine.execs,
       log: ports.log,
       timers: ports.timers,
-      memory: ports.memory,
+      store: ports.store,
       report: (ended) => {
         // An older manager would close the session on this message.
         const canSend = ports.isConnected() && sessionSupports(this.#managerLevel, 'resumableExec');
@@ -157,12 +157,12 @@ export class AgentStreams {
         if (open.shell === undefined) {
           await serveExec({ execs: engine.execs, log }, stream, { containerId: containerId(), open });
         } else {
-          await this.#execSessions.serve(stream, { containerId, open, wish: open.shell });
+          await this.#execSessions.serve(stream, { containerId, open, options: open.shell });
         }
         return;
       }
       case 'host':
-        await pumpJson(stream, await this.#host.answer(open.question));
+        await pumpJson(stream, await this.#host.handle(open.question));
         return;
       case 'listVolumes':
         await pumpJson(stream, localVolumeNames(await engine.volumes.list()));

@@ -102,7 +102,7 @@ function aHost() {
   const handler = new HostQueryHandler({ containers, images, volumes } as unknown as EngineApi);
   /** Round-trips the response through the wire schema. */
   const query = async (request: HostRequest): Promise<unknown> =>
-    HOST_RESPONSES[request.ask].parse(JSON.parse(JSON.stringify(await handler.answer(request))));
+    HOST_RESPONSES[request.ask].parse(JSON.parse(JSON.stringify(await handler.handle(request))));
   return { ask: query, done };
 }
 
@@ -144,8 +144,8 @@ test('returns the recent health check results, or none without a health check', 
       state: ref === 'checked' ? { ...state, health } : state,
     });
   const handler = new HostQueryHandler({ containers: { inspect } } as unknown as EngineApi);
-  expect(await handler.answer({ ask: 'probes', container: 'checked' })).toEqual([probe]);
-  expect(await handler.answer({ ask: 'probes', container: 'plain' })).toEqual([]);
+  expect(await handler.handle({ ask: 'probes', container: 'checked' })).toEqual([probe]);
+  expect(await handler.handle({ ask: 'probes', container: 'plain' })).toEqual([]);
 });
 
 test('stops a standalone container, but rejects changes to a task container', async () => {

@@ -64,7 +64,7 @@ export class HostQueryHandler {
   }
 
   /** @throws SwarmError from the engine. */
-  async answer(query: HostRequest): Promise<HostResponse<HostRequest['ask']>> {
+  async handle(query: HostRequest): Promise<HostResponse<HostRequest['ask']>> {
     const { containers, images, volumes } = this.#engine;
     switch (query.ask) {
       case 'containers':
@@ -168,7 +168,7 @@ export class HostQueryHandler {
     const naming: Tagging | undefined =
       tag === undefined
         ? undefined
-        : { tag, bring: (fetch) => ensureTaggedImage(images, { image, tag, fetch }) };
+        : { tag, ensure: (fetch) => ensureTaggedImage(images, { image, tag, fetch }) };
     return this.#pulls.follow(image, logins.map(defined), naming);
   }
 

@@ -55,10 +55,10 @@ export interface WorkerOptions {
   readonly identity: () => Promise<NodeTls>;
   readonly welcomed: (welcome: Welcome) => void;
   readonly managersChanged: (managers: readonly ManagerAddress[]) => void;
-  readonly roleWanted: (role: NodeRole) => void;
+  readonly roleRequested: (role: NodeRole) => void;
   readonly removed: () => void;
   /** Called when the leader has an upgrade order for this node. */
-  readonly upgradeCalled?: () => void;
+  readonly upgradeRequested?: () => void;
   /** Absent in a simulation: images are pulled from registries and not served to peers. */
   readonly images?: WorkerImages;
   /** Problems of this host, which the worker reports to the leader. */

@@ -79,7 +79,7 @@ export class Worker {
       },
       isConnected: () => this.#session.isOpen,
       timers,
-      memory: options.store,
+      store: options.store,
       obtainImage: options.images?.obtain,
       volumes: options.volumes,
       isTaskEnded: (taskId) => isTerminalState(this.#runners.get(taskId)?.status.state ?? 'shutdown'),
@@ -144,7 +144,7 @@ export class Worker {
       this.#network.follow(() => this.#networkState());
     }
     this.#runners.forEach((runner) => {
-      runner.poke();
+      runner.reconcile();
     });
     this.#options.volumes?.start((message) => {
       this.#session.send(message);
@@ -261,7 +261,7 @@ export class Worker {
       report: (taskId, status) => {
         this.#reporter.report(taskId, status);
       },
-      forgotten: (taskId) => {
+      onRemoved: (taskId) => {
         this.#runners.delete(taskId);
         this.#reporter.forget(taskId);
         this.#options.store.forgetTask(taskId);
@@ -368,10 +368,10 @@ export class Worker {
         this.#streams.receive(message);
         return;
       case 'role':
-        this.#options.roleWanted(message.role);
+        this.#options.roleRequested(message.role);
         return;
       case 'upgrade':
-        this.#options.upgradeCalled?.();
+        this.#options.upgradeRequested?.();
         return;
       case 'measure':
         this.#usage.start(message.everyMs);
@@ -413,7 +413,7 @@ export class Worker {
     }
     if (delta.hasPayloadChange) {
       this.#runners.forEach((runner) => {
-        runner.poke();
+        runner.reconcile();
       });
     }
     if (update.mode === 'complete') {
@@ -442,7 +442,7 @@ export class Worker {
     if (stray !== undefined) {
       this.#writers.removeStray(stray.id);
     }
-    created.poke();
+    created.reconcile();
   }
 
   /** Removes the containers of tasks that are no longer assigned. */

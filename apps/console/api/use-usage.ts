@@ -21,7 +21,7 @@ interface Measured {
 
 /** Current usage by ID. The flag is false until the first response or error. */
 export interface Usage<T> {
-  readonly isAsked: boolean;
+  readonly isSettled: boolean;
   readonly of: (id: string) => T | undefined;
   readonly all: readonly T[];
 }
@@ -44,7 +44,7 @@ function useUsage<T extends Measured>(
   return useMemo(() => {
     const all = error === undefined ? (data?.items ?? []) : [];
     const byId = new Map(all.map((item) => [item.id, item]));
-    return { isAsked: data !== undefined || error !== undefined, of: (id) => byId.get(id), all };
+    return { isSettled: data !== undefined || error !== undefined, of: (id) => byId.get(id), all };
   }, [data, error]);
 }
 

@@ -58,7 +58,7 @@ class Harness {
     return this.sockets.at(-1)!;
   }
 
-  pass(milliseconds: number): void {
+  advance(milliseconds: number): void {
     const end = this.nowMs + milliseconds;
     for (;;) {
       const due = this.timers
@@ -128,14 +128,14 @@ describe('when the manager dies', () => {
 
   test('stays live for three seconds, then reports reconnecting, then offline', () => {
     expect(harness.client.connection.freshness).toBe('live');
-    harness.pass(RECONNECTING_AFTER_MS);
+    harness.advance(RECONNECTING_AFTER_MS);
     expect(harness.client.connection.freshness).toBe('reconnecting');
-    harness.pass(OFFLINE_AFTER_MS);
+    harness.advance(OFFLINE_AFTER_MS);
     expect(harness.client.connection.freshness).toBe('offline');
   });
 
   test('resumes from the last revision', () => {
-    harness.pass(300);
+    harness.advance(300);
     expect(harness.sockets).toHaveLength(2);
     harness.welcome(9, true);
     expect(harness.socket.sent[0]).toMatchObject({ resume: { epoch: 'e', rev: 9 } });
@@ -148,7 +148,7 @@ describe('when the manager dies', () => {
     for (let attempt = 0; attempt < 8; attempt += 1) {
       const count = harness.sockets.length;
       while (harness.sockets.length === count) {
-        harness.pass(50);
+        harness.advance(50);
       }
       gaps.push(harness.nowMs - before);
       before = harness.nowMs;
@@ -166,7 +166,7 @@ describe('when the manager dies', () => {
 test('closes a silent socket and reconnects', () => {
   harness.client.start();
   harness.welcome(7);
-  harness.pass(SILENCE_MS + 2_000);
+  harness.advance(SILENCE_MS + 2_000);
   expect(harness.sockets[0]?.isClosed).toBe(true);
   expect(harness.sockets.length).toBeGreaterThan(1);
 });
@@ -187,7 +187,7 @@ test('keeps the time at which quorum was first lost', () => {
   const health = { t: 'health', quorum: false, leader: null, lagMs: 0, deps: { db: 'ok' }, managers: [] };
   harness.receive(health);
   const since = harness.client.connection.quorumLostAtMs;
-  harness.pass(2_000);
+  harness.advance(2_000);
   harness.receive(health);
   expect(harness.client.connection).toMatchObject({ quorum: false, quorumLostAtMs: since });
   harness.receive({ ...health, quorum: true });
@@ -200,9 +200,9 @@ test('takes the manager list and the retry delay from a bye frame', () => {
   const other = { id: 'm2', name: 'm2', url: 'https://m2:8377', reachable: true, leader: true };
   harness.receive({ t: 'bye', code: 'shutdown', retryMs: 1_500, tryManagers: [other] });
   expect(harness.client.connection.managers).toEqual([other]);
-  harness.pass(1_400);
+  harness.advance(1_400);
   expect(harness.sockets).toHaveLength(1);
-  harness.pass(200);
+  harness.advance(200);
   expect(harness.sockets).toHaveLength(2);
 });
 

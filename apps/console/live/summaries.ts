@@ -14,7 +14,7 @@ interface SummaryInputs {
 interface CacheEntry {
   readonly tasks: readonly TaskRow[];
   /** The node of each task. */
-  readonly on: readonly (NodeRow | undefined)[];
+  readonly nodes: readonly (NodeRow | undefined)[];
   /** The time for which the entry is valid. Undefined if only a state change can invalidate it. */
   readonly atMs: number | undefined;
   readonly summary: SummarisedService;
@@ -58,14 +58,14 @@ function summaryOf(
   if (
     last?.tasks === tasks &&
     (last.atMs === undefined || last.atMs === nowMs) &&
-    tasks.every((task, at) => nodeOfTask(task) === last.on[at])
+    tasks.every((task, at) => nodeOfTask(task) === last.nodes[at])
   ) {
     return last.summary;
   }
   const summary = { service, summary: summarise(service, tasks, nodeOf, nowMs) };
   cache.set(service, {
     tasks,
-    on: tasks.map(nodeOfTask),
+    nodes: tasks.map(nodeOfTask),
     atMs: isSettled(summary) ? undefined : nowMs,
     summary,
   });

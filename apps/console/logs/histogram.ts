@@ -41,7 +41,7 @@ export class LevelCounts {
   }
 
   /** Drops the counts before a time, after the ring buffer has evicted those lines. */
-  forgetBefore(ms: number): void {
+  dropBefore(ms: number): void {
     for (const second of this.#seconds.keys()) {
       if (second < Math.floor(ms / SECOND_MS)) {
         this.#seconds.delete(second);

@@ -89,7 +89,7 @@ function reportErrors(): void {
 }
 
 function markHealthy(): void {
-  if (errors.serve()) {
+  if (errors.markHealthy()) {
     failures = 0;
     reportErrors();
   }
@@ -103,7 +103,7 @@ function receive(frame: LogsServerFrame, bytes: number): void {
       let hasRecovered = false;
       for (const [tsNs, remoteIndex, stream, level, text, flags] of frame.b) {
         const task = taskIndexes.of(remoteIndex);
-        hasRecovered = errors.hear(task, nowMs) || hasRecovered;
+        hasRecovered = errors.recordLine(task, nowMs) || hasRecovered;
         view.push({
           tsNs,
           task,
@@ -125,7 +125,7 @@ function receive(frame: LogsServerFrame, bytes: number): void {
       post({ t: 'tasks', tasks: taskIndexes.add(frame.add) });
       break;
     case 'src':
-      errors.note(
+      errors.recordStatus(
         {
           task: taskIndexes.of(frame.taskIndex),
           state: frame.state,
@@ -144,7 +144,7 @@ function receive(frame: LogsServerFrame, bytes: number): void {
       post({ t: 'socket', state: 'ended' });
       break;
     case 'error':
-      errors.refuse({ code: frame.code, message: frame.message });
+      errors.recordError({ code: frame.code, message: frame.message });
       reportErrors();
       break;
   }
@@ -182,7 +182,7 @@ function reselect(select: LogsSelect): void {
   const hasGrown = open.range.untilMs === undefined && hasAddedSources(select, open.select);
   open = { ...open, select };
   // A socket that is still connecting sends the current selection when it opens.
-  if ((hasGrown || errors.isLasting) && socket?.readyState !== WebSocket.CONNECTING) {
+  if ((hasGrown || errors.isPermanent) && socket?.readyState !== WebSocket.CONNECTING) {
     socket?.close();
     connect();
   }
@@ -219,7 +219,7 @@ function connect(): void {
       return;
     }
     clearTimeout(healthyTimer);
-    isComplete ||= errors.isLasting;
+    isComplete ||= errors.isPermanent;
     post({ t: 'socket', state: isComplete ? 'ended' : 'lost' });
     if (!isComplete) {
       retryTimer = setTimeout(connect, backoffMs(failures, { baseMs: RETRY_MS, maxMs: RETRY_MAX_MS }));

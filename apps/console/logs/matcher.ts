@@ -28,7 +28,7 @@ export interface Matcher {
   /** Returns whether a line passes the filter, ignoring the time range. */
   readonly matches: (line: LogLine) => boolean;
   /** Returns whether a line is in the selected time range. */
-  readonly isInCut: (line: LogLine) => boolean;
+  readonly isInRange: (line: LogLine) => boolean;
   /** Returns the start and end offsets of each match as a flat list, in the text without escape sequences. */
   readonly marksIn: (text: string) => readonly number[];
 }
@@ -74,7 +74,7 @@ export function createMatcher(filter: LogFilter): Matcher | { readonly error: st
   const { cut } = filter;
   const globalRegex = regex === undefined ? undefined : new RegExp(regex, `${regex.flags}g`);
   return {
-    isInCut: ({ tsNs }) => {
+    isInRange: ({ tsNs }) => {
       const ms = cut === undefined ? 0 : millisecondsOf(tsNs);
       return cut === undefined || (ms >= cut.fromMs && ms < cut.toMs);
     },

@@ -25,30 +25,30 @@ test.each([
   ['resource_exhausted', false],
 ])('the error %s is permanent: %s', (code, isPermanent) => {
   const errors = connected();
-  expect(errors.isLasting).toBe(false);
-  errors.refuse({ code, message: 'no' });
-  expect(errors.isLasting).toBe(isPermanent);
+  expect(errors.isPermanent).toBe(false);
+  errors.recordError({ code, message: 'no' });
+  expect(errors.isPermanent).toBe(isPermanent);
 });
 
 test('an error for one source is not permanent while others deliver lines', () => {
   const errors = connected();
-  errors.refuse({ code: 'not_found', message: 'no service b' });
-  errors.serve();
-  expect(errors.isLasting).toBe(false);
+  errors.recordError({ code: 'not_found', message: 'no service b' });
+  errors.markHealthy();
+  expect(errors.isPermanent).toBe(false);
   expect(errors.refused?.message).toBe('no service b');
   errors.connected();
-  expect(errors.isLasting).toBe(false);
+  expect(errors.isPermanent).toBe(false);
 });
 
 test('keeps a warning during a reconnect, and clears it when the connection is healthy', () => {
   const errors = connected();
-  errors.refuse({ code: 'unavailable', message: 'no leader' });
-  errors.note(lost(1), 0);
-  errors.note(skipped, 0);
+  errors.recordError({ code: 'unavailable', message: 'no leader' });
+  errors.recordStatus(lost(1), 0);
+  errors.recordStatus(skipped, 0);
   errors.connected();
   expect([errors.refused?.message, errors.notes.length]).toEqual(['no leader', 2]);
-  errors.note(lost(2), 0);
-  expect([errors.serve(), errors.serve()]).toEqual([true, false]);
+  errors.recordStatus(lost(2), 0);
+  expect([errors.markHealthy(), errors.markHealthy()]).toEqual([true, false]);
   expect(errors.refused).toBeUndefined();
   // The dropped lines are still missing.
   expect(errors.notes).toEqual([skipped, lost(2)]);
@@ -56,11 +56,11 @@ test('keeps a warning during a reconnect, and clears it when the connection is h
 
 test('clears the unreachable state on a new line, but not on a late one', () => {
   const errors = connected();
-  errors.note(lost(1), 10_000);
-  expect(errors.hear(1, 10_250)).toBe(false);
+  errors.recordStatus(lost(1), 10_000);
+  expect(errors.recordLine(1, 10_250)).toBe(false);
   expect(errors.notes).toEqual([lost(1)]);
-  expect(errors.hear(2, 20_000)).toBe(false);
-  expect(errors.hear(1, 20_000)).toBe(true);
-  expect(errors.hear(1, 20_001)).toBe(false);
+  expect(errors.recordLine(2, 20_000)).toBe(false);
+  expect(errors.recordLine(1, 20_000)).toBe(true);
+  expect(errors.recordLine(1, 20_001)).toBe(false);
   expect(errors.notes).toEqual([]);
 });

@@ -35,7 +35,7 @@ export class StreamErrors {
   }
 
   /** Whether this connection delivered only an error that a retry would repeat. */
-  get isLasting(): boolean {
+  get isPermanent(): boolean {
     return (
       !this.#isHealthy &&
       this.#errorConnection === this.#connection &&
@@ -48,12 +48,12 @@ export class StreamErrors {
     this.#isHealthy = false;
   }
 
-  refuse(error: StreamError): void {
+  recordError(error: StreamError): void {
     this.#error = error;
     this.#errorConnection = this.#connection;
   }
 
-  note(note: SourceStatus, atMs: number): void {
+  recordStatus(note: SourceStatus, atMs: number): void {
     this.#statuses.set(note.task, { note, atMs, connection: this.#connection });
   }
 
@@ -61,7 +61,7 @@ export class StreamErrors {
    * Marks the connection as healthy and clears the errors of earlier connections, except for dropped lines. Returns
    * false if it was already marked.
    */
-  serve(): boolean {
+  markHealthy(): boolean {
     if (this.#isHealthy) {
       return false;
     }
@@ -78,7 +78,7 @@ export class StreamErrors {
   }
 
   /** Records a line from a task. Returns true if this clears the task's unreachable state. */
-  hear(task: number, atMs: number): boolean {
+  recordLine(task: number, atMs: number): boolean {
     const entry = this.#statuses.get(task);
     return entry?.note.state === 'unreachable' && atMs - entry.atMs > LATE_MS && this.#statuses.delete(task);
   }

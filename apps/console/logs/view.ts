@@ -3,7 +3,7 @@ import { createMatcher, type LogFilter, type Matcher } from './matcher.ts';
 import { LogRing, type RingLimits, type LogLine } from './ring.ts';
 import { isoTime, millisecondsOf } from './time.ts';
 
-const MATCH_ALL: Matcher = { matches: () => true, isInCut: () => true, marksIn: () => [] };
+const MATCH_ALL: Matcher = { matches: () => true, isInRange: () => true, marksIn: () => [] };
 
 export interface Counts {
   readonly E: number;
@@ -60,7 +60,7 @@ export class LogView {
   #index(line: LogLine): void {
     if (this.#matcher.matches(line)) {
       this.#levels.add(line);
-      if (this.#matcher.isInCut(line)) {
+      if (this.#matcher.isInRange(line)) {
         this.#shown.push(line.seq);
       }
     }
@@ -102,7 +102,7 @@ export class LogView {
   histogram(): Histogram | undefined {
     const oldest = this.#ring.first > 0 ? this.#ring.at(this.#ring.first) : undefined;
     if (oldest !== undefined) {
-      this.#levels.forgetBefore(millisecondsOf(oldest.tsNs));
+      this.#levels.dropBefore(millisecondsOf(oldest.tsNs));
     }
     return this.#levels.toHistogram();
   }

@@ -15,10 +15,10 @@ function open(command: readonly string[] = [], resume?: string) {
     },
     command,
     size: { cols: 80, rows: 24 },
-    show: (_bytes, done) => pending.push(done),
+    render: (_bytes, done) => pending.push(done),
     onState: (state) => states.push(state),
     resume,
-    after: (_delayMs, run) => {
+    setTimer: (_delayMs, run) => {
       retries.push(run);
       return () => undefined;
     },

@@ -38,12 +38,12 @@ export interface ExecSessionOptions {
   readonly command: readonly string[];
   readonly size: { readonly cols: number; readonly rows: number };
   /** Renders output and calls `done` afterwards, which provides backpressure. */
-  readonly show: (bytes: Uint8Array, done: () => void) => void;
+  readonly render: (bytes: Uint8Array, done: () => void) => void;
   readonly onState: (state: ShellState) => void;
   /** The ID of a session to resume in a new, empty terminal. */
   readonly resume?: string | undefined;
   /** Sets a timer and returns a function that cancels it. */
-  readonly after: (delayMs: number, run: () => void) => () => void;
+  readonly setTimer: (delayMs: number, run: () => void) => () => void;
 }
 
 /** Rendered bytes per acknowledgement. The server pauses at 256 KiB of unacknowledged output. */
@@ -123,12 +123,12 @@ export class ExecSession {
     if (this.#id !== undefined && this.#state.phase === 'open') {
       this.#sendFrame({ t: 'close' });
     } else {
-      this.leave();
+      this.detach();
     }
   }
 
   /** Detaches. A resumable session stays alive on its node. */
-  leave(): void {
+  detach(): void {
     this.#cancelRetry();
     if (!isShellOver(this.#state)) {
       this.#setState({ phase: 'lost' });
@@ -156,7 +156,7 @@ export class ExecSession {
           return;
         }
         this.#outputOffset += bytes.byteLength;
-        this.#options.show(bytes, () => {
+        this.#options.render(bytes, () => {
           this.#onRendered(bytes.byteLength, isCurrent());
         });
       },
@@ -199,7 +199,7 @@ export class ExecSession {
     }
     this.#attempts += 1;
     this.#setState({ phase: 'waiting' });
-    this.#cancelRetry = this.#options.after(delayMs, () => {
+    this.#cancelRetry = this.#options.setTimer(delayMs, () => {
       this.#socket = this.#connect();
     });
   }

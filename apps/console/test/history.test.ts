@@ -50,7 +50,7 @@ test('the in-memory history returns the same responses as PostgreSQL', { timeout
   const inMemory = new TestApiServer(manager, { database: history.asDatabase() });
   await inMemory.edge.start();
   const viewer = inMemory.client(await inMemory.bearer('viewer'));
-  await scenario.play({ world, admin: inMemory.local(), viewer });
+  await scenario.run({ world, admin: inMemory.local(), viewer });
   const state = manager.store.snapshot();
   const fromMemory = await queryHistory(inMemory.local());
   await inMemory.stop();

@@ -18,7 +18,7 @@ function explainUnschedulable(
     mode: { type: 'replicated', replicas: 3 },
     ...more,
   });
-  world.pass(1_000);
+  world.advance(1_000);
   const waiting = world.view.list('task').find((each) => each.status.reason !== undefined);
   return waiting === undefined
     ? undefined

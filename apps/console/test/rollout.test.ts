@@ -20,7 +20,7 @@ function rollOut(image: string, update: UpdateConfig = {}): World {
     mode: { type: 'replicated' as const, replicas: 6 },
   };
   world.createService(spec);
-  world.pass(10_000);
+  world.advance(10_000);
   world.changeInBatches((tx) => {
     updateService(tx, { service: 'web', spec: { ...spec, task: { container: { image } }, update } });
   });
@@ -59,7 +59,7 @@ function advanceUntil(world: World, condition: () => boolean): void {
     if (steps > 600) {
       throw new Error(`it never came: ${JSON.stringify(currentReport(world).wait)}`);
     }
-    world.pass(50);
+    world.advance(50);
   }
 }
 
@@ -84,26 +84,26 @@ describe('a rollout', () => {
     ],
   ])('that waits for %s continues at the reported time', (_what, kind, policy) => {
     const world = rollOut('web:2', policy);
-    world.pass(4_000);
+    world.advance(4_000);
     const before = currentReport(world);
     expect(before).toMatchObject({ done: 2, batch: { at: 1, of: 3 }, wait: { kind } });
-    world.pass(leftMs(before) - 500);
+    world.advance(leftMs(before) - 500);
     expect(currentReport(world).fresh).toHaveLength(2);
-    world.pass(1_500);
+    world.advance(1_500);
     expect(currentReport(world).fresh.length).toBeGreaterThan(2);
     expect(currentReport(world).batch).toEqual({ at: 2, of: 3 });
   });
 
   test('completes after the reported monitor period, and not before the estimated minimum', () => {
     const world = rollOut('web:2', { parallelism: 3, delayNs: 6 * SECOND_NS, monitorNs: 8 * SECOND_NS });
-    world.pass(4_000);
-    const earliestEndMs = world.nowMs + (currentReport(world).leastLeftMs ?? 0);
+    world.advance(4_000);
+    const earliestEndMs = world.nowMs + (currentReport(world).minRemainingMs ?? 0);
     advanceUntil(world, () => currentReport(world).done === 6);
     const last = currentReport(world);
     expect(last).toMatchObject({ old: [], wait: { kind: 'watching' } });
-    world.pass(leftMs(last) - 500);
+    world.advance(leftMs(last) - 500);
     expect(stateOf(world)).toBe('updating');
-    world.pass(1_500);
+    world.advance(1_500);
     expect(stateOf(world)).toBe('completed');
     expect(world.nowMs).toBeGreaterThanOrEqual(earliestEndMs);
     expect(currentReport(world)).toMatchObject({ isOver: true, done: 6 });
@@ -120,7 +120,7 @@ describe('a rollout', () => {
 
   test('that fails reports the first failure and the number of tolerated failures', () => {
     const world = rollOut('crash/web:2', { maxFailurePerMille: 200 });
-    world.pass(60_000);
+    world.advance(60_000);
     expect(stateOf(world)).toBe('paused');
     const report = currentReport(world);
     expect(report).toMatchObject({ wait: { kind: 'paused' }, allowed: 1, failure: { count: 2 } });
@@ -133,7 +133,7 @@ describe('a rollout', () => {
     advanceUntil(world, () => stateOf(world) !== 'updating');
     // The failed task does not count as rolled back.
     expect(currentReport(world)).toMatchObject({ isAutomatic: true, isOver: false, done: 5 });
-    world.pass(60_000);
+    world.advance(60_000);
     const report = currentReport(world);
     expect(report).toMatchObject({ isAutomatic: true, isBack: true, isOver: true, done: 6 });
     expect(report.cause?.first.image).toBe('crash/web:2');

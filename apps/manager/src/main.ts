@@ -43,7 +43,7 @@ async function main(): Promise<void> {
     raftDir: join(config.dataRoot, 'raft'),
     logger,
   });
-  const keyEncryptionKey = await startupServer.unlocked();
+  const keyEncryptionKey = await startupServer.waitForUnlock();
   const origin = await originOf(config, startupServer);
   const controlPlane = await openControlPlane(config, { logger, origin, keyEncryptionKey });
   await controlPlane.start();
@@ -111,7 +111,7 @@ async function originOf(
     case 'force':
       return { kind: 'forceNewCluster' };
     case 'restore': {
-      const { header, data, history } = await startupServer.backup();
+      const { header, data, history } = await startupServer.waitForBackup();
       await RestoredHistory.keep(join(dataRoot, 'raft'), header.logIndex, history);
       return { kind: 'restore', logIndex: header.logIndex, data };
     }

@@ -38,7 +38,7 @@ export class StartupServer {
   }
 
   /** Waits for the unlock key and returns the key-encryption key. Returns undefined if the manager is not locked. */
-  async unlocked(): Promise<Uint8Array | undefined> {
+  async waitForUnlock(): Promise<Uint8Array | undefined> {
     const { raftDir, logger } = this.#options;
     if (!isLocked(raftDir)) {
       rmSync(this.#marker, { force: true });
@@ -58,7 +58,7 @@ export class StartupServer {
   }
 
   /** Waits for the backup to restore. The request has the file as its body and the passphrase in a header. */
-  backup(): Promise<OpenedBackup> {
+  waitForBackup(): Promise<OpenedBackup> {
     return this.#wait('/restore', RESTORING, async (request) => {
       const passphrase = request.headers['x-skep-passphrase'];
       const file = await readBody(request, BACKUP_BYTES_MAX);

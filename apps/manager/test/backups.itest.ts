@@ -242,7 +242,7 @@ test('lists images that exist only on nodes in the backup', async () => {
     ...{ names: [`docker.io/library/${name}:latest`], digests },
   });
   const images = [image('built', 'a', []), image('pulled', 'b', [`docker.io/library/pulled@${digest('c')}`])];
-  cluster.first.imageBook.take(cluster.first.nodeId, {
+  cluster.first.imageBook.record(cluster.first.nodeId, {
     t: 'images',
     images: [...images, image('unused', 'd', [])],
   });

@@ -86,7 +86,7 @@ export class FakeCluster {
         });
       }
     });
-    this.leader?.changed();
+    this.leader?.notifyStatus();
   }
 
   get first(): FakeManager {
@@ -121,7 +121,7 @@ export class FakeCluster {
     this.leader = leader;
     this.term += 1;
     this.managers.forEach((manager) => {
-      manager.changed();
+      manager.notifyStatus();
     });
   }
 }
@@ -139,11 +139,11 @@ export class FakeManager implements ControlPlane {
   handler: ForwardedRequestHandler | undefined;
   readonly forwarded: ForwardedRequest[] = [];
   /** Resource usage of nodes and tasks that `usage` returns. */
-  measured: UsageView = { node: () => undefined, task: () => undefined };
+  usageView: UsageView = { node: () => undefined, task: () => undefined };
   /** Images on each node. */
   readonly imageBook = new ImageIndex();
   readonly images = new ImageResolver({
-    book: this.imageBook,
+    index: this.imageBook,
     clock: { monotonicMs: () => performance.now() },
     view: (fn) => this.view(fn),
   });
@@ -257,7 +257,7 @@ export class FakeManager implements ControlPlane {
     return () => this.#onStatus.delete(callback);
   }
 
-  changed(): void {
+  notifyStatus(): void {
     const { leader, term } = this.cluster;
     this.#leadership.observe({ isElected: leader === this, term });
     this.#leadership.applied(term);
@@ -291,7 +291,7 @@ export class FakeManager implements ControlPlane {
   }
 
   usage(): UsageView {
-    return this.measured;
+    return this.usageView;
   }
 
   openStream(request: StreamRequest): Promise<StreamChannel> {

@@ -67,7 +67,7 @@ test('a manager lags only if an entry stays unapplied between two probes', () =>
   const probe = (atMs: number, appliedRev: number, commitRev: number): string | undefined => {
     nowMs = atMs;
     stubStatus({ appliedRev, commitRev });
-    const reason = health.unreadiness();
+    const reason = health.notReadyReason();
     vi.restoreAllMocks();
     return reason;
   };

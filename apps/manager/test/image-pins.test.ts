@@ -42,7 +42,7 @@ function addNode(id: string, level = 7): void {
 function reportImage(nodeId: string, build: string, names = ['docker.io/library/app:latest']): void {
   const image = { id: `sha256:${build}`, manifest: `sha256:m${build}`, names, digests: [] };
   const images = [{ ...image, platform: 'linux/amd64', sizeBytes: 1 }];
-  manager.imageBook.take(nodeId, { t: 'images', port: 7946, images });
+  manager.imageBook.record(nodeId, { t: 'images', port: 7946, images });
 }
 
 const specOf = (image: string, replicas = 1) => ({

@@ -50,7 +50,7 @@ beforeEach(async () => {
   cpusUsed = 0.5;
   cluster = new FakeCluster(2);
   cluster.managers.forEach((manager) => {
-    manager.measured = usage(manager.cluster.first.nodeId);
+    manager.usageView = usage(manager.cluster.first.nodeId);
     const forward = manager.forward.bind(manager);
     manager.forward = (request) => {
       const response = forward(request);

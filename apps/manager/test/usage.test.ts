@@ -40,7 +40,7 @@ beforeEach(async () => {
       });
     }
   });
-  cluster.first.measured = usageViewOf(cluster.first, {
+  cluster.first.usageView = usageViewOf(cluster.first, {
     'web-1': {
       figures: { memoryBytes: 10, pids: 2, cpuSecondsTotal: 7 },
       perSecond: { cpuSecondsTotal: 0.5 },
@@ -138,7 +138,7 @@ test('every manager exports the same Prometheus metrics', async () => {
   expect(await scrape(follower)).toEqual(lines);
   // A second scrape does not count anything twice.
   expect(await scrape(leader)).toEqual(lines);
-  cluster.first.measured = { node: () => undefined, task: () => undefined };
+  cluster.first.usageView = { node: () => undefined, task: () => undefined };
   expect(await scrape(leader)).toEqual([]);
   const external = await leader.ask('GET', '/internal/v1/usage-metrics', { headers });
   expect(external.status).toBe(404);

@@ -31,7 +31,7 @@ function specsOf(result: StackResult): unknown {
   if (stack === undefined) {
     return undefined;
   }
-  const { stored: _stored, hostPlaces: _hostAccess, fieldPlaces: _fields, ...specs } = stack;
+  const { stored: _stored, hostAccessPositions: _hostAccess, fieldPositions: _fields, ...specs } = stack;
   return specs;
 }
 

@@ -74,9 +74,9 @@ export interface StackSpecs {
   readonly networks: readonly StackNetwork[];
   readonly secrets: readonly PayloadSpec[];
   readonly configs: readonly PayloadSpec[];
-  readonly hostPlaces: FieldPositions;
+  readonly hostAccessPositions: FieldPositions;
   /** Source positions for errors that only the cluster detects, by `<service> <field>`. */
-  readonly fieldPlaces: FieldPositions;
+  readonly fieldPositions: FieldPositions;
   /** Names of the variables that the stack uses. */
   readonly variables: readonly string[];
   /** The names of the input files that were used. */
@@ -166,14 +166,14 @@ function readStack(input: StackInput): StackResult {
       variable,
       files,
       builtImages: builtImagesOf(file, name, variable),
-      brought: bundled,
+      bundled,
       data: new DataDirectories(),
       kept,
       report,
     };
     return toStackSpecs(context, (services) => ({
-      hostPlaces: hostAccessPositionsOf(root, [...(file.services?.keys() ?? [])], services),
-      fieldPlaces: fieldPositionsOf(root, [...(file.services?.keys() ?? [])], services),
+      hostAccessPositions: hostAccessPositionsOf(root, [...(file.services?.keys() ?? [])], services),
+      fieldPositions: fieldPositionsOf(root, [...(file.services?.keys() ?? [])], services),
       variables: [...names.open, ...names.secret].sort(),
       files: files.used,
       builtNames: builtNamesOf(file, name),
@@ -259,7 +259,7 @@ function toStackSpecs(
     services: readonly ServiceSpec[],
   ) => Pick<
     StackSpecs,
-    'hostPlaces' | 'fieldPlaces' | 'variables' | 'files' | 'builtNames' | 'builds' | 'stored'
+    'hostAccessPositions' | 'fieldPositions' | 'variables' | 'files' | 'builtNames' | 'builds' | 'stored'
   >,
 ): StackSpecs {
   const { file, report, stackName } = context;
@@ -337,7 +337,7 @@ function checkService(key: string, service: ComposeService, context: StackContex
       report({ severity: 'error', path: [...path, 'depends_on'], message });
     }
   }
-  if (relations.waitingForThemselves.has(key)) {
+  if (relations.inCycle.has(key)) {
     const message = `dependency cycle: ${key} depends on itself, directly or through other services`;
     report({ severity: 'error', path: [...path, 'depends_on'], message });
   }

@@ -4,7 +4,7 @@ import { parseStack, type StackInput } from './parse-stack.ts';
 
 /** Real-world Compose files: the specs that each produces, and the position of each diagnostic. */
 interface Parsed {
-  readonly said: readonly string[];
+  readonly messages: readonly string[];
   readonly stack: ReturnType<typeof stackOf>;
 }
 
@@ -17,7 +17,7 @@ function read(text: string, options: Partial<StackInput> = {}): Parsed {
     ({ severity, file, line, column, message }) =>
       `${severity} ${file === undefined ? '' : `${file}:`}${String(line)}:${String(column)} ${message}`,
   );
-  return { said: messages, stack: stackOf(result) };
+  return { messages, stack: stackOf(result) };
 }
 
 /** Returns a file with the service `web`. The given lines start at line 4. */
@@ -60,7 +60,7 @@ describe('settings that behave differently in a cluster are reported at their li
     ['keys left empty', 'ports:\nvolumes:\nenvironment:\ndeploy:', []],
     ['extension keys', 'x-mine: {a: 1}\ndeploy: {x-mine: 1, update_config: {x-mine: 1}}', []],
   ])('%s', (_name, lines, warnings) => {
-    const { said: messages, stack } = read(`${web(lines)}  db: {image: postgres}\n`);
+    const { messages, stack } = read(`${web(lines)}  db: {image: postgres}\n`);
     expect(stack?.services).toHaveLength(2);
     expect(messages).toHaveLength(warnings.length);
     warnings.forEach((warning, index) => expect(messages[index]).toMatch(`warning ${warning}`));
@@ -89,7 +89,7 @@ describe('settings that behave differently in a cluster are reported at their li
     ],
   ])('rejects %s, which could never run', (_name, lines, error) => {
     const use = lines.startsWith('volumes') ? 'volumes: [a:/a]' : 'networks: [a]';
-    const { said: messages } = read(`services:\n  web:\n    {image: nginx, ${use}}\n${lines}`);
+    const { messages } = read(`services:\n  web:\n    {image: nginx, ${use}}\n${lines}`);
     expect(messages).toEqual([expect.stringMatching(`error ${error}`)]);
   });
 
@@ -114,14 +114,14 @@ describe('settings that behave differently in a cluster are reported at their li
   ])('a static address: %s', (_name, address, more, expected) => {
     const ipam = '{config: [{subnet: 10.20.0.0/24, aux_addresses: {nas: 10.20.0.9}}]}';
     const networks = `networks:\n  back: {ipam: ${ipam}}\n  auto: {}\n`;
-    const { said: messages } = read(
+    const { messages } = read(
       `${web(`networks:\n  auto: {}\n  back: {ipv4_address: ${address}}\n${more}`)}${networks}`,
     );
     expect(messages).toEqual(expected.map((message) => expect.stringContaining(message) as string));
   });
 
   test('a static address requires a subnet, and networks are attached by priority', () => {
-    const { said: messages, stack } = read(
+    const { messages, stack } = read(
       `${web('networks: {a: {ipv4_address: 10.0.0.5}, b: {priority: 5}, c: {gw_priority: 1}}')}networks: {a: {}, b: {}, c: {}}\n`,
     );
     expect(messages).toEqual([expect.stringContaining('network a has no explicit subnet; set one under')]);
@@ -135,13 +135,13 @@ describe('settings that behave differently in a cluster are reported at their li
   test("a network error has the network's position, with or without the default network", () => {
     const networks = `networks:\n  ok: {}\n  bad: {name: ${'a'.repeat(70)}}\n  fine: {}\n`;
     for (const service of ['web: {image: nginx}', 'web: {image: nginx, networks: [ok]}']) {
-      const { said: messages } = read(`services:\n  ${service}\n${networks}`);
+      const { messages } = read(`services:\n  ${service}\n${networks}`);
       expect(messages).toEqual([expect.stringMatching(/^error 5:8 name: /)]);
     }
   });
 
   test('reports errors of all kinds at once', () => {
-    const { said: messages } = read(
+    const { messages } = read(
       web('colour: red\nports: ["x"]\nvolumes: ["nowhere:/x"]\ndeploy: {replicas: many}'),
     );
     expect(messages.map((line) => line.slice(0, 10))).toEqual([
@@ -155,7 +155,7 @@ describe('settings that behave differently in a cluster are reported at their li
 
 describe('supported settings', () => {
   test('converts names, sizes and limits outside deploy', () => {
-    const { stack, said: messages } = read(
+    const { stack, messages } = read(
       `${web('links: ["db:database"]\nshm_size: 256m\ntmpfs: ["/run:size=64m,mode=1777"]\ncpus: 0.5\nmem_limit: 1g\nplatform: linux/arm64\nscale: 3\nlogging: {options: {max-size: 10m}}')}  db: {image: postgres, container_name: my-db}\n`,
     );
     expect(messages).toEqual([]);
@@ -179,7 +179,7 @@ describe('supported settings', () => {
 
   test('converts depends_on and links to a start order', () => {
     const text = `${web('depends_on: {init: {condition: service_completed_successfully}, db: {condition: service_healthy}, gone: {condition: service_started, required: false}}')}  db: {image: postgres}\n  init: {image: app}\n`;
-    const { stack, said: messages } = read(text);
+    const { stack, messages } = read(text);
     expect(messages).toEqual([]);
     expect(stack?.services[0]?.labels?.['skep.after']).toBe('shop_db:healthy,shop_init:completed');
     expect(stack?.services.map(({ task }) => task.restart?.condition)).toEqual([
@@ -193,11 +193,11 @@ describe('supported settings', () => {
     // Docker Swarm accepts cyclic links.
     expect(read(links('a')).stack?.services[0]?.labels).not.toHaveProperty(['skep.after']);
     const cycle = 'services: {a: {image: a, depends_on: [b]}, b: {image: b, depends_on: [a]}}';
-    expect(read(cycle).said[0]).toMatch(/dependency cycle: a depends on itself/);
+    expect(read(cycle).messages[0]).toMatch(/dependency cycle: a depends on itself/);
   });
 
   test('names a built image as docker compose does', () => {
-    const { said: messages, stack } = read('services:\n  web:\n    build: .\n');
+    const { messages, stack } = read('services:\n  web:\n    build: .\n');
     expect(messages).toEqual([
       'warning 3:5 build: managers do not build images, so nodes pull shop-web from a registry or another node; to build it, run "swarm stack deploy" on a node',
     ]);
@@ -210,17 +210,19 @@ describe('supported settings', () => {
   test('validates config templates', () => {
     const configs = (content: string): string =>
       `${web('configs: [site]')}configs:\n  site:\n    template_driver: golang\n    content: '${content}'\n`;
-    const { stack, said: messages } = read(configs('{{.Task.Slot}} {{env "A"}}'));
+    const { stack, messages } = read(configs('{{.Task.Slot}} {{env "A"}}'));
     expect(messages).toEqual([]);
     expect(stack?.configs).toMatchObject([{ name: 'shop_site', templating: 'golang' }]);
-    expect(read(configs('{{.Task.Slott}}')).said).toEqual([
+    expect(read(configs('{{.Task.Slott}}')).messages).toEqual([
       'error 8:14 site: unknown field .Slott; available fields: .ID, .Name, .Slot',
     ]);
     const file = `${web('configs: [site]')}configs: {site: {file: a.tmpl, template_driver: golang}}\n`;
-    expect(read(file, { files: { 'a.tmpl': bytes('one\n{{if .Task}}\n') } }).said).toEqual([
+    expect(read(file, { files: { 'a.tmpl': bytes('one\n{{if .Task}}\n') } }).messages).toEqual([
       'error 5:24 a.tmpl, line 3: {{if}} on line 2 has no {{end}}',
     ]);
-    expect(read(configs('x').replace('golang', 'jinja')).said).toEqual(['error 7:22 is not one of golang']);
+    expect(read(configs('x').replace('golang', 'jinja')).messages).toEqual([
+      'error 7:22 is not one of golang',
+    ]);
   });
 
   test('keeps numbers and booleans in environment values as written', () => {
@@ -241,11 +243,11 @@ describe('supported settings', () => {
     const text = web(
       'volumes:\n  - ./site.conf:/etc/site.conf:ro\n  - {type: bind, source: ../html, target: /srv}',
     );
-    expect(read(text).said).toEqual([
+    expect(read(text).messages).toEqual([
       expect.stringMatching(/^error 5:9 "\.\/site\.conf" cannot be sent with the stack: it was not found/),
       expect.stringMatching(/^error 6:9 /),
     ]);
-    const { said: messages, stack } = read(text, { variables: { STACK_FOLDER: '/home/ann/shop' } });
+    const { messages, stack } = read(text, { variables: { STACK_FOLDER: '/home/ann/shop' } });
     expect(messages[0]).toMatch(
       'warning 5:9 /home/ann/shop/site.conf is a host path on each node that runs web, and is created if it is missing: it was not found',
     );
@@ -271,7 +273,7 @@ describe('supported settings', () => {
       'D="${A}" # all',
     ]);
     expect(
-      read(text, { files: { ...files, 'a.env': new Uint8Array([0x41, 0x3d, 0xe9, 0x0a]) } }).said,
+      read(text, { files: { ...files, 'a.env': new Uint8Array([0x41, 0x3d, 0xe9, 0x0a]) } }).messages,
     ).toEqual(['error 5:9 a.env is not valid UTF-8 (line 1); save it as UTF-8']);
   });
 });
@@ -281,7 +283,7 @@ describe('multiple files', () => {
 
   test('merges a later file into an earlier one', () => {
     const more = `services:\n  web:\n    environment: {B: 2}\n    command: [c]\n    ports: ["81:81"]\n    volumes: ["/b:/x"]\n  old: !reset null\n  db: {image: postgres}\n`;
-    const { stack, said: messages } = read(`${base}---\n${more}`);
+    const { stack, messages } = read(`${base}---\n${more}`);
     expect(messages).toEqual([]);
     expect(stack?.services.map(({ name }) => name)).toEqual(['shop_web', 'shop_db']);
     expect(stack?.services[0]).toMatchObject({
@@ -291,7 +293,7 @@ describe('multiple files', () => {
   });
 
   test('reports an error in the second document at its own line', () => {
-    expect(read(`${base}---\nservices:\n  web:\n    ports: ["x"]\n`).said).toEqual([
+    expect(read(`${base}---\nservices:\n  web:\n    ports: ["x"]\n`).messages).toEqual([
       expect.stringMatching(/^error 12:13 "x" is not a port/),
     ]);
   });
@@ -304,7 +306,7 @@ describe('multiple files', () => {
       'common/app.env': bytes('FROM=file\n'),
     };
     const text = `services:\n  web:\n    extends: {file: common/base.yml, service: app}\n    environment: {B: 2}\n  two: {extends: web, command: [x]}\n`;
-    const { stack, said: messages } = read(text, { files, variables: { TAG: '1', STACK_FOLDER: '/srv' } });
+    const { stack, messages } = read(text, { files, variables: { TAG: '1', STACK_FOLDER: '/srv' } });
     expect(messages[0]).toMatch('each node that runs the service needs them: ./common/x (web');
     expect(stack?.services.map(({ task }) => [task.container.image, task.container.env])).toEqual([
       ['app:1', ['FROM=file', 'A=1', 'B=2']],
@@ -318,7 +320,7 @@ describe('multiple files', () => {
     ['another in a cycle', 'services: {a: {extends: b}, b: {extends: a}}', /extends itself/],
     ['an undefined service', 'services: {a: {extends: b}}', /cannot extend service "b"/],
   ])('rejects a service that extends %s', (_name, text, message) => {
-    expect(read(text).said[0]).toMatch(message);
+    expect(read(text).messages[0]).toMatch(message);
   });
 
   test('included files have their own variables and base directory', () => {
@@ -343,12 +345,16 @@ describe('multiple files', () => {
   test('skips a service until its profile is active', () => {
     const text = `${web('')}  debug: {image: busybox, profiles: [debug, test]}\n`;
     const off = read(text);
-    expect(off.said).toEqual([
+    expect(off.messages).toEqual([
       expect.stringMatching(/debug is skipped because its profile is not active; add debug or test/),
     ]);
     expect(off.stack).toMatchObject({ services: [{}] });
     const on = read(text, { variables: { COMPOSE_PROFILES: 'test' } });
-    expect([on.said, on.stack?.services.length, on.stack?.variables]).toEqual([[], 2, ['COMPOSE_PROFILES']]);
+    expect([on.messages, on.stack?.services.length, on.stack?.variables]).toEqual([
+      [],
+      2,
+      ['COMPOSE_PROFILES'],
+    ]);
   });
 });
 
@@ -368,7 +374,7 @@ describe('editor and copy-paste artifacts', () => {
       /^error 3:5 .*invisible character.*retype it/,
     ],
   ])('reports %s with a specific message', (_name, text, message) => {
-    expect(read(text).said[0]).toMatch(message);
+    expect(read(text).messages[0]).toMatch(message);
   });
 
   test('treats no-break spaces as spaces, except inside a value', () => {
@@ -379,7 +385,7 @@ describe('editor and copy-paste artifacts', () => {
   });
 
   test.each(['\r', '\r\n', '\n'])('ignores %j line endings and a byte-order mark', (end) => {
-    const { said: messages } = read(`\uFEFF${web('colour: red').replaceAll('\n', end)}`);
+    const { messages } = read(`\uFEFF${web('colour: red').replaceAll('\n', end)}`);
     expect(messages).toEqual([expect.stringMatching(/^error 4:5 unknown key colour/)]);
   });
 
@@ -398,7 +404,7 @@ describe('keys that Compose prints unchanged', () => {
     const env = container(read(web('environment: ["A={{ .GatewayID }}", "B={{.Task.Slot}}"]')))?.env;
     expect(env).toEqual(['A={{"{{"}} .GatewayID }}', 'B={{.Task.Slot}}']);
     expect(container(read(web(`environment: ${JSON.stringify(env)}`)))?.env).toEqual(env);
-    expect(read(web('environment: ["A={{.Task.Slto}}"]')).said[0]).toMatch(
+    expect(read(web('environment: ["A={{.Task.Slto}}"]')).messages[0]).toMatch(
       'error 4:19 A is not a valid template',
     );
   });
@@ -409,7 +415,9 @@ describe('keys that Compose prints unchanged', () => {
       { source: 'shop_data', target: '/data', readOnly: true },
       { source: '/var/run/docker.sock' },
     ]);
-    expect(read(text.replace('data:/data', '/data')).said[0]).toMatch('anonymous volumes cannot be shared');
+    expect(read(text.replace('data:/data', '/data')).messages[0]).toMatch(
+      'anonymous volumes cannot be shared',
+    );
   });
 
   test('restart conditions and port ranges get their equivalent in a cluster', () => {
@@ -425,7 +433,7 @@ describe('keys that Compose prints unchanged', () => {
 
 test('warns about an empty file that is not copied with its directory', () => {
   const files = { 'pkg/__init__.py': bytes(''), 'pkg/a.py': bytes('a') };
-  expect(read(web('volumes: [./pkg:/pkg:ro]'), { files }).said).toEqual([
+  expect(read(web('volumes: [./pkg:/pkg:ro]'), { files }).messages).toEqual([
     expect.stringMatching(/empty files .*: pkg\/__init__\.py$/),
   ]);
 });
@@ -435,7 +443,7 @@ test('restart conditions that become any share one warning', () => {
     (condition, index) =>
       `  s${String(index)}: {image: a, deploy: {restart_policy: {condition: ${condition}}}}`,
   );
-  expect(read(['services:', ...services].join('\n')).said).toEqual([
+  expect(read(['services:', ...services].join('\n')).messages).toEqual([
     expect.stringMatching(/^warning 3:.*treated as any; write condition: any \(also in s2\)$/),
   ]);
 });
@@ -446,7 +454,7 @@ test('a date keeps its text, with or without a tag', () => {
 });
 
 test('a binary value is rejected, not dropped', () => {
-  expect(read(web('environment:\n  A: !!binary aGVsbG8=')).said).toEqual([
+  expect(read(web('environment:\n  A: !!binary aGVsbG8=')).messages).toEqual([
     'error 5:19 the tag !!binary is not supported; write the value as a quoted string',
   ]);
 });

@@ -8,7 +8,7 @@ export class Listeners<T> {
     return () => this.#callbacks.delete(callback);
   }
 
-  tell(value: T): void {
+  emit(value: T): void {
     this.#callbacks.forEach((callback) => {
       callback(value);
     });

@@ -14,7 +14,7 @@ export function mountRequirements(mount: Mount, path: string, service: TemplateI
     case 'bind': {
       const source = sourceKey(mount.source ?? '', service);
       const what = `mounts host path ${truncate(displayedSource(mount.source ?? '', service))}`;
-      return [{ right: 'host.paths', what, path: `${path}.source`, opens: bindGrants(mount, source) }];
+      return [{ right: 'host.paths', what, path: `${path}.source`, grants: bindGrants(mount, source) }];
     }
     case 'volume':
       return volumeRequirements(mount, `${path}.volume.driver.options`);
@@ -90,7 +90,7 @@ function volumeRequirements({ volume, readOnly }: Mount, path: string): HostRequ
         ? `mounts host path ${truncate(device)}`
         : `mounts a volume of type ${truncate(type)}, which can expose host files`,
       path,
-      opens: [`volume:${key}`, ...(readOnly === true ? [] : [`write:${key}`])],
+      grants: [`volume:${key}`, ...(readOnly === true ? [] : [`write:${key}`])],
     },
   ];
 }

@@ -20,7 +20,7 @@ export function hostRequirementsOf(spec: ServiceSpec): HostRequirement[] {
 
 function networkRequirements(target: string, path: string): HostRequirement[] {
   return target === 'host'
-    ? [{ right: 'host.network', what: 'uses the host network', path, opens: ['network:host'] }]
+    ? [{ right: 'host.network', what: 'uses the host network', path, grants: ['network:host'] }]
     : [];
 }
 
@@ -33,9 +33,9 @@ export function addedHostRequirements(
   after: ServiceSpec,
 ): HostRequirement[] {
   const granted = new Set(
-    before === undefined ? [] : hostRequirementsOf(before).flatMap(({ opens }) => opens),
+    before === undefined ? [] : hostRequirementsOf(before).flatMap(({ grants: opens }) => opens),
   );
   const isGranted = (grant: string): boolean =>
     granted.has(grant) || granted.has(`${grant.slice(0, grant.indexOf(':'))}:*`);
-  return hostRequirementsOf(after).filter(({ opens }) => !opens.every(isGranted));
+  return hostRequirementsOf(after).filter(({ grants: opens }) => !opens.every(isGranted));
 }

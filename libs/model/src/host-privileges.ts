@@ -43,7 +43,7 @@ function capabilityRequirements(text: string, path: string): HostRequirement[] {
   }
   const isAll = name === 'ALL';
   const what = isAll ? 'has all capabilities' : `has the capability ${truncate(name)}`;
-  return [{ right: 'host.privileges', what, path, opens: [`capability:${isAll ? '*' : name}`] }];
+  return [{ right: 'host.privileges', what, path, grants: [`capability:${isAll ? '*' : name}`] }];
 }
 
 function securityRequirements({
@@ -55,7 +55,7 @@ function securityRequirements({
     right: 'host.privileges',
     what,
     path: `task.container.privileges.${field}`,
-    opens: [opens],
+    grants: [opens],
   });
   const requirements: HostRequirement[] = [];
   if (seccomp?.mode === 'unconfined') {
@@ -155,5 +155,5 @@ function hostAccessRequirements(access: HostAccess): HostRequirement[] {
 }
 
 function newRequirement(field: string, what: string, opens: readonly string[]): HostRequirement {
-  return { right: 'host.privileges', what, path: `task.container.${field}`, opens, isNew: true };
+  return { right: 'host.privileges', what, path: `task.container.${field}`, grants: opens, isNew: true };
 }

@@ -15,7 +15,7 @@ export interface HostRequirement {
   /** The field path in the spec. */
   readonly path: string;
   /** The access that it grants, as `kind:resource`. `kind:*` covers all resources of a kind. */
-  readonly opens: readonly string[];
+  readonly grants: readonly string[];
   /** The setting did not exist before host permissions were introduced. */
   readonly isNew?: boolean;
 }

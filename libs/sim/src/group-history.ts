@@ -82,7 +82,7 @@ export class GroupHistory {
       { version: String(RAFT_WIRE_VERSION), nodeId, from, to, begunMs },
       { raftId: to, isClosed: false, members, removed, begunMs: own.begunMs },
     );
-    if (admission.isWelcome) {
+    if (admission.isAccepted) {
       this.#known.set(to, { ...own, begunMs: admission.begunMs ?? own.begunMs });
     } else if (admission.code === CLOSE_REMOVED && this.#plant !== 'ignoreRemoval') {
       this.#leftBehind.add(from);
@@ -91,7 +91,7 @@ export class GroupHistory {
         sender.crash();
       }
     }
-    return admission.isWelcome;
+    return admission.isAccepted;
   }
 
   /** Members connect to all that they know of, also when they have nothing to say. */

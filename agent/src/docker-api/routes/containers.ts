@@ -171,7 +171,7 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
   });
   if (shouldPrepareStart(config)) {
     // The start request runs into the same error and reports it.
-    containers.makeReady(created.id, exchange.connectionSignal(PREPARED_START_TTL_MS)).catch(() => undefined);
+    containers.prepare(created.id, exchange.connectionSignal(PREPARED_START_TTL_MS)).catch(() => undefined);
   }
 }
 

@@ -99,7 +99,7 @@ export class FakeContainers implements ContainerApi {
     return { id, warnings: [] };
   }
 
-  makeReady(ref: string, until?: AbortSignal): Promise<void> {
+  prepare(ref: string, until?: AbortSignal): Promise<void> {
     this.prepared.push({ ref, until });
     return Promise.resolve();
   }

@@ -277,7 +277,7 @@ export interface ContainerApi {
    * Performs every step of a start except running the process, so that `start` is fast. The container keeps the status
    * `created` and can be removed. If `until` aborts before the start, the preparation is rolled back.
    */
-  makeReady(ref: string, until?: AbortSignal): Promise<void>;
+  prepare(ref: string, until?: AbortSignal): Promise<void>;
   /**
    * Returns false if the container is already running. `files` replaces the injected files, which do not survive a
    * reboot.

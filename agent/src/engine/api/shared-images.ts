@@ -24,7 +24,7 @@ export interface ImageSourceNode {
   readonly addr: string;
   readonly tls: ConnectionOptions;
   /** Returns an error if the TLS peer is not this node. Called before any data is sent. */
-  readonly refuse: (socket: TLSSocket) => Error | undefined;
+  readonly verify: (socket: TLSSocket) => Error | undefined;
 }
 
 /** An image that other nodes have. */
@@ -59,7 +59,7 @@ export interface ClusterImages {
    * Pulls an image from other nodes after the registry pull failed with `cause`. @throws `cause` if no other node has
    * it.
    */
-  pullInstead(
+  pullFromPeers(
     reference: string,
     options: Pick<PullOptions, 'onProgress' | 'signal'>,
     cause: unknown,
@@ -70,7 +70,7 @@ export interface ClusterImages {
    */
   resolve(reference: string): Promise<ResolvedImage | undefined>;
   /** Resolves once the current local images have been reported to the leader, or the report has failed. */
-  told(): Promise<void>;
+  flushed(): Promise<void>;
   /**
    * Returns the images whose local copy the cluster does not need, or undefined if no leader responds. See
    * `spareImages` for `isRequested`.

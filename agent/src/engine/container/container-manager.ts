@@ -83,12 +83,12 @@ export class ContainerManager implements ContainerApi {
 
   async create(config: ContainerConfig): Promise<{ id: string; warnings: readonly string[] }> {
     const { entry, warnings } = await createContainer(this.#context, config);
-    this.#lifecycle.hold(entry);
+    this.#lifecycle.pinLayers(entry);
     return { id: entry.record.id, warnings };
   }
 
-  async makeReady(ref: string, until?: AbortSignal): Promise<void> {
-    await this.#lifecycle.makeReady(this.#resolve(ref), until);
+  async prepare(ref: string, until?: AbortSignal): Promise<void> {
+    await this.#lifecycle.prepare(this.#resolve(ref), until);
   }
 
   async start(ref: string, options: { readonly files?: readonly InjectedFile[] } = {}): Promise<boolean> {

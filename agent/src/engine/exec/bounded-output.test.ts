@@ -16,8 +16,8 @@ test.each([
     Buffer.from('hi'),
     Buffer.from('jk'),
   ]);
-  output.take(stream);
-  output.take(undefined);
+  output.collect(stream);
+  output.collect(undefined);
   await finished(stream);
   expect(output.bytes.toString()).toBe(expected);
 });

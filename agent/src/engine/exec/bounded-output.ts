@@ -17,7 +17,7 @@ export class BoundedOutput {
     return this.#keepsLast ? all.subarray(Math.max(0, all.length - this.#bytesMax)) : all;
   }
 
-  take(stream: Readable | undefined): void {
+  collect(stream: Readable | undefined): void {
     stream?.on('data', (chunk: Buffer) => {
       if (this.#keepsLast) {
         this.#append(chunk);

@@ -150,8 +150,8 @@ export class ExecManager implements ExecApi {
       return { exec: claimed, running: await this.#launch(claimed, { attach: true }) };
     });
     const output = new BoundedOutput(options.outputBytesMax ?? OUTPUT_BYTES_MAX_DEFAULT, options.keepsLast);
-    output.take(running.stdout);
-    output.take(running.stderr);
+    output.collect(running.stdout);
+    output.collect(running.stderr);
     let isTimedOut = false;
     const timer =
       options.timeoutMs === undefined

@@ -99,8 +99,8 @@ test('in a cluster, collects only spare local-only images and resolves them from
       requests.push(reference);
       return Promise.resolve(resolved);
     },
-    told: () => Promise.resolve(),
-    pullInstead: (reference, _options, cause) => {
+    flushed: () => Promise.resolve(),
+    pullFromPeers: (reference, _options, cause) => {
       requests.push(reference);
       return Promise.reject(cause instanceof Error ? cause : new Error());
     },

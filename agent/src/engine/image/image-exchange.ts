@@ -61,7 +61,7 @@ export class ImageExchange implements SharedImages {
       return { ids: [], isConfirmed: true };
     }
     // The leader considers an image spare only after it has been reported.
-    await cluster.told();
+    await cluster.flushed();
     const spare = await cluster.spare(ids, true);
     return { ids: ids.filter((id) => spare?.has(id) !== true), isConfirmed: spare !== undefined };
   }
@@ -119,11 +119,11 @@ export class ImageExchange implements SharedImages {
    * Pulls an image from other nodes after the registry pull failed.
    * @throws the registry's error if the nodes cannot provide the image.
    */
-  async pullInstead(text: string, options: PullOptions, error: unknown): Promise<PullResult> {
+  async pullFromPeers(text: string, options: PullOptions, error: unknown): Promise<PullResult> {
     if (this.#cluster === undefined || !shouldTryPeers(error, options, platformFromNodeArch(process.arch))) {
       throw error;
     }
-    return this.#cluster.pullInstead(familiarReference(unwrap(parseReference(text))), options, error);
+    return this.#cluster.pullFromPeers(familiarReference(unwrap(parseReference(text))), options, error);
   }
 
   async describe({ manifest, nodes }: ImageAtNodes): Promise<ResolvedImage> {
@@ -160,7 +160,7 @@ export class ImageExchange implements SharedImages {
       return undefined;
     }
     // Other nodes are about to request it.
-    await cluster.told();
+    await cluster.flushed();
     return this.#describeLocal(image);
   }
 

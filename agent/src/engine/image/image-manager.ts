@@ -82,7 +82,7 @@ export class ImageManager implements ImageApi {
     try {
       return await this.#pullFromRegistry(text, options);
     } catch (error) {
-      return this.#hooks.exchange.pullInstead(text, options, error);
+      return this.#hooks.exchange.pullFromPeers(text, options, error);
     }
   }
 

@@ -37,7 +37,7 @@ function host(enabled: string, loaded: readonly string[], parser?: string): AppA
   };
 }
 
-const plain = { wanted: undefined, isPrivileged: false };
+const plain = { requested: undefined, isPrivileged: false };
 
 test('loads the default profile, and reloads it after it was removed', () => {
   const files = host('Y\n', ['docker-default', '/usr/bin/man']);
@@ -51,7 +51,7 @@ test('loads the default profile, and reloads it after it was removed', () => {
 test('selects the profile from the security options', () => {
   const appArmor = new AppArmor(host('Y\n', ['docker-default', 'mine']));
   const nameOf = (requested?: string, isPrivileged = false): string | undefined =>
-    appArmor.nameOf({ wanted: requested, isPrivileged });
+    appArmor.nameOf({ requested, isPrivileged });
   expect([nameOf(), nameOf('runtime/default'), nameOf('unconfined'), nameOf(undefined, true)]).toEqual([
     'skep-default',
     'skep-default',
@@ -63,7 +63,7 @@ test('selects the profile from the security options', () => {
     'mine',
     'docker-default',
   ]);
-  expect(() => appArmor.requireProfile({ ...plain, wanted: 'other' })).toThrow(
+  expect(() => appArmor.requireProfile({ ...plain, requested: 'other' })).toThrow(
     '--security-opt apparmor=other: profile not found on this host; load it with apparmor_parser --replace',
   );
 });
@@ -73,10 +73,10 @@ test('applies no profile and rejects a custom one when AppArmor is disabled', ()
   const appArmor = new AppArmor(files);
   expect(appArmor.fault).toBeUndefined();
   for (const requested of [undefined, 'unconfined', 'docker-default']) {
-    appArmor.requireProfile({ ...plain, wanted: requested });
-    expect(appArmor.nameOf({ ...plain, wanted: requested })).toBeUndefined();
+    appArmor.requireProfile({ ...plain, requested });
+    expect(appArmor.nameOf({ ...plain, requested })).toBeUndefined();
   }
-  expect(() => appArmor.requireProfile({ ...plain, wanted: 'mine' })).toThrow(
+  expect(() => appArmor.requireProfile({ ...plain, requested: 'mine' })).toThrow(
     '--security-opt apparmor=mine: AppArmor is not enabled on this host',
   );
   expect(new AppArmor({ ...files, enabled: join(directory, 'none') }).isEnabled).toBe(false);

@@ -20,7 +20,7 @@ export interface AppArmorFiles {
 }
 
 export interface ProfileRequest {
-  readonly wanted: string | undefined;
+  readonly requested: string | undefined;
   readonly isPrivileged: boolean;
 }
 
@@ -74,7 +74,7 @@ export class AppArmor {
    * Returns a container's profile, given the value of `--security-opt apparmor=`. Undefined if AppArmor is disabled or
    * the default profile is unavailable.
    */
-  nameOf({ wanted, isPrivileged }: ProfileRequest): string | undefined {
+  nameOf({ requested: wanted, isPrivileged }: ProfileRequest): string | undefined {
     const name = wanted ?? (isPrivileged ? UNCONFINED : '');
     if (!this.isEnabled || !DEFAULT_NAMES.includes(name)) {
       return this.isEnabled ? name : undefined;
@@ -87,7 +87,7 @@ export class AppArmor {
   }
 
   /** @throws SwarmError `invalid_argument` if the requested profile is unavailable. */
-  requireProfile({ wanted }: ProfileRequest): void {
+  requireProfile({ requested: wanted }: ProfileRequest): void {
     if (wanted === undefined || wanted === UNCONFINED || DEFAULT_NAMES.includes(wanted)) {
       return;
     }

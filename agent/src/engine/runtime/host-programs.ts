@@ -34,10 +34,10 @@ export async function observePrograms(searchPath: string = process.env['PATH'] ?
 
 function queryVersion(path: string): Promise<InstalledProgram> {
   return runChecked(path, ['--version'], { timeoutMs: VERSION_TIMEOUT_MS }).then(
-    (stdout) => ({ path, said: stdout }),
+    (stdout) => ({ path, versionOutput: stdout }),
     (error: unknown) => {
       const lastLine = error instanceof CommandError ? error.stderr.trim().split('\n').at(-1) : undefined;
-      return { path, said: '', failure: lastLine || errorMessage(error) };
+      return { path, versionOutput: '', failure: lastLine || errorMessage(error) };
     },
   );
 }

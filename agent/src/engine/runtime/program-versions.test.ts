@@ -9,7 +9,10 @@ import {
   type InstalledProgram,
 } from './program-versions.ts';
 
-const programWith = (output: string): InstalledProgram => ({ path: '/usr/bin/program', said: output });
+const programWith = (output: string): InstalledProgram => ({
+  path: '/usr/bin/program',
+  versionOutput: output,
+});
 const CRUN =
   'crun version 1.8.1\ncommit: f8a096be\nspec: 1.0.0\n+SYSTEMD +SELINUX +APPARMOR +CAP +SECCOMP +EBPF';
 const RUNC = 'runc version 1.1.5+ds1\ncommit: 1.1.5+ds1-1\nspec: 1.0.2-dev\ngo: go1.19.8\nlibseccomp: 2.5.4';
@@ -91,7 +94,7 @@ describe('program warnings', () => {
     ],
     [
       'a broken program',
-      { conmon: { path: '/usr/bin/conmon', said: '', failure: 'libglib-2.0.so.0: cannot open' } },
+      { conmon: { path: '/usr/bin/conmon', versionOutput: '', failure: 'libglib-2.0.so.0: cannot open' } },
       ['cannot run /usr/bin/conmon (libglib-2.0.so.0: cannot open): apt install --reinstall conmon'],
     ],
   ])('%s', (_name, change, faults) => {

@@ -1,7 +1,7 @@
 export interface InstalledProgram {
   readonly path: string;
   /** The output of `--version`. Empty if the program cannot run. */
-  readonly said: string;
+  readonly versionOutput: string;
   /** The error if it cannot run. */
   readonly failure?: string;
 }
@@ -43,7 +43,7 @@ const PACKAGES: Readonly<Record<ProgramName, string>> = {
 };
 
 /** Extracts `1.8.1` from `crun version 1.8.1`. Returns the first line if it has no version number. */
-export function versionText({ said }: InstalledProgram): string {
+export function versionText({ versionOutput: said }: InstalledProgram): string {
   const line = said.split('\n')[0] ?? '';
   return /(\d+\.\S+)/.exec(line)?.[1] ?? line;
 }
@@ -73,8 +73,8 @@ export function runtimeFeatures(name: 'crun' | 'runc', program: InstalledProgram
   const isCrun = name === 'crun';
   return {
     hasSeccomp: isCrun
-      ? !/^\+[A-Z]/m.test(program.said) || /\+SECCOMP\b/.test(program.said)
-      : isAtLeast(program, '1.0') !== true || /^libseccomp:/m.test(program.said),
+      ? !/^\+[A-Z]/m.test(program.versionOutput) || /\+SECCOMP\b/.test(program.versionOutput)
+      : isAtLeast(program, '1.0') !== true || /^libseccomp:/m.test(program.versionOutput),
     takesCompiledFilter: isCrun && isAtLeast(program, '0.18') === true,
     protectsSubmounts: isAtLeast(program, isCrun ? '1.4' : '1.1') === true,
     readsIdMap: !isCrun && isAtLeast(program, '1.1.11') === true,

@@ -38,7 +38,7 @@ export interface UserNamespacesOptions {
   /** Directories that the remapped root must be able to traverse, including their ancestors. */
   readonly roots: readonly string[];
   /** The engine's private directories, which only the remapped root may also traverse. */
-  readonly closed: readonly string[];
+  readonly privateDirectories: readonly string[];
   /** A directory for testing ID-mapped mounts. */
   readonly probe: { readonly source: string; readonly target: string };
 }
@@ -63,14 +63,14 @@ export class UserNamespaces {
     const { remapping, inUse } = options;
     const activeMap = remapping ?? inUse[0];
     const namespaces = new UserNamespaces(remapping, activeMap);
-    for (const directory of options.closed) {
+    for (const directory of options.privateDirectories) {
       allowTraversal(directory, activeMap);
     }
     if (remapping !== undefined) {
       await checkRemapping(namespaces, remapping, options);
     }
     for (const map of inUse) {
-      await namespaces.learn(map);
+      await namespaces.register(map);
     }
     return namespaces;
   }
@@ -84,7 +84,7 @@ export class UserNamespaces {
    * Rejects a container whose mapping cannot traverse the engine's directories.
    * @throws SwarmError `failed_precondition` with the remedy.
    */
-  requirePassing(map: IdMap, containerName: string): void {
+  requireActiveMap(map: IdMap, containerName: string): void {
     if (keyOf(map) !== keyOf(this.#activeMap)) {
       throw new SwarmError(
         'failed_precondition',
@@ -95,7 +95,7 @@ export class UserNamespaces {
   }
 
   /** Registers a mapping for {@link mounted}. Idempotent. */
-  async learn(map: IdMap): Promise<void> {
+  async register(map: IdMap): Promise<void> {
     const key = keyOf(map);
     if (!this.#descriptors.has(key)) {
       const fd = await openMapNamespace(map);
@@ -157,7 +157,7 @@ async function checkRemapping(
     );
   }
   try {
-    await namespaces.learn(map);
+    await namespaces.register(map);
     namespaces.mounted(map, { sources: [probe.source], target: probe.target }, () => undefined);
   } catch (error: unknown) {
     throw new SwarmError(

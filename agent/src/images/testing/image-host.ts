@@ -72,11 +72,11 @@ export class ImageHost {
   }
 
   renew(tls: NodeTls): void {
-    this.#imageServer?.renew(tls);
+    this.#imageServer?.setCertificate(tls);
   }
 
   /** Opens a proxy to the server that fails permanently after `bytesMax` bytes. */
-  async openLine(bytesMax: number): Promise<FailingProxy> {
+  async openProxy(bytesMax: number): Promise<FailingProxy> {
     const proxy = new FailingProxy(this.addr, bytesMax);
     this.#cleanups.push(() => proxy.close());
     await proxy.open();

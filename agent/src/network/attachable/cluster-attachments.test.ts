@@ -27,12 +27,12 @@ afterEach(() => {
 /** Fake host, managers and network provider around a ClusterAttachments. */
 class Fixture {
   readonly containers = new Map<string, readonly NetworkAttachment[]>();
-  readonly told: (readonly WireContainer[])[] = [];
-  readonly made: string[] = [];
+  readonly reports: (readonly WireContainer[])[] = [];
+  readonly created: string[] = [];
   networks: Pick<NetworkDetails, 'id' | 'name' | 'scope'>[] = [
     { id: 'bridge-id', name: 'bridge', scope: 'local' },
   ];
-  areManagersThere = true;
+  areManagersReachable = true;
   readonly timers: (() => void)[] = [];
   readonly #onEvent: ((event: never) => void)[] = [];
   attachments = this.open();
@@ -43,7 +43,7 @@ class Fixture {
       containerId: string,
       attachments: readonly NetworkAttachment[],
     ): Promise<PreparedNetwork> => {
-      this.made.push(`${containerId} ${attachments.map((one) => one.ipv4Address ?? 'any').join(' ')}`);
+      this.created.push(`${containerId} ${attachments.map((one) => one.ipv4Address ?? 'any').join(' ')}`);
       return Promise.resolve({} as PreparedNetwork);
     };
     const attachments = new ClusterAttachments({
@@ -111,21 +111,21 @@ class Fixture {
   }
 
   /** Fires all pending timers and returns the container IDs of the last report. */
-  async lastTold(): Promise<readonly string[] | undefined> {
+  async lastReport(): Promise<readonly string[] | undefined> {
     for (let round = 0; round < 20; round += 1) {
       this.timers.splice(0).forEach((run) => {
         run();
       });
       await new Promise((resolve) => setImmediate(resolve));
     }
-    return this.told.at(-1)?.map(({ containerId }) => containerId);
+    return this.reports.at(-1)?.map(({ containerId }) => containerId);
   }
 
   #respond(list: readonly WireContainer[]): Promise<WireAttachmentResult[]> {
-    if (!this.areManagersThere) {
+    if (!this.areManagersReachable) {
       return Promise.reject(new SwarmError('unavailable', 'no leader'));
     }
-    this.told.push(list);
+    this.reports.push(list);
     this.networks = [...this.networks.slice(0, 1), { id: 'net1', name: 'front', scope: 'swarm' }];
     return Promise.resolve(
       list.flatMap(({ containerId, networks }) =>
@@ -150,17 +150,17 @@ test('requests an address once, and never for local networks', async () => {
   await fixture.start('7', 'front', 'bridge');
   await fixture.start('7', 'front', 'bridge');
   await fixture.start('8', 'bridge');
-  expect(fixture.made).toEqual(['7 10.0.1.7 any', '7 10.0.1.7 any', '8 any']);
-  expect(fixture.told).toHaveLength(1);
+  expect(fixture.created).toEqual(['7 10.0.1.7 any', '7 10.0.1.7 any', '8 any']);
+  expect(fixture.reports).toHaveLength(1);
 });
 
 test('without managers, restarts attached containers even after a daemon restart and rejects new ones', async () => {
   const fixture = new Fixture();
   await fixture.start('7', 'front');
-  fixture.areManagersThere = false;
+  fixture.areManagersReachable = false;
   fixture.attachments = fixture.open();
   await fixture.start('7', 'front');
-  expect(fixture.made.at(-1)).toBe('7 10.0.1.7');
+  expect(fixture.created.at(-1)).toBe('7 10.0.1.7');
   await expect(fixture.start('8', 'front')).rejects.toThrow(
     'Could not attach to network front: no manager is reachable to allocate an address',
   );
@@ -171,25 +171,25 @@ test('keeps the lease of a new connection before the engine has recorded it', as
   await fixture.start('7', 'bridge');
   await fixture.attachments.connect('7', { network: 'front' });
   // Another report is triggered in between.
-  fixture.attachments.tellAnew();
+  fixture.attachments.forceReport();
   fixture.timers.pop()?.();
-  await expect.poll(() => fixture.told.length).toBe(2);
+  await expect.poll(() => fixture.reports.length).toBe(2);
   fixture.containers.set('7', [{ network: 'bridge' }, { network: 'front' }]);
-  expect(await fixture.lastTold()).toEqual(['7']);
-  expect(fixture.told.every((list) => list.length === 1)).toBe(true);
+  expect(await fixture.lastReport()).toEqual(['7']);
+  expect(fixture.reports.every((list) => list.length === 1)).toBe(true);
   fixture.containers.set('7', [{ network: 'bridge' }]);
   await fixture.attachments.disconnect('7', 'front');
-  expect(await fixture.lastTold()).toEqual([]);
+  expect(await fixture.lastReport()).toEqual([]);
 });
 
 test('reports a container as running from its start until it stops', async () => {
   const fixture = new Fixture();
   await fixture.start('7', 'front');
-  fixture.attachments.tellAnew();
-  await fixture.lastTold();
+  fixture.attachments.forceReport();
+  await fixture.lastReport();
   fixture.attachments.running('7', false, 0);
-  await fixture.lastTold();
-  expect(fixture.told.map(([container]) => container?.isRunning)).toEqual([true, true, false]);
+  await fixture.lastReport();
+  expect(fixture.reports.map(([container]) => container?.isRunning)).toEqual([true, true, false]);
 });
 
 test("returns Docker's error message for a network that is not attachable", async () => {
@@ -202,18 +202,18 @@ test('retries the report of a removed container until the managers are back', as
   const fixture = new Fixture();
   await fixture.start('7', 'front');
   await fixture.start('8', 'front');
-  fixture.areManagersThere = false;
+  fixture.areManagersReachable = false;
   fixture.remove('7');
-  expect(await fixture.lastTold()).toEqual(['7', '8']);
-  fixture.areManagersThere = true;
-  expect(await fixture.lastTold()).toEqual(['8']);
+  expect(await fixture.lastReport()).toEqual(['7', '8']);
+  fixture.areManagersReachable = true;
+  expect(await fixture.lastReport()).toEqual(['8']);
 });
 
 test('reports the current containers after a restart', async () => {
   const fixture = new Fixture();
-  expect(await fixture.lastTold()).toBeUndefined();
+  expect(await fixture.lastReport()).toBeUndefined();
   await fixture.start('7', 'front');
   fixture.containers.clear();
   fixture.attachments = fixture.open();
-  expect(await fixture.lastTold()).toEqual([]);
+  expect(await fixture.lastReport()).toEqual([]);
 });

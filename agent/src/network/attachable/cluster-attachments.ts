@@ -112,7 +112,7 @@ export class ClusterAttachments implements NetworkProvider {
     this.#containers = containers;
     events.subscribe(({ kind, action }) => {
       if (kind === 'container' && (action === 'destroy' || action === 'rename')) {
-        this.tellSoon(URGENT_REPORT_DELAY_MS);
+        this.scheduleReport(URGENT_REPORT_DELAY_MS);
       }
     });
   }
@@ -120,7 +120,7 @@ export class ClusterAttachments implements NetworkProvider {
   /** Sets the client for the managers. The cluster may differ from the previous one. */
   joined(client: RpcClient, nodeId: () => string): void {
     this.#cluster = { client, nodeId };
-    this.tellAnew();
+    this.forceReport();
   }
 
   /** False once the node has left the cluster: reading its ID then throws. */
@@ -133,13 +133,13 @@ export class ClusterAttachments implements NetworkProvider {
   }
 
   /** Forces a report. A new leader may lack the last one, for example after a restore. */
-  tellAnew(): void {
+  forceReport(): void {
     this.#lastReport = undefined;
-    this.tellSoon();
+    this.scheduleReport();
   }
 
   /** Schedules a report after containers were added, removed or renamed. */
-  tellSoon(delayMs = REPORT_DELAY_MS): void {
+  scheduleReport(delayMs = REPORT_DELAY_MS): void {
     if (!this.#isUsed || this.#isClosed || this.#reportTimers.has(delayMs)) {
       return;
     }
@@ -147,14 +147,14 @@ export class ClusterAttachments implements NetworkProvider {
       try {
         await this.#mutex.run(() => this.#report());
         if (this.#leases.length > 0) {
-          this.tellSoon(RESYNC_MS);
+          this.scheduleReport(RESYNC_MS);
         }
       } catch (error) {
         this.#options.log.debug(
           { err: errorMessage(error) },
           'failed to report attached containers to the managers',
         );
-        this.tellSoon(RETRY_MS);
+        this.scheduleReport(RETRY_MS);
       }
     };
     const cancel = this.#options.timers.after(delayMs, () => {
@@ -213,7 +213,7 @@ export class ClusterAttachments implements NetworkProvider {
     } finally {
       this.#options.timers.after(REPORT_DELAY_MS, () => {
         this.#joining.delete(request);
-        this.tellSoon();
+        this.scheduleReport();
       });
     }
   }
@@ -222,7 +222,7 @@ export class ClusterAttachments implements NetworkProvider {
     try {
       return await this.#options.provider.disconnect(containerId, network);
     } finally {
-      this.tellSoon(URGENT_REPORT_DELAY_MS);
+      this.scheduleReport(URGENT_REPORT_DELAY_MS);
     }
   }
 
@@ -248,7 +248,7 @@ export class ClusterAttachments implements NetworkProvider {
     if (!isRunning) {
       this.#up.delete(containerId);
     }
-    this.tellSoon(isRunning ? URGENT_REPORT_DELAY_MS : REPORT_DELAY_MS);
+    this.scheduleReport(isRunning ? URGENT_REPORT_DELAY_MS : REPORT_DELAY_MS);
   }
 
   /** Returns the attachments with their leased addresses, and requests the missing leases. */

@@ -32,7 +32,7 @@ const kernel = new NetlinkSocket('routes');
 async function attachRedirect(deviceIndex: number, to: number, redirect: number): Promise<void> {
   const program = loadProgram(NAME, assemble([set('r1', to), set('r2', 0), call(redirect), exit()]));
   const hook = { deviceIndex, end: 'arriving' } as const;
-  if (kernelFeatures(release()).hasProgramPlaces) {
+  if (kernelFeatures(release()).hasTcx) {
     await attachTcx(hook, program);
   } else {
     await kernel.request([addClsactQdisc(deviceIndex), setFilter({ ...hook, name: NAME, program })]);

@@ -50,7 +50,7 @@ export class ConntrackCleaner {
    * Deletes the stale entries once the rules of `state` are applied. Before that, the next packet would recreate them.
    * Rejects when `applied` does; the deletion then waits for {@link applied}.
    */
-  async follow(state: ClusterNetworkState, applied: Promise<void>): Promise<void> {
+  async cleanAfter(state: ClusterNetworkState, applied: Promise<void>): Promise<void> {
     this.#postponed = undefined;
     try {
       await applied;

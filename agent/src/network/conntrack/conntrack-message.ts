@@ -25,8 +25,8 @@ export interface Flow {
   /** 0 for a protocol without ports. */
   readonly destinationPort: number;
   /** The source of replies. It differs from the destination after DNAT. */
-  readonly answerer: string;
-  readonly answererPort: number;
+  readonly replySource: string;
+  readonly replySourcePort: number;
   /** Where replies are sent: an address and port of this host when the source was masqueraded. */
   readonly replyDestination: string;
   readonly replyDestinationPort: number;
@@ -80,8 +80,8 @@ function decodeFlow(body: Buffer): Flow | undefined {
     source: original.source,
     destination: original.destination,
     destinationPort: original.destinationPort,
-    answerer: reply.source,
-    answererPort: reply.sourcePort,
+    replySource: reply.source,
+    replySourcePort: reply.sourcePort,
     replyDestination: reply.destination,
     replyDestinationPort: reply.destinationPort,
     // Copied, because the receive buffer is reused.

@@ -14,8 +14,8 @@ const flow = (protocol: number, destination: string): Flow => ({
   source: '10.0.1.13',
   destination,
   destinationPort: 53,
-  answerer: '10.0.1.12',
-  answererPort: 53,
+  replySource: '10.0.1.12',
+  replySourcePort: 53,
   replyDestination: '10.0.1.13',
   replyDestinationPort: 40_000,
   identity: Buffer.alloc(0),
@@ -38,8 +38,8 @@ test('a task that stops serving loses its load-balanced UDP flows and keeps its 
 test('a removed task loses all flows in both directions', () => {
   const stale = staleBetween(before, state({ endpoints: endpoints.filter(({ taskId }) => taskId !== 't2') }));
   expect([udp, tcp, direct].map((one) => isStale(one, stale))).toEqual([true, true, true]);
-  expect(isStale({ ...tcp, source: '10.0.1.12', answerer: '10.0.1.11' }, stale)).toBe(true);
-  expect(isStale({ ...tcp, answerer: '10.0.1.11' }, stale)).toBe(false);
+  expect(isStale({ ...tcp, source: '10.0.1.12', replySource: '10.0.1.11' }, stale)).toBe(true);
+  expect(isStale({ ...tcp, replySource: '10.0.1.11' }, stale)).toBe(false);
 });
 
 test('on a host that is not ready, only replaced tasks count as gone', () => {

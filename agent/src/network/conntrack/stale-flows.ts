@@ -42,7 +42,10 @@ export function staleBetween(before: FlowTargets, after: FlowTargets): Stale {
 }
 
 /** Whether a flow is bound to a task that has stopped serving it. */
-export function isStale({ protocol, source, destination, answerer }: Flow, { left, gone }: Stale): boolean {
+export function isStale(
+  { protocol, source, destination, replySource: answerer }: Flow,
+  { left, gone }: Stale,
+): boolean {
   return (
     gone.has(answerer) ||
     gone.has(source) ||

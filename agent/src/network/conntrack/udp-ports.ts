@@ -94,7 +94,7 @@ export function isMisrouted(flow: Flow, { ports, isChanged, isHostAddress }: Udp
 }
 
 function isInboundMisrouted(flow: Flow, ports: UdpPorts): boolean {
-  const { destination, destinationPort, answerer, answererPort } = flow;
+  const { destination, destinationPort, replySource: answerer, replySourcePort: answererPort } = flow;
   const binding = bindingOf(ports, destination, destinationPort);
   if (binding !== undefined) {
     return !binding.targets.includes(answerer) || binding.targetPort !== answererPort;

@@ -29,7 +29,7 @@ export class ContainerInterfaces {
    * @throws SwarmError `unavailable` with the kernel's error. Interfaces already created are deleted with the
    * namespace.
    */
-  async make(containerId: string, name: string, plans: readonly InterfacePlan[]): Promise<VethLink[]> {
+  async create(containerId: string, name: string, plans: readonly InterfacePlan[]): Promise<VethLink[]> {
     const namespaceFd = openSync(this.#netns.pathOf(containerId), 'r');
     const inside = this.#netns.enter(containerId, () => new NetlinkSocket('routes'));
     try {

@@ -55,7 +55,7 @@ export interface ContainerNetworksOptions {
   readonly naming: Naming;
   readonly host: HostNetwork;
   readonly netns: NetnsDirectory;
-  readonly follower: KernelReconciler;
+  readonly reconciler: KernelReconciler;
   readonly dns: DnsServer;
   readonly ports: HostPorts;
   readonly hostResolvers: () => ResolverConfig;
@@ -110,7 +110,7 @@ export class ContainerNetworks implements NetworkProvider {
       const dnsSockets = netns.create(containerId, openInside, namespacePath);
       opened?.(netns.pathOf(containerId));
       const [created] = await Promise.all([
-        this.#interfaces.make(containerId, request.containerName, plans),
+        this.#interfaces.create(containerId, request.containerName, plans),
         this.#serveDns(containerId, dnsSockets),
       ]);
       this.#records.set(containerId, { request, gateways, isEmbeddedDns });
@@ -129,9 +129,9 @@ export class ContainerNetworks implements NetworkProvider {
   }
 
   async release(containerId: string): Promise<void> {
-    const { dns, host, netns, ports, follower: reconciler } = this.#options;
+    const { dns, host, netns, ports, reconciler } = this.#options;
     // The kernel destroys a namespace in the background. Until then, a macvlan interface would block its MAC address.
-    const macvlans = [...this.placesOf(containerId), ...(this.#pending.get(containerId) ?? [])].filter(
+    const macvlans = [...this.attachmentsOf(containerId), ...(this.#pending.get(containerId) ?? [])].filter(
       ({ networkId }) => host.localNetworks.get(networkId)?.macvlan?.parent !== undefined,
     );
     if (macvlans.length > 0 && netns.isAlive(containerId)) {
@@ -206,7 +206,7 @@ export class ContainerNetworks implements NetworkProvider {
       const gateways = gatewaysOf(attachments, networks, request);
       // The default routes move last, so that a failure leaves them intact.
       const plan = this.#interfacePlan(created, networks, record.gateways);
-      const links = await this.#interfaces.make(containerId, container.name, [plan]);
+      const links = await this.#interfaces.create(containerId, container.name, [plan]);
       const publications = this.#published.move(container, record.gateways, {
         request,
         attachments,
@@ -223,7 +223,7 @@ export class ContainerNetworks implements NetworkProvider {
       await this.#register(next, links);
       return this.#prepared(next, networks);
     } catch (error) {
-      if (!this.placesOf(containerId).includes(created)) {
+      if (!this.attachmentsOf(containerId).includes(created)) {
         await this.#discard(containerId, [created]);
       }
       throw error;
@@ -233,7 +233,7 @@ export class ContainerNetworks implements NetworkProvider {
   }
 
   async disconnect(containerId: string, network: string): Promise<PreparedNetwork> {
-    const { host, follower: reconciler } = this.#options;
+    const { host, reconciler } = this.#options;
     const { container, record } = this.#require(containerId);
     const networks = this.#networks();
     const { id, name } = findNetwork(networks, network);
@@ -255,7 +255,7 @@ export class ContainerNetworks implements NetworkProvider {
     const current = host.containers.get(containerId) ?? container;
     const changed = { ...current, attachments, publications };
     host.putContainer(changed);
-    await reconciler.follow();
+    await reconciler.reconcile();
     return this.#prepared(changed, networks);
   }
 
@@ -288,7 +288,7 @@ export class ContainerNetworks implements NetworkProvider {
   running(containerId: string, isRunning: boolean, pid: number): void {
     const { host, netns } = this.#options;
     if (isRunning) {
-      netns.leaveTo(containerId, pid);
+      netns.handOver(containerId, pid);
     }
     const container = host.containers.get(containerId);
     if (container !== undefined && container.isRunning !== isRunning) {
@@ -317,7 +317,7 @@ export class ContainerNetworks implements NetworkProvider {
   }
 
   #isOnlyReachableFromContainer(containerId: string, server: string): boolean {
-    const attachments = this.placesOf(containerId);
+    const attachments = this.attachmentsOf(containerId);
     const record = this.#records.get(containerId);
     const isJoined = ({ id }: JoinableNetwork): boolean =>
       attachments.some(({ networkId }) => networkId === id);
@@ -329,7 +329,7 @@ export class ContainerNetworks implements NetworkProvider {
   }
 
   /** Returns a container's attachments in DNS lookup order. */
-  placesOf(containerId: string): readonly LocalAttachment[] {
+  attachmentsOf(containerId: string): readonly LocalAttachment[] {
     return this.#options.host.containers.get(containerId)?.attachments ?? [];
   }
 
@@ -349,7 +349,7 @@ export class ContainerNetworks implements NetworkProvider {
     const { host, netns } = this.#options;
     const { request, prepared, pid } = item;
     const { containerId } = request;
-    netns.leaveTo(containerId, pid);
+    netns.handOver(containerId, pid);
     if (!netns.isAlive(containerId)) {
       throw new SwarmError(
         'not_found',
@@ -378,14 +378,14 @@ export class ContainerNetworks implements NetworkProvider {
 
   /** Adds a container with new interfaces to the state, and reconciles if the kernel needs further changes. */
   async #register(container: LocalContainer, created: readonly VethLink[]): Promise<void> {
-    const { host, follower: reconciler } = this.#options;
-    reconciler.note(created);
+    const { host, reconciler } = this.#options;
+    reconciler.recordCreated(created);
     host.putContainer(container);
     if (
       !isSelfContained(container, host.localNetworks) ||
       created.some(({ master }) => master === undefined)
     ) {
-      await reconciler.follow();
+      await reconciler.reconcile();
     }
   }
 
@@ -463,7 +463,7 @@ export class ContainerNetworks implements NetworkProvider {
   /** @throws SwarmError `failed_precondition` for a network whose subnet conflicts with this host. */
   #findNetwork(networks: readonly JoinableNetwork[], reference: string): JoinableNetwork {
     const network = findNetwork(networks, reference);
-    const conflict = this.#options.host.refusedNetworks().get(network.id);
+    const conflict = this.#options.host.conflictingNetworks().get(network.id);
     if (conflict !== undefined) {
       throw new SwarmError('failed_precondition', conflict);
     }
@@ -471,10 +471,10 @@ export class ContainerNetworks implements NetworkProvider {
   }
 
   #reconcileInBackground(changed: LocalContainer): void {
-    const { host, follower: reconciler } = this.#options;
+    const { host, reconciler } = this.#options;
     if (!isSelfContained(changed, host.localNetworks)) {
       // The reconciler logs, counts and retries a failed pass.
-      reconciler.follow().catch(() => undefined);
+      reconciler.reconcile().catch(() => undefined);
     }
   }
 }

@@ -84,7 +84,7 @@ export class ContainerPorts {
     { protocol, containerPort }: Pick<PublishedPort, 'protocol' | 'containerPort'>,
     range: Pick<PortRequest, 'hostAddresses' | 'first' | 'last'>,
   ): LocalPublication[] {
-    const hostPort = this.#ports.take({
+    const hostPort = this.#ports.reserve({
       ...range,
       owner: containerId,
       protocol,

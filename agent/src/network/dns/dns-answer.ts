@@ -23,7 +23,9 @@ export interface DnsView {
   /**
    * The client's attachments. An earlier network takes precedence, and link aliases take precedence over other names.
    */
-  readonly places: readonly (Pick<LocalAttachment, 'networkId' | 'links'> & { readonly address?: string })[];
+  readonly attachments: readonly (Pick<LocalAttachment, 'networkId' | 'links'> & {
+    readonly address?: string;
+  })[];
   /** Rotates the address list (round-robin DNS), for clients that use only the first address. */
   readonly rotation: number;
 }
@@ -64,7 +66,7 @@ function decidePointer(name: string, view: DnsView): DnsDecision {
   if (address === undefined) {
     return { type: 'forward' };
   }
-  for (const { networkId } of view.places) {
+  for (const { networkId } of view.attachments) {
     const network = view.index.networks.get(networkId);
     const found = network?.reverse.get(address);
     if (network !== undefined && found !== undefined) {
@@ -94,7 +96,7 @@ interface FoundName {
 }
 
 function lookUp(name: string, view: DnsView): FoundName | undefined {
-  const scopes = view.places.flatMap(({ networkId, links = [], address = '' }) => {
+  const scopes = view.attachments.flatMap(({ networkId, links = [], address = '' }) => {
     const network = view.index.networks.get(networkId);
     return network === undefined ? [] : [{ network, links, address, name }];
   });

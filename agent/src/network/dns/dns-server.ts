@@ -16,7 +16,7 @@ export interface DnsBackend {
   /** Returns the upstream resolvers. Empty for a container without external connectivity. */
   serversOf(containerId: string): readonly string[];
   /** See {@link QueryOptions}. */
-  socketToward(containerId: string, server: string): number | undefined;
+  openSocketFor(containerId: string, server: string): number | undefined;
 }
 
 /** The sockets to which 127.0.0.11:53 is redirected in a container's namespace. The server closes them. */
@@ -181,7 +181,7 @@ export class DnsServer {
         ...request,
         servers,
         timeoutMs: FORWARD_TIMEOUT_MS,
-        socketToward: (server) => this.#backend.socketToward(containerId, server),
+        openSocketFor: (server) => this.#backend.openSocketFor(containerId, server),
       });
     } catch (err) {
       this.counters.failures += 1;

@@ -43,7 +43,7 @@ function decide(name: string, type = 'A', networkIds = ['app', 'front'], rotatio
     { name, type },
     {
       index: buildNameIndex(SOURCES),
-      places: networkIds.map((networkId) => ({ networkId })),
+      attachments: networkIds.map((networkId) => ({ networkId })),
       rotation,
     },
   );
@@ -96,7 +96,7 @@ describe('answers', () => {
       ],
     });
     const ask = (name: string, type: string): DnsDecision =>
-      decideDns({ name, type }, { index, places: [{ networkId: IPV6_BRIDGE.id }], rotation: 0 });
+      decideDns({ name, type }, { index, attachments: [{ networkId: IPV6_BRIDGE.id }], rotation: 0 });
     expect(ask('c6', 'AAAA')).toEqual(addresses('fd00:6::2'));
     expect(ask('C6.six.', 'AAAA')).toEqual(addresses('fd00:6::2'));
     expect(ask('c6', 'A')).toEqual(addresses('10.6.0.2'));
@@ -125,7 +125,7 @@ describe('answers', () => {
     const peers = SAMPLE_CLUSTER.peers.map((peer) => ({ ...peer, isReady: peer.nodeId === 'n2' }));
     const index = buildNameIndex({ ...SOURCES, cluster: { ...SAMPLE_CLUSTER, peers, endpoints } });
     const resolve = (name: string): DnsDecision =>
-      decideDns({ name, type: 'A' }, { index, places: [{ networkId: 'front' }], rotation: 0 });
+      decideDns({ name, type: 'A' }, { index, attachments: [{ networkId: 'front' }], rotation: 0 });
     expect(resolve('box')).toEqual(addresses('10.0.1.21'));
     expect(resolve('crate')).toEqual(addresses('10.0.1.21', '10.0.1.23'));
     expect(resolve('a2')).toEqual(addresses('10.0.1.22'));
@@ -161,7 +161,7 @@ describe('answers', () => {
         { name: 'web', type: 'A' },
         {
           index: buildNameIndex({ ...SOURCES, cluster: { ...SAMPLE_CLUSTER, services, endpoints: list } }),
-          places: [{ networkId: 'front' }],
+          attachments: [{ networkId: 'front' }],
           rotation: 0,
         },
       );
@@ -314,7 +314,7 @@ test('a link alias is private to its container, takes precedence, and exists wit
       { name, type: 'A' },
       {
         index: buildNameIndex(SOURCES),
-        places: [{ networkId: 'app', links }, { networkId: 'front' }],
+        attachments: [{ networkId: 'app', links }, { networkId: 'front' }],
         rotation: 0,
       },
     );

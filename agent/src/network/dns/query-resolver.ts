@@ -13,14 +13,18 @@ export interface QueryOptions {
   /**
    * Returns a bound UDP socket for a resolver that the host cannot reach directly, else undefined. The query closes it.
    */
-  readonly socketToward?: (server: string) => number | undefined;
+  readonly openSocketFor?: (server: string) => number | undefined;
 }
 
 /** Sends a query to one resolver. Rejects if it does not respond. */
 export type QueryResolver = (message: Buffer, server: string, options: QueryOptions) => Promise<Buffer>;
 
 /** {@link QueryResolver} over UDP or TCP. */
-export const queryResolver: QueryResolver = (message, server, { transport, timeoutMs, socketToward }) => {
+export const queryResolver: QueryResolver = (
+  message,
+  server,
+  { transport, timeoutMs, openSocketFor: socketToward },
+) => {
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
   const fd = socketToward?.(server);
   const close =

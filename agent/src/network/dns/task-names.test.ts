@@ -18,7 +18,7 @@ const peers = SAMPLE_CLUSTER.peers.map((peer) => ({ ...peer, isReady: peer.nodeI
 function resolve(name: string, change: Partial<ClusterNetworkState>, containers: LocalContainer[] = []) {
   const cluster = { ...SAMPLE_CLUSTER, peers, ...change };
   const index = buildNameIndex({ localNetworks: [], containers, cluster });
-  const decision = decideDns({ name, type: 'A' }, { index, places: ATTACHMENTS, rotation: 0 });
+  const decision = decideDns({ name, type: 'A' }, { index, attachments: ATTACHMENTS, rotation: 0 });
   return decision.type === 'addresses' ? decision.addresses : decision.type;
 }
 

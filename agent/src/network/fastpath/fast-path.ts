@@ -44,7 +44,7 @@ export class FastPath {
   }
 
   /** Whether this host supports the fast path. The first call loads the programs. */
-  get arePossible(): boolean {
+  get isSupported(): boolean {
     return this.#programs() !== undefined;
   }
 
@@ -52,7 +52,7 @@ export class FastPath {
    * Attaches the programs that `ops` adds. Never rejects and need not be awaited: without a program, packets take the
    * slow path.
    */
-  async follow(ops: readonly KernelOp[]): Promise<void> {
+  async attach(ops: readonly KernelOp[]): Promise<void> {
     const attachments = ops.flatMap(({ object }) => (object.kind === 'shortcut' ? [object] : []));
     const programs = attachments.length === 0 ? undefined : this.#programs();
     if (programs === undefined) {
@@ -61,16 +61,16 @@ export class FastPath {
     try {
       writeFileSync(TCP_BE_LIBERAL, '1');
       const usesTcx = ({ leadsTo }: FastPathAttachment): boolean =>
-        this.#kernel.hasProgramPlaces && leadsTo === 'hosts';
+        this.#kernel.hasTcx && leadsTo === 'hosts';
       for (const attachment of attachments.filter(usesTcx)) {
         await attachWithTcx(programs, attachment);
       }
       const others = attachments.filter((attachment) => !usesTcx(attachment));
-      for (let done = 0; done < others.length && this.arePossible; done += DEVICES_PER_BATCH) {
+      for (let done = 0; done < others.length && this.isSupported; done += DEVICES_PER_BATCH) {
         await attachWithFilters(programs, others.slice(done, done + DEVICES_PER_BATCH));
       }
     } catch (err) {
-      if (this.arePossible) {
+      if (this.isSupported) {
         // Disabled until the next start. Without the programs, nothing would clear the priority that our rules set.
         this.close();
         this.#logger.warn(
@@ -82,7 +82,7 @@ export class FastPath {
   }
 
   /** Invalidates all learned flows, so that each passes the current routes, rules and firewalls. */
-  forgetFlows(): void {
+  invalidateFlows(): void {
     const programs = this.#loaded?.programs;
     if (programs === undefined) {
       return;

@@ -96,11 +96,11 @@ export interface FastPathMaps {
 /** The kernel features that the programs depend on. */
 export interface KernelFeatures {
   /** Whether bpf_ktime_get_coarse_ns is available. */
-  readonly hasCheapClock: boolean;
+  readonly hasCoarseClock: boolean;
   /** Whether the kernel counts packets sent with bpf_redirect_peer, which `docker stats` must show. */
-  readonly hasCountedPeers: boolean;
+  readonly hasPeerStats: boolean;
   /** Whether programs can be attached with tcx instead of tc filters. */
-  readonly hasProgramPlaces: boolean;
+  readonly hasTcx: boolean;
 }
 
 /** Derives the features from the release that `uname -r` prints. */
@@ -109,9 +109,9 @@ export function kernelFeatures(kernelRelease: string): KernelFeatures {
   const isAtLeast = (minMajor: number, minMinor: number): boolean =>
     major > minMajor || (major === minMajor && minor >= minMinor);
   return {
-    hasCheapClock: isAtLeast(5, 11),
-    hasCountedPeers: isAtLeast(6, 7),
-    hasProgramPlaces: isAtLeast(6, 6),
+    hasCoarseClock: isAtLeast(5, 11),
+    hasPeerStats: isAtLeast(6, 7),
+    hasTcx: isAtLeast(6, 6),
   };
 }
 
@@ -121,7 +121,7 @@ export function learnProgram(
   kernel: KernelFeatures,
   leadsTo: FastPathAttachment['leadsTo'],
 ): Buffer {
-  const isToPeer = leadsTo === 'container' && kernel.hasCountedPeers;
+  const isToPeer = leadsTo === 'container' && kernel.hasPeerStats;
   return assemble([
     set('r6', 'r1'),
     load(4, 'r1', 'r6', PACKET.priority),
@@ -238,7 +238,7 @@ function readPacket(from: number, to: number, bytes: number): Line[] {
   ];
 }
 
-function readClock({ hasCheapClock }: KernelFeatures): Line {
+function readClock({ hasCoarseClock: hasCheapClock }: KernelFeatures): Line {
   return call(hasCheapClock ? HELPER.nowByTick : HELPER.now);
 }
 

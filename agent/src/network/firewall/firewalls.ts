@@ -56,7 +56,7 @@ export class Firewalls {
   }
 
   /** Records the observed chains, as `nft -j list chains` prints them. */
-  seen(chains: string): void {
+  setChains(chains: string): void {
     this.#bases = filterChains(chains).filter(({ table }) => !this.#ourTables.has(table));
     this.#tables = [
       ...new Set([...this.#bases.map(({ table }) => table), ...tablesWith(chains, this.#chainName)]),
@@ -65,7 +65,7 @@ export class Firewalls {
   }
 
   /** Whether the notifications show a change that may block container traffic. */
-  isConcernedBy(notices: readonly NftEvent[]): boolean {
+  isAffectedBy(notices: readonly NftEvent[]): boolean {
     return notices.some(
       ({ table, what, chain = '', isBase = false, isRemoval }) =>
         !this.#ourTables.has(table) &&
@@ -76,7 +76,7 @@ export class Firewalls {
   }
 
   /** Adds the missing rules. Never rejects: a firewall that cannot be changed is reported in {@link problems}. */
-  async follow(plan: NetworkPlan): Promise<void> {
+  async apply(plan: NetworkPlan): Promise<void> {
     const requirements = this.#requirementsOf(plan);
     const key = JSON.stringify(requirements);
     if (this.#appliedKey === key) {

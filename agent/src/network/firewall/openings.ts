@@ -20,7 +20,7 @@ interface Trace {
 /** Traces unmatched packets through the chains of one table, ignoring the chain `ours`. */
 export class ChainTracer {
   /** The chains that an unmatched packet traverses. A new rule in one of them can change its path. */
-  readonly passed = new Set<string>();
+  readonly visited = new Set<string>();
   readonly #table: ForeignTable;
   readonly #ours: string;
 
@@ -40,7 +40,7 @@ export class ChainTracer {
   }
 
   #trace(chain: ForeignChain, callers: ReadonlySet<string>): Trace {
-    this.passed.add(chain.name);
+    this.visited.add(chain.name);
     const openings: Opening[] = [];
     let isOpenEnded = false;
     const rules = this.rulesOf(chain);
@@ -149,7 +149,7 @@ export function renderOpenings({ table, content, ours, devices }: OpeningRequest
   ];
   return {
     transaction: lines.length === 0 ? '' : `${lines.join('\n')}\n`,
-    chains: tracer.passed,
+    chains: tracer.visited,
   };
 }
 

@@ -16,7 +16,7 @@ export interface HostNetworkOptions {
 export interface ObservedHost {
   readonly underlayMtu: number;
   readonly allRpFilter: number;
-  readonly hasShortcuts: boolean;
+  readonly hasFastPath: boolean;
   readonly hasNumberedMaps: boolean;
   /** Absent where the host has no IPv6. */
   readonly ipv6?: Ipv6Facts;
@@ -31,7 +31,7 @@ export class HostNetwork {
   readonly containers = new Map<string, LocalContainer>();
   heldPorts: ReadonlySet<string> = new Set();
   earlierContainers: ReadonlySet<string> = new Set();
-  observed: ObservedHost = { underlayMtu: 1500, allRpFilter: 0, hasShortcuts: false, hasNumberedMaps: false };
+  observed: ObservedHost = { underlayMtu: 1500, allRpFilter: 0, hasFastPath: false, hasNumberedMaps: false };
   readonly #options: HostNetworkOptions;
   #cluster: ClusterNetworkState | undefined;
   #nodeIndexes: ReadonlyMap<string, number> = new Map();
@@ -119,7 +119,7 @@ export class HostNetwork {
   /**
    * Returns the reason, by ID, for each overlay network that is skipped because its subnet conflicts with this host.
    */
-  refusedNetworks(): ReadonlyMap<string, string> {
+  conflictingNetworks(): ReadonlyMap<string, string> {
     return this.#cluster === undefined ? new Map() : subnetConflicts(this.#cluster, this.observed);
   }
 
@@ -136,13 +136,13 @@ export class HostNetwork {
 
   planInput(): PlanInput {
     const cluster = this.#cluster;
-    const conflicting = this.refusedNetworks();
+    const conflicting = this.conflictingNetworks();
     return defined({
       naming: this.#options.naming,
       host: defined({
         underlayMtu: this.observed.underlayMtu,
         allRpFilter: this.observed.allRpFilter,
-        hasShortcuts: this.observed.hasShortcuts,
+        hasFastPath: this.observed.hasFastPath,
         hasNumberedMaps: this.observed.hasNumberedMaps,
         ipv6: this.observed.ipv6,
         nodeIndexes: this.#nodeIndexes,

@@ -8,7 +8,7 @@ import { SAMPLE_CLUSTER, sampleNetwork } from '../testing/sample-cluster.ts';
 const HOST = {
   underlayMtu: 1500,
   allRpFilter: 0,
-  hasShortcuts: false,
+  hasFastPath: false,
   hasNumberedMaps: true,
   gateways: ['192.168.7.1'],
   resolvers: ['127.0.0.53', '172.30.0.2'],

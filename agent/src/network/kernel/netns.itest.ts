@@ -23,14 +23,14 @@ test('hands a namespace over only to a process in it, and can enter it until it 
   const inode = namespaces.create('a', current);
   expect(inode).not.toBe(current());
 
-  namespaces.leaveTo('a', process.pid);
-  namespaces.leaveTo('a', spawnSync('true').pid);
+  namespaces.handOver('a', process.pid);
+  namespaces.handOver('a', spawnSync('true').pid);
   expect(lstatSync(namespaces.pathOf('a')).isSymbolicLink()).toBe(false);
   expect(namespaces.enter('a', current)).toBe(inode);
 
   const program = namespaces.enter('a', () => spawn('sleep', ['60']));
   const ended = new Promise((resolve) => program.once('exit', resolve));
-  namespaces.leaveTo('a', program.pid ?? 0);
+  namespaces.handOver('a', program.pid ?? 0);
   expect(readFileSync('/proc/self/mounts', 'utf8')).not.toContain(directory);
   expect(statSync(namespaces.pathOf('a')).ino).toBe(inode);
 

@@ -74,7 +74,7 @@ export class NetnsDirectory {
    * Replaces the bind mount with a symlink to the namespace of a process in it. The kernel copies all host mounts for
    * each new container, so fewer mounts are faster. The namespace is held open until {@link remove}.
    */
-  leaveTo(name: string, pid: number): void {
+  handOver(name: string, pid: number): void {
     const processPath = `/proc/${String(pid)}/ns/net`;
     const fd = this.#heldFds.has(name) ? undefined : openNamespace(processPath);
     if (fd === undefined) {

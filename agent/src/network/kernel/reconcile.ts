@@ -36,8 +36,8 @@ const ORDER: Readonly<Record<KernelObject['kind'], number>> = {
  */
 export function reconcile(desired: KernelState, actual: KernelState): KernelOps {
   const links = classifyLinks(desired, actual);
-  const { additions, lostVeths } = planAdditions(desired, actual, links.renewed);
-  for (const link of links.renewed.values()) {
+  const { additions, lostVeths } = planAdditions(desired, actual, links.recreated);
+  for (const link of links.recreated.values()) {
     additions.push({ type: 'remove', object: link });
   }
   const removals = [...actual].flatMap(([key, object]): KernelOp[] => {
@@ -45,7 +45,8 @@ export function reconcile(desired: KernelState, actual: KernelState): KernelOps 
       return [];
     }
     const device = deviceOf(object);
-    const isDeletedWithDevice = device !== undefined && (links.gone.has(device) || links.renewed.has(device));
+    const isDeletedWithDevice =
+      device !== undefined && (links.removed.has(device) || links.recreated.has(device));
     return object.kind === 'link' || !isDeletedWithDevice ? [{ type: 'remove', object }] : [];
   });
   return { additions: sortOps(additions, 1), removals: sortOps(removals, -1), lostVeths: lostVeths.sort() };
@@ -53,9 +54,9 @@ export function reconcile(desired: KernelState, actual: KernelState): KernelOps 
 
 interface LinkChanges {
   /** Devices that are not desired. */
-  readonly gone: ReadonlySet<string>;
+  readonly removed: ReadonlySet<string>;
   /** Devices that cannot be changed in place and must be recreated. */
-  readonly renewed: ReadonlyMap<string, KernelObject>;
+  readonly recreated: ReadonlyMap<string, KernelObject>;
 }
 
 function classifyLinks(desired: KernelState, actual: KernelState): LinkChanges {
@@ -72,7 +73,7 @@ function classifyLinks(desired: KernelState, actual: KernelState): LinkChanges {
       renewed.set(object.name, object);
     }
   }
-  return { gone, renewed };
+  return { removed: gone, recreated: renewed };
 }
 
 function planAdditions(

@@ -73,7 +73,7 @@ export interface BaseParameters {
   /** Whether strict rp_filter is in effect on each container's veth. */
   readonly isSourceChecked: boolean;
   /** Packet priority that marks a flow as eligible for the eBPF fast path. Absent without the fast path. */
-  readonly shortcutPriority?: string;
+  readonly fastPathPriority?: string;
   /** Underlay address of this host, once it is in a cluster. */
   readonly nodeAddress?: string;
   /** Device group of the ingress network. Absent while this host is not on it. */
@@ -175,7 +175,7 @@ function onIngress({ ingressGroup }: BaseParameters, rule: string): readonly str
  * Marks untranslated packets within an overlay network for the fast path. The first packet of a flow is skipped,
  * because it may still be translated. A flow is learned only if all of the host's firewalls accept the packet.
  */
-function fastPathRules({ shortcutPriority, ...base }: BaseParameters): readonly string[] {
+function fastPathRules({ fastPathPriority: shortcutPriority, ...base }: BaseParameters): readonly string[] {
   return shortcutPriority === undefined
     ? []
     : [

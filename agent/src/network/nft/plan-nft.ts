@@ -37,7 +37,7 @@ function tableOf(
     bridgeGroupMask: hex(BRIDGE_GROUP_MASK),
     markMask: hex(MARK_MASK),
     isSourceChecked: host.allRpFilter < 2,
-    shortcutPriority: host.hasShortcuts ? FAST_PATH_PRIORITY.nft : undefined,
+    fastPathPriority: host.hasFastPath ? FAST_PATH_PRIORITY.nft : undefined,
     nodeAddress: cluster?.self.dataPathAddr,
     isolatedGroups: localNetworks
       .filter(({ isIsolated }) => isIsolated === true)

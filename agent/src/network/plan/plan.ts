@@ -268,7 +268,7 @@ function overlayObjects(input: PlanInput, overlay: ActiveOverlay): KernelObject[
  * Ingress has no fast path: mesh connections may differ only by entry host, which only the slow path can distinguish.
  */
 function fastPathObjects({ host, naming }: PlanInput, overlay: ActiveOverlay): KernelObject[] {
-  if (!host.hasShortcuts || overlay.network.isIngress) {
+  if (!host.hasFastPath || overlay.network.isIngress) {
     return [];
   }
   const containers = overlay.attachments.map(({ endpointId }) => routedVethName(naming, endpointId));

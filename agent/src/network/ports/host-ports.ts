@@ -45,7 +45,7 @@ export class HostPorts {
    * Reserves one port for `owner`.
    * @throws SwarmError `already_exists` if all requested ports are in use, `invalid_argument` for a non-local address.
    */
-  take(request: PortRequest): number {
+  reserve(request: PortRequest): number {
     for (const address of request.hostAddresses.filter((one) => parseIp(one) === undefined)) {
       throw new SwarmError(
         'invalid_argument',
@@ -95,7 +95,7 @@ export class HostPorts {
    * Sets the ports (`tcp/8080`) that `owner` reserves on all addresses. Returns those that another process or owner
    * holds.
    */
-  holdExactly(owner: string, desired: ReadonlySet<string>): Set<string> {
+  reserveExactly(owner: string, desired: ReadonlySet<string>): Set<string> {
     for (const [key, list] of this.#reservations) {
       const mine = list.find((held) => held.owner === owner);
       if (mine !== undefined && !desired.has(key)) {

@@ -7,12 +7,12 @@ class Job {
   readonly pending: PromiseWithResolvers<void>[] = [];
   started = 0;
   running = 0;
-  mostAtOnce = 0;
+  maxConcurrency = 0;
 
   readonly pass = new CoalescingRunner(async () => {
     this.started += 1;
     this.running += 1;
-    this.mostAtOnce = Math.max(this.mostAtOnce, this.running);
+    this.maxConcurrency = Math.max(this.maxConcurrency, this.running);
     const completion = Promise.withResolvers<undefined>();
     this.pending.push(completion as PromiseWithResolvers<void>);
     try {

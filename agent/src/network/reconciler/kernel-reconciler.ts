@@ -24,10 +24,10 @@ export interface KernelReconcilerOptions {
   /** Computes the current desired state. */
   readonly plan: () => NetworkPlan;
   /** Called with each observation of the kernel, before the plan is computed. */
-  readonly onLook: (observation: Observation) => void;
+  readonly onObserved: (observation: Observation) => void;
   /** Called after each successful pass, including retries. `isNewTable`: the pass replaced the nft tables. */
-  readonly onFollowed: (plan: NetworkPlan, isNewTable: boolean) => void;
-  readonly shortcuts: FastPath;
+  readonly onReconciled: (plan: NetworkPlan, isNewTable: boolean) => void;
+  readonly fastPath: FastPath;
   readonly monotonicMs: () => number;
 }
 
@@ -82,12 +82,12 @@ export class KernelReconciler {
   }
 
   /** Resolves when a pass that started after this call has applied the plan. Rejects if that pass fails. */
-  follow(): Promise<void> {
+  reconcile(): Promise<void> {
     return this.#passes.run();
   }
 
   /** Records objects that were created outside a pass. */
-  note(objects: readonly KernelObject[]): void {
+  recordCreated(objects: readonly KernelObject[]): void {
     this.#change((state) => withObjects(state, objects));
   }
 
@@ -109,8 +109,8 @@ export class KernelReconciler {
   async removeAll(): Promise<void> {
     const { naming } = this.#options;
     const { kernel, chains } = await observeKernel(naming, new Map());
-    this.#nft.seen(ourTableFamilies(naming.nftTable, chains));
-    this.#firewalls.seen(chains);
+    this.#nft.setPresent(ourTableFamilies(naming.nftTable, chains));
+    this.#firewalls.setChains(chains);
     await this.#firewalls.removeAll();
     await this.#nft.removeAll();
     const failures = await applyKernelOps(reconcile(new Map(), kernel).removals);
@@ -120,7 +120,7 @@ export class KernelReconciler {
   }
 
   async #pass(): Promise<void> {
-    const { logger, monotonicMs, shortcuts: fastPath } = this.#options;
+    const { logger, monotonicMs, fastPath } = this.#options;
     const startMs = monotonicMs();
     this.#startWatching();
     let plan = this.#options.plan();
@@ -135,10 +135,10 @@ export class KernelReconciler {
       const ops = reconcile(plan.kernel, observed);
       const failures = await applyKernelOps(ops.additions);
       const isNewTable = this.#nft.isUnknown;
-      await this.#nft.follow(plan);
-      await this.#firewalls.follow(plan);
+      await this.#nft.apply(plan);
+      await this.#firewalls.apply(plan);
       failures.push(...(await applyKernelOps(ops.removals)));
-      void fastPath.follow(ops.additions);
+      void fastPath.attach(ops.additions);
       const current = this.#observed;
       this.#observed = applyOps(current, [...ops.additions, ...ops.removals]);
       if (ops.lostVeths.length > 0) {
@@ -158,19 +158,19 @@ export class KernelReconciler {
       }
       this.#retries = 0;
       this.#schedule(RESYNC_INTERVAL_MS);
-      this.#options.onFollowed(plan, isNewTable);
+      this.#options.onReconciled(plan, isNewTable);
     } catch (error) {
       this.stats.failures += 1;
       this.stats.problems = [...plan.problems, errorMessage(error)];
       logger.warn({ err: error, retries: this.#retries }, 'failed to apply the network configuration');
       this.#mustObserve = true;
-      this.#nft.forget();
+      this.#nft.invalidate();
       const wait = RETRY_MS[Math.min(this.#retries, RETRY_MS.length - 1)] ?? RESYNC_INTERVAL_MS;
       this.#retries += 1;
       this.#schedule(wait);
       throw error;
     } finally {
-      fastPath.forgetFlows();
+      fastPath.invalidateFlows();
       this.stats.passes += 1;
       this.stats.lastPassMs = monotonicMs() - startMs;
     }
@@ -181,9 +181,9 @@ export class KernelReconciler {
     this.#concurrentChanges = changes;
     try {
       const observation = await observeKernel(this.#options.naming, plan.kernel);
-      this.#nft.seen(ourTableFamilies(this.#options.naming.nftTable, observation.chains));
-      this.#firewalls.seen(observation.chains);
-      this.#options.onLook(observation);
+      this.#nft.setPresent(ourTableFamilies(this.#options.naming.nftTable, observation.chains));
+      this.#firewalls.setChains(observation.chains);
+      this.#options.onObserved(observation);
       return changes.reduce((state, change) => change(state), observation.kernel);
     } finally {
       this.#concurrentChanges = undefined;
@@ -251,7 +251,7 @@ export class KernelReconciler {
     return (
       removed.some((key) => this.#observed?.has(key)) ||
       this.#nft.isRemoved(tables) ||
-      this.#firewalls.isConcernedBy(tables)
+      this.#firewalls.isAffectedBy(tables)
     );
   }
 
@@ -261,7 +261,7 @@ export class KernelReconciler {
         this.#options.logger.warn('the nftables table was changed by another program');
       }
       this.#mustObserve = true;
-      await this.follow();
+      await this.reconcile();
     } catch {
       // The pass has logged the error and scheduled a retry.
     }

@@ -22,7 +22,7 @@ export class NftTables {
   }
 
   /** Records which of our tables exist in the kernel. */
-  seen(present: ReadonlySet<IpFamily>): void {
+  setPresent(present: ReadonlySet<IpFamily>): void {
     this.#present = present;
   }
 
@@ -40,12 +40,12 @@ export class NftTables {
   }
 
   /** Invalidates the cache, so that the next transaction replaces the tables. */
-  forget(): void {
+  invalidate(): void {
     this.#applied = new Map();
   }
 
   /** Applies a plan. The first transaction replaces the tables, and later ones apply only the difference. */
-  async follow({ nft, nft6 }: Pick<NetworkPlan, 'nft' | 'nft6'>): Promise<void> {
+  async apply({ nft, nft6 }: Pick<NetworkPlan, 'nft' | 'nft6'>): Promise<void> {
     const desired = new Map<IpFamily, NftModel>([
       [4, nft],
       ...(nft6 === undefined ? [] : ([[6, nft6]] as const)),
@@ -55,7 +55,7 @@ export class NftTables {
       return;
     }
     const before = this.#applied;
-    this.forget();
+    this.invalidate();
     await applyNft(transaction);
     this.#present = new Set(desired.keys());
     for (const [family, model] of desired) {
@@ -79,7 +79,7 @@ export class NftTables {
       }
     }
     if (!isUnchanged) {
-      this.forget();
+      this.invalidate();
     }
     return isUnchanged;
   }

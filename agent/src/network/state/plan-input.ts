@@ -18,7 +18,7 @@ export interface HostFacts {
   /** The host's `net.ipv4.conf.all.rp_filter`. The kernel uses the maximum of this and a device's own value. */
   readonly allRpFilter: number;
   /** Whether the kernel supports the eBPF fast path. */
-  readonly hasShortcuts: boolean;
+  readonly hasFastPath: boolean;
   /** Whether nft accepts `numgen` in the key of a named map. */
   readonly hasNumberedMaps: boolean;
   /** Absent if the host has no IPv6. Networks are then planned without it. */

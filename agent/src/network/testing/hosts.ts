@@ -24,7 +24,7 @@ export class TestHosts {
   readonly #hosts: TestHost[] = [];
 
   /** Creates the switch, `count` hosts (from 10.88.0.1) and a client (10.88.0.200). */
-  static async make(count: number): Promise<TestHosts> {
+  static async create(count: number): Promise<TestHosts> {
     const hosts = new TestHosts();
     const lines = ['link add sw type bridge', 'link set sw up'];
     const names = [...Array.from({ length: count }, (_, index) => `h${String(index + 1)}`), 'client'];

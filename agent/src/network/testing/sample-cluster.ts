@@ -124,7 +124,7 @@ export const SAMPLE_INPUT: PlanInput = {
   host: {
     underlayMtu: 1500,
     allRpFilter: 0,
-    hasShortcuts: true,
+    hasFastPath: true,
     hasNumberedMaps: true,
     nodeIndexes: new Map([
       ['n2', 1],

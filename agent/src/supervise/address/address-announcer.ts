@@ -112,7 +112,7 @@ export class AddressAnnouncer {
     socket.on('error', () => undefined);
     try {
       await once(socket, 'secureConnect', { signal });
-      const refusal = target.refuse(socket);
+      const refusal = target.verify(socket);
       if (refusal !== undefined) {
         throw refusal;
       }

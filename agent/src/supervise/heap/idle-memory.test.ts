@@ -20,9 +20,9 @@ function fakeProcess(): {
         return () => undefined;
       },
     },
-    busyShare: () => state.busyShare,
+    utilization: () => state.busyShare,
     usedBytes: () => state.usedMb * MB,
-    giveBack: () => {
+    release: () => {
       state.usedMb = 70;
       state.givenBack += 1;
     },

@@ -11,9 +11,9 @@ const GROWN_BYTES_MIN = 12 * 1024 * 1024;
 export interface MemoryPorts {
   readonly timers: Timers;
   /** Returns the event loop utilization since the previous call. */
-  busyShare(): number;
+  utilization(): number;
   usedBytes(): number;
-  giveBack(): void;
+  release(): void;
 }
 
 /**
@@ -24,12 +24,12 @@ export function releaseMemoryWhenIdle(ports: MemoryPorts): () => void {
   let wasBusy = true;
   let baselineBytes = 0;
   return every(ports.timers, CHECK_MS, () => {
-    if (ports.busyShare() >= BUSY_SHARE_MIN) {
+    if (ports.utilization() >= BUSY_SHARE_MIN) {
       wasBusy = true;
       return;
     }
     if (wasBusy && ports.usedBytes() - baselineBytes >= GROWN_BYTES_MIN) {
-      ports.giveBack();
+      ports.release();
       baselineBytes = ports.usedBytes();
     }
     wasBusy = false;
@@ -42,14 +42,14 @@ export function processMemory(timers: Timers): MemoryPorts {
   let last = performance.eventLoopUtilization();
   return {
     timers,
-    busyShare: () => {
+    utilization: () => {
       const now = performance.eventLoopUtilization();
       const { utilization } = performance.eventLoopUtilization(now, last);
       last = now;
       return utilization;
     },
     usedBytes: anonymousMemoryBytes,
-    giveBack: () => {
+    release: () => {
       globalThis.gc?.({ type: 'major', execution: 'sync', flavor: 'last-resort' });
       trimFreeMemory();
     },

@@ -50,12 +50,12 @@ export class HeldSocket {
 
   /** Kills the holder and removes the socket. */
   release(): void {
-    this.endHolder();
+    this.killHolder();
     rmSync(this.#path, { force: true });
   }
 
   /** Kills the holder and keeps the socket, for example when systemd has taken it over. */
-  endHolder(): void {
+  killHolder(): void {
     const holder = this.#holder();
     if (holder !== undefined) {
       process.kill(holder.pid, 'SIGKILL');

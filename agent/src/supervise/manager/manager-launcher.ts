@@ -37,7 +37,7 @@ export interface ManagerCommand {
 export interface ManagerLauncher {
   launch(command: ManagerCommand): Promise<ProcessRecord>;
   /** Returns the manager's last error or log line. */
-  lastWords(): Promise<string>;
+  exitReason(): Promise<string>;
 }
 
 const LOG_BYTES_MAX = 16 * 1024 * 1024;
@@ -93,7 +93,7 @@ export class DetachedLauncher implements ManagerLauncher {
     return Promise.resolve(recordProcess(child.pid ?? 0));
   }
 
-  lastWords(): Promise<string> {
+  exitReason(): Promise<string> {
     return Promise.resolve(
       findExitReason(existsSync(this.#logFile) ? readFileSync(this.#logFile, 'utf8') : ''),
     );
@@ -181,7 +181,7 @@ export class UnitLauncher implements ManagerLauncher {
     }
   }
 
-  async lastWords(): Promise<string> {
+  async exitReason(): Promise<string> {
     return this.#failure ?? findExitReason(await this.#journal());
   }
 

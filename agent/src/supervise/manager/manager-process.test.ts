@@ -28,7 +28,7 @@ const launcher: ManagerLauncher = {
     started.push(record);
     return record;
   },
-  lastWords: () => Promise.resolve('nothing'),
+  exitReason: () => Promise.resolve('nothing'),
 };
 
 function newManager(options: Partial<ManagerProcessOptions> = {}): ManagerProcess {

@@ -47,7 +47,7 @@ export interface ManagerAddresses {
 }
 
 interface DesiredManager {
-  readonly place: ManagerAddresses;
+  readonly addresses: ManagerAddresses;
   origin: ManagerOrigin;
 }
 
@@ -123,7 +123,7 @@ export class ManagerProcess {
     const { program, version } = this.#options;
     this.#installed ??= installedBuild(program, version);
     return (
-      this.isWanted &&
+      this.isSupervised &&
       this.#record !== undefined &&
       isProcessAlive(this.#record) &&
       this.runningBuild?.digest !== this.#installed.digest
@@ -133,7 +133,7 @@ export class ManagerProcess {
   /** Stops the running manager, which transfers leadership, and starts the installed one. */
   async replace(readyTimeoutMs: number): Promise<void> {
     const record = this.#record;
-    if (record !== undefined && this.isWanted) {
+    if (record !== undefined && this.isSupervised) {
       this.#isReplaced = true;
       await this.#terminate(record);
       await this.#waitForSuccessor(record);
@@ -143,24 +143,24 @@ export class ManagerProcess {
 
   /** Waits until the exited process has been replaced. */
   async #waitForSuccessor(record: ProcessRecord): Promise<void> {
-    while (this.isWanted && this.#record === record) {
+    while (this.isSupervised && this.#record === record) {
       await delay(25);
     }
   }
 
-  get isWanted(): boolean {
+  get isSupervised(): boolean {
     return this.#desired !== undefined;
   }
 
   /** Starts or adopts the manager, and restarts it whenever it exits. */
   start(addresses: ManagerAddresses, origin: ManagerOrigin): void {
-    this.#desired = { place: addresses, origin };
+    this.#desired = { addresses, origin };
     this.#failedStarts = 0;
     this.#loop ??= this.#supervise();
   }
 
   /** Makes later restarts resume from the state on disk. */
-  settled(): void {
+  markInitialized(): void {
     if (this.#desired !== undefined) {
       this.#desired.origin = { kind: 'run' };
     }
@@ -201,7 +201,7 @@ export class ManagerProcess {
 
   /** Returns the manager's last error or log line. */
   lastLogLine(): Promise<string> {
-    return this.#options.launcher.lastWords();
+    return this.#options.launcher.exitReason();
   }
 
   /** Stops the manager and its supervision. */
@@ -259,13 +259,13 @@ export class ManagerProcess {
         { pid, adopted: adopted !== undefined },
         adopted === undefined ? 'manager started' : 'adopted the running manager',
       );
-      while (isProcessAlive(this.#record) && (this.isWanted || !adopted)) {
+      while (isProcessAlive(this.#record) && (this.isSupervised || !adopted)) {
         await delay(WATCH_MS);
-        if (!this.isWanted) {
+        if (!this.isSupervised) {
           break;
         }
       }
-      if (!this.isWanted) {
+      if (!this.isSupervised) {
         return;
       }
       if (this.#isReplaced) {
@@ -296,7 +296,7 @@ export class ManagerProcess {
     }
   }
 
-  async #launchNow({ place: addresses, origin }: DesiredManager): Promise<ProcessRecord> {
+  async #launchNow({ addresses, origin }: DesiredManager): Promise<ProcessRecord> {
     const { launcher, program, user, version, databaseUrl } = this.#options;
     this.#createDirectories();
     const record = await launcher.launch({

@@ -88,7 +88,7 @@ export class AddressChange {
     this.#member.patch(next);
     this.#member.worker.addressChanged();
     this.#announcer.announceToAll();
-    if (next.role === 'manager' && manager?.isWanted === true) {
+    if (next.role === 'manager' && manager?.isSupervised === true) {
       manager.start(next, originOf(next));
       if (next.listenAddr !== before.listenAddr) {
         manager.replace(MANAGER_RESTART_TIMEOUT_MS).catch((error: unknown) => {

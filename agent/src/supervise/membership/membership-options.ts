@@ -34,6 +34,6 @@ export interface WorkerCallbacks {
   readonly managersChanged: (managers: readonly ManagerAddress[]) => void;
   /** A manager has announced a new address. Returns whether it is used. */
   readonly managerMoved: (manager: ManagerAddress) => boolean;
-  readonly roleWanted: (role: NodeRole) => void;
+  readonly roleRequested: (role: NodeRole) => void;
   readonly removed: () => void;
 }

@@ -12,7 +12,7 @@ export interface RoleFollowerPorts {
   /** Undefined outside a swarm. */
   role(): NodeRole | undefined;
   /** Renews the certificate, switches to the role in it, and returns that role. */
-  take(): Promise<NodeRole>;
+  switchRole(): Promise<NodeRole>;
 }
 
 /** Reconciles this node's role with the desired role, and retries until they match. */
@@ -41,7 +41,7 @@ export class RoleFollower {
     const role = (): NodeRole | undefined => this.#ports.role();
     while (this.#desired !== undefined && role() !== undefined && this.#desired !== role()) {
       try {
-        if ((await this.#ports.take()) !== this.#desired) {
+        if ((await this.#ports.switchRole()) !== this.#desired) {
           await delay(ROLE_RETRY_MS);
         }
       } catch (error) {

@@ -57,7 +57,7 @@ export class SwarmMembership implements NodeControl {
     this.#roles = new RoleFollower({
       log: parts.log,
       role: () => this.#state?.role,
-      take: () => this.#switchRole(),
+      switchRole: () => this.#switchRole(),
     });
     this.#certificate = new CertificateRenewer({
       identity: parts.identity,
@@ -339,7 +339,7 @@ export class SwarmMembership implements NodeControl {
       managers: [{ nodeId: issued.nodeId, addr: ownManagerAddress(state) }],
     };
     await identity.writeState(this.#state);
-    manager.settled();
+    manager.markInitialized();
     await this.#startWorker();
     await manager.waitReady(MANAGER_READY_TIMEOUT_MS);
     await this.#waitConnected();
@@ -361,7 +361,7 @@ export class SwarmMembership implements NodeControl {
 
   /** Makes later manager restarts resume from the state on disk. */
   async #markManagerInitialized(identity: IdentityStore): Promise<void> {
-    this.#options.manager?.settled();
+    this.#options.manager?.markInitialized();
     if (this.#state?.managerOrigin !== undefined) {
       const { managerOrigin: _done, ...rest } = this.#state;
       this.#state = rest;
@@ -387,7 +387,7 @@ export class SwarmMembership implements NodeControl {
         this.#patchState(isUsed ? withAnnounced(this.#current(), manager) : {});
         return isUsed;
       },
-      roleWanted: (role) => {
+      roleRequested: (role) => {
         this.#roles.follow(role);
       },
       removed: () => {

@@ -13,7 +13,7 @@ test('removes the systemd variables from the environment', () => {
   };
   const host = takeHostService(environment, 7);
   expect(host.managerUnit).toBe('skep-manager.service');
-  expect(host.service.isThere).toBe(true);
+  expect(host.service.isEnabled).toBe(true);
   expect(host.sockets.size).toBe(0);
   expect(environment).toEqual({ PATH: '/bin', SKEP_MANAGER_UNIT: 'skep-manager.service' });
 });
@@ -21,6 +21,6 @@ test('removes the systemd variables from the environment', () => {
 test('disables the systemd features without systemd', () => {
   const host = takeHostService({ SKEP_MANAGER_UNIT: 'skep-manager.service' }, 7);
   expect(host.managerUnit).toBeUndefined();
-  expect(host.service.isThere).toBe(false);
-  expect(host.exits('/skep')).toEqual([]);
+  expect(host.service.isEnabled).toBe(false);
+  expect(host.cgroupMoves('/skep')).toEqual([]);
 });

@@ -13,7 +13,7 @@ export interface HostService {
   /** The manager's unit. If undefined, swarmd spawns the manager itself. */
   readonly managerUnit: string | undefined;
   /** Returns the cgroup moves for processes that must outlive the service. */
-  readonly exits: (cgroupParent: string) => readonly CgroupMove[];
+  readonly cgroupMoves: (cgroupParent: string) => readonly CgroupMove[];
 }
 
 /**
@@ -43,7 +43,7 @@ function findHostService(
     service: SystemdNotifier.of(environment, pid),
     sockets: getActivatedSockets(environment, pid),
     managerUnit: isService ? environment['SKEP_MANAGER_UNIT'] : undefined,
-    exits: (cgroupParent) =>
+    cgroupMoves: (cgroupParent) =>
       isService
         ? planCgroupMoves(observeCgroups(), readFileSync('/proc/self/cgroup', 'utf8'), cgroupParent)
         : [],

@@ -28,8 +28,8 @@ export function isShutdownPending(properties: string): boolean {
 }
 
 /** Whether this service is stopping because the host is shutting down. */
-export async function isHostShuttingDown(service: Pick<SystemdNotifier, 'isThere'>): Promise<boolean> {
-  if (!service.isThere) {
+export async function isHostShuttingDown(service: Pick<SystemdNotifier, 'isEnabled'>): Promise<boolean> {
+  if (!service.isEnabled) {
     return false;
   }
   const args = ['show', '--property', 'Job,ActiveState', 'shutdown.target'];

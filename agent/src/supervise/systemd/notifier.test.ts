@@ -46,7 +46,7 @@ describe('SystemdNotifier', () => {
   test('does nothing without systemd', () => {
     const service = SystemdNotifier.of({}, 7);
     service.ready();
-    expect(service.isThere).toBe(false);
+    expect(service.isEnabled).toBe(false);
     expect(service.watchdogMs).toBeUndefined();
     expect(sendDatagram('/nowhere/notify', 'READY=1')).toBe(false);
   });

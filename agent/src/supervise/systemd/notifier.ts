@@ -26,7 +26,7 @@ export class SystemdNotifier {
   }
 
   /** Whether systemd receives the notifications. */
-  get isThere(): boolean {
+  get isEnabled(): boolean {
     return this.#send !== undefined;
   }
 

@@ -78,7 +78,7 @@ export class ServiceCgroup {
   }
 
   /** Schedules a move after a container has started. */
-  noticeStart(): void {
+  scheduleMove(): void {
     if (this.#moves.length > 0 && this.#timer === undefined) {
       this.#timer = setTimeout(() => {
         this.#timer = undefined;

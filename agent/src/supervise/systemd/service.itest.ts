@@ -151,7 +151,7 @@ test('moves only container monitors out of the service cgroup', async () => {
   try {
     const membersOf = (group: string): string[] =>
       existsSync(group) ? readFileSync(join(group, 'cgroup.procs'), 'utf8').trim().split('\n') : [];
-    cgroup.noticeStart();
+    cgroup.scheduleMove();
     await until('the move', () => membersOf(to).includes(String(programs[0]?.pid)));
     expect(membersOf(from)).toEqual([String(programs[1]?.pid)]);
     expect(warnings).toEqual([]);

@@ -6,7 +6,7 @@ function watch(parts: readonly LivenessProbe[], watchdogMs = 60_000): { dog: Wat
   const events: string[] = [];
   const watchdog = new Watchdog({
     service: { watchdogMs, alive: () => events.push('alive'), status: (text) => events.push(text) },
-    parts,
+    probes: parts,
     describe: () => Promise.resolve('Runs 2 containers'),
     log: { error: () => events.push('error'), info: () => events.push('info') },
   });
@@ -15,7 +15,7 @@ function watch(parts: readonly LivenessProbe[], watchdogMs = 60_000): { dog: Wat
 
 test('sends keep-alives while all probes succeed', async () => {
   const { dog: watchdog, told: events } = watch([{ name: 'Docker API', probe: () => Promise.resolve() }]);
-  await watchdog.look();
+  await watchdog.check();
   expect(events).toEqual(['alive', 'Runs 2 containers']);
 });
 
@@ -32,10 +32,10 @@ test('withholds keep-alives and names the component while a probe fails or hangs
     ],
     60,
   );
-  await watchdog.look();
-  await watchdog.look();
+  await watchdog.check();
+  await watchdog.check();
   isBroken = false;
-  await watchdog.look();
+  await watchdog.check();
   const broken = 'Unhealthy: Docker API: no response within 0 s; containers: disk full';
   expect(events).toEqual([broken, 'error', broken, 'alive', 'Runs 2 containers', 'info']);
 });
@@ -43,6 +43,6 @@ test('withholds keep-alives and names the component while a probe fails or hangs
 test('sends nothing after it is stopped', async () => {
   const { dog: watchdog, told: events } = watch([{ name: 'Docker API', probe: () => Promise.resolve() }]);
   watchdog.stop();
-  await watchdog.look();
+  await watchdog.check();
   expect(events).toEqual([]);
 });

@@ -16,7 +16,7 @@ export interface LivenessProbe {
 
 export interface WatchdogOptions {
   readonly service: Pick<SystemdNotifier, 'alive' | 'status' | 'watchdogMs'>;
-  readonly parts: readonly LivenessProbe[];
+  readonly probes: readonly LivenessProbe[];
   /** Returns the status line for a healthy service. */
   readonly describe: () => Promise<string>;
   readonly log: Pick<Logger, 'error' | 'info'>;
@@ -55,14 +55,14 @@ export class Watchdog {
   async #run(): Promise<void> {
     const { signal } = this.#stopped;
     while (!signal.aborted) {
-      await this.look();
+      await this.check();
       await delay(this.#periodMs, undefined, { signal, ref: false }).catch(() => undefined);
     }
   }
 
   /** Runs all probes once and reports the result. */
-  async look(): Promise<void> {
-    const { service, parts, log, describe } = this.#options;
+  async check(): Promise<void> {
+    const { service, probes: parts, log, describe } = this.#options;
     const failures = (await Promise.all(parts.map((part) => this.#failureOf(part)))).filter(
       (each) => each !== undefined,
     );

@@ -67,7 +67,7 @@ export class TransferClient {
     });
     try {
       await once(socket, 'secureConnect', { signal: this.#signal });
-      const refusal = this.#node.refuse(socket);
+      const refusal = this.#node.verify(socket);
       if (refusal !== undefined) {
         throw refusal;
       }

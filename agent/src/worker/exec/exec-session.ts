@@ -17,7 +17,7 @@ interface ExecSessionOptions {
   readonly execs: ExecApi;
   readonly log: Logger;
   readonly placement: ExecTarget;
-  readonly wish: ResumableExecOptions;
+  readonly request: ResumableExecOptions;
   readonly execId: string;
   readonly started: StartedExec;
 }
@@ -28,7 +28,7 @@ export class ExecSession implements ExecSessionInfo {
   readonly placement: ExecTarget;
   readonly owner: string;
   readonly ownerName: string;
-  leftAs: number | undefined;
+  detachOrder: number | undefined;
   /** Resolves with the exit code of the process. */
   readonly ended: Promise<number>;
   readonly #options: ExecSessionOptions;
@@ -43,8 +43,8 @@ export class ExecSession implements ExecSessionInfo {
     this.#options = options;
     this.id = options.execId;
     this.placement = options.placement;
-    this.owner = options.wish.owner;
-    this.ownerName = options.wish.ownerName;
+    this.owner = options.request.owner;
+    this.ownerName = options.request.ownerName;
     this.ended = this.#run();
   }
 
@@ -68,14 +68,14 @@ export class ExecSession implements ExecSessionInfo {
    * Attaches a stream: replays the output from offset `seen`, and forwards input. Returns `left` if the stream is
    * aborted, `ended` if the process exits, and `taken` if another stream attaches. A replaced stream gets no exit code.
    */
-  async show(
+  async attach(
     stream: OpenStream,
     request: TerminalSize & { readonly seen: number },
   ): Promise<'left' | 'taken' | 'ended'> {
     this.#attached = stream;
-    this.leftAs = undefined;
+    this.detachOrder = undefined;
     this.#notify();
-    let offset = this.#output.lookFrom(request.seen);
+    let offset = this.#output.seek(request.seen);
     stream.post({
       shell: { id: this.id, from: offset, to: this.#output.end, typed: this.#inputBytes },
     });
@@ -136,7 +136,7 @@ export class ExecSession implements ExecSessionInfo {
       });
     }
     if (shown !== undefined) {
-      this.#output.saw(shown);
+      this.#output.acknowledge(shown);
       this.#notify();
     }
     if (resize !== undefined) {

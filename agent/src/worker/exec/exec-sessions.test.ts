@@ -49,7 +49,7 @@ function aNode(disk: { ends: readonly ExecEnded[] } = { ends: [] }) {
         return () => timers.delete(run);
       },
     },
-    memory: {
+    store: {
       loadShellEnds: () => [...disk.ends],
       saveShellEnds: (ends) => {
         disk.ends = ends;
@@ -80,7 +80,7 @@ function aNode(disk: { ends: readonly ExecEnded[] } = { ends: [] }) {
         place.taskId === undefined
           ? { kind: 'containerExec', container: place.container, ...program }
           : { kind: 'exec', taskId: place.taskId, ...program },
-      wish: request,
+      options: request,
     });
     return {
       over,

@@ -21,7 +21,7 @@ const GRACE_PERIOD_MS = 120_000;
 
 interface SessionRequest {
   readonly open: Extract<StreamOpen, { kind: 'exec' | 'containerExec' }>;
-  readonly wish: ResumableExecOptions;
+  readonly options: ResumableExecOptions;
   /** Not called for a resume, because the container may be gone. */
   containerId(): string;
 }
@@ -33,7 +33,7 @@ export interface ExecSessionPorts {
   readonly execs: ExecApi;
   readonly log: Logger;
   readonly timers: Timers;
-  readonly memory: ExecSessionStore;
+  readonly store: ExecSessionStore;
   /** Returns false if no manager is connected, or if it does not support the message. */
   report(ended: ExecEnded): boolean;
 }
@@ -52,12 +52,12 @@ export class ExecSessions {
 
   constructor(ports: ExecSessionPorts) {
     this.#ports = ports;
-    this.#unreported = ports.memory.loadShellEnds();
+    this.#unreported = ports.store.loadShellEnds();
   }
 
   /** Starts or resumes a session, and serves it until the stream ends. */
   async serve(stream: OpenStream, request: SessionRequest): Promise<void> {
-    const { open, wish } = request;
+    const { open, options: wish } = request;
     const session = wish.resume === undefined ? await this.#start(request) : this.#find(request);
     if (wish.resume === undefined && stream.abort.signal.aborted) {
       // The client never received the session ID, so it cannot resume.
@@ -65,7 +65,7 @@ export class ExecSessions {
     }
     this.#cancelGracePeriod(session.id);
     const { cols, rows } = open;
-    const outcome = await session.show(stream, defined({ seen: wish.resume?.seen ?? 0, cols, rows }));
+    const outcome = await session.attach(stream, defined({ seen: wish.resume?.seen ?? 0, cols, rows }));
     if (outcome === 'taken') {
       return;
     }
@@ -103,7 +103,7 @@ export class ExecSessions {
     });
   }
 
-  #find({ open, wish: { owner, resume } }: SessionRequest): ExecSession {
+  #find({ open, options: { owner, resume } }: SessionRequest): ExecSession {
     const session = this.#sessions.get(resume?.id ?? '');
     if (session === undefined || !mayAttach(session, { owner, placement: placementOf(open) })) {
       throw new SwarmError('not_found', 'this exec session has ended');
@@ -112,7 +112,7 @@ export class ExecSessions {
   }
 
   async #start(request: SessionRequest): Promise<ExecSession> {
-    const { wish } = request;
+    const { options: wish } = request;
     const containerId = request.containerId();
     const admission = admitSession([...this.#sessions.values(), ...this.#starting], wish.owner);
     if (admission.type === 'full') {
@@ -121,7 +121,12 @@ export class ExecSessions {
     if (admission.type === 'after') {
       this.#evict(admission.ends);
     }
-    const pending = { id: '', placement: placementOf(request.open), owner: wish.owner, leftAs: undefined };
+    const pending = {
+      id: '',
+      placement: placementOf(request.open),
+      owner: wish.owner,
+      detachOrder: undefined,
+    };
     this.#starting.add(pending);
     try {
       return await this.#launch(containerId, request);
@@ -130,10 +135,17 @@ export class ExecSessions {
     }
   }
 
-  async #launch(containerId: string, { open, wish }: SessionRequest): Promise<ExecSession> {
+  async #launch(containerId: string, { open, options: wish }: SessionRequest): Promise<ExecSession> {
     const { execs, log } = this.#ports;
     const { execId, started } = await startExec(execs, { containerId, open });
-    const session = new ExecSession({ execs, log, placement: placementOf(open), wish, execId, started });
+    const session = new ExecSession({
+      execs,
+      log,
+      placement: placementOf(open),
+      request: wish,
+      execId,
+      started,
+    });
     this.#sessions.set(session.id, session);
     this.#running.add(session);
     void session.ended.then((exitCode) => {
@@ -146,7 +158,7 @@ export class ExecSessions {
   /** Starts the grace period. An exited session is evicted before any running one. */
   #startGracePeriod(session: ExecSession, hasEnded: boolean): void {
     this.#detachCount += 1;
-    session.leftAs = hasEnded ? 0 : this.#detachCount;
+    session.detachOrder = hasEnded ? 0 : this.#detachCount;
     this.#graceTimers.set(
       session.id,
       this.#ports.timers.after(GRACE_PERIOD_MS, () => {
@@ -192,7 +204,7 @@ export class ExecSessions {
       endOf(session, session.why === 'exit' ? 'stopped' : session.why),
     );
     try {
-      this.#ports.memory.saveShellEnds([...this.#unreported, ...interrupted]);
+      this.#ports.store.saveShellEnds([...this.#unreported, ...interrupted]);
     } catch (error) {
       this.#ports.log.warn({ err: errorMessage(error) }, 'failed to record ended exec sessions');
     }

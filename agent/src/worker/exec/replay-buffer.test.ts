@@ -18,10 +18,10 @@ test('replays the output from any retained offset', () => {
   const output = new ReplayBuffer(100);
   output.add(Buffer.from('hello '));
   output.add(Buffer.from('world'));
-  output.saw(6);
-  expect(output.lookFrom(6)).toBe(6);
+  output.acknowledge(6);
+  expect(output.seek(6)).toBe(6);
   expect(rest(output, 6)).toBe('world');
-  expect(output.lookFrom(0)).toBe(0);
+  expect(output.seek(0)).toBe(0);
   expect(rest(output, 0)).toBe('hello world');
 });
 
@@ -29,12 +29,12 @@ test('falls back to the oldest retained offset for an invalid or evicted one', (
   const output = new ReplayBuffer(5_000);
   for (let count = 0; count < 4; count += 1) {
     output.add(Buffer.alloc(4_000, String(count)));
-    output.saw(4_000);
+    output.acknowledge(4_000);
   }
-  const from = output.lookFrom(0);
+  const from = output.seek(0);
   expect(from).toBe(8_000);
   expect(output.read(from, 1)).toEqual(new Uint8Array(Buffer.from('2')));
-  expect(output.lookFrom(99_999)).toBe(from);
+  expect(output.seek(99_999)).toBe(from);
 });
 
 test('retains unacknowledged output, and stays full until it is acknowledged', () => {
@@ -43,18 +43,18 @@ test('retains unacknowledged output, and stays full until it is acknowledged', (
   expect(output.isFull).toBe(false);
   output.add(Buffer.alloc(5_000));
   expect(output.isFull).toBe(true);
-  expect(output.lookFrom(0)).toBe(0);
-  output.saw(3_000);
+  expect(output.seek(0)).toBe(0);
+  output.acknowledge(3_000);
   expect(output.isFull).toBe(false);
-  output.saw(99_999);
-  expect(output.lookFrom(10_000)).toBe(10_000);
+  output.acknowledge(99_999);
+  expect(output.seek(10_000)).toBe(10_000);
 });
 
 test('does not evict output that a client is replaying', () => {
   const output = new ReplayBuffer(8_000);
   output.add(Buffer.alloc(5_000, 'a'));
-  output.saw(5_000);
-  output.lookFrom(0);
+  output.acknowledge(5_000);
+  output.seek(0);
   output.add(Buffer.alloc(5_000, 'b'));
   expect(output.isFull).toBe(true);
   expect(output.read(0, 1)).toEqual(new Uint8Array(Buffer.from('a')));

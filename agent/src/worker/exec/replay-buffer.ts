@@ -39,13 +39,13 @@ export class ReplayBuffer {
    * Moves the client's position to `offset`, or to the oldest retained byte if it is out of range. Returns the new
    * position.
    */
-  lookFrom(offset: number): number {
+  seek(offset: number): number {
     this.#acked = offset >= this.#start && offset <= this.#end ? offset : this.#start;
     return this.#acked;
   }
 
   /** Acknowledges bytes that the client has displayed. */
-  saw(bytes: number): void {
+  acknowledge(bytes: number): void {
     this.#acked = Math.min(this.#end, this.#acked + bytes);
     this.#evict();
   }

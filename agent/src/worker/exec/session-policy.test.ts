@@ -11,7 +11,7 @@ import {
 const shell = (id: string, owner: string, leftAs?: number): ExecSessionInfo => ({
   id,
   owner,
-  leftAs,
+  detachOrder: leftAs,
   placement: { taskId: 't1' },
 });
 const many = (count: number, owner: (index: number) => string): ExecSessionInfo[] =>

@@ -12,7 +12,7 @@ export interface ExecSessionInfo {
   readonly placement: ExecTarget;
   readonly owner: string;
   /** Sequence number of the detach. Undefined while a client is attached. */
-  readonly leftAs: number | undefined;
+  readonly detachOrder: number | undefined;
 }
 
 /** Whether a new session is admitted, admitted after evicting the session `ends`, or rejected. */
@@ -32,8 +32,8 @@ export function admitSession(sessions: readonly ExecSessionInfo[], owner: string
     return { type: 'free' };
   }
   const [oldest] = (isAtUserLimit ? owned : sessions)
-    .filter(({ leftAs }) => leftAs !== undefined)
-    .sort((a, b) => (a.leftAs ?? 0) - (b.leftAs ?? 0));
+    .filter(({ detachOrder: leftAs }) => leftAs !== undefined)
+    .sort((a, b) => (a.detachOrder ?? 0) - (b.detachOrder ?? 0));
   if (oldest !== undefined) {
     return { type: 'after', ends: oldest.id };
   }

@@ -24,7 +24,7 @@ function aPull(setting: {
           ? Promise.resolve({ digest: '', imageId: '', isNew: true, reference: '' })
           : Promise.reject(new SwarmError('unauthenticated', 'authentication required'));
       },
-      askLogin: ({ refused }) => {
+      getCredentials: ({ refused }) => {
         asked += 1;
         const next = (setting.logins ?? []).find((name) => !refused.includes(name));
         return setting.failure === undefined

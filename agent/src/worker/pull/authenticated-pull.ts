@@ -18,7 +18,7 @@ export interface NeededImage {
 
 export interface AuthenticatedPullPorts {
   pull: ImageApi['pull'];
-  readonly askLogin: GetPullCredentials;
+  readonly getCredentials: GetPullCredentials;
 }
 
 /** The result of a request for credentials. */
@@ -31,7 +31,7 @@ type CredentialsResult = { readonly login: PullCredentials | undefined } | { rea
  * @throws SwarmError from the pull. An authentication error includes the command that fixes it.
  */
 export async function pullAuthenticated(
-  { pull, askLogin }: AuthenticatedPullPorts,
+  { pull, getCredentials: askLogin }: AuthenticatedPullPorts,
   image: NeededImage,
   isLocal: boolean,
 ): Promise<PullResult> {

@@ -4,7 +4,7 @@ import { ExpiringKeys } from './expiring-keys.ts';
 
 test('holds a key until its TTL expires', () => {
   const keys = new ExpiringKeys();
-  keys.keep('app:1', { nowMs: 100, forMs: 10 });
+  keys.add('app:1', { nowMs: 100, forMs: 10 });
   expect([keys.has('app:1', 109), keys.has('app:1', 110), keys.has('app:2', 100)]).toEqual([
     true,
     false,
@@ -15,7 +15,7 @@ test('holds a key until its TTL expires', () => {
 test('evicts expired keys', () => {
   const keys = new ExpiringKeys();
   for (let index = 0; index < 1000; index += 1) {
-    keys.keep(`app:${String(index)}`, { nowMs: index, forMs: 3 });
+    keys.add(`app:${String(index)}`, { nowMs: index, forMs: 3 });
   }
   expect(keys.size).toBe(3);
 });

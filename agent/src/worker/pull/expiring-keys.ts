@@ -10,7 +10,7 @@ export class ExpiringKeys {
     return nowMs < (this.#untilMs.get(key) ?? 0);
   }
 
-  keep(key: string, { nowMs, forMs }: { readonly nowMs: number; readonly forMs: number }): void {
+  add(key: string, { nowMs, forMs }: { readonly nowMs: number; readonly forMs: number }): void {
     for (const [other, untilMs] of this.#untilMs) {
       if (untilMs <= nowMs) {
         this.#untilMs.delete(other);

@@ -93,7 +93,7 @@ export class ImagePuller {
       pullAuthenticated(
         {
           pull: (name, options) => this.#images.pull(name, { ...options, isRegistryOnly: true }),
-          askLogin: this.#getCredentials,
+          getCredentials: this.#getCredentials,
         },
         image,
         isLocal,
@@ -104,14 +104,14 @@ export class ImagePuller {
       if (pulled.isNew) {
         this.#log.info({ image: reference, durMs: this.#nowMs() - startMs }, 'pulled image');
       }
-      this.#fresh.keep(reference, { nowMs: this.#nowMs(), forMs: FRESH_MS });
+      this.#fresh.add(reference, { nowMs: this.#nowMs(), forMs: FRESH_MS });
     } catch (error) {
       if (!isLocal) {
         throw error instanceof SwarmError
           ? error
           : new SwarmError('internal', errorMessage(error), { cause: error });
       }
-      this.#fresh.keep(reference, { nowMs: this.#nowMs(), forMs: UNREACHABLE_MS });
+      this.#fresh.add(reference, { nowMs: this.#nowMs(), forMs: UNREACHABLE_MS });
       this.#log.info(
         { image: reference, err: errorMessage(error) },
         'failed to check the registry for a newer image; using the local image',

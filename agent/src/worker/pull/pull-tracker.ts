@@ -31,7 +31,7 @@ interface Pull {
 export interface Tagging {
   readonly tag: string;
   /** Ensures that the image exists under the tag. Calls `fetch` if it is missing. */
-  readonly bring: (fetch: () => Promise<PullResult>) => Promise<void>;
+  readonly ensure: (fetch: () => Promise<PullResult>) => Promise<void>;
 }
 
 /** Tracks the pulls that users request. A pull continues in the background, and clients long-poll for its progress. */
@@ -106,7 +106,7 @@ export class PullTracker {
       layers,
       status: 'Pulling',
       endedAtMs: undefined,
-      done: tagging?.bring(fetch) ?? fetch().then(() => undefined),
+      done: tagging?.ensure(fetch) ?? fetch().then(() => undefined),
     };
     const ended = (): void => {
       pull.endedAtMs = this.#nowMs();

@@ -17,11 +17,11 @@ describe('searchLeader', () => {
     const signals: AbortSignal[] = [];
     const response = await searchLeader({
       addrs: ['h1', 'h2', 'h3'],
-      ask: (addr, signal) => {
+      query: (addr, signal) => {
         signals.push(signal);
         return addr === 'h3' ? Promise.resolve({ leaderAddr: 'h2:2377', managers }) : hang(signal);
       },
-      isEnough: ({ leaderAddr }) => leaderAddr !== undefined,
+      isConclusive: ({ leaderAddr }) => leaderAddr !== undefined,
       signal: new AbortController().signal,
     });
     expect(response).toEqual({ leaderAddr: 'h2:2377', managers });
@@ -31,11 +31,11 @@ describe('searchLeader', () => {
   test('continues after a response that names the old leader', async () => {
     const response = await searchLeader({
       addrs: ['h2', 'h3'],
-      ask: async (addr) => {
+      query: async (addr) => {
         await Promise.resolve();
         return { leaderAddr: addr === 'h2' ? 'h1:2377' : 'h3:2377', managers };
       },
-      isEnough: ({ leaderAddr }) => leaderAddr !== undefined && leaderAddr !== 'h1:2377',
+      isConclusive: ({ leaderAddr }) => leaderAddr !== undefined && leaderAddr !== 'h1:2377',
       signal: new AbortController().signal,
     });
     expect(response?.leaderAddr).toBe('h3:2377');
@@ -44,7 +44,7 @@ describe('searchLeader', () => {
   test('returns the manager list without a leader, and undefined without any response', async () => {
     const ask = (addr: string): Promise<LeaderResponse> =>
       addr === 'h2' ? Promise.resolve({ managers }) : Promise.reject(new Error('refused'));
-    const search = { ask, isEnough: () => false, signal: new AbortController().signal };
+    const search = { query: ask, isConclusive: () => false, signal: new AbortController().signal };
     expect(await searchLeader({ ...search, addrs: ['h1', 'h2'] })).toEqual({ managers });
     expect(await searchLeader({ ...search, addrs: ['h1', 'h3'] })).toBeUndefined();
     expect(await searchLeader({ ...search, addrs: [] })).toBeUndefined();
@@ -54,8 +54,8 @@ describe('searchLeader', () => {
     const stop = new AbortController();
     const search = searchLeader({
       addrs: ['h1'],
-      ask: (_addr, signal) => hang(signal),
-      isEnough: () => true,
+      query: (_addr, signal) => hang(signal),
+      isConclusive: () => true,
       signal: stop.signal,
     });
     stop.abort();

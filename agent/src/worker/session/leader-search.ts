@@ -10,9 +10,9 @@ export interface LeaderResponse {
 export interface LeaderSearch {
   readonly addrs: readonly string[];
   /** Queries one manager. Rejects if it is unreachable. */
-  readonly ask: (addr: string, signal: AbortSignal) => Promise<LeaderResponse>;
+  readonly query: (addr: string, signal: AbortSignal) => Promise<LeaderResponse>;
   /** Whether a response ends the search. Other responses only provide a manager list. */
-  readonly isEnough: (response: LeaderResponse) => boolean;
+  readonly isConclusive: (response: LeaderResponse) => boolean;
   /** Ends the search with the best response so far. */
   readonly signal: AbortSignal;
 }
@@ -43,8 +43,8 @@ export function fallbackAddresses(
  */
 export async function searchLeader({
   addrs,
-  ask,
-  isEnough,
+  query: ask,
+  isConclusive: isEnough,
   signal,
 }: LeaderSearch): Promise<LeaderResponse | undefined> {
   const others = new AbortController();

@@ -37,7 +37,7 @@ class TestTimers implements Timers {
     };
   }
 
-  async pass(durationMs: number): Promise<void> {
+  async advance(durationMs: number): Promise<void> {
     for (const end = this.nowMs + durationMs; this.nowMs < end; this.nowMs += 10) {
       const due = this.#due.filter(({ atMs }) => atMs <= this.nowMs);
       this.#due = this.#due.filter(({ atMs }) => atMs > this.nowMs);
@@ -55,7 +55,7 @@ class TestManagers {
   readonly vanished = new Set<string>();
   readonly sessions: string[] = [];
   /** Close codes of the connections that the agent closed. */
-  readonly goodbyes: (number | undefined)[] = [];
+  readonly closeCodes: (number | undefined)[] = [];
 
   readonly dial = (addr: string): RpcSocket => {
     const events = new EventEmitter();
@@ -63,7 +63,7 @@ class TestManagers {
     const close = (code?: number): void => {
       if (!isClosed) {
         isClosed = true;
-        this.goodbyes.push(code);
+        this.closeCodes.push(code);
         setImmediate(() => events.emit('close'));
       }
     };
@@ -150,10 +150,10 @@ describe('SessionClient', () => {
     const managers = new TestManagers();
     const client = newClient(managers, timers);
     client.start();
-    await timers.pass(1_000);
-    managers.goodbyes.length = 0;
+    await timers.advance(1_000);
+    managers.closeCodes.length = 0;
     await client.stop({ isBack });
-    expect(managers.goodbyes).toEqual([code]);
+    expect(managers.closeCodes).toEqual([code]);
   });
 
   test('keeps its manager list when a manager reports an empty one', async () => {
@@ -163,7 +163,7 @@ describe('SessionClient', () => {
     const updates: unknown[] = [];
     const client = newClient(managers, timers, (list) => updates.push(list));
     client.start();
-    await timers.pass(3_000);
+    await timers.advance(3_000);
     expect(managers.sessions).toEqual(['h2']);
     expect(updates).toEqual([]);
     await client.stop();
@@ -174,13 +174,13 @@ describe('SessionClient', () => {
     const managers = new TestManagers();
     const client = newClient(managers, timers);
     client.start();
-    await timers.pass(3_000);
+    await timers.advance(3_000);
     expect(managers.sessions).toEqual(['h1']);
     managers.vanished.add('h1');
     managers.leader = undefined;
-    await timers.pass(1_000);
+    await timers.advance(1_000);
     managers.leader = 'h3';
-    await timers.pass(1_000);
+    await timers.advance(1_000);
     expect(managers.sessions).toEqual(['h1', 'h3']);
     await client.stop();
   });
@@ -190,11 +190,11 @@ describe('SessionClient', () => {
     const managers = new TestManagers();
     const client = newClient(managers, timers);
     client.start();
-    await timers.pass(1_000);
+    await timers.advance(1_000);
     managers.vanished.add('h1');
-    await timers.pass(1_800);
+    await timers.advance(1_800);
     managers.vanished.delete('h1');
-    await timers.pass(10_000);
+    await timers.advance(10_000);
     expect(managers.sessions).toEqual(['h1']);
     expect(client.isOpen).toBe(true);
     await client.stop();
@@ -207,7 +207,7 @@ describe('SessionClient', () => {
     managers.leader = 'h5:2377';
     const client = newClient(managers, timers);
     client.start();
-    await timers.pass(60_000);
+    await timers.advance(60_000);
     expect(managers.sessions).toEqual(['h5:2377']);
     await client.stop();
   });
@@ -219,7 +219,7 @@ describe('SessionClient', () => {
     managers.leader = 'h2';
     const client = newClient(managers, timers);
     client.start();
-    await timers.pass(300);
+    await timers.advance(300);
     expect(managers.sessions).toEqual(['h2']);
     await client.stop();
   });

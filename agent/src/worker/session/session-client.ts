@@ -189,13 +189,13 @@ export class SessionClient {
       const tls = await this.#ports.identity();
       const found = await searchLeader({
         addrs,
-        ask: (addr, signal) =>
+        query: (addr, signal) =>
           new RpcClient({
             timers: this.#timers,
             managers: () => [addr],
             dialer: () => (_addr, endpoint) => this.#dial(addr, tls, endpoint),
           }).call('findLeader', {}, signal),
-        isEnough: ({ leaderAddr }) => leaderAddr !== undefined && isAcceptable(leaderAddr),
+        isConclusive: ({ leaderAddr }) => leaderAddr !== undefined && isAcceptable(leaderAddr),
         signal: controller.signal,
       });
       this.#learnManagers(found?.managers ?? []);

@@ -42,7 +42,7 @@ function situation(
   };
   return {
     task,
-    isWanted: true,
+    isAssigned: true,
     status,
     container,
     isStopping: false,
@@ -121,17 +121,17 @@ describe('nextStep', () => {
     ['keeps the state of a finished task', situation('complete', 'shutdown', exited(0)), 'wait'],
     [
       'removes the container of an unassigned task',
-      situation('complete', 'shutdown', exited(0), { isWanted: false }),
+      situation('complete', 'shutdown', exited(0), { isAssigned: false }),
       'remove',
     ],
     [
       'stops the container of an unassigned task first',
-      situation('running', 'running', running, { isWanted: false }),
+      situation('running', 'running', running, { isAssigned: false }),
       'stop',
     ],
     [
       'forgets an unassigned task without a container',
-      situation('shutdown', 'shutdown', none, { isWanted: false }),
+      situation('shutdown', 'shutdown', none, { isAssigned: false }),
       'forget',
     ],
     ['treats desired state remove as shutdown', situation('running', 'remove', exited(0)), 'report shutdown'],

@@ -44,7 +44,7 @@ export type ObservedContainer =
 export interface TaskSnapshot {
   readonly task: Task;
   /** False after the task was unassigned. Its container is then removed. */
-  readonly isWanted: boolean;
+  readonly isAssigned: boolean;
   /** The status that this node last reported. */
   readonly status: TaskStatus;
   readonly container: ObservedContainer;
@@ -142,7 +142,7 @@ function exitFailure(
 
 /** Returns the next step of a task that is being shut down or removed. */
 function stepDown(snapshot: TaskSnapshot): TaskStep {
-  const { container, isStopping, isWanted, status } = snapshot;
+  const { container, isStopping, isAssigned: isWanted, status } = snapshot;
   if (container.kind === 'running') {
     return isStopping ? WAIT : { kind: 'stop' };
   }
@@ -258,7 +258,7 @@ function mayConflictWithPredecessor({ endpointPorts = [], spec }: Task): boolean
  * Swarm's order and never regress.
  */
 export function nextStep(snapshot: TaskSnapshot): TaskStep {
-  const { task, status, container, isWanted } = snapshot;
+  const { task, status, container, isAssigned: isWanted } = snapshot;
   if (!isWanted || compareTaskStates(task.desiredState, 'running') > 0) {
     return stepDown(snapshot);
   }

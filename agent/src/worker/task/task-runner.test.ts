@@ -30,7 +30,7 @@ class FakeHost {
   hasImage = true;
   pullError: SwarmError | undefined;
   /** Exec results by command name. Other commands never exit. */
-  answers: Readonly<Record<string, { readonly exitCode: number; readonly output: string }>> = {};
+  execResults: Readonly<Record<string, { readonly exitCode: number; readonly output: string }>> = {};
   isForgotten = false;
   graceSeconds: number | undefined;
   #isRunning = false;
@@ -47,7 +47,7 @@ class FakeHost {
         this.calls.push(`create ${name ?? ''}`);
         return Promise.resolve({ id: 'c1', warnings: [] });
       },
-      makeReady: () => {
+      prepare: () => {
         this.calls.push('makeReady');
         return Promise.resolve();
       },
@@ -97,7 +97,7 @@ class FakeHost {
     };
     const run_: ExecApi['run'] = (_ref, { cmd: [word = ''] }) => {
       this.calls.push(`exec ${word}`);
-      const result = this.answers[word];
+      const result = this.execResults[word];
       return result === undefined
         ? new Promise(() => undefined)
         : Promise.resolve({
@@ -119,7 +119,7 @@ class FakeHost {
         this.reports.push(status.state);
         this.statuses.push(status);
       },
-      forgotten: () => {
+      onRemoved: () => {
         this.isForgotten = true;
       },
       nowMs: () => 1,
@@ -154,7 +154,7 @@ function run(
   status = task.status,
 ): TaskRunner {
   const runner = new TaskRunner(host.ports, { task, status, container });
-  runner.poke();
+  runner.reconcile();
   return runner;
 }
 
@@ -209,7 +209,7 @@ describe('TaskRunner', () => {
       { ...host.ports, timers },
       { task, status: task.status, container: { kind: 'none' } },
     );
-    runner.poke();
+    runner.reconcile();
     await until(() => host.reports.includes('running'));
     runner.assign({ ...task, desiredState: 'shutdown' });
     await until(() => waits.length === 1);
@@ -241,7 +241,7 @@ describe('TaskRunner', () => {
       .mockRejectedValue(new SwarmError('not_found', 'No such image'));
     const container = { image: 'web', imageMounts: [{ image: 'site:1', target: '/a' }] };
     const task = { ...newTask('running'), spec: { container } };
-    new TaskRunner(ports, { task, status: task.status, container: { kind: 'none' } }).poke();
+    new TaskRunner(ports, { task, status: task.status, container: { kind: 'none' } }).reconcile();
     await until(() => host.reports.includes('rejected'));
     expect(host.statuses.at(-1)?.reason).toMatchObject({ code: 'image.notfound', params: { ref: 'site:1' } });
   });
@@ -284,7 +284,7 @@ describe('lifecycle hooks', () => {
 
   test('reports running after the post_start hooks succeed', async () => {
     const host = new FakeHost();
-    host.answers = { migrate: { exitCode: 0, output: '' }, warm: { exitCode: 0, output: '' } };
+    host.execResults = { migrate: { exitCode: 0, output: '' }, warm: { exitCode: 0, output: '' } };
     run(host, withHooks({ postStart: [migrate, { command: ['warm'] }] }));
     await until(() => host.reports.includes('running'));
     expect(host.calls).toEqual(['create web.1.t1', 'start', 'exec migrate', 'exec warm']);
@@ -292,7 +292,7 @@ describe('lifecycle hooks', () => {
 
   test('fails the task with the name and output of a failed post_start hook', async () => {
     const host = new FakeHost();
-    host.answers = { migrate: { exitCode: 3, output: 'connecting\nno such table\n\n' } };
+    host.execResults = { migrate: { exitCode: 3, output: 'connecting\nno such table\n\n' } };
     run(host, withHooks({ postStart: [migrate, { command: ['warm'] }] }));
     await until(() => host.reports.includes('failed'));
     expect(host.calls.slice(2)).toEqual(['exec migrate', 'stop']);
@@ -327,7 +327,7 @@ describe('lifecycle hooks', () => {
     const container = { kind: 'running', id: 'c1', pid: 1, health: 'starting' } as const;
     const task = withHooks({ postStart: [migrate] });
     const before = new FakeHost();
-    before.answers = { migrate: { exitCode: 0, output: '' } };
+    before.execResults = { migrate: { exitCode: 0, output: '' } };
     run(before, task, container, { state: 'starting', atMs: 0, message: 'starting' });
     await until(() => before.statuses.length > 0);
     expect(before.calls).toEqual(['exec migrate']);
@@ -339,7 +339,7 @@ describe('lifecycle hooks', () => {
 
   test('runs pre_stop hooks within the grace period, and reports a failure', async () => {
     const host = new FakeHost();
-    host.answers = { flush: { exitCode: 1, output: 'disk full' } };
+    host.execResults = { flush: { exitCode: 1, output: 'disk full' } };
     const hooks = { preStop: [{ command: ['flush'] }, { command: ['never'] }] };
     const runner = run(host, withHooks(hooks));
     await until(() => host.reports.includes('running'));
@@ -365,7 +365,7 @@ describe('lifecycle hooks', () => {
     const status: TaskStatus = { state: 'running', atMs: 0, message: 'started' };
     const container = { kind: 'running', id: 'c1', pid: 1, health: 'none' } as const;
     const ports = { ...host.ports, timers, nowMs: () => (nowMs += 1_000) };
-    new TaskRunner(ports, { task, status, container }).poke();
+    new TaskRunner(ports, { task, status, container }).reconcile();
     await until(() => host.reports.includes('shutdown'));
     expect(waits[0]).toBeLessThan(2_000);
     expect(host.graceSeconds).toBeGreaterThanOrEqual(2);
@@ -415,7 +415,7 @@ test('starts a task only after a removed task with the same volume has exited', 
   const start = (host: FakeHost, ports = host.ports): TaskRunner => {
     const container = { kind: 'none' } as const;
     const runner = new TaskRunner({ ...ports, writers }, { task, status: task.status, container });
-    runner.poke();
+    runner.reconcile();
     return runner;
   };
   const { ports } = oldHost;

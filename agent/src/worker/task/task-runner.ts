@@ -54,7 +54,7 @@ export interface RunnerPorts {
   /** Resolves when the network state of the latest assignments has been applied. */
   networkReady(): Promise<void>;
   report(taskId: string, status: TaskStatus): void;
-  forgotten(taskId: string): void;
+  onRemoved(taskId: string): void;
   nowMs(): number;
   readonly timers: Timers;
   readonly log: Logger;
@@ -178,24 +178,24 @@ export class TaskRunner {
   assign(task: Task): void {
     this.#task = task;
     this.#isAssigned = true;
-    this.poke();
+    this.reconcile();
   }
 
   /** Stops and removes the task's container. */
   unassign(): void {
     this.#isAssigned = false;
-    this.poke();
+    this.reconcile();
   }
 
   healthChanged(health: 'none' | 'starting' | 'healthy' | 'unhealthy'): void {
     if (this.#container.kind === 'running' && this.#container.health !== health) {
       this.#container = { ...this.#container, health };
-      this.poke();
+      this.reconcile();
     }
   }
 
   /** Triggers a reconcile pass, or queues one if a pass is running. */
-  poke(): void {
+  reconcile(): void {
     if (this.#isRunning) {
       this.#isDirty = true;
       return;
@@ -206,7 +206,7 @@ export class TaskRunner {
         this.#isRunning = false;
         if (this.#isDirty) {
           this.#isDirty = false;
-          this.poke();
+          this.reconcile();
         }
       });
     }
@@ -221,7 +221,7 @@ export class TaskRunner {
   #snapshot(): TaskSnapshot {
     return {
       task: this.#task,
-      isWanted: this.#isAssigned,
+      isAssigned: this.#isAssigned,
       status: this.#status,
       container: this.#container,
       isStopping: this.#isStopping,
@@ -270,7 +270,7 @@ export class TaskRunner {
         return this.#remove();
       case 'forget':
         this.#isClosed = true;
-        this.#ports.forgotten(this.id);
+        this.#ports.onRemoved(this.id);
         return false;
       case 'wait':
         return false;
@@ -331,7 +331,7 @@ export class TaskRunner {
     await this.#ports.networkReady();
     const setup = this.#ports.starts(async () => {
       if (!this.#isObsolete() && this.#task.desiredState === 'ready') {
-        await this.#ports.containers.makeReady(id);
+        await this.#ports.containers.prepare(id);
       }
     });
     await setup.catch((error: unknown) => {
@@ -347,7 +347,7 @@ export class TaskRunner {
       await Promise.resolve();
     }
     const busy = writers.busyVolume(this.#task, () => {
-      this.poke();
+      this.reconcile();
     });
     if (busy !== undefined) {
       const message = `waiting for the previous container that uses ${busy} to stop`;
@@ -394,7 +394,7 @@ export class TaskRunner {
       return details !== undefined && observe(details).kind === 'running';
     };
     void this.#hooks.afterStart(this.#task, id, isRunning).finally(() => {
-      this.poke();
+      this.reconcile();
     });
   }
 
@@ -425,7 +425,7 @@ export class TaskRunner {
       })
       .finally(() => {
         this.#ports.writers.changed();
-        this.poke();
+        this.reconcile();
       });
   }
 
@@ -493,7 +493,7 @@ export class TaskRunner {
   #retryAfter(delayMs: number): void {
     this.#cancelRetry();
     this.#cancelRetry = this.#ports.timers.after(delayMs, () => {
-      this.poke();
+      this.reconcile();
     });
   }
 }

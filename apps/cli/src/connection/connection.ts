@@ -100,7 +100,7 @@ export function connect(target: Target): Connection {
       .catch((error: unknown) => {
         throw unreachable(target, error);
       });
-    staleWarning.look(response.headers['x-skep-known-until']);
+    staleWarning.check(response.headers['x-skep-known-until']);
     return { status: response.statusCode, body: await response.body.text() };
   };
   const jsonClient: JsonClientFactory = (httpPool, endpoint) => async (method, path, body) => {

@@ -8,7 +8,7 @@ export class StaleReadWarning {
   }
 
   /** Checks a response's `x-skep-known-until` header, which is absent if the response is current. */
-  look(knownUntil: string | string[] | undefined): void {
+  check(knownUntil: string | string[] | undefined): void {
     if (typeof knownUntil === 'string' && !this.#hasWarned) {
       this.#hasWarned = true;
       this.#warn(

@@ -52,9 +52,9 @@ export interface AddPlan {
   readonly start: string | undefined;
   readonly source: PackageSource | undefined;
   /** Serializes work across hosts, because each manager that joins changes the quorum. */
-  readonly oneByOne: <T>(work: () => Promise<T>) => Promise<T>;
+  readonly serialize: <T>(work: () => Promise<T>) => Promise<T>;
   /** Reports progress on a host. */
-  readonly say: (host: RemoteHost, line: string) => void;
+  readonly report: (host: RemoteHost, line: string) => void;
 }
 
 /**
@@ -65,7 +65,7 @@ export async function addHost(host: RemoteHost, plan: AddPlan): Promise<NodeView
   let step: AddStep = 'look';
   try {
     const facts = await inspectHost(host, plan);
-    if (needsPackage(facts, { ...plan, source: plan.source?.about })) {
+    if (needsPackage(facts, { ...plan, source: plan.source?.metadata })) {
       step = 'install';
       await install(host, plan);
     }
@@ -78,8 +78,8 @@ export async function addHost(host: RemoteHost, plan: AddPlan): Promise<NodeView
       await applyNodeSpec(nodeId, plan);
       return waitForReady(nodeId, plan);
     };
-    const node = await (plan.role === 'manager' ? plan.oneByOne(joinCluster) : joinCluster());
-    plan.say(host, `ready as node ${node.description?.hostname ?? node.id}`);
+    const node = await (plan.role === 'manager' ? plan.serialize(joinCluster) : joinCluster());
+    plan.report(host, `ready as node ${node.description?.hostname ?? node.id}`);
     return node;
   } catch (error) {
     throw stepError(step, error);
@@ -92,7 +92,7 @@ async function inspectHost(host: RemoteHost, plan: AddPlan): Promise<HostFacts> 
   const facts = parseHostFacts(text);
   // The host read its clock at some point during the request, so any time in that interval counts as no skew.
   const nowS = Math.min(Math.max(facts.clockS, sentMs / 1000), Date.now() / 1000);
-  const problems = runPreflight(facts, { ...plan, source: plan.source?.about }, nowS);
+  const problems = runPreflight(facts, { ...plan, source: plan.source?.metadata }, nowS);
   if (problems.length > 0) {
     throw new SwarmError(
       'failed_precondition',
@@ -100,10 +100,10 @@ async function inspectHost(host: RemoteHost, plan: AddPlan): Promise<HostFacts> 
     );
   }
   const platform = `${facts.system}, ${facts.machine}, Linux ${facts.kernel}`;
-  plan.say(host, isClusterNode(facts, plan) ? `${platform}; already a node of this cluster` : platform);
-  const unreachable = plan.managers.filter((manager) => !facts.reached.includes(manager));
+  plan.report(host, isClusterNode(facts, plan) ? `${platform}; already a node of this cluster` : platform);
+  const unreachable = plan.managers.filter((manager) => !facts.reachableManagers.includes(manager));
   if (unreachable.length > 0) {
-    plan.say(
+    plan.report(
       host,
       `Warning: the host cannot reach the managers at ${unreachable.join(', ')}; open these ports in the firewall`,
     );
@@ -111,11 +111,11 @@ async function inspectHost(host: RemoteHost, plan: AddPlan): Promise<HostFacts> 
   return facts;
 }
 
-async function install(host: RemoteHost, { source, say: report }: AddPlan): Promise<void> {
+async function install(host: RemoteHost, { source, report }: AddPlan): Promise<void> {
   if (source === undefined) {
     throw new SwarmError('failed_precondition', 'no package to install; specify one with --package');
   }
-  const { about: metadata, file } = source;
+  const { metadata, file } = source;
   const packageFile = await file();
   const megabytes = Math.ceil(packageFile.size / 1e6);
   report(host, `copying Skep ${metadata.version ?? ''} (${String(megabytes)} MB)`.replace('  ', ' '));
@@ -125,9 +125,9 @@ async function install(host: RemoteHost, { source, say: report }: AddPlan): Prom
 }
 
 async function join(host: RemoteHost, plan: AddPlan, facts: HostFacts): Promise<string> {
-  plan.say(host, `joining as ${plan.role}`);
+  plan.report(host, `joining as ${plan.role}`);
   const request = defined({
-    remoteAddrs: facts.reached,
+    remoteAddrs: facts.reachableManagers,
     token: plan.token,
     advertiseAddr: plan.advertiseAddr,
     availability: plan.availability,

@@ -19,13 +19,13 @@ export interface HostFacts {
   /** The installed Skep version, if any. */
   readonly skep: string | undefined;
   /** The installation method, `deb` or `archive`. An upgrade needs the same kind of package. */
-  readonly means: string | undefined;
+  readonly installMethod: string | undefined;
   /** The status from swarmd, or undefined if it does not respond. */
   readonly info: HostInfo | undefined;
   /** Whether Docker Swarm is active on the host. */
   readonly isInDockerSwarm: boolean;
   /** The managers that the host can reach. */
-  readonly reached: readonly string[];
+  readonly reachableManagers: readonly string[];
 }
 
 /** Parses the output of the INSPECT script. Ignores other lines, such as those of a login shell. */
@@ -47,10 +47,10 @@ export function parseHostFacts(text: string): HostFacts {
     programBytes: bytes('usr'),
     dataBytes: bytes('data'),
     skep: facts.get('skep'),
-    means: facts.get('means'),
+    installMethod: facts.get('means'),
     info: readInfo(facts.get('info')),
     isInDockerSwarm: !['inactive', undefined].includes(facts.get('docker')),
-    reached: lines.flatMap(([name, value]) => (name === 'reaches' ? [value] : [])),
+    reachableManagers: lines.flatMap(([name, value]) => (name === 'reaches' ? [value] : [])),
   };
 }
 

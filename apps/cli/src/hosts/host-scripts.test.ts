@@ -122,7 +122,7 @@ test("the port check does not run the user's bash startup file", async () => {
   const manager = `127.0.0.1:${String((server.address() as AddressInfo).port)}`;
   const { stdout } = await onHost(INSPECT, { managers: manager });
   server.close();
-  expect(parseHostFacts(stdout).reached).toEqual([manager]);
+  expect(parseHostFacts(stdout).reachableManagers).toEqual([manager]);
 });
 
 const leftovers = (): string[] => readdirSync('/var/tmp').filter((name) => name.startsWith('skep-package.'));

@@ -104,8 +104,8 @@ describe('adding', () => {
     advertiseAddr: undefined,
     start: undefined,
     source: undefined,
-    oneByOne: (work) => work(),
-    say: () => undefined,
+    serialize: (work) => work(),
+    report: () => undefined,
   });
 
   test('joins a host that has Skep, and sets its labels', async () => {
@@ -144,7 +144,7 @@ describe('removing', () => {
     connect: () => Promise.resolve(host),
     isPurge: true,
     isForced: false,
-    say: () => undefined,
+    report: () => undefined,
   };
   const address = { host: 'h2' };
 

@@ -24,7 +24,7 @@ const LIBRARY = '/usr/lib/skep';
 
 /** A package that can be sent to hosts. */
 export interface PackageSource {
-  readonly about: PackageFile;
+  readonly metadata: PackageFile;
   /** Returns the file, creating it on first use. All hosts share it. */
   readonly file: () => Promise<{ readonly path: string; readonly size: number }>;
   /** Removes temporary files. */
@@ -48,7 +48,7 @@ export function packageFromFile(path: string): PackageSource {
     );
   }
   const file = { path, size: statSync(path).size };
-  return { about: metadata, file: () => Promise.resolve(file), close: () => undefined };
+  return { metadata, file: () => Promise.resolve(file), close: () => undefined };
 }
 
 /** Returns the running installation as a package source, or undefined if the CLI is not installed in /usr/lib/skep. */
@@ -69,7 +69,12 @@ export function packageFromInstallation(): PackageSource | undefined {
   };
   let packed: Promise<{ path: string; size: number }> | undefined;
   return {
-    about: { kind: isArchive ? 'archive' : 'deb', name, version: VERSION, machine: machineOf(process.arch) },
+    metadata: {
+      kind: isArchive ? 'archive' : 'deb',
+      name,
+      version: VERSION,
+      machine: machineOf(process.arch),
+    },
     file: () => {
       if (folder === undefined) {
         folder = mkdtempSync(join(tmpdir(), 'skep-package-'));

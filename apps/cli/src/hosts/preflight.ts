@@ -86,8 +86,8 @@ function checkPackage(facts: HostFacts, { source }: HostRequirements): string[] 
       `${facts.system} cannot install a .deb; specify the tarball (skep-*.tar.xz) with --package`,
     );
   }
-  if (facts.means !== undefined && facts.means !== source.kind) {
-    const [installed, other] = facts.means === 'deb' ? ['.deb', 'tarball'] : ['tarball', '.deb'];
+  if (facts.installMethod !== undefined && facts.installMethod !== source.kind) {
+    const [installed, other] = facts.installMethod === 'deb' ? ['.deb', 'tarball'] : ['tarball', '.deb'];
     problems.push(
       `Skep ${facts.skep ?? ''} was installed from a ${installed}, which a ${other} cannot upgrade; specify a ${installed} with --package, or uninstall Skep first`,
     );
@@ -114,7 +114,7 @@ function checkCluster(facts: HostFacts, { managers }: HostRequirements): string[
       'Docker Swarm is active on the host and uses the same ports; run "docker swarm leave" on it first',
     );
   }
-  if (facts.reached.length === 0) {
+  if (facts.reachableManagers.length === 0) {
     problems.push(
       `the host cannot reach any manager (${managers.join(', ')}); open the port in the firewalls on and between the hosts`,
     );

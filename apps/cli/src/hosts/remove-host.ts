@@ -28,7 +28,7 @@ export interface RemovePlan {
   readonly isPurge: boolean;
   /** Does not wait for the tasks to be rescheduled. */
   readonly isForced: boolean;
-  readonly say: (line: string) => void;
+  readonly report: (line: string) => void;
   /** Runs before the node is changed, and throws to abort. */
   readonly confirm?: (nodeId: string) => Promise<void>;
 }
@@ -76,16 +76,16 @@ async function removeConnected(host: RemoteHost, resolved: ResolvedTarget, plan:
     await drainAndDemote(node, plan);
   }
   if (isMember(facts)) {
-    plan.say('leaving the cluster');
+    plan.report('leaving the cluster');
     // Not fatal: a removed node leaves automatically if it ever reconnects.
     await host.run(LEAVE).catch((error: unknown) => {
-      plan.say(`Warning: failed to leave the cluster: ${errorMessage(error)}`);
+      plan.report(`Warning: failed to leave the cluster: ${errorMessage(error)}`);
     });
   }
   if (node !== undefined) {
     await removeNode(node, plan);
   }
-  plan.say(
+  plan.report(
     plan.isPurge
       ? 'uninstalling Skep and deleting its data'
       : 'uninstalling Skep; its data remains in /var/lib/skep',
@@ -133,7 +133,7 @@ async function identifyNode(
 /** Drains the node, and demotes it if it is a manager that quorum does not need. */
 async function drainAndDemote(
   node: NodeView,
-  { connection, isForced, say: report, confirm }: RemovePlan,
+  { connection, isForced, report, confirm }: RemovePlan,
 ): Promise<void> {
   const { client } = connection;
   const params = { node: node.id };
@@ -158,7 +158,7 @@ async function drainAndDemote(
     const what = node.description?.hostname ?? node.id;
     const tasks = async () =>
       (await client.call('listTasks', { query: { node: [node.id], limit: 10_000 } })).items;
-    await waitForTasksToStop(connection, { what, tasks }, {});
+    await waitForTasksToStop(connection, { subject: what, tasks }, {});
   }
   if (node.manager !== undefined || node.spec.role === 'manager') {
     report('demoting the manager');

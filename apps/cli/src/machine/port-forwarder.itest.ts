@@ -48,7 +48,7 @@ test.skipIf(!hasQemu)('QEMU adds and removes port forwards, and reports ports in
           initrd: file,
           disk: file,
           bootLog: join(folder, 'log'),
-          given: { name: file },
+          config: { name: file },
         },
       }),
       '-S',
@@ -70,11 +70,11 @@ test.skipIf(!hasQemu)('QEMU adds and removes port forwards, and reports ports in
       { ...busy, isLocal: false },
     ] as const;
     const problem = expect.stringContaining('already in use on this computer') as string;
-    expect(await forwards.become(desired)).toEqual([desired[0], desired[1], { ...desired[2], problem }]);
+    expect(await forwards.reconcile(desired)).toEqual([desired[0], desired[1], { ...desired[2], problem }]);
     expect(await monitor.command('info usernet')).toMatch(
       new RegExp(`127\\.0\\.0\\.1 ${String(open.port)} `),
     );
-    expect(await forwards.become([])).toEqual([]);
+    expect(await forwards.reconcile([])).toEqual([]);
     expect(await monitor.command('info usernet')).not.toContain(` ${String(open.port)} `);
     forwards.close();
   } finally {

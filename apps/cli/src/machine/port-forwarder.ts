@@ -23,7 +23,7 @@ export class PortForwarder {
   }
 
   /** Adds and removes forwards to match `desired`. Returns the ports, with a problem on those that failed. */
-  async become(desired: readonly PublishedPort[]): Promise<readonly PublishedPort[]> {
+  async reconcile(desired: readonly PublishedPort[]): Promise<readonly PublishedPort[]> {
     const { add, remove } = planForwards(this.#ports, desired);
     for (const port of remove) {
       await this.#close(port);

@@ -29,7 +29,7 @@ function argumentsFor(changes: Partial<MachineRecord> = {}, accelerator: Acceler
   return machineArguments({
     record: { ...record, ...changes },
     accelerator,
-    files: { kernel: 'k', initrd: 'i', disk: '/m/disk.img', bootLog: '/m/log', given: { name: '/m/name' } },
+    files: { kernel: 'k', initrd: 'i', disk: '/m/disk.img', bootLog: '/m/log', config: { name: '/m/name' } },
     ports: { ssh: 40_001, gate: 40_002, console: 8377 },
   }).join(' ');
 }

@@ -86,7 +86,7 @@ export interface MachineFiles {
   readonly disk: string;
   readonly bootLog: string;
   /** The fw_cfg files for the guest, by name. */
-  readonly given: Readonly<Record<string, string>>;
+  readonly config: Readonly<Record<string, string>>;
 }
 
 /** Returns the QEMU arguments for a headless machine with QMP on stdin and stdout. */
@@ -112,7 +112,7 @@ export function machineArguments(machine: {
     ...['-netdev', netdevOption(ports), '-device', `virtio-net-pci,netdev=${NETWORK_ID},romfile=`],
     // Free page reporting returns unused guest memory to the host.
     ...['-device', 'virtio-rng-pci', '-device', 'virtio-balloon-pci,free-page-reporting=on'],
-    ...Object.entries(files.given).flatMap(([name, path]) => [
+    ...Object.entries(files.config).flatMap(([name, path]) => [
       '-fw_cfg',
       `name=opt/skep/${name},file=${escapeCommas(path)}`,
     ]),

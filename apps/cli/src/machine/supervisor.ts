@@ -66,7 +66,7 @@ export async function superviseMachine(name: string, accelerator: Accelerator): 
         initrd: joinPath(folder, 'initrd'),
         disk: joinPath(folder, 'disk.img'),
         bootLog: joinPath(folder, 'boot.log'),
-        given: guestConfigFiles(name),
+        config: guestConfigFiles(name),
       },
     }),
     { stdio: ['pipe', 'pipe', 'pipe'], windowsHide: true },
@@ -81,7 +81,7 @@ export async function superviseMachine(name: string, accelerator: Accelerator): 
   const controller = new AbortController();
   const isStopped = (): boolean => controller.signal.aborted;
   const syncPorts = async (): Promise<void> => {
-    const published = await forwards.become(await fetchPublishedPorts(sockets.docker));
+    const published = await forwards.reconcile(await fetchPublishedPorts(sockets.docker));
     if (!isStopped()) {
       updateStatus({ phase: 'running', published });
     }

@@ -59,7 +59,7 @@ export async function converge(
   while (pending.length > 0 && !isBlocked()) {
     const failed = new Set(failures.keys());
     const results = await Promise.all(
-      pending.map(async (waiter) => [waiter, await waiter.look(failed)] as const),
+      pending.map(async (waiter) => [waiter, await waiter.poll(failed)] as const),
     );
     for (const [{ name }, result] of results) {
       if (typeof result === 'object') {
@@ -137,7 +137,7 @@ class ServiceWaiter {
   }
 
   /** Polls the service once. `failed` names the services of the same change that have failed. */
-  async look(failed: ReadonlySet<string>): Promise<'converged' | 'waiting' | Failure> {
+  async poll(failed: ReadonlySet<string>): Promise<'converged' | 'waiting' | Failure> {
     const nowMs = performance.now();
     let snapshot: ServiceSnapshot;
     try {
@@ -149,7 +149,7 @@ class ServiceWaiter {
     const convergence = evaluateConvergence(this.#target, snapshot);
     const { name } = this.#target.spec;
     this.#status = convergence;
-    this.#observed = { asked: this.#target, view: snapshot.view, tasks: snapshot.tasks };
+    this.#observed = { target: this.#target, view: snapshot.view, tasks: snapshot.tasks };
     if (convergence.state === 'failed') {
       await this.#showLastLines(convergence);
       return { code: convergence.code, message: `service ${name}: ${convergence.reason}` };
@@ -195,7 +195,7 @@ class ServiceWaiter {
         : blockedFailure(name, blocked);
     }
     const isBusy = volume !== undefined || (mode.type.endsWith('-job') && problem === undefined);
-    const expiry = this.#deadline.isOver(
+    const expiry = this.#deadline.check(
       convergence.text,
       { hasReason: problem !== undefined, isAtWork: isBusy },
       nowMs,
@@ -246,9 +246,9 @@ class ServiceWaiter {
     return {
       view,
       tasks: tasks.items,
-      nodesAway: downNodeIds,
+      downNodeIds,
       nowMs: Date.now(),
-      telling: this.#messageContext(),
+      context: this.#messageContext(),
     };
   }
 

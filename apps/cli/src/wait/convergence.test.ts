@@ -56,9 +56,9 @@ function evaluate(view: ServiceView, tasks: readonly Task[] = [], target = aServ
   return evaluateConvergence(target, {
     view,
     tasks,
-    nodesAway: new Set(['away']),
+    downNodeIds: new Set(['away']),
     nowMs: NOW,
-    telling: context,
+    context,
   });
 }
 
@@ -160,13 +160,13 @@ describe('convergence', () => {
 describe('the wait deadline', () => {
   test('expires after the timeout, or after a period without progress', () => {
     const limited = new WaitDeadline(5000, 0);
-    expect(limited.isOver('0/1', { hasReason: true }, 4999)).toBeUndefined();
-    expect(limited.isOver('1/1', { hasReason: true }, 5000)).toBe('timed out after 5s');
+    expect(limited.check('0/1', { hasReason: true }, 4999)).toBeUndefined();
+    expect(limited.check('1/1', { hasReason: true }, 5000)).toBe('timed out after 5s');
     const unlimited = new WaitDeadline(undefined, 0);
-    expect(unlimited.isOver('0/2', { hasReason: true }, 1000)).toBeUndefined();
-    expect(unlimited.isOver('1/2', { hasReason: true }, 50_000)).toBeUndefined();
-    expect(unlimited.isOver('1/2', { hasReason: true }, 110_000)).toBe('no progress for 1m');
-    expect(unlimited.isOver('1/2', { hasReason: false, isAtWork: true }, 10_000_000)).toBeUndefined();
+    expect(unlimited.check('0/2', { hasReason: true }, 1000)).toBeUndefined();
+    expect(unlimited.check('1/2', { hasReason: true }, 50_000)).toBeUndefined();
+    expect(unlimited.check('1/2', { hasReason: true }, 110_000)).toBe('no progress for 1m');
+    expect(unlimited.check('1/2', { hasReason: false, isAtWork: true }, 10_000_000)).toBeUndefined();
   });
 });
 

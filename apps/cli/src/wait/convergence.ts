@@ -23,9 +23,9 @@ export interface ServiceSnapshot {
   /** The service's tasks, including terminated ones. */
   readonly tasks: readonly Task[];
   /** Nodes that are down, whose task status may be stale. */
-  readonly nodesAway: ReadonlySet<string>;
+  readonly downNodeIds: ReadonlySet<string>;
   readonly nowMs: number;
-  readonly telling: MessageContext;
+  readonly context: MessageContext;
 }
 
 /** The convergence state of a service. `text` is its progress in one line. */
@@ -52,7 +52,7 @@ export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnap
     ...observed,
     tasks: observed.tasks.filter((task) => isOfCurrentRun(observed.view, task)),
   };
-  const { view, tasks, nowMs, telling: context } = snapshot;
+  const { view, tasks, nowMs, context } = snapshot;
   const text = formatProgress(view);
   const fail = (code: ErrorCode, reason: string, problem?: SlotProblem): Convergence =>
     defined({
@@ -86,7 +86,7 @@ function evaluateTasks(
   text: string,
   problem: SlotProblem | undefined,
 ): Convergence {
-  const { view, tasks, telling: context } = snapshot;
+  const { view, tasks, context } = snapshot;
   const fail = (cause: SlotProblem): Convergence => ({
     state: 'failed',
     text,
@@ -149,7 +149,7 @@ function evaluateUpdate(
 }
 
 /** A job is done when all its tasks have completed, and a service when exactly the desired tasks are running. */
-function isDone({ view, tasks, nodesAway: downNodeIds }: ServiceSnapshot): boolean {
+function isDone({ view, tasks, downNodeIds }: ServiceSnapshot): boolean {
   const { spec, updateStatus } = view;
   const { running, desired, completed = 0 } = view.tasks;
   if (spec.mode.type === 'replicated-job') {

@@ -18,7 +18,7 @@ export class WaitDeadline {
   }
 
   /** Records the progress, and returns a message if the deadline has passed. Long-running work counts as progress. */
-  isOver(
+  check(
     progress: string,
     state: { readonly hasReason: boolean; readonly isAtWork?: boolean },
     nowMs: number,

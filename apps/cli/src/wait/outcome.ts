@@ -5,7 +5,7 @@ import type { ServiceTarget } from './convergence.ts';
 
 /** The last observed state of one service in a deploy. */
 export interface Observed {
-  readonly asked: ServiceTarget;
+  readonly target: ServiceTarget;
   readonly view: ServiceView;
   readonly tasks: readonly Task[];
 }
@@ -15,7 +15,7 @@ export interface Observed {
  * and managers that do not report dependencies.
  */
 export function failedDependency(
-  { asked: target, view, tasks }: Observed,
+  { target, view, tasks }: Observed,
   failed: ReadonlySet<string>,
 ): string | undefined {
   const hasStarted = tasks.some(
@@ -30,11 +30,11 @@ export function failedDependency(
 
 /** Lists which version each service has after a deploy in which some, but not all, were rolled back. */
 export function partialRollback(services: readonly Observed[]): string | undefined {
-  const isRolledBack = ({ asked: target, view }: Observed): boolean =>
+  const isRolledBack = ({ target, view }: Observed): boolean =>
     view.specVersion > target.specVersion && view.updateStatus?.state.startsWith('rollback') === true;
   const namesOf = (some: readonly Observed[]): string =>
     some
-      .map(({ asked: target }) => target.spec.name)
+      .map(({ target }) => target.spec.name)
       .sort()
       .join(', ');
   const rolledBack = services.filter(isRolledBack);

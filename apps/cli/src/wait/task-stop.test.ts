@@ -14,12 +14,12 @@ const tasks = (): Promise<readonly Task[]> =>
 
 describe('tasks on a node that is down', () => {
   test('do not fail a removal', async () => {
-    await waitForTasksToStop(connection, { what: 'web', tasks, isRemoval: true }, { quiet: true });
+    await waitForTasksToStop(connection, { subject: 'web', tasks, isRemoval: true }, { quiet: true });
   });
 
   test('fail a drain', async () => {
     await expect(
-      waitForTasksToStop(connection, { what: 'worker-2', tasks }, { quiet: true }),
+      waitForTasksToStop(connection, { subject: 'worker-2', tasks }, { quiet: true }),
     ).rejects.toThrow('worker-2: waiting for 1 task to stop on worker-2 (down)');
   });
 });

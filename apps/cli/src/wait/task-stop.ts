@@ -14,7 +14,7 @@ const POLL_MS = 250;
 
 interface StopRequest {
   /** The subject of progress messages, such as `web` or `worker-2`. */
-  readonly what: string;
+  readonly subject: string;
   /** Lists the tasks that must stop. */
   readonly tasks: () => Promise<readonly Task[]>;
   /** Their service is already removed, so a node that is down stops them when it reconnects. */
@@ -28,7 +28,7 @@ interface StopRequest {
  */
 export async function waitForTasksToStop(
   connection: Connection,
-  { what, tasks, isRemoval = false }: StopRequest,
+  { subject: what, tasks, isRemoval = false }: StopRequest,
   flags: WaitFlags,
 ): Promise<void> {
   if (flags.detach === true) {
@@ -48,7 +48,7 @@ export async function waitForTasksToStop(
     line.show(`${what}: ${text}`);
     const down = await downNodeNames(connection, remaining);
     const areAllDown = remaining.every(({ nodeId }) => nodeId !== undefined && down.has(nodeId));
-    const expiry = deadline.isOver(text, { hasReason: false }, performance.now());
+    const expiry = deadline.check(text, { hasReason: false }, performance.now());
     if (areAllDown || expiry !== undefined) {
       line.clear();
       const hosts = [...new Set(remaining.map(({ nodeId }) => down.get(nodeId ?? '') ?? nodeId ?? ''))].join(

@@ -11,11 +11,11 @@ interface ChangeLineProps {
   readonly before?: unknown;
   readonly after?: unknown;
   /** The path is a user-defined name, such as a variable, instead of a spec field. */
-  readonly isOwnName?: boolean;
+  readonly isUserDefined?: boolean;
 }
 
 /** Shows the old and new value of one field. For unordered lists, it shows only the entries that differ. */
-export function ChangeLine({ path, before, after, isOwnName = false }: ChangeLineProps) {
+export function ChangeLine({ path, before, after, isUserDefined: isOwnName = false }: ChangeLineProps) {
   const t = useTranslations('plan');
   const items = diffSet(path, before, after);
   const asText = (value: unknown) => valueText(path, value);

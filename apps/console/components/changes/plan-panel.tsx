@@ -34,10 +34,10 @@ const CHANGES_SHOWN = 40;
 interface ActionLineProps {
   readonly action: PlanAction;
   /** The plan has no other service action, so the plan's summary already shows this impact. */
-  readonly isAlone: boolean;
+  readonly isOnlyService: boolean;
 }
 
-function ActionLine({ action, isAlone }: ActionLineProps) {
+function ActionLine({ action, isOnlyService: isAlone }: ActionLineProps) {
   const t = useTranslations('plan');
   const impactOf = useImpact();
   const impact = isAlone ? '' : impactOf(action);
@@ -103,13 +103,17 @@ function DriftList({ actions }: { readonly actions: readonly PlanAction[] }) {
 }
 
 interface DiagnosticLineProps {
-  readonly remark: FieldProblem;
+  readonly diagnostic: FieldProblem;
   readonly family: 'bad' | 'warn';
   readonly onGo: PlanPanelProps['onGo'];
 }
 
 /** Shows one blocker or warning, with a link to its position in the source. */
-function DiagnosticLine({ remark: { line, column = 1, path, message }, family, onGo }: DiagnosticLineProps) {
+function DiagnosticLine({
+  diagnostic: { line, column = 1, path, message },
+  family,
+  onGo,
+}: DiagnosticLineProps) {
   const t = useTranslations('plan');
   return (
     <li className="flex gap-2">
@@ -153,7 +157,7 @@ export function Diagnostics({
       {diagnostics.map((diagnostic) => (
         <DiagnosticLine
           key={`${String(diagnostic.line)} ${String(diagnostic.column)} ${diagnostic.path} ${diagnostic.message}`}
-          remark={diagnostic}
+          diagnostic={diagnostic}
           family={family}
           onGo={onGo}
         />
@@ -197,7 +201,7 @@ export function PlanPanel({ plan, onGo }: PlanPanelProps) {
             <ActionLine
               key={`${action.kind} ${action.name}`}
               action={action}
-              isAlone={changed.filter(({ kind }) => kind === 'service').length === 1}
+              isOnlyService={changed.filter(({ kind }) => kind === 'service').length === 1}
             />
           ))}
         </ul>

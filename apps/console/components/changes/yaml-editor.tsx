@@ -18,7 +18,7 @@ export interface YamlEditorHandle {
 interface YamlEditorProps {
   readonly text: string;
   readonly label: string;
-  readonly remarks?: readonly EditorDiagnostic[];
+  readonly diagnostics?: readonly EditorDiagnostic[];
   /** Names of cluster objects, for completion. */
   readonly names?: LiveNames;
   readonly onChange?: (text: string) => void;
@@ -30,7 +30,7 @@ interface YamlEditorProps {
 export function YamlEditor({
   text,
   label,
-  remarks = [],
+  diagnostics: remarks = [],
   names = NO_NAMES,
   onChange,
   onSubmit,
@@ -63,7 +63,7 @@ export function YamlEditor({
         isReadOnly: latest.current.onChange === undefined,
         locale,
         names: () => latest.current.names,
-        nameFix: (key) => latest.current.t('fix', { key }),
+        fixLabel: (key) => latest.current.t('fix', { key }),
         onOutline: setOutline,
         onChange: (next) => latest.current.onChange?.(next),
         onSubmit: () => latest.current.onSubmit?.(),
@@ -89,7 +89,7 @@ export function YamlEditor({
   }, [text]);
   useEffect(() => {
     if (isReady) {
-      editor.current?.setRemarks(remarks);
+      editor.current?.setDiagnostics(remarks);
     }
   }, [remarks, isReady]);
   useImperativeHandle(

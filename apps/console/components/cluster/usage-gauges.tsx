@@ -20,17 +20,24 @@ function Amount({ kind, value }: { readonly kind: Kind; readonly value: number }
 
 interface CapacityGaugeProps {
   readonly kind: Kind;
-  readonly fill: Allocation;
+  readonly allocation: Allocation;
   /** Undefined without a measurement. The gauge then shows only reservations. */
   readonly used: number | undefined;
-  readonly isAsked: boolean;
+  readonly isSettled: boolean;
   readonly size?: 'small' | 'large';
   /** Usage over the last hour. */
   readonly trend?: readonly (number | null)[] | undefined;
 }
 
 /** Shows usage and reservations as a share of node capacity. */
-export function CapacityGauge({ kind, fill, used, isAsked, size = 'small', trend }: CapacityGaugeProps) {
+export function CapacityGauge({
+  kind,
+  allocation: fill,
+  used,
+  isSettled: isAsked,
+  size = 'small',
+  trend,
+}: CapacityGaugeProps) {
   const t = useTranslations('usage');
   const format = useFormatter();
   const { capacity, reserved } = fill;
@@ -142,7 +149,7 @@ function ContainerGauge({ kind, used, reserved, limit }: ContainerGaugeProps) {
 }
 
 interface ContainerGaugesProps {
-  readonly use: ServiceUsage['usage'];
+  readonly usage: ServiceUsage['usage'];
   /** The resources of one task. */
   readonly resources: Resources | undefined;
   /** The number of tasks that the usage is summed over. */
@@ -150,7 +157,7 @@ interface ContainerGaugesProps {
 }
 
 /** Shows container usage against reservations and limits. */
-export function ContainerGauges({ use, resources, tasks = 1 }: ContainerGaugesProps) {
+export function ContainerGauges({ usage: use, resources, tasks = 1 }: ContainerGaugesProps) {
   const t = useTranslations('usage');
   const times = (value: number | undefined) => (value === undefined ? undefined : value * tasks);
   const { reservations, limits } = resources ?? {};

@@ -69,7 +69,7 @@ function EventLine({ folded: { event, message, events }, time }: EventLineProps)
     <li className="px-4 py-1">
       <div className="flex items-baseline gap-2">
         <span className="mono shrink-0 text-xs text-muted">
-          <Clock atMs={event.atMs} isHourOnly />
+          <Clock atMs={event.atMs} isTimeOnly />
         </span>
         <StateGlyph
           glyph={SEVERITY_GLYPH[event.severity]}
@@ -113,7 +113,7 @@ function ExpandedEvents({ events }: { readonly events: readonly EventRow[] }) {
           {dateHeading(atMs, shown[at - 1]?.atMs ?? atMs)}
           <li className="flex items-baseline gap-2 px-4 py-0.5">
             <span className="mono shrink-0 text-xs">
-              <Clock atMs={atMs} isHourOnly />
+              <Clock atMs={atMs} isTimeOnly />
             </span>
             <span className="min-w-0 break-words">{message}</span>
           </li>

@@ -27,15 +27,15 @@ const SIDES = [0, 1] as const;
 
 interface LogHistogramProps {
   readonly histogram: Histogram;
-  readonly cut: TimeRange | undefined;
-  readonly onCut: (cut: TimeRange | undefined) => void;
+  readonly selection: TimeRange | undefined;
+  readonly onSelect: (cut: TimeRange | undefined) => void;
 }
 
 /**
  * Shows lines per level over time. The user selects a time range by dragging, or by moving its edges with the arrow
  * keys.
  */
-export function LogHistogram({ histogram, cut, onCut }: LogHistogramProps) {
+export function LogHistogram({ histogram, selection: cut, onSelect: onCut }: LogHistogramProps) {
   const t = useTranslations('logs');
   const format = useFormatter();
   const box = useRef<HTMLDivElement>(null);

@@ -39,7 +39,7 @@ interface LogViewerProps {
   readonly isCurrentOnly?: boolean;
   /** The initial filter settings. */
   readonly first?: LogSettings;
-  readonly onChoice?: (choice: LogSettings) => void;
+  readonly onSettingsChange?: (choice: LogSettings) => void;
   /** The viewer is in the dock. */
   readonly isPinned?: boolean;
 }
@@ -50,7 +50,14 @@ export function LogViewer(props: LogViewerProps) {
 }
 
 function Viewer(props: LogViewerProps) {
-  const { select, name, emptyHint, range = LAST_LINES, first = DEFAULT_LOG_SETTINGS, onChoice } = props;
+  const {
+    select,
+    name,
+    emptyHint,
+    range = LAST_LINES,
+    first = DEFAULT_LOG_SETTINGS,
+    onSettingsChange: onChoice,
+  } = props;
   const { isCurrentOnly = false, isPinned = false, path, chosen } = props;
   const t = useTranslations('logs');
   const c = useTranslations('common');
@@ -107,7 +114,7 @@ function Viewer(props: LogViewerProps) {
     <section className="flex min-h-0 flex-1 flex-col" aria-label={t('title')}>
       <div className="flex flex-wrap items-center gap-2 border-b border-line px-4 py-2 sm:px-6">
         <FilterBox
-          isAside={isPinned}
+          isInDock={isPinned}
           value={choice.pattern}
           onChange={(pattern) => change({ pattern })}
           label={t('filter')}
@@ -161,7 +168,7 @@ function Viewer(props: LogViewerProps) {
         </span>
       </div>
       {logs.histogram === undefined ? null : (
-        <LogHistogram histogram={logs.histogram} cut={choice.cut} onCut={(cut) => change({ cut })} />
+        <LogHistogram histogram={logs.histogram} selection={choice.cut} onSelect={(cut) => change({ cut })} />
       )}
       <Notices logs={logs} names={names} />
       {logs.shown === 0 && (logs.refused === undefined || logs.total > 0) ? (

@@ -102,7 +102,7 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
               }
             },
           }}
-          verbs={({ task, node }) => <TaskActions task={task} name={taskName(task, node)} />}
+          actions={({ task, node }) => <TaskActions task={task} name={taskName(task, node)} />}
           isDim={({ task }) => isEnded(task)}
           card={({ task, node, state }) => (
             <div className="space-y-0.5">

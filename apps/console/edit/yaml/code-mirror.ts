@@ -43,7 +43,7 @@ export interface EditorOptions {
   /** Returns the current names of cluster objects, for completion. */
   readonly names: () => LiveNames;
   /** Returns the label of the quick fix for a misspelled key. */
-  readonly nameFix: (key: string) => string;
+  readonly fixLabel: (key: string) => string;
   /** Receives the outline, initially and after each change (debounced). */
   readonly onOutline: (items: readonly OutlineItem[]) => void;
   readonly onChange: (text: string) => void;
@@ -55,7 +55,7 @@ const OUTLINE_DEBOUNCE_MS = 300;
 
 export interface Editor {
   readonly setText: (text: string) => void;
-  readonly setRemarks: (diagnostics: readonly EditorDiagnostic[]) => void;
+  readonly setDiagnostics: (diagnostics: readonly EditorDiagnostic[]) => void;
   readonly goTo: (line: number, column: number) => void;
   /** Selects from `anchor`, if given. */
   readonly goToOffset: (offset: number, anchor?: number) => void;
@@ -144,7 +144,7 @@ function offsetOf(state: EditorState, line: number, column: number): number {
 function toDiagnostic(
   state: EditorState,
   diagnostic: EditorDiagnostic,
-  nameFix: EditorOptions['nameFix'],
+  nameFix: EditorOptions['fixLabel'],
 ): Diagnostic {
   const from = offsetOf(state, diagnostic.line, diagnostic.column);
   const line = state.doc.lineAt(from);
@@ -266,11 +266,11 @@ export function createEditor(options: EditorOptions): Editor {
         view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text } });
       }
     },
-    setRemarks: (diagnostics) => {
+    setDiagnostics: (diagnostics) => {
       view.dispatch(
         setDiagnostics(
           view.state,
-          diagnostics.map((diagnostic) => toDiagnostic(view.state, diagnostic, options.nameFix)),
+          diagnostics.map((diagnostic) => toDiagnostic(view.state, diagnostic, options.fixLabel)),
         ),
       );
     },

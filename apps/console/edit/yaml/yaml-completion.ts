@@ -34,7 +34,7 @@ export function suggestionsAt(text: string, offset: number, live: LiveNames): Su
     ...namesAt(cursor, text, live),
     ...(isValue ? view.words.map((word) => ({ label: word, insert: word, kind: 'value' }) as const) : []),
     ...keys
-      .filter(({ key, effect }) => !cursor.beside.includes(key) && effect !== 'refused')
+      .filter(({ key, effect }) => !cursor.siblings.includes(key) && effect !== 'refused')
       .toSorted((a, b) => rankOf(a) - rankOf(b) || (a.key < b.key ? -1 : 1))
       .map((view) => toSuggestion(view, cursor, indentAt(text, cursor.from))),
   ];
@@ -76,7 +76,7 @@ function namesAt(cursor: CursorContext, text: string, live: LiveNames): readonly
   const isName = rest.length === 0 && cursor.kind === 'key';
   const declared = (target: Section) =>
     outlineOf(text)
-      .filter((item) => item.section === target && !cursor.beside.includes(item.name))
+      .filter((item) => item.section === target && !cursor.siblings.includes(item.name))
       .map(({ name }) => name);
   if (key === 'image' && cursor.kind === 'value') {
     return live.images.map(asName);

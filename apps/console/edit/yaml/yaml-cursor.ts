@@ -8,7 +8,7 @@ export interface CursorContext {
   readonly path: YamlPath;
   readonly kind: 'key' | 'value';
   /** The other keys of the mapping. */
-  readonly beside: readonly string[];
+  readonly siblings: readonly string[];
   /** A key without siblings can also become a scalar. */
   readonly isAlone: boolean;
   /** The range that a completion replaces. */
@@ -39,10 +39,10 @@ interface Visit {
 interface MarkerMatch {
   readonly path: YamlPath;
   readonly kind: CursorContext['kind'];
-  readonly beside: readonly string[];
+  readonly siblings: readonly string[];
   readonly isFlow: boolean;
   /** The nodes from the document root down to the cursor. */
-  readonly way: readonly Visit[];
+  readonly ancestry: readonly Visit[];
 }
 
 function findMark(node: unknown, path: YamlPath, above: readonly Visit[]): MarkerMatch | undefined {
@@ -52,7 +52,7 @@ function findMark(node: unknown, path: YamlPath, above: readonly Visit[]): Marke
   const ancestry = [...above, { node, path }];
   if (isScalar(node)) {
     const isFlow = above.some(({ node: outer }) => (isMap(outer) || isSeq(outer)) && outer.flow === true);
-    return textOf(node) === MARK ? { path, kind: 'value', beside: [], isFlow, way: ancestry } : undefined;
+    return textOf(node) === MARK ? { path, kind: 'value', siblings: [], isFlow, ancestry } : undefined;
   }
   if (isSeq(node)) {
     return firstOf(node.items, (item, index) => findMark(item, [...path, index], ancestry));
@@ -63,7 +63,7 @@ function findMark(node: unknown, path: YamlPath, above: readonly Visit[]): Marke
   const keys = node.items.map(({ key }) => textOf(key) ?? '');
   if (keys.includes(MARK)) {
     const beside = keys.filter((key) => key !== MARK);
-    return { path, kind: 'key', beside, isFlow: node.flow === true, way: ancestry };
+    return { path, kind: 'key', siblings: beside, isFlow: node.flow === true, ancestry };
   }
   return firstOf(node.items, ({ value }, index) => findMark(value, [...path, keys[index] ?? ''], ancestry));
 }
@@ -97,7 +97,7 @@ function aliasPath(node: unknown, anchor: string, path: YamlPath): YamlPath | un
 }
 
 /** Resolves a path in an `x-` extension field to the path where its anchor is used. */
-function resolvedPath({ path, way: ancestry }: MarkerMatch, root: Node): YamlPath {
+function resolvedPath({ path, ancestry }: MarkerMatch, root: Node): YamlPath {
   if (typeof path[0] !== 'string' || !path[0].startsWith('x-')) {
     return path;
   }
@@ -128,12 +128,12 @@ export function cursorContextAt(text: string, offset: number): CursorContext | u
     if (found === undefined) {
       return undefined;
     }
-    const { kind, beside, isFlow } = found;
+    const { kind, siblings: beside, isFlow } = found;
     const isAlone = kind === 'key' && beside.length === 0 && !hasColon;
     return {
       path: resolvedPath(found, root),
       kind,
-      beside,
+      siblings: beside,
       isFlow,
       isAlone,
       from,

@@ -53,13 +53,13 @@ export function CreateToken({ onClose }: { readonly onClose: () => void }) {
           <Banner tone="warn">{t('once')}</Banner>
           <CopyField label={t('copyToken')} text={token} />
           <CopyField
-            isNamed
+            hasVisibleLabel
             label={t('tryIt')}
             text={curlCommand(window.location.origin, '/services', [`-H "Authorization: Bearer ${token}"`])}
           />
           {caCommand === undefined ? null : (
             <CopyField
-              isNamed
+              hasVisibleLabel
               label={t('saveAuthority')}
               text={caCommand}
               shown={caCommand.replace(/\n[^]*/, ' …')}

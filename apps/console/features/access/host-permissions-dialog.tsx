@@ -11,12 +11,12 @@ import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { HOST_PERMISSIONS, grantedHostPermissions, type AccessRules } from './permissions.ts';
 
 interface HostPermissionsDialogProps {
-  readonly rights: AccessRules['deployerPermissions'];
+  readonly granted: AccessRules['deployerPermissions'];
   readonly onClose: () => void;
 }
 
 /** Dialog that grants or revokes the host permissions of deployers. */
-export function HostPermissionsDialog({ rights, onClose }: HostPermissionsDialogProps) {
+export function HostPermissionsDialog({ granted: rights, onClose }: HostPermissionsDialogProps) {
   const t = useTranslations('roles');
   const settled = useWaitForRevision();
   const [selected, setSelected] = useState(grantedHostPermissions(rights));

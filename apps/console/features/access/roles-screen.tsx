@@ -50,7 +50,7 @@ export function RolesScreen() {
         </Panel>
         <div className="min-w-0 space-y-4">
           <CheckAccess rules={rules} />
-          <HostPermissions rights={rules.deployerPermissions} />
+          <HostPermissions granted={rules.deployerPermissions} />
         </div>
       </div>
     </SectionPage>
@@ -121,7 +121,7 @@ function PermissionRow({
 }
 
 /** Panel that lists the host permissions of deployers. */
-function HostPermissions({ rights }: { readonly rights: AccessRules['deployerPermissions'] }) {
+function HostPermissions({ granted: rights }: { readonly granted: AccessRules['deployerPermissions'] }) {
   const t = useTranslations('roles');
   const blocked = useBlocked('cluster.write');
   const [isChanging, setChanging] = useState(false);
@@ -160,7 +160,7 @@ function HostPermissions({ rights }: { readonly rights: AccessRules['deployerPer
       </div>
       {isChanging ? (
         <Suspense>
-          <HostPermissionsDialog rights={rights} onClose={() => setChanging(false)} />
+          <HostPermissionsDialog granted={rights} onClose={() => setChanging(false)} />
         </Suspense>
       ) : null}
     </Panel>

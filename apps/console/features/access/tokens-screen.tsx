@@ -79,7 +79,7 @@ export function TokensScreen() {
           columns={columns}
           rows={tokens}
           rowKey={(token) => token.id}
-          verbs={rowActions}
+          actions={rowActions}
           card={(token) => (
             <div className="flex items-center gap-2">
               <div className="min-w-0 flex-1">

@@ -92,7 +92,7 @@ export function UsersScreen() {
             rowKey={({ id }) => id}
             initialSort="name"
             isDim={({ disabled }) => disabled === true}
-            verbs={menu}
+            actions={menu}
             card={(user) => <UserCard user={user} menu={menu(user)} />}
           />
         </QueryFrame>

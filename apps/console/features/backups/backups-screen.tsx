@@ -89,7 +89,7 @@ export function BackupsScreen() {
             blocked={schedule === undefined ? blocked : jobBlocked}
             isBusy={job.activeType === 'backup'}
             onSet={() => setEditing(true)}
-            onMake={() => job.start({ type: 'backup' })}
+            onBackup={() => job.start({ type: 'backup' })}
           />
         )
       }
@@ -152,11 +152,11 @@ interface PrimaryActionProps {
   readonly blocked: string | undefined;
   readonly isBusy: boolean;
   readonly onSet: () => void;
-  readonly onMake: () => void;
+  readonly onBackup: () => void;
 }
 
 /** Starts a backup, or opens the schedule dialog if no schedule defines a destination yet. */
-function PrimaryAction({ hasSchedule, blocked, isBusy, onSet, onMake }: PrimaryActionProps) {
+function PrimaryAction({ hasSchedule, blocked, isBusy, onSet, onBackup: onMake }: PrimaryActionProps) {
   const t = useTranslations('backups');
   const Icon = hasSchedule ? Archive : CalendarClock;
   return (
@@ -239,7 +239,7 @@ function BackupsTable({ backups, blocked, onCheck, onDelete }: BackupsTableProps
       note={(backup) =>
         noteOf(backup) === '' ? null : <span className="block truncate text-muted">└ {noteOf(backup)}</span>
       }
-      verbs={rowActions}
+      actions={rowActions}
       card={(backup) => (
         <div className="flex items-center gap-2">
           <div className="min-w-0 flex-1 space-y-0.5">

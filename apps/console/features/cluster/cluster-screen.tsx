@@ -148,7 +148,7 @@ function AutolockPanel({ isOn }: { readonly isOn: boolean }) {
       </div>
       {action === undefined ? null : (
         <Suspense>
-          <LockDialog way={action} onClose={() => setAction(undefined)} />
+          <LockDialog mode={action} onClose={() => setAction(undefined)} />
         </Suspense>
       )}
     </Panel>
@@ -203,9 +203,9 @@ function RootCertificate({ ca }: { readonly ca: ClusterView['ca'] }) {
             </Fact>
           )}
         </Facts>
-        <CopyField isNamed label={t('fingerprint')} text={ca.fingerprint} />
+        <CopyField hasVisibleLabel label={t('fingerprint')} text={ca.fingerprint} />
         <CopyField
-          isNamed
+          hasVisibleLabel
           label={t('certificate')}
           text={ca.certificatePem}
           shown={`${ca.certificatePem.split('\n', 1)[0] ?? ''} …`}

@@ -18,14 +18,14 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 const PROOF_LENGTH = 6;
 
 interface LockDialogProps {
-  readonly way: 'on' | 'off' | 'show' | 'rotate';
+  readonly mode: 'on' | 'off' | 'show' | 'rotate';
   readonly onClose: () => void;
 }
 
-export function LockDialog({ way: mode, onClose }: LockDialogProps) {
+export function LockDialog({ mode, onClose }: LockDialogProps) {
   const t = useTranslations('cluster');
   if (mode !== 'off') {
-    return <KeyDialog way={mode} onClose={onClose} />;
+    return <KeyDialog mode={mode} onClose={onClose} />;
   }
   return (
     <ConfirmRemoval
@@ -51,10 +51,10 @@ async function fetchUnlockKey(mode: 'on' | 'show' | 'rotate'): Promise<string> {
 
 /** Dialog that shows the unlock key. For a new key, the user must retype its last characters to confirm. */
 function KeyDialog({
-  way: mode,
+  mode,
   onClose,
 }: {
-  readonly way: 'on' | 'show' | 'rotate';
+  readonly mode: 'on' | 'show' | 'rotate';
   readonly onClose: () => void;
 }) {
   const t = useTranslations('cluster');

@@ -21,11 +21,11 @@ const ContainerDialog = lazy(() =>
 );
 
 interface Actions {
-  readonly ask: (verb: ContainerAction, container: ContainerView) => void;
+  readonly confirm: (verb: ContainerAction, container: ContainerView) => void;
   readonly start: (container: ContainerView) => void;
 }
 
-const ActionsContext = createContext<Actions>({ ask: () => undefined, start: () => undefined });
+const ActionsContext = createContext<Actions>({ confirm: () => undefined, start: () => undefined });
 
 interface ContainerActionsProps {
   /** Called after an action has succeeded. */
@@ -45,7 +45,7 @@ export function ContainerActions({ onDone, children }: ContainerActionsProps) {
   const { run } = startMutation;
   const actions = useMemo<Actions>(
     () => ({
-      ask: (verb, container) => setDialog({ verb, container }),
+      confirm: (verb, container) => setDialog({ verb, container }),
       start: (container) => void run(container),
     }),
     [run],
@@ -104,7 +104,7 @@ export function useContainerShell(): {
 /** Shows a start or stop button and a menu with the other container actions. */
 export function ContainerMenu({ container }: { readonly container: ContainerView }) {
   const t = useTranslations('containers');
-  const { ask, start } = useContainerActions();
+  const { confirm: ask, start } = useContainerActions();
   const blocked = useContainerBlocked()(container);
   const shell = useContainerShell();
   const { name } = container;

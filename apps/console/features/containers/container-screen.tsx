@@ -54,7 +54,7 @@ export function ContainerScreen() {
   if (container === undefined) {
     return (
       <Page title={id.slice(0, 12)} heading={t('one')} crumbs={crumbs}>
-        <ContainerFallback asked={query} isNamed={id !== '' && node !== ''} />
+        <ContainerFallback query={query} isNamed={id !== '' && node !== ''} />
       </Page>
     );
   }
@@ -80,12 +80,12 @@ export function ContainerScreen() {
 }
 
 interface ContainerFallbackProps {
-  readonly asked: Omit<QueryResult<ResponseOf<'listContainers'>>, 'isLoading'>;
+  readonly query: Omit<QueryResult<ResponseOf<'listContainers'>>, 'isLoading'>;
   readonly isNamed: boolean;
 }
 
 /** Shows the loading, error or not-found state of the page. */
-function ContainerFallback({ asked: { data, error, reload }, isNamed }: ContainerFallbackProps) {
+function ContainerFallback({ query: { data, error, reload }, isNamed }: ContainerFallbackProps) {
   const t = useTranslations('containers');
   const missing = data?.missing ?? [];
   if (!isNamed || (data !== undefined && missing.length === 0)) {

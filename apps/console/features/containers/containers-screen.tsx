@@ -47,17 +47,17 @@ export function ContainersScreen() {
   return (
     <Page title={t('title')} actions={<PruneButton kind="container" onDone={query.reload} />}>
       <ContainerActions onDone={query.reload}>
-        <Containers asked={query} />
+        <Containers query={query} />
       </ContainerActions>
     </Page>
   );
 }
 
-function Containers({ asked: query }: { readonly asked: PollingResult<ResponseOf<'listContainers'>> }) {
+function Containers({ query }: { readonly query: PollingResult<ResponseOf<'listContainers'>> }) {
   const t = useTranslations('containers');
   const label = useStateLabel();
   const router = useRouter();
-  const { ask } = useContainerActions();
+  const { confirm: ask } = useContainerActions();
   const blockedOf = useContainerBlocked();
   const shell = useContainerShell();
   const containers = query.data?.items ?? NONE;
@@ -83,8 +83,8 @@ function Containers({ asked: query }: { readonly asked: PollingResult<ResponseOf
   const columns = useColumns();
   return (
     <HostList
-      asked={query}
-      failed={t('failed')}
+      query={query}
+      errorTitle={t('failed')}
       list={list}
       label={t('filter')}
       example={t('filterHint')}
@@ -103,7 +103,7 @@ function Containers({ asked: query }: { readonly asked: PollingResult<ResponseOf
         initialSort="name"
         isDim={(container) => containerState(container).family === 'off'}
         note={({ error }) => (error === undefined ? null : <span className="text-muted">└ {error}</span>)}
-        verbs={(container) => <ContainerMenu container={container} />}
+        actions={(container) => <ContainerMenu container={container} />}
         keys={{
           l: ({ id, nodeId }) => router.push(routes.container({ id, node: nodeId, tab: 'logs' })),
           x: (container) => {

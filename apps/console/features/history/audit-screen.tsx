@@ -161,7 +161,7 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
               </span>
             );
           }}
-          verbs={(entry) => <RevertButton entry={entry} onRevert={setReverted} />}
+          actions={(entry) => <RevertButton entry={entry} onRevert={setReverted} />}
           card={(entry) => (
             <div className="space-y-0.5">
               <div className="flex items-baseline justify-between gap-3">

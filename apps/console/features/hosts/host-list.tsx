@@ -56,16 +56,16 @@ export function MissingNodes({ missing }: MissingProps) {
 }
 
 interface HostListProps extends Omit<ComponentProps<typeof ListScreen>, 'isLoaded' | 'note'> {
-  readonly asked: PollingResult<{
+  readonly query: PollingResult<{
     readonly missing: readonly MissingNode[];
     readonly next?: string | undefined;
   }>;
   /** Error title shown if the request fails. */
-  readonly failed: string;
+  readonly errorTitle: string;
 }
 
 /** Shows a list of host resources, and names the nodes that did not respond. */
-export function HostList({ asked: query, failed, ...screen }: HostListProps) {
+export function HostList({ query, errorTitle: failed, ...screen }: HostListProps) {
   const t = useTranslations('hosts');
   const { data, error } = query;
   if (data === undefined) {

@@ -26,10 +26,10 @@ export function imageNotes({ tags, nodes, isInRegistry, ambiguousTags = [] }: Im
 interface ImageNoteProps {
   readonly image: ImageView;
   /** Wraps the text instead of truncating it. */
-  readonly isWhole?: boolean;
+  readonly isExpanded?: boolean;
 }
 
-export function ImageNote({ image, isWhole = false }: ImageNoteProps) {
+export function ImageNote({ image, isExpanded: isWhole = false }: ImageNoteProps) {
   const t = useTranslations('images');
   const text = imageNotes(image)
     .map((note) =>

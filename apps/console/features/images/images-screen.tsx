@@ -121,8 +121,8 @@ export function ImagesScreen() {
       }
     >
       <HostList
-        asked={query}
-        failed={t('failed')}
+        query={query}
+        errorTitle={t('failed')}
         list={list}
         label={t('filter')}
         example={t('filterHint')}
@@ -138,7 +138,7 @@ export function ImagesScreen() {
           rows={list.shown}
           rowKey={({ id }) => id}
           initialSort="name"
-          verbs={rowActions}
+          actions={rowActions}
           note={(image) => (imageNotes(image).length === 0 ? null : <ImageNote image={image} />)}
           card={(image) => (
             <div className="flex items-start gap-2">
@@ -155,7 +155,7 @@ export function ImagesScreen() {
                 </p>
                 {imageNotes(image).length === 0 ? null : (
                   <p className="text-xs">
-                    <ImageNote image={image} isWhole />
+                    <ImageNote image={image} isExpanded />
                   </p>
                 )}
               </div>

@@ -8,12 +8,12 @@ import { Checkbox } from '../../ui/controls/field.tsx';
 
 interface NodePickerProps {
   readonly nodes: readonly NodeRow[];
-  readonly chosen: ReadonlySet<string>;
+  readonly selected: ReadonlySet<string>;
   readonly onChange: (chosen: ReadonlySet<string>) => void;
 }
 
 /** Checkbox list for selecting nodes. */
-export function NodePicker({ nodes, chosen, onChange }: NodePickerProps) {
+export function NodePicker({ nodes, selected: chosen, onChange }: NodePickerProps) {
   const t = useTranslations('hosts');
   const areAllSelected = nodes.every(({ id }) => chosen.has(id));
   return (

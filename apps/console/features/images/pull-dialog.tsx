@@ -96,7 +96,7 @@ export function PullDialog({ image: initialImage, source, onClose, onDone }: Pul
         onChange={setImage}
       />
       {pulls.length === 0 && !action.isBusy ? (
-        <NodePicker nodes={nodes} chosen={selected} onChange={setSelected} />
+        <NodePicker nodes={nodes} selected={selected} onChange={setSelected} />
       ) : null}
       {action.isBusy && pulls.length === 0 ? (
         <p role="status" className="text-muted">

@@ -65,8 +65,8 @@ function Explorer() {
     <>
       <div className="flex flex-wrap items-center gap-x-4 gap-y-2 border-b border-line px-4 pb-3 sm:px-6">
         <SourcePicker
-          chosen={sources}
-          known={available}
+          selected={sources}
+          available={available}
           onChange={(kind, names) => {
             setters[kind](names.join(','));
           }}
@@ -123,7 +123,7 @@ function Explorer() {
               first={
                 choice.cut !== undefined && choice.cut === between ? { ...choice, cut: undefined } : choice
               }
-              onChoice={(next) => {
+              onSettingsChange={(next) => {
                 saveChoice(next, between);
               }}
             />

@@ -16,13 +16,13 @@ interface Option {
 }
 
 interface SourcePickerProps {
-  readonly chosen: Sources;
-  readonly known: Sources;
+  readonly selected: Sources;
+  readonly available: Sources;
   readonly onChange: (kind: SourceKind, names: readonly string[]) => void;
 }
 
 /** Shows the selected services, stacks and nodes, and a combobox that adds more. */
-export function SourcePicker({ chosen, known, onChange }: SourcePickerProps) {
+export function SourcePicker({ selected: chosen, available: known, onChange }: SourcePickerProps) {
   const t = useTranslations('logs');
   const field = useRef<HTMLInputElement>(null);
   const picked = KINDS.flatMap((kind) => chosen[kind].map((name): Option => ({ kind, name })));

@@ -185,7 +185,7 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
         rowKey={({ nodeId }) => nodeId}
         initialSort="name"
         note={logLine}
-        verbs={rowActions}
+        actions={rowActions}
         card={(member) => (
           <div className="flex items-center gap-2">
             <div className="min-w-0 flex-1">

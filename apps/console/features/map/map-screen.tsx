@@ -83,7 +83,7 @@ function Tiles() {
     <TileInteractions onFilter={setFilter}>
       <Toolbar>
         <FilterBox value={filter} onChange={setFilter} label={t('filter')} example={t('filterHint')} />
-        <TaskCount lens={view} nodes={nodes.length} />
+        <TaskCount view={view} nodes={nodes.length} />
         <span className="flex flex-1 flex-wrap items-center gap-2 sm:justify-end">
           {groupings.length > 1 ? (
             <Select
@@ -110,7 +110,7 @@ function Tiles() {
         </span>
       </Toolbar>
       <Legend by={by} />
-      <UnplacedTray lens={view} />
+      <UnplacedTray view={view} />
       {groups.map(({ key, nodes: members }) => (
         <section key={key ?? ''} aria-label={nameOf(key)} className="px-4 pb-5 sm:px-6">
           <h2 className="pb-2 font-semibold">
@@ -118,7 +118,7 @@ function Tiles() {
           </h2>
           <ul className="grid grid-cols-[repeat(auto-fill,minmax(min(100%,252px),1fr))] gap-2">
             {members.map((node) => (
-              <NodeCard key={node.id} node={node} use={usage.of(node.id)?.usage} lens={view} />
+              <NodeCard key={node.id} node={node} usage={usage.of(node.id)?.usage} view={view} />
             ))}
           </ul>
         </section>
@@ -142,7 +142,7 @@ function memoizedFilter(view: MapView): (task: TaskRow, node: NodeRow | undefine
 }
 
 /** Shows the task and node counts, updated at most once per second. */
-function TaskCount({ lens, nodes }: { readonly lens: MapView; readonly nodes: number }) {
+function TaskCount({ view: lens, nodes }: { readonly view: MapView; readonly nodes: number }) {
   const t = useTranslations('map');
   const c = useTranslations('common');
   const { store } = useLive();

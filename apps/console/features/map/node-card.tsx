@@ -27,12 +27,12 @@ const PADDING_PX = 22;
 
 interface NodeCardProps {
   readonly node: NodeRow;
-  readonly use: NodeUsage['usage'];
-  readonly lens: MapView;
+  readonly usage: NodeUsage['usage'];
+  readonly view: MapView;
 }
 
 /** Card that shows a node and its tasks. It subscribes to this node's tasks only, so a change re-renders one card. */
-export const NodeCard = memo(function NodeCard({ node, use, lens }: NodeCardProps) {
+export const NodeCard = memo(function NodeCard({ node, usage: use, view: lens }: NodeCardProps) {
   const t = useTranslations('map');
   const { store } = useLive();
   const tasks = useTasksOf('node', node.id);

@@ -29,7 +29,7 @@ function fillOf({ family, series, step }: Tile): string {
 interface TaskTileProps {
   readonly tile: Tile;
   /** Roving tabindex: one tile per node is a tab stop. */
-  readonly isStop: boolean;
+  readonly isTabStop: boolean;
 }
 
 /**
@@ -37,7 +37,7 @@ interface TaskTileProps {
  * It has no listeners, because a map can have thousands of tiles. `TileInteractions` handles its events.
  */
 export const TaskTile = memo(
-  function TaskTile({ tile, isStop }: TaskTileProps) {
+  function TaskTile({ tile, isTabStop: isStop }: TaskTileProps) {
     return (
       <a
         href={routes.task({ id: tile.id })}
@@ -45,7 +45,7 @@ export const TaskTile = memo(
         data-service={tile.serviceId}
         data-dim={tile.isDim || undefined}
         tabIndex={isStop ? 0 : -1}
-        aria-label={`${tile.name}, ${tile.word}`}
+        aria-label={`${tile.name}, ${tile.stateLabel}`}
         className="grid size-6 place-items-center rounded-sm focus-visible:outline-offset-[-1px] data-dim:opacity-25"
       >
         <span
@@ -57,5 +57,5 @@ export const TaskTile = memo(
       </a>
     );
   },
-  (a, b) => a.isStop === b.isStop && isSameTile(a.tile, b.tile),
+  (a, b) => a.isTabStop === b.isTabStop && isSameTile(a.tile, b.tile),
 );

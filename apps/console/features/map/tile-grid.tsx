@@ -54,7 +54,7 @@ export function TileGrid({ label, tiles, head, foot }: TileGridProps) {
       {head(tabStop === undefined)}
       <div role="group" aria-label={label} className="-mx-0.5 mt-2 flex min-h-6 flex-wrap">
         {tiles.map((tile) => (
-          <TaskTile key={tile.id} tile={tile} isStop={tile.id === tabStop} />
+          <TaskTile key={tile.id} tile={tile} isTabStop={tile.id === tabStop} />
         ))}
         {foot}
       </div>

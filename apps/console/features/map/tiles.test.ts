@@ -14,11 +14,11 @@ const VIEW: MapView = {
   by: 'state',
   terms: [],
   names: new Map(),
-  word: ({ label }) => label,
+  stateLabel: ({ label }) => label,
   nowMs: 100_000,
   orderOf: new Map([['s-web', 3]]),
   serviceOf: undefined,
-  useOf: undefined,
+  usageOf: undefined,
 };
 
 function row(id: string, part: { readonly state?: string; readonly [key: string]: unknown } = {}): TaskRow {
@@ -64,9 +64,9 @@ test('the glyph shows the state, and the color of a healthy task follows the col
     series: undefined,
   });
   const useOf = () => ({ atMs: 1, intervalMs: 10_000, cpusUsed: 0.3, memoryUsedBytes: 2 ** 33 });
-  expect(tileOf(running, { by: 'cpu', useOf })?.step).toBe(2);
-  expect(tileOf(running, { by: 'memory', useOf })?.step).toBe(4);
-  expect(tileOf(running, { by: 'cpu', useOf: () => undefined })?.step).toBeUndefined();
+  expect(tileOf(running, { by: 'cpu', usageOf: useOf })?.step).toBe(2);
+  expect(tileOf(running, { by: 'memory', usageOf: useOf })?.step).toBe(4);
+  expect(tileOf(running, { by: 'cpu', usageOf: () => undefined })?.step).toBeUndefined();
   const service = { specVersion: 3, previousSpecVersion: 2, updateStatus: { state: 'updating' } };
   const serviceOf = new Map([['s-web', service as unknown as ServiceRow]]);
   expect(tileOf(running, { by: 'version', serviceOf })?.step).toBe(1);

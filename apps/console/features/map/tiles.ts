@@ -61,14 +61,14 @@ export interface MapView {
   readonly terms: readonly Term[];
   /** Node names, so that `node:worker-1` does not match worker-10. */
   readonly names: Counts;
-  readonly word: (state: ViewState) => string;
+  readonly stateLabel: (state: ViewState) => string;
   readonly nowMs: number;
   /** Color index of each service. */
   readonly orderOf: ReadonlyMap<string, number>;
   /** Set only in the version color mode. */
   readonly serviceOf: ReadonlyMap<string, ServiceRow> | undefined;
   /** Set only in the CPU and memory color modes. */
-  readonly useOf: ((taskId: string) => ContainerUsage | undefined) | undefined;
+  readonly usageOf: ((taskId: string) => ContainerUsage | undefined) | undefined;
 }
 
 /** View model of a task tile. It holds only primitives, for shallow comparison. */
@@ -76,7 +76,7 @@ export interface Tile {
   readonly id: string;
   readonly name: string;
   readonly serviceId: string;
-  readonly word: string;
+  readonly stateLabel: string;
   readonly family: ViewState['family'];
   readonly glyph: ViewState['glyph'];
   /** Index in the categorical palette. */
@@ -102,11 +102,11 @@ function colorOf(task: TaskRow, state: ViewState, view: MapView): Pick<Tile, 'se
     case 'service':
       return { ...plain, series: view.orderOf.get(task.serviceId) ?? 0 };
     case 'cpu': {
-      const used = view.useOf?.(task.id)?.cpusUsed;
+      const used = view.usageOf?.(task.id)?.cpusUsed;
       return used === undefined ? plain : { ...plain, step: stepOf(SCALES.cpu, used) };
     }
     case 'memory': {
-      const used = view.useOf?.(task.id)?.memoryUsedBytes;
+      const used = view.usageOf?.(task.id)?.memoryUsedBytes;
       return used === undefined ? plain : { ...plain, step: stepOf(SCALES.memory, used) };
     }
     case 'version': {
@@ -129,7 +129,7 @@ function compareTasks(a: TaskRow, b: TaskRow): number {
 export function matchesView(
   task: TaskRow,
   node: NodeRow | undefined,
-  { terms, names, word }: MapView,
+  { terms, names, stateLabel: word }: MapView,
   state: ViewState,
 ): boolean {
   return (
@@ -153,7 +153,7 @@ export function tilesOf(
         id: task.id,
         name: taskName(task, node),
         serviceId: task.serviceId,
-        word: view.word(state),
+        stateLabel: view.stateLabel(state),
         family: state.family,
         glyph: state.glyph,
         ...colorOf(task, state, view),

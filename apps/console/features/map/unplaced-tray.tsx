@@ -34,7 +34,7 @@ function useUnplaced(): readonly TaskRow[] {
 }
 
 /** Shows the unscheduled tasks, grouped by reason. */
-export function UnplacedTray({ lens }: { readonly lens: MapView }) {
+export function UnplacedTray({ view: lens }: { readonly view: MapView }) {
   const t = useTranslations('map');
   const reasonOf = useTaskHeadline();
   const groups = groupUnplaced(useUnplaced(), reasonOf);

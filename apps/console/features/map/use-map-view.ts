@@ -54,7 +54,7 @@ export function useMapView(by: ColourBy, filter: string): MapView {
   );
   const terms = useMemo(() => parseFilter(filter), [filter]);
   return useMemo(
-    () => ({ by, terms, names, word, nowMs, orderOf, serviceOf, useOf }),
+    () => ({ by, terms, names, stateLabel: word, nowMs, orderOf, serviceOf, usageOf: useOf }),
     [by, terms, names, word, nowMs, orderOf, serviceOf, useOf],
   );
 }

@@ -145,7 +145,7 @@ function Password() {
         />
         <InlineProblem
           error={action.error}
-          sentences={{ unauthenticated: t('wrongPassword'), permission_denied: t('wrongPassword') }}
+          messages={{ unauthenticated: t('wrongPassword'), permission_denied: t('wrongPassword') }}
         />
         {isDone ? (
           <Banner tone="ok" role="status">

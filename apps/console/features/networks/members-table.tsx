@@ -46,7 +46,7 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
         hideBelow: 'lg',
         // Truncated to one line. The other network's page has the full list.
         cell: (member) => <OtherNetworks member={member} />,
-        sort: ({ beyond }) => beyond.length,
+        sort: ({ otherNetworks: beyond }) => beyond.length,
       },
     ],
     [t],
@@ -68,7 +68,7 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
             <code className="text-muted">{member.address ?? ''}</code>
           </p>
           <p className="text-xs">
-            <OtherNetworks member={member} isWhole />
+            <OtherNetworks member={member} isExpanded />
           </p>
         </div>
       )}
@@ -78,10 +78,13 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
 
 interface OtherNetworksProps {
   readonly member: Member;
-  readonly isWhole?: boolean;
+  readonly isExpanded?: boolean;
 }
 
-function OtherNetworks({ member: { beyond }, isWhole = false }: OtherNetworksProps) {
+function OtherNetworks({
+  member: { otherNetworks: beyond },
+  isExpanded: isWhole = false,
+}: OtherNetworksProps) {
   return (
     <span className={isWhole ? 'flex flex-wrap gap-x-3' : 'flex gap-3 overflow-hidden whitespace-nowrap'}>
       {beyond.map(({ network, services }) => (

@@ -38,8 +38,8 @@ test('lists each member with its aliases, VIP and peers on other networks', () =
     ['blog', [], '10.0.0.2'],
     ['web', ['www'], '10.0.0.2'],
   ]);
-  expect(members[0]?.beyond).toEqual([]);
-  expect(members[1]?.beyond).toEqual([{ network: back, services: [db] }]);
+  expect(members[0]?.otherNetworks).toEqual([]);
+  expect(members[1]?.otherNetworks).toEqual([{ network: back, services: [db] }]);
   expect(membersOf(mesh, [web, db, blog], [front, back, mesh]).map(({ service: { id } }) => id)).toEqual([
     'blog',
     'web',

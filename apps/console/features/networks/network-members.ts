@@ -24,7 +24,10 @@ export interface Member {
   /** The VIP. Undefined with DNS round robin. */
   readonly address: string | undefined;
   /** Services that it can resolve on other networks. */
-  readonly beyond: readonly { readonly network: NetworkRow; readonly services: readonly ServiceRow[] }[];
+  readonly otherNetworks: readonly {
+    readonly network: NetworkRow;
+    readonly services: readonly ServiceRow[];
+  }[];
 }
 
 const byName = <T extends { readonly spec: { readonly name: string } }>(a: T, b: T): number =>
@@ -52,7 +55,7 @@ export function membersOf(
       address: service.endpoint?.virtualIps
         .find(({ networkId }) => networkId === network.id)
         ?.address.replace(/\/\d+$/, ''),
-      beyond: others
+      otherNetworks: others
         .filter((other) => other.services.length > 1 && other.services.includes(service))
         .map((other) => ({ ...other, services: other.services.filter((each) => each !== service) })),
     }));
@@ -91,7 +94,7 @@ export interface PublishedPort {
   readonly port: Port;
   readonly service: ServiceRow;
   /** Other services that publish the same port. They cannot run on the same node. */
-  readonly rivals: readonly ServiceRow[];
+  readonly conflicts: readonly ServiceRow[];
 }
 
 /** Returns the ports that a network's members publish. */
@@ -106,7 +109,7 @@ export function publishedPorts(
       portsOf(service).map((port) => ({
         port,
         service,
-        rivals: services.filter(
+        conflicts: services.filter(
           (other) =>
             other.id !== service.id &&
             portsOf(other).some(

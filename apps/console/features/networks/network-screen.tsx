@@ -161,7 +161,7 @@ function Ports({ ports }: { readonly ports: readonly PublishedPort[] }) {
         <p className="text-muted">{t('noPorts')}</p>
       ) : (
         <ul className="space-y-1">
-          {ports.map(({ port, service, rivals }) => (
+          {ports.map(({ port, service, conflicts: rivals }) => (
             <li
               key={`${service.id} ${String(port.publishedPort)} ${port.protocol} ${String(port.targetPort)}`}
             >

@@ -98,7 +98,7 @@ export function NetworksScreen() {
           rows={list.shown}
           rowKey={({ network }) => network.id}
           rowHref={({ network }) => routes.network({ name: network.spec.name })}
-          verbs={rowActions}
+          actions={rowActions}
           card={(item) => (
             <div className="flex items-start gap-2">
               <div className="min-w-0 flex-1 space-y-0.5">

@@ -53,7 +53,7 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
     onClose();
     offerUndo({
       name,
-      done: { kind: 'availability', id: node.id, before: node.spec.availability, after: 'drain' },
+      change: { kind: 'availability', id: node.id, before: node.spec.availability, after: 'drain' },
     });
   });
   const moveMutation = useMutation(async () => {

@@ -25,7 +25,7 @@ export function LabelDialog({ node, change, action, onClose }: LabelDialogProps)
   const nodes = useRows('nodes');
   const services = useRows('services');
   const tasks = useRows('tasks');
-  const { begins, ceases } = useMemo(
+  const { admitted: begins, evicted: ceases } = useMemo(
     () => labelEffect(initialNode, change, { nodes, services, tasks }),
     [initialNode, change, nodes, services, tasks],
   );
@@ -47,9 +47,9 @@ export function LabelDialog({ node, change, action, onClose }: LabelDialogProps)
       <Services
         title={t('ceases')}
         services={ceases}
-        fateOf={({ isGlobal, hasOthers }) => (isGlobal ? 'stops' : hasOthers ? 'moves' : 'strands')}
+        outcomeOf={({ isGlobal, hasOthers }) => (isGlobal ? 'stops' : hasOthers ? 'moves' : 'strands')}
       />
-      <Services title={t('begins')} services={begins} fateOf={() => 'starts'} />
+      <Services title={t('begins')} services={begins} outcomeOf={() => 'starts'} />
     </ActionDialog>
   );
 }
@@ -57,10 +57,10 @@ export function LabelDialog({ node, change, action, onClose }: LabelDialogProps)
 interface ServicesProps {
   readonly title: string;
   readonly services: readonly AffectedService[];
-  readonly fateOf: (service: AffectedService) => 'starts' | 'moves' | 'stops' | 'strands';
+  readonly outcomeOf: (service: AffectedService) => 'starts' | 'moves' | 'stops' | 'strands';
 }
 
-function Services({ title, services, fateOf }: ServicesProps) {
+function Services({ title, services, outcomeOf: fateOf }: ServicesProps) {
   const t = useTranslations('nodes.effect');
   if (services.length === 0) {
     return null;

@@ -63,7 +63,7 @@ test('removing a label evicts the services that require it', () => {
 
 test('starts no tasks on a drained node', () => {
   const drained = { ...target, spec: { ...target.spec, availability: 'drain' as const } };
-  const { begins } = labelEffect(drained, { zone: 'west' }, cluster);
+  const { admitted: begins } = labelEffect(drained, { zone: 'west' }, cluster);
   expect(begins.map(({ tasks }) => tasks)).toEqual([0, 0]);
 });
 

@@ -17,8 +17,8 @@ export interface AffectedService {
 }
 
 export interface LabelEffect {
-  readonly begins: readonly AffectedService[];
-  readonly ceases: readonly AffectedService[];
+  readonly admitted: readonly AffectedService[];
+  readonly evicted: readonly AffectedService[];
 }
 
 interface Cluster {
@@ -45,7 +45,7 @@ export function labelEffect(node: NodeRow, change: LabelChange, cluster: Cluster
       (willMatch ? begins : ceases).push(toAffectedService(service, node, willMatch, cluster));
     }
   }
-  return { begins: begins.toSorted(byTasks), ceases: ceases.toSorted(byTasks) };
+  return { admitted: begins.toSorted(byTasks), evicted: ceases.toSorted(byTasks) };
 }
 
 /** Whether the change affects any service's constraints. */

@@ -82,7 +82,7 @@ function SimpleDialog({ verb, node, onClose }: NodeDialogProps<SimpleAction>) {
       onClose();
       if (verb === 'pause' || verb === 'active') {
         const { availability: before } = node.spec;
-        offerUndo({ name, done: { kind: 'availability', id: node.id, before, after: verb } });
+        offerUndo({ name, change: { kind: 'availability', id: node.id, before, after: verb } });
       }
     }
   };

@@ -35,7 +35,7 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
     const before = Object.fromEntries(
       Object.keys(change).map((key) => [key, node.spec.labels?.[key] ?? null]),
     );
-    offerUndo({ name: nodeName(node), done: { kind: 'labels', id: node.id, before, after: change } });
+    offerUndo({ name: nodeName(node), change: { kind: 'labels', id: node.id, before, after: change } });
     if (Object.values(change).some((value) => value !== null)) {
       setText('');
     }

@@ -26,15 +26,15 @@ export function NodeUsageGauges({ node }: { readonly node: NodeRow }) {
     <Gauges>
       <CapacityGauge
         kind="cpu"
-        fill={fill.cpu}
+        allocation={fill.cpu}
         used={sample?.cpusUsed === undefined ? undefined : sample.cpusUsed * 1e9}
-        isAsked={usage.isAsked}
+        isSettled={usage.isSettled}
       />
       <CapacityGauge
         kind="memory"
-        fill={fill.memory}
+        allocation={fill.memory}
         used={sample?.memoryUsedBytes}
-        isAsked={usage.isAsked}
+        isSettled={usage.isSettled}
       />
       <DiskGauge used={sample?.diskUsedBytes} capacity={sample?.diskBytes} />
       <ThroughputGauge

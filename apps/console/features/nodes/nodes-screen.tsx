@@ -241,7 +241,7 @@ function Nodes() {
               </span>
             );
           }}
-          verbs={(node) => <NodeMenu node={node} />}
+          actions={(node) => <NodeMenu node={node} />}
           card={(node) => (
             <div className="flex items-start gap-2">
               <div className="min-w-0 flex-1 space-y-1">

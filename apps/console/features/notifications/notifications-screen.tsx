@@ -120,7 +120,7 @@ export function NotificationsScreen() {
           columns={columns}
           rows={channels}
           rowKey={({ name }) => name}
-          verbs={rowActions}
+          actions={rowActions}
           note={({ error }) => (error === undefined ? null : <span className="text-muted">└ {error}</span>)}
           card={(channel) => (
             <div className="flex flex-wrap items-center gap-2">

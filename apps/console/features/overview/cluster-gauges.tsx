@@ -58,17 +58,17 @@ export function ClusterGauges({ cluster, managers, tolerance }: ClusterGaugesPro
       />
       <CapacityGauge
         kind="cpu"
-        fill={fill.cpu}
+        allocation={fill.cpu}
         used={used.nanoCpus}
-        isAsked={usage.isAsked}
+        isSettled={usage.isSettled}
         size="large"
         trend={trend?.cpusUsed}
       />
       <CapacityGauge
         kind="memory"
-        fill={fill.memory}
+        allocation={fill.memory}
         used={used.memoryBytes}
-        isAsked={usage.isAsked}
+        isSettled={usage.isSettled}
         size="large"
         trend={trend?.memoryUsedBytes}
       />

@@ -12,11 +12,11 @@ export type PaletteCommand =
   | 'keys';
 
 interface CommandDialogProps {
-  readonly wish: PaletteCommand;
+  readonly command: PaletteCommand;
   readonly onClose: () => void;
 }
 
-export function CommandDialog({ wish, onClose }: CommandDialogProps) {
+export function CommandDialog({ command: wish, onClose }: CommandDialogProps) {
   if (wish === 'keys') {
     return <ShortcutsDialog onClose={onClose} />;
   }

@@ -56,13 +56,13 @@ export function PaletteButton() {
       </button>
       {isOpen ? (
         <Suspense fallback={<TypeAheadBuffer onType={setTyped} onClose={close} />}>
-          <Palette first={typed} onClose={close} onWish={setCommand} />
+          <Palette initialQuery={typed} onClose={close} onCommand={setCommand} />
         </Suspense>
       ) : null}
       {command === undefined ? null : (
         <Suspense>
           <CommandDialog
-            wish={command}
+            command={command}
             onClose={() => {
               setCommand(undefined);
             }}

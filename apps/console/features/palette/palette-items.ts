@@ -21,7 +21,7 @@ import { useDrafts } from './use-drafts.ts';
 export interface PaletteItem {
   readonly key: string;
   readonly label: string;
-  readonly sort: Category;
+  readonly category: Category;
   readonly state?: ViewState;
   readonly shortcut?: string | undefined;
   /** Reason why the item is disabled. */
@@ -58,7 +58,7 @@ function usePages(): readonly PaletteItem[] {
     () =>
       visiblePages(permissions ?? []).map(({ name, label, path, section, shortcut }) => {
         const sort = section === 'settings' || name === 'me' ? 'setting' : 'page';
-        return open({ key: name, label: t(label), sort, shortcut }, path);
+        return open({ key: name, label: t(label), category: sort, shortcut }, path);
       }),
     [t, open, permissions],
   );
@@ -74,7 +74,7 @@ function useCreateActions(): readonly PaletteItem[] {
   const noToken = useForbidden('joinToken.read');
   return useMemo(() => {
     const action = (key: string, label: string, href: string, blocked?: string) =>
-      open({ key, label, sort: 'action', blocked }, href);
+      open({ key, label, category: 'action', blocked }, href);
     return [
       ...drafts.map(({ key, kind, name, href }) =>
         action(`draft ${key}`, name === undefined ? t(`draftNew.${kind}`) : t('draft', { name }), href),
@@ -95,16 +95,16 @@ function useResources(): readonly PaletteItem[] {
     () => [
       ...services.map(({ service: { id, spec }, summary }) =>
         open(
-          { key: `service ${id}`, label: spec.name, sort: 'service', state: summary.state },
+          { key: `service ${id}`, label: spec.name, category: 'service', state: summary.state },
           routes.service({ name: spec.name }),
         ),
       ),
       ...stacks.map(({ id, name }) =>
-        open({ key: `stack ${id}`, label: name, sort: 'stack' }, routes.stack({ name })),
+        open({ key: `stack ${id}`, label: name, category: 'stack' }, routes.stack({ name })),
       ),
       ...nodes.map((node) =>
         open(
-          { key: `node ${node.id}`, label: nodeName(node), sort: 'node', state: nodeState(node) },
+          { key: `node ${node.id}`, label: nodeName(node), category: 'node', state: nodeState(node) },
           routes.node({ name: nodeName(node), id: node.id }),
         ),
       ),
@@ -129,7 +129,7 @@ function useServiceActions(onCommand: CommandHandler): readonly PaletteItem[] {
     () =>
       services.flatMap((service) => {
         const { id, spec, previousSpec } = service;
-        const common = { sort: 'action', isHere: spec.name === currentName } as const;
+        const common = { category: 'action', isHere: spec.name === currentName } as const;
         const scaleBlocked = spec.mode.type === 'replicated' ? blocked : s('scaleNot');
         const rollbackBlocked = previousSpec === undefined ? s('rollbackNone') : blocked;
         return [
@@ -181,7 +181,7 @@ function useNodeActions(onCommand: CommandHandler): readonly PaletteItem[] {
         return {
           key: `${verb} ${node.id}`,
           label: t(verb === 'drain' ? 'drain' : 'activate', { name: nodeName(node) }),
-          sort: 'action',
+          category: 'action',
           blocked,
           isHere: nodeName(node) === currentName,
           run: () => onCommand({ verb, node }),
@@ -202,7 +202,7 @@ function useConsoleActions(onCommand: CommandHandler): readonly PaletteItem[] {
       {
         key: 'theme',
         label: shell('switchTheme', { theme: shell(`themes.${other}`) }),
-        sort: 'action',
+        category: 'action',
         run: () => {
           setPreferences({ theme: other });
         },
@@ -210,7 +210,7 @@ function useConsoleActions(onCommand: CommandHandler): readonly PaletteItem[] {
       {
         key: 'keys',
         label: me('keys.keysHere'),
-        sort: 'action',
+        category: 'action',
         shortcut: '?',
         run: () => onCommand('keys'),
       },

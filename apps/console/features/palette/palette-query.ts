@@ -7,13 +7,13 @@ export const PREFIXES = { '>': 'action', '#': 'service', '@': 'node', ':': 'sett
 export interface PaletteQuery {
   readonly text: string;
   /** Undefined means all categories. */
-  readonly sort: Category | undefined;
+  readonly category: Category | undefined;
 }
 
 export function parseQuery(input: string): PaletteQuery {
   const trimmed = input.trimStart();
   const found = Object.entries(PREFIXES).find(([prefix]) => trimmed.startsWith(prefix));
   return found === undefined
-    ? { text: input, sort: undefined }
-    : { text: trimmed.slice(1).trimStart(), sort: found[1] };
+    ? { text: input, category: undefined }
+    : { text: trimmed.slice(1).trimStart(), category: found[1] };
 }

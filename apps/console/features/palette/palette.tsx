@@ -19,21 +19,21 @@ const SHOWN_MAX = 12;
 
 interface PaletteProps {
   /** Text typed while the palette was loading. */
-  readonly first: string;
+  readonly initialQuery: string;
   readonly onClose: () => void;
-  readonly onWish: (wish: PaletteCommand) => void;
+  readonly onCommand: (wish: PaletteCommand) => void;
 }
 
 /** Command palette that finds pages, resources and actions by fuzzy search. */
-export function Palette({ first, onClose, onWish }: PaletteProps) {
+export function Palette({ initialQuery: first, onClose, onCommand: onWish }: PaletteProps) {
   const t = useTranslations('palette');
   const id = useId();
   const items = usePaletteItems(onWish);
   const [query, setQuery] = useState(first);
   const [active, setActive] = useState(0);
   const matches = useMemo(() => {
-    const { text, sort } = parseQuery(query);
-    const candidates = sort === undefined ? items : items.filter((item) => item.sort === sort);
+    const { text, category: sort } = parseQuery(query);
+    const candidates = sort === undefined ? items : items.filter((item) => item.category === sort);
     return fuzzyBest(text, candidates, { textOf: ({ label }) => label, limit: SHOWN_MAX });
   }, [query, items]);
   const returnFocus = useReturnFocus();
@@ -137,7 +137,7 @@ export function Palette({ first, onClose, onWish }: PaletteProps) {
                   )}
                 </span>
                 {item.shortcut === undefined ? null : <Kbd>{item.shortcut}</Kbd>}
-                <span className="text-xs text-muted">{t(item.sort)}</span>
+                <span className="text-xs text-muted">{t(item.category)}</span>
               </li>
             ))}
           </ul>

@@ -23,7 +23,7 @@ export function CreatePayload({ kind, onClose }: CreatePayloadProps) {
   const settled = useWaitForRevision();
   const [name, setName] = useState('');
   const value = usePayloadValue(kind);
-  const { bytes, isFilled } = value;
+  const { bytes, isDirty: isFilled } = value;
   const action = useMutation(async () => {
     const body = { name: name.trim(), data: toBase64(bytes) };
     const { rev } =

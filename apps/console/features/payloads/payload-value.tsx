@@ -11,7 +11,7 @@ import { Bytes } from '../../ui/format/quantity.tsx';
 export interface PayloadValue {
   readonly bytes: Uint8Array;
   /** Whether there is unsaved input. */
-  readonly isFilled: boolean;
+  readonly isDirty: boolean;
   readonly text: string;
   readonly setText: (text: string) => void;
   readonly file: { readonly name: string; readonly bytes: Uint8Array } | undefined;
@@ -33,7 +33,7 @@ export function usePayloadValue(kind: 'secret' | 'config', initial = ''): Payloa
     new TextEncoder().encode(isTrimmed && kind === 'secret' ? text.replace(/\r?\n$/, '') : text);
   const isFilled = text !== initial || file !== undefined;
   useLeaveGuard(isFilled);
-  return { bytes, isFilled, text, setText, file, setFile, isTrimmed, setTrimmed };
+  return { bytes, isDirty: isFilled, text, setText, file, setFile, isTrimmed, setTrimmed };
 }
 
 interface PayloadValueFieldsProps {

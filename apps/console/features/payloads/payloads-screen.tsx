@@ -130,7 +130,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
             columns={columns}
             rows={list.shown}
             rowKey={({ payload }) => payload.id}
-            verbs={(each) => (
+            actions={(each) => (
               <>
                 <IconButton
                   label={t('rotateOf', { name: each.payload.spec.name })}

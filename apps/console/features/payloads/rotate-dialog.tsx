@@ -38,17 +38,17 @@ export function RotateDialog(props: RotateDialogProps) {
       </Dialog>
     );
   }
-  return <RotateForm {...props} present={data?.data} error={error} />;
+  return <RotateForm {...props} currentData={data?.data} error={error} />;
 }
 
 interface RotateFormProps extends RotateDialogProps {
   /** The config's current value in base64. Secrets cannot be read. */
-  readonly present: string | undefined;
+  readonly currentData: string | undefined;
   /** Error from reading the config. */
   readonly error: unknown;
 }
 
-function RotateForm({ kind, line, onClose, present, error }: RotateFormProps) {
+function RotateForm({ kind, line, onClose, currentData: present, error }: RotateFormProps) {
   const t = useTranslations('payloads');
   const { name, labels } = line.payload.spec;
   // Snapshot, because the entry's users change with the first update.
@@ -85,10 +85,10 @@ function RotateForm({ kind, line, onClose, present, error }: RotateFormProps) {
       <RotationProgress kind={kind} name={name} newestId={newestId} services={services} onClose={onClose} />
     );
   }
-  const isSame = present !== undefined && (!value.isFilled || isSameData(value.bytes, present));
+  const isSame = present !== undefined && (!value.isDirty || isSameData(value.bytes, present));
   return (
     <ActionDialog
-      isModal={value.isFilled}
+      isModal={value.isDirty}
       title={t('rotateTitle', { name })}
       description={t('rotateText')}
       confirm={t('rotateApply', { count: selected.length })}
@@ -151,7 +151,7 @@ function RotationProgress({ kind, name, newestId, services, onClose }: RotationP
     <Dialog
       open
       onOpenChange={onClose}
-      isModal={rotation.isUnderWay}
+      isModal={rotation.isInProgress}
       title={t('rotateTitle', { name })}
       description={services.length === 0 ? t('rotated') : t('rotatedText')}
       footer={<CloseRotation rotation={rotation} onClose={onClose} />}

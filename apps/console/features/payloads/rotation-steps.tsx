@@ -31,7 +31,7 @@ interface RotationStep {
 export interface Rotation {
   readonly steps: readonly RotationStep[];
   /** Whether services are still queued. The queue advances only while the hook is mounted. */
-  readonly isUnderWay: boolean;
+  readonly isInProgress: boolean;
   /** Error from updating a service. */
   readonly error: unknown;
   readonly retry: () => void;
@@ -78,7 +78,7 @@ export function useRotation({ kind, newestId, services }: RotationOptions): Rota
   }, [next, isBlocked, run]);
   const inProgress = error === undefined && isInProgress(steps);
   useLeaveGuard(inProgress);
-  return { steps, isUnderWay: inProgress, error, retry: clear };
+  return { steps, isInProgress: inProgress, error, retry: clear };
 }
 
 /** Shows each service's progress. Names become links only once navigating away cannot interrupt the rotation. */
@@ -92,7 +92,7 @@ export function RotationSteps({ rotation }: { readonly rotation: Rotation }) {
         {steps.map(({ key, name, state }) => (
           <li key={key} className="flex items-center gap-2">
             <StateGlyph {...STEP_GLYPHS[state]} />
-            {rotation.isUnderWay ? (
+            {rotation.isInProgress ? (
               <span className="font-medium">{name}</span>
             ) : (
               <EntityLink href={routes.service({ name })}>{name}</EntityLink>
@@ -101,7 +101,7 @@ export function RotationSteps({ rotation }: { readonly rotation: Rotation }) {
           </li>
         ))}
       </ul>
-      {rotation.isUnderWay ? <p>{t('stepsOpen')}</p> : null}
+      {rotation.isInProgress ? <p>{t('stepsOpen')}</p> : null}
       {steps.some(({ state }) => state === 'stopped') ? <p>{t('stepsStopped')}</p> : null}
       <InlineProblem error={error} />
       {error === undefined ? null : <Button onClick={retry}>{c('retry')}</Button>}
@@ -119,5 +119,5 @@ export function CloseRotation({
 }) {
   const t = useTranslations('payloads');
   const c = useTranslations('common');
-  return <Button onClick={onClose}>{rotation.isUnderWay ? t('stepsStop') : c('close')}</Button>;
+  return <Button onClick={onClose}>{rotation.isInProgress ? t('stepsStop') : c('close')}</Button>;
 }

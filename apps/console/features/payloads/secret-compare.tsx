@@ -57,7 +57,7 @@ export function SecretCompare({ line }: { readonly line: VersionedPayload }) {
           line={line}
           value={other}
           onChange={setOther}
-          more={<option value={TYPED}>{t('compareTyped')}</option>}
+          extraOptions={<option value={TYPED}>{t('compareTyped')}</option>}
         />
       </div>
       {other === TYPED ? <PayloadValueFields kind="secret" value={value} /> : null}

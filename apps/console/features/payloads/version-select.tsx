@@ -12,11 +12,11 @@ interface VersionSelectProps {
   readonly value: string;
   readonly onChange: (value: string) => void;
   /** Options listed before the versions. */
-  readonly more?: ReactNode;
+  readonly extraOptions?: ReactNode;
 }
 
 /** Selects a version of a secret or config, newest first. */
-export function VersionSelect({ label, line, value, onChange, more }: VersionSelectProps) {
+export function VersionSelect({ label, line, value, onChange, extraOptions: more }: VersionSelectProps) {
   return (
     <Field label={label} className="min-w-40 flex-1">
       {(control) => (

@@ -51,7 +51,7 @@ export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
       width="wide"
       title={t('versionsTitle', { name: line.payload.spec.name })}
       description={t('versionsText')}
-      isModal={rotation.isUnderWay}
+      isModal={rotation.isInProgress}
       footer={<CloseRotation rotation={rotation} onClose={onClose} />}
     >
       <div className="space-y-4">
@@ -65,7 +65,7 @@ export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
               <span className="flex min-w-0 flex-1 flex-wrap gap-2">
                 {users.length === 0 ? <span className="text-muted">{t('unused')}</span> : null}
                 {users.map(({ id, spec }) =>
-                  rotation.isUnderWay ? (
+                  rotation.isInProgress ? (
                     <span key={id}>{spec.name}</span>
                   ) : (
                     <EntityLink key={id} href={routes.service({ name: spec.name })} className="font-normal!">

@@ -15,7 +15,7 @@ interface CredentialsDialogProps {
   /** Initial registry address. */
   readonly place: string;
   /** Existing credentials cannot move to another registry. */
-  readonly isPlaceFixed: boolean;
+  readonly isAddressFixed: boolean;
   readonly username: string;
   readonly helper: string;
   readonly onClose: () => void;
@@ -25,7 +25,7 @@ interface CredentialsDialogProps {
 /** Dialog that sets or replaces the cluster's credentials for a registry. */
 export function CredentialsDialog({
   place,
-  isPlaceFixed,
+  isAddressFixed: isPlaceFixed,
   username,
   helper,
   onClose,

@@ -113,7 +113,7 @@ export function RegistriesScreen() {
           columns={columns}
           rows={items}
           rowKey={({ login }) => login.id}
-          verbs={rowActions}
+          actions={rowActions}
           card={(line) => (
             <div className="flex items-center gap-2">
               <div className="min-w-0 flex-1">
@@ -134,7 +134,7 @@ export function RegistriesScreen() {
         {isOpen ? (
           <CredentialsDialog
             place={editing === undefined ? requestedRegistry : formatScope(editing)}
-            isPlaceFixed={editing !== undefined}
+            isAddressFixed={editing !== undefined}
             username={editing?.username ?? ''}
             helper={editing?.helper ?? ''}
             onClose={close}

@@ -68,9 +68,9 @@ export function ServiceOverview({ service, summary }: ServiceOverviewProps) {
         </Banner>
       )}
       <RolloutStrip service={service} summary={summary} />
-      {summary.healthy === 0 || (usage.isAsked && measured?.usage === undefined) ? null : (
+      {summary.healthy === 0 || (usage.isSettled && measured?.usage === undefined) ? null : (
         <ContainerGauges
-          use={measured?.usage}
+          usage={measured?.usage}
           resources={service.spec.task.resources}
           tasks={measured?.tasksMeasured ?? summary.healthy}
         />

@@ -72,7 +72,7 @@ export function ServiceVersions({ service }: { readonly service: ServiceRow }) {
             before={revisions[at + 1]}
             isFirst={at === revisions.length - 1 && query.data?.next === undefined}
             isCurrent={at === 0}
-            onBack={() => {
+            onRollback={() => {
               setRollbackTarget(revision);
             }}
             onCompare={
@@ -115,12 +115,19 @@ interface VersionLineProps {
   readonly before: ServiceRevisionView | undefined;
   readonly isFirst: boolean;
   readonly isCurrent: boolean;
-  readonly onBack: () => void;
+  readonly onRollback: () => void;
   /** Undefined if there is only one revision. */
   readonly onCompare: (() => void) | undefined;
 }
 
-function VersionLine({ revision, before, isFirst, isCurrent, onBack, onCompare }: VersionLineProps) {
+function VersionLine({
+  revision,
+  before,
+  isFirst,
+  isCurrent,
+  onRollback: onBack,
+  onCompare,
+}: VersionLineProps) {
   const t = useTranslations('versions');
   const operate = useBlocked('service.operate');
   const changes = before === undefined ? [] : specChanges(before.spec, revision.spec);

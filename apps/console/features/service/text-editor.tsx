@@ -95,7 +95,7 @@ export function TextEditor(props: TextEditorProps) {
             ref={editor}
             text={text}
             label={label}
-            remarks={remarks}
+            diagnostics={remarks}
             names={names}
             onChange={onChange}
             onSubmit={() => void apply()}

@@ -11,15 +11,15 @@ import { useBlocked } from '../session/blocked.ts';
 export type BulkAction = 'restart' | 'scale' | 'remove';
 
 interface BulkBarProps {
-  readonly chosen: readonly SummarisedService[];
-  readonly onAsk: (verb: BulkAction) => void;
+  readonly selected: readonly SummarisedService[];
+  readonly onAction: (verb: BulkAction) => void;
   readonly onClear: () => void;
 }
 
 /**
  * Toolbar with actions for the selected services. It is below the rows, so that it does not shift them when it appears.
  */
-export function BulkBar({ chosen, onAsk, onClear }: BulkBarProps) {
+export function BulkBar({ selected: chosen, onAction: onAsk, onClear }: BulkBarProps) {
   const t = useTranslations('services');
   const operate = useBlocked('service.operate');
   const write = useBlocked('service.write');

@@ -15,9 +15,9 @@ const PLAN_DEBOUNCE_MS = 250;
 
 export interface PlannedChange {
   /** Undefined while there is nothing to plan. */
-  readonly asked: QueryResult<Plan> | undefined;
+  readonly query: QueryResult<Plan> | undefined;
   /** Reason to disable the submit button while the plan is missing or stale. */
-  readonly waits: string | undefined;
+  readonly pendingReason: string | undefined;
 }
 
 /** Fetches the plan of a change, debounced. */
@@ -34,19 +34,19 @@ export function usePlan(request: BodyOf<'createPlan'> | undefined): PlannedChang
     PLAN_DEBOUNCE_MS,
   );
   return {
-    asked: request === undefined ? undefined : query,
-    waits: query.isLoading ? t('planning') : undefined,
+    query: request === undefined ? undefined : query,
+    pendingReason: query.isLoading ? t('planning') : undefined,
   };
 }
 
 interface PlanSectionProps {
   readonly planned: PlannedChange;
   /** Hides the duration estimate, because a rollback uses a different policy. */
-  readonly isBack?: boolean;
+  readonly isRollback?: boolean;
 }
 
 /** Shows the plan of a service change, if there is one. A stale plan is dimmed. */
-export function PlanSection({ planned: { asked: query }, isBack = false }: PlanSectionProps) {
+export function PlanSection({ planned: { query }, isRollback: isBack = false }: PlanSectionProps) {
   const t = useTranslations('plan');
   if (query === undefined) {
     return null;

@@ -26,7 +26,7 @@ export function ScaleNote({ service }: { readonly service: ServiceRow }) {
   if (scaling?.phase !== 'asking' && scaling?.phase !== 'refused') {
     return null;
   }
-  const { wanted, phase, error } = scaling;
+  const { target: wanted, phase, error } = scaling;
   const close = () => {
     focusRow(id);
     steps.drop(id);
@@ -45,10 +45,10 @@ export function ScaleNote({ service }: { readonly service: ServiceRow }) {
       ) : (
         <ScaleConfirmation
           service={service}
-          wanted={wanted}
-          onAgree={() => {
+          target={wanted}
+          onConfirm={() => {
             focusRow(id);
-            steps.agree(id);
+            steps.confirm(id);
           }}
           onClose={close}
         />
@@ -59,12 +59,17 @@ export function ScaleNote({ service }: { readonly service: ServiceRow }) {
 
 interface ScaleConfirmationProps {
   readonly service: ServiceRow;
-  readonly wanted: number;
-  readonly onAgree: () => void;
+  readonly target: number;
+  readonly onConfirm: () => void;
   readonly onClose: () => void;
 }
 
-function ScaleConfirmation({ service: { id, spec }, wanted, onAgree, onClose }: ScaleConfirmationProps) {
+function ScaleConfirmation({
+  service: { id, spec },
+  target: wanted,
+  onConfirm: onAgree,
+  onClose,
+}: ScaleConfirmationProps) {
   const t = useTranslations('services');
   const c = useTranslations('common');
   const blocked = useBlocked('service.operate');
@@ -75,7 +80,7 @@ function ScaleConfirmation({ service: { id, spec }, wanted, onAgree, onClose }: 
       <div className="flex flex-wrap gap-2">
         <Button
           tone={wanted === 0 ? 'danger' : 'primary'}
-          blocked={blocked ?? planned.waits}
+          blocked={blocked ?? planned.pendingReason}
           onClick={onAgree}
         >
           {t('scaleTo', { replicas: wanted })}

@@ -35,7 +35,7 @@ interface ServiceActionDialogProps {
   /**
    * Required permission. It is checked here too, because a shortcut opens the dialog even if its button is disabled.
    */
-  readonly needs: 'service.operate' | 'service.write';
+  readonly permission: 'service.operate' | 'service.write';
   readonly blocked?: string | undefined;
   readonly act: () => Promise<{ readonly rev: number }>;
   readonly onDone?: () => void;
@@ -44,7 +44,7 @@ interface ServiceActionDialogProps {
 
 /** Shared frame of the service dialogs: description, plan, equivalent CLI command and confirm button. */
 function ServiceActionDialog(props: ServiceActionDialogProps) {
-  const { needs, act, onDone, onClose, ...dialog } = props;
+  const { permission: needs, act, onDone, onClose, ...dialog } = props;
   const settled = useWaitForRevision();
   const blocked = useBlocked(needs) ?? props.blocked;
   const action = useMutation(async () => {
@@ -80,7 +80,7 @@ function ScaleDialog({ service, onClose }: DialogProps) {
   const planned = usePlan(request);
   return (
     <ServiceActionDialog
-      needs="service.operate"
+      permission="service.operate"
       onClose={onClose}
       title={t('scaleTitle', { name })}
       confirm={t('scaleTo', { replicas })}
@@ -91,7 +91,7 @@ function ScaleDialog({ service, onClose }: DialogProps) {
           ? t('scaleNot')
           : replicas === current
             ? t('scaleSame', { replicas: current })
-            : planned.waits
+            : planned.pendingReason
       }
       act={() => sendScale(change)}
       onDone={() => {
@@ -132,12 +132,12 @@ function ImageDialog({ service, onClose }: DialogProps) {
   const planned = usePlan(request);
   return (
     <ServiceActionDialog
-      needs="service.write"
+      permission="service.write"
       onClose={onClose}
       title={t('imageTitle', { name })}
       confirm={t('imageApply')}
       command={`swarm service update --image ${image.trim()} ${name}`}
-      blocked={isSame ? t('imageSame') : planned.waits}
+      blocked={isSame ? t('imageSame') : planned.pendingReason}
       act={() =>
         call('patchService', {
           params: { service: service.id },
@@ -157,7 +157,7 @@ function RestartDialog({ service, onClose }: DialogProps) {
   const { name, update } = service.spec;
   return (
     <ServiceActionDialog
-      needs="service.operate"
+      permission="service.operate"
       onClose={onClose}
       title={t('restartTitle', { name })}
       description={t('restartText', {
@@ -182,13 +182,13 @@ function RollbackDialog({ service, onClose }: DialogProps) {
   const planned = usePlan(request);
   return (
     <ServiceActionDialog
-      needs="service.operate"
+      permission="service.operate"
       onClose={onClose}
       title={t('rollbackTitle', { name })}
       description={t('rollbackText')}
       confirm={t('rollback')}
       command={`swarm service rollback ${name}`}
-      blocked={previousSpec === undefined ? t('rollbackNone') : planned.waits}
+      blocked={previousSpec === undefined ? t('rollbackNone') : planned.pendingReason}
       act={() =>
         call('rollbackService', {
           params: { service: service.id },
@@ -197,7 +197,7 @@ function RollbackDialog({ service, onClose }: DialogProps) {
         })
       }
     >
-      {previousSpec === undefined ? <p>{t('rollbackNone')}</p> : <PlanSection planned={planned} isBack />}
+      {previousSpec === undefined ? <p>{t('rollbackNone')}</p> : <PlanSection planned={planned} isRollback />}
     </ServiceActionDialog>
   );
 }
@@ -208,7 +208,7 @@ function RemoveDialog({ service, onClose }: DialogProps) {
   const { name } = service.spec;
   return (
     <ServiceActionDialog
-      needs="service.write"
+      permission="service.write"
       onClose={onClose}
       title={t('removeTitle', { name })}
       description={t('removeText')}

@@ -269,7 +269,7 @@ function Services() {
           rowKey={({ service }) => service.id}
           rowHref={({ service }) => routes.service({ name: service.spec.name })}
           note={note}
-          verbs={(row) => <RowActions row={row} />}
+          actions={(row) => <RowActions row={row} />}
           card={(row) => <ServiceCard row={row} />}
           keys={{
             l: ({ service }) => router.push(routes.service({ name: service.spec.name, tab: 'logs' })),
@@ -285,8 +285,8 @@ function Services() {
         />
         {selectedRows.length === 0 ? null : (
           <BulkBar
-            chosen={selectedRows}
-            onAsk={(verb) => {
+            selected={selectedRows}
+            onAction={(verb) => {
               setBulk({ verb, services: selectedRows });
             }}
             onClear={() => {

@@ -22,7 +22,7 @@ interface Session {
   readonly state: SessionState;
   readonly bootstrap: Bootstrap | undefined;
   /** Whether the sign-in dialog is open. */
-  readonly isAsking: boolean;
+  readonly isSignInOpen: boolean;
   readonly signedIn: () => Promise<void>;
   readonly signedOut: () => void;
 }
@@ -124,7 +124,7 @@ export function SessionProvider({ children }: { readonly children: ReactNode }) 
   }, [client]);
 
   const session = useMemo(
-    () => ({ state, bootstrap, isAsking: isSignInOpen, signedIn: refresh, signedOut }),
+    () => ({ state, bootstrap, isSignInOpen, signedIn: refresh, signedOut }),
     [state, bootstrap, isSignInOpen, refresh, signedOut],
   );
   return <SessionContext value={session}>{children}</SessionContext>;

@@ -49,7 +49,7 @@ export function SignInForm({ name = '', onDone }: { readonly name?: string; read
         value={password}
         onChange={setPassword}
       />
-      <InlineProblem error={action.error} sentences={{ unauthenticated: t('refused') }} />
+      <InlineProblem error={action.error} messages={{ unauthenticated: t('refused') }} />
       <Button type="submit" tone="primary" busy={action.isBusy} className="h-8! w-full">
         {t('signIn')}
       </Button>

@@ -90,7 +90,7 @@ function Changes({ from, to }: { readonly from: StackSourceView; readonly to: St
       {variables.length === 0 ? null : (
         <ul className="text-xs">
           {variables.map((name) => (
-            <ChangeLine key={name} isOwnName path={name} before={before[name]} after={after[name]} />
+            <ChangeLine key={name} isUserDefined path={name} before={before[name]} after={after[name]} />
           ))}
         </ul>
       )}

@@ -68,7 +68,7 @@ export function StackRevisions({ name, current }: StackRevisionsProps) {
           isOff={deps.db === 'off'}
           onRetry={query.reload}
           before={current > 1 ? current - 1 : undefined}
-          onBack={setRollbackTarget}
+          onRollback={setRollbackTarget}
         />
         {dialog}
       </>
@@ -87,7 +87,7 @@ export function StackRevisions({ name, current }: StackRevisionsProps) {
             onOpen={(isOpen) => {
               setOpened(isOpen ? String(revision.revision) : '');
             }}
-            onBack={() => {
+            onRollback={() => {
               setRollbackTarget(revision.revision);
             }}
           />
@@ -117,11 +117,11 @@ interface HistoryUnavailableProps {
   readonly onRetry: () => void;
   /** The previous revision. */
   readonly before: number | undefined;
-  readonly onBack: (revision: number) => void;
+  readonly onRollback: (revision: number) => void;
 }
 
 /** Shown without the history database. It still offers a rollback, because the managers store the latest revisions. */
-function HistoryUnavailable({ error, isOff, onRetry, before, onBack }: HistoryUnavailableProps) {
+function HistoryUnavailable({ error, isOff, onRetry, before, onRollback: onBack }: HistoryUnavailableProps) {
   const t = useTranslations('revisions');
   const blocked = useBlocked('stack.write');
   const problem = toProblem(error);
@@ -170,10 +170,10 @@ interface RevisionLineProps {
   readonly current: number;
   readonly isOpen: boolean;
   readonly onOpen: (isOpen: boolean) => void;
-  readonly onBack: () => void;
+  readonly onRollback: () => void;
 }
 
-function RevisionLine({ revision: view, current, isOpen, onOpen, onBack }: RevisionLineProps) {
+function RevisionLine({ revision: view, current, isOpen, onOpen, onRollback: onBack }: RevisionLineProps) {
   const t = useTranslations('revisions');
   const { name, revision, message, deployedBy, deployedAtMs } = view;
   const blocked = useBlocked('stack.write');

@@ -54,14 +54,14 @@ export function StackSource({ name, revision, services }: StackSourceProps) {
             title={t('deployedTextOf', { revision })}
             label={t('sourceLabel', { name })}
             file={`${name}.v${String(revision)}.yaml`}
-            asked={deployed}
+            query={deployed}
           />
         )}
         <TextPanel
           title={t('runningText')}
           label={t('runningLabel', { name })}
           file={`${name}.yaml`}
-          asked={running}
+          query={running}
           edit={routes.newStack({ from: name, text: 'running' })}
         />
       </div>
@@ -85,7 +85,7 @@ interface TextPanelProps {
   readonly label: string;
   /** File name for the download. */
   readonly file: string;
-  readonly asked: {
+  readonly query: {
     readonly data: { readonly source: string } | undefined;
     readonly error: unknown;
     readonly reload: () => void;
@@ -94,7 +94,7 @@ interface TextPanelProps {
   readonly edit?: string;
 }
 
-function TextPanel({ title, label, file, asked: { data, error, reload }, edit }: TextPanelProps) {
+function TextPanel({ title, label, file, query: { data, error, reload }, edit }: TextPanelProps) {
   const t = useTranslations('stacks');
   const c = useTranslations('common');
   return (

@@ -47,7 +47,7 @@ export function TaskOverview({ task }: { readonly task: TaskRow }) {
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <div className="min-w-0 space-y-4">
           <Panel title={t('where')}>
-            <TaskFacts task={task} isExitTold={isExplained} />
+            <TaskFacts task={task} isExitShown={isExplained} />
           </Panel>
           <Suspense>
             <TaskProbes task={task} />
@@ -70,18 +70,18 @@ function TaskUsage({ task }: { readonly task: TaskRow }) {
   const usage = useTaskUsage('id', task.id);
   const sample = usage.of(task.id)?.usage;
   const service = useRow('services', task.serviceId);
-  return usage.isAsked && sample === undefined ? null : (
-    <ContainerGauges use={sample} resources={service?.spec.task.resources} />
+  return usage.isSettled && sample === undefined ? null : (
+    <ContainerGauges usage={sample} resources={service?.spec.task.resources} />
   );
 }
 
 interface TaskFactsProps {
   readonly task: TaskRow;
   /** Whether the failure card above already shows the exit code. */
-  readonly isExitTold: boolean;
+  readonly isExitShown: boolean;
 }
 
-function TaskFacts({ task, isExitTold }: TaskFactsProps) {
+function TaskFacts({ task, isExitShown: isExitTold }: TaskFactsProps) {
   const t = useTranslations('task');
   const exitNotes = useExitNotes();
   const node = useRow('nodes', task.nodeId);

@@ -51,7 +51,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
   const restartButton = useRef<HTMLButtonElement>(null);
   const [command, setCommand] = useState('');
   const [pasted, setPasted] = useState<string>();
-  const { state, hasNoShell, start, type, resize, end, leave } = useShell({ target, dock, terminal });
+  const { state, hasNoShell, start, type, resize, end, detach: leave } = useShell({ target, dock, terminal });
   const { glyph, family } = PHASES[state.phase];
   const isOver = isShellOver(state);
   const needsCommand = isShellMissing(state);

@@ -58,7 +58,7 @@ interface Shell {
   readonly resize: (cols: number, rows: number) => void;
   readonly end: () => void;
   /** Detaches from the session without ending it, and returns its id. */
-  readonly leave: () => string | undefined;
+  readonly detach: () => string | undefined;
 }
 
 /** Manages the exec session of a terminal, one at a time. */
@@ -90,10 +90,10 @@ export function useShell({ target, dock, terminal }: ShellOptions): Shell {
       const current = new ExecSession({
         connect: (handlers) => connectExec(latest.current.target, handlers),
         resume,
-        after,
+        setTimer: after,
         command: args,
         size: view.size(),
-        show: (bytes, done) => {
+        render: (bytes, done) => {
           // Drop late output from a replaced session.
           if (session.current === current) {
             terminal.current?.write(bytes, done);
@@ -122,7 +122,7 @@ export function useShell({ target, dock, terminal }: ShellOptions): Shell {
       if (latest.current.dock === undefined) {
         last?.end();
       } else {
-        last?.leave();
+        last?.detach();
       }
     },
     [takeSession],
@@ -139,9 +139,9 @@ export function useShell({ target, dock, terminal }: ShellOptions): Shell {
     type: (text) => session.current?.type(text),
     resize: (cols, rows) => session.current?.resize(cols, rows),
     end: () => session.current?.end(),
-    leave: () => {
+    detach: () => {
       const moved = takeSession();
-      moved?.leave();
+      moved?.detach();
       setState({ phase: 'stopped', code: 'taken', message: '' });
       return moved?.id;
     },

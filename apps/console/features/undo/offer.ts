@@ -2,7 +2,7 @@ import type { AppliedChange } from './inverse.ts';
 
 /** A change that the user can undo for a short time. */
 export interface UndoOffer {
-  readonly done: AppliedChange;
+  readonly change: AppliedChange;
   /** Display name of the service or node. */
   readonly name: string;
 }

@@ -63,7 +63,7 @@ function UndoToast({ offer }: { readonly offer: UndoOffer }) {
   const [outcome, setOutcome] = useState<'undone' | 'gone' | 'changed'>();
   const describe = useDescribeChange();
   const action = useMutation(async () => {
-    const inverse = inverseOf(offer.done, { services, nodes });
+    const inverse = inverseOf(offer.change, { services, nodes });
     if (inverse.act === 'nothing') {
       setOutcome(inverse.because);
       return;
@@ -142,7 +142,7 @@ function useDescribeChange(): (offer: UndoOffer) => string {
     labels: (_done, name) => t('labels', { name }),
     rollout: ({ verb }, name) => t(`rollout.${verb}`, { name }),
   };
-  return ({ done, name }) => {
+  return ({ change: done, name }) => {
     const text = texts[done.kind] as (done: AppliedChange, name: string) => string;
     return text(done, name);
   };

@@ -30,11 +30,11 @@ interface Options {
 
 interface UpgradeDialogProps {
   readonly onClose: () => void;
-  readonly onBegun: () => void;
+  readonly onStarted: () => void;
 }
 
 /** Dialog that uploads packages to the leader, shows the plan and starts the upgrade. */
-export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
+export function UpgradeDialog({ onClose, onStarted: onBegun }: UpgradeDialogProps) {
   const t = useTranslations('upgrade');
   const [uploads, setUploads] = useState<readonly Upload[]>([]);
   const [plan, setPlan] = useState<UpgradePlanView>();

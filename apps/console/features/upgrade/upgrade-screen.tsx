@@ -122,7 +122,7 @@ export function UpgradeScreen() {
         {isStarting ? (
           <UpgradeDialog
             onClose={() => setStarting(false)}
-            onBegun={() => {
+            onStarted={() => {
               setStarting(false);
               reload();
             }}
@@ -165,7 +165,7 @@ function Versions({ upgrade }: { readonly upgrade: UpgradeView | undefined }) {
   );
 }
 
-function VersionCell({ line: { version, wanted } }: { readonly line: NodeLine }) {
+function VersionCell({ line: { version, targetVersion: wanted } }: { readonly line: NodeLine }) {
   return (
     <code>
       <span className={wanted === undefined ? undefined : 'text-muted'}>{version}</span>

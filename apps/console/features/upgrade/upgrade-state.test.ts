@@ -33,7 +33,7 @@ test("lists the upgrade's nodes in order with their steps, then the skipped node
     skipped: [{ nodeId: 'a', name: 'a', reason: 'it is down' }],
   });
   expect(
-    nodeLines(nodes, running).map(({ id, version, wanted, state, reason }) => [
+    nodeLines(nodes, running).map(({ id, version, targetVersion: wanted, state, reason }) => [
       id,
       version,
       wanted,

@@ -41,7 +41,7 @@ export interface NodeLine {
   readonly node: NodeRow | undefined;
   readonly version: string;
   /** The target version, if it differs. */
-  readonly wanted: string | undefined;
+  readonly targetVersion: string | undefined;
   readonly state: ViewState;
   readonly sinceMs: number | undefined;
   /** Why the upgrade skips the node. */
@@ -64,7 +64,7 @@ export function nodeLines(nodes: readonly NodeRow[], upgrade: UpgradeView | unde
       name: each.name,
       node,
       version,
-      wanted: each.targetVersion === version ? undefined : each.targetVersion,
+      targetVersion: each.targetVersion === version ? undefined : each.targetVersion,
       state: stepState(each),
       sinceMs: each.sinceMs,
       reason: undefined,
@@ -79,7 +79,7 @@ export function nodeLines(nodes: readonly NodeRow[], upgrade: UpgradeView | unde
       name: nodeName(node),
       node,
       version: versionOf(node),
-      wanted: undefined,
+      targetVersion: undefined,
       state: skipped.has(node.id)
         ? { family: 'off', glyph: 'stopped', label: 'upgrade.leftOut' }
         : nodeState(node),

@@ -39,12 +39,12 @@ export function CopyCards({ copies, actionsOf }: CopyCardsProps) {
                   <CopyNode copy={copy} />
                 </Fact>
                 <Fact name={v('usedBy')}>
-                  <CopyUsers copy={copy} isWhole />
+                  <CopyUsers copy={copy} isExpanded />
                 </Fact>
                 {host === undefined ? null : (
                   <>
                     <Fact name={v('size')}>
-                      <VolumeSize volume={host} isWhole />
+                      <VolumeSize volume={host} isExpanded />
                     </Fact>
                     <Fact name={v('created')}>
                       <RelTime atMs={host.createdAtMs} />

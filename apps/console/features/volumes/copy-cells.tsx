@@ -35,8 +35,8 @@ export function CopyNode({ copy: { node, nodeId, placement } }: CellProps) {
 /** Lists the services that are bound to a copy, and the other containers that mount it. */
 export function CopyUsers({
   copy: { host, placement, nodeId },
-  isWhole: isExpanded = false,
-}: CellProps & { readonly isWhole?: boolean }) {
+  isExpanded: isExpanded = false,
+}: CellProps & { readonly isExpanded?: boolean }) {
   const t = useTranslations('storage');
   const services = new Map(placement?.users.map(({ service, serviceId }) => [service, serviceId]));
   const containers = (host?.usedBy ?? []).filter(({ serviceName = '' }) => !services.has(serviceName));

@@ -203,7 +203,7 @@ function CopyFacts({ copy }: { readonly copy: VolumeCopy }) {
   return (
     <Facts>
       <Fact name={t('usedBy')}>
-        <CopyUsers copy={copy} isWhole />
+        <CopyUsers copy={copy} isExpanded />
       </Fact>
       {placement === undefined ? null : (
         <Fact name={s('lastBackup')}>
@@ -213,7 +213,7 @@ function CopyFacts({ copy }: { readonly copy: VolumeCopy }) {
       {host === undefined ? null : (
         <>
           <Fact name={t('size')}>
-            <VolumeSize volume={host} isWhole />
+            <VolumeSize volume={host} isExpanded />
           </Fact>
           <Fact name={t('storedOn')}>{volumeLocation(host, t('thisNode'))}</Fact>
           <Fact name={t('created')}>

@@ -9,11 +9,14 @@ import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
 interface VolumeSizeProps {
   readonly volume: VolumeView;
   /** Also shows when the size was measured. */
-  readonly isWhole?: boolean;
+  readonly isExpanded?: boolean;
 }
 
 /** Shows the last measured size. It is not live, because measuring walks every directory. */
-export function VolumeSize({ volume: { sizeBytes, measuredAtMs }, isWhole = false }: VolumeSizeProps) {
+export function VolumeSize({
+  volume: { sizeBytes, measuredAtMs },
+  isExpanded: isWhole = false,
+}: VolumeSizeProps) {
   const t = useTranslations('volumes');
   if (sizeBytes === undefined) {
     return <span className="text-muted">{t('unmeasured')}</span>;

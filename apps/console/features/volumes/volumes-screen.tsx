@@ -123,8 +123,8 @@ export function VolumesScreen() {
         <TransferList transfers={transfers} />
       </div>
       <HostList
-        asked={isWaiting ? { ...hosts, data: undefined } : hosts}
-        failed={t('failed')}
+        query={isWaiting ? { ...hosts, data: undefined } : hosts}
+        errorTitle={t('failed')}
         list={list}
         label={t('filter')}
         example={t('filterHint')}
@@ -142,7 +142,7 @@ export function VolumesScreen() {
           rowHref={hrefOf}
           initialSort="name"
           isDim={(copy) => copyStateName(copy) === 'unused'}
-          verbs={rowActions}
+          actions={rowActions}
           card={(copy) => (
             <div className="flex items-start gap-2">
               <div className="min-w-0 flex-1 space-y-0.5">

@@ -175,7 +175,7 @@ test('a volume moves with its service, and the source stays as a stale copy', as
   await dialog.getByRole('button', { name: 'Move', exact: true }).click();
   await expect(page.getByRole('img', { name: '300 MiB of 734 MiB' })).toBeVisible();
   manager.volumes.isCopyPaused = false;
-  manager.world.pass(2_000);
+  manager.world.advance(2_000);
   await expect(page.getByRole('row', { name: /^Bound db_data worker-3 .* db / })).toBeVisible();
   await expect(page.getByRole('row', { name: /^Stale db_data worker-2/ })).toBeVisible();
   await page.getByRole('listitem').getByRole('link', { name: 'db_data' }).click();
@@ -202,7 +202,7 @@ test('recovery restores the volumes of a lost node, and names those without a ba
   expect(manager.world.view.list('volumeTransfer')).toEqual([]);
   await page.getByRole('button', { name: 'Restore 1 volume' }).click();
   await expect(line('restore on worker-3')).toBeVisible();
-  manager.world.pass(2_000);
+  manager.world.advance(2_000);
   await expect(line('restore on worker-3')).toContainText('Completed');
   await openLive(page, '/service?name=queue');
   await expect(page.getByRole('link', { name: 'Volume queue_data' })).toBeVisible();

@@ -101,7 +101,7 @@ test('previews an upgrade, stops at a failed node, and resumes to completion', a
   await dialog.getByRole('button', { name: 'Upgrade 7 nodes' }).click();
   // Speed up the simulated time.
   const fastForward = setInterval(() => {
-    manager.world.pass(1_000);
+    manager.world.advance(1_000);
   }, 20);
   const reason = page.getByRole('main').getByRole('alert');
   await expect(reason).toContainText('Stopped at worker-2');
@@ -141,7 +141,7 @@ test('shows measured usage, and only reservations without measurements', async (
   await openLive(page, '/node?name=manager-1');
   await expect(page.getByText('CPU usage')).toBeVisible();
   await expect(page.getByText(/ of 200 GiB/)).toBeVisible();
-  manager.world.cluster.first.measured = { node: () => undefined, task: () => undefined };
+  manager.world.cluster.first.usageView = { node: () => undefined, task: () => undefined };
   await openLive(page, '/node?name=manager-1');
   await expect(page.getByText('CPU reserved')).toBeVisible();
   await expect(page.getByText('CPU usage')).toHaveCount(0);

@@ -104,7 +104,7 @@ export class Agents {
     this.#states.set(task.id, local);
     const snapshot: TaskSnapshot = {
       task,
-      isWanted: true,
+      isAssigned: true,
       status: task.status,
       postStart: 'done',
       nowMs: this.#world.nowMs,

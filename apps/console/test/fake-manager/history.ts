@@ -37,7 +37,7 @@ interface HourlyUsage {
  */
 export class FakeHistory {
   isDown = false;
-  hoursOfUse: (wanted: HourlyUsageQuery) => readonly HourlyUsage[] = () => [];
+  hourlyUsage: (wanted: HourlyUsageQuery) => readonly HourlyUsage[] = () => [];
   readonly #clusterId: string;
   readonly #read: () => readonly HistoryEntry[];
 
@@ -73,7 +73,7 @@ export class FakeHistory {
       return [];
     }
     const [, kind, targetId, from, until] = values as readonly [string, UsageKind, string, Date, Date];
-    return this.hoursOfUse({ kind, targetId, from, until });
+    return this.hourlyUsage({ kind, targetId, from, until });
   }
 
   #assertUp(): void {

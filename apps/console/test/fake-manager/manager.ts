@@ -55,14 +55,14 @@ class Connections {
     subscribe('net.server.socket', this.#onSocket);
   }
 
-  cut(): void {
+  destroyAll(): void {
     this.#open.forEach((socket) => {
       socket.destroy();
     });
   }
 
   stop(): void {
-    this.cut();
+    this.destroyAll();
     unsubscribe('net.server.socket', this.#onSocket);
   }
 }
@@ -87,7 +87,7 @@ export class FakeManager {
     this.history = new FakeHistory(world.cluster.clusterId, () =>
       manager.historyAfter(0, Number.POSITIVE_INFINITY),
     );
-    manager.measured = fakeUsage(world);
+    manager.usageView = fakeUsage(world);
     this.hosts = new FakeHosts(world);
     this.volumes = new Volumes(world);
     manager.streams = (request) => {
@@ -103,7 +103,7 @@ export class FakeManager {
         : new LogStream(world, request, () => this.linesPerSecond);
     };
     const past = options.hasPast ? new FakeUsageHistory(world) : undefined;
-    this.history.hoursOfUse = (query) => past?.hours(query) ?? [];
+    this.history.hourlyUsage = (query) => past?.hours(query) ?? [];
     this.#edge = new TestApiServer(manager, {
       database: this.history.asDatabase(),
       ...(past && { usageHistory: past }),
@@ -130,7 +130,7 @@ export class FakeManager {
     } else {
       await manager.#signIn();
       const viewer = manager.#edge.client(await manager.#edge.bearer('viewer'));
-      await scenario.play({ world, admin: manager.admin, viewer });
+      await scenario.run({ world, admin: manager.admin, viewer });
     }
     manager.upgrades = new Upgrades(world, world.cluster.first.packages);
     manager.#startClock(options.stepMs ?? 400);
@@ -148,7 +148,7 @@ export class FakeManager {
 
   /** Closes every connection, as if the manager were killed. */
   dropSockets(): void {
-    this.#connections.cut();
+    this.#connections.destroyAll();
   }
 
   async stop(): Promise<void> {
@@ -159,7 +159,7 @@ export class FakeManager {
 
   #startClock(stepMs: number): void {
     const catchUp = () => {
-      this.world.pass(Math.max(0, Date.now() - this.world.nowMs));
+      this.world.advance(Math.max(0, Date.now() - this.world.nowMs));
     };
     catchUp();
     this.#timer = setInterval(catchUp, stepMs);

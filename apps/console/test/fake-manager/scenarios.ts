@@ -20,7 +20,7 @@ export interface Scenario extends Pick<WorldOptions, 'managers' | 'workers'> {
   readonly ageMs: number;
   /** Whether the manager has a usage history. */
   readonly hasPast?: boolean;
-  readonly play: (context: ScenarioContext) => Promise<void>;
+  readonly run: (context: ScenarioContext) => Promise<void>;
 }
 
 const COMMON = `x-common: &common
@@ -107,13 +107,13 @@ async function seedHealthyCluster({ world, admin, viewer }: ScenarioContext): Pr
     body: { registry: '123456789012.dkr.ecr.eu-west-1.amazonaws.com', helper: 'ecr-login' },
   });
   seedBackups(world);
-  world.pass(2 * HOUR_MS);
+  world.advance(2 * HOUR_MS);
   await deploy(admin, 'infra', INFRA);
-  world.pass(HOUR_MS);
+  world.advance(HOUR_MS);
   await deploy(admin, 'shop', SHOP);
   await createService(admin, 'clock', { image: 'busybox:1.37' });
   await createService(admin, 'mailer', { image: 'registry.example.net/tools/mailer:1.0.14', replicas: 2 });
-  world.pass(HOUR_MS);
+  world.advance(HOUR_MS);
   await expectDenied(viewer.call('removeService', { params: { service: 'mailer' } }));
 }
 
@@ -130,9 +130,9 @@ async function addFailures({ world, admin }: ScenarioContext): Promise<void> {
   });
   await world.loseNode('worker-4');
   // Long enough for crashing tasks to exit three times.
-  world.pass(40_000);
+  world.advance(40_000);
   await deploy(admin, 'shop', SHOP.replace('shop/api:2.4.1', 'shop/api:2.5.0'));
-  world.pass(500);
+  world.advance(500);
 }
 
 /** Adds a service with oversized reservations, which is restarted and then has an OOM kill. */
@@ -145,9 +145,9 @@ async function addOversizedService({ world, admin }: ScenarioContext): Promise<v
   await admin.call('createService', {
     body: { name: 'importer', task, mode: { type: 'replicated', replicas: 3 } },
   });
-  world.pass(30 * MINUTE_MS);
+  world.advance(30 * MINUTE_MS);
   await admin.call('restartService', { params: { service: 'importer' }, body: {} });
-  world.pass(15 * MINUTE_MS);
+  world.advance(15 * MINUTE_MS);
   const id = world.service('importer')?.id ?? '';
   const running = world.view.tasksByService(id).find(({ status }) => status.state === 'running');
   if (running === undefined) {
@@ -164,14 +164,14 @@ async function seedManyServices({ world, admin }: ScenarioContext): Promise<void
       replicas: 10,
     });
   }
-  world.pass(10_000);
+  world.advance(10_000);
 }
 
 /** Creates stacks of four services each, with ten tasks per three services. */
-function seedManyStacks(services: number): Scenario['play'] {
+function seedManyStacks(services: number): Scenario['run'] {
   return ({ world }) => {
     world.createServices(Array.from({ length: services }, (_, index) => stackServiceSpec(index)));
-    world.pass(10_000);
+    world.advance(10_000);
     return Promise.resolve();
   };
 }
@@ -189,30 +189,30 @@ function stackServiceSpec(index: number): ServiceSpec {
 
 /** The scenarios by name. */
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
-  calm: { managers: 3, workers: 4, ageMs: 5 * HOUR_MS, hasPast: true, play: seedHealthyCluster },
+  calm: { managers: 3, workers: 4, ageMs: 5 * HOUR_MS, hasPast: true, run: seedHealthyCluster },
   wasteful: {
     managers: 3,
     workers: 4,
     ageMs: 5 * HOUR_MS,
     hasPast: true,
-    play: async (context) => {
+    run: async (context) => {
       await seedHealthyCluster(context);
       await addOversizedService(context);
     },
   },
-  empty: { managers: 1, workers: 0, ageMs: 0, play: () => Promise.resolve() },
+  empty: { managers: 1, workers: 0, ageMs: 0, run: () => Promise.resolve() },
   trouble: {
     managers: 3,
     workers: 4,
     ageMs: 4 * HOUR_MS + MINUTE_MS,
     hasPast: true,
-    play: async (context) => {
+    run: async (context) => {
       await seedHealthyCluster(context);
       await addFailures(context);
     },
   },
-  big: { managers: 3, workers: 47, ageMs: MINUTE_MS, play: seedManyServices },
-  crowd: { managers: 3, workers: 97, ageMs: MINUTE_MS, play: seedManyStacks(1_200) },
+  big: { managers: 3, workers: 47, ageMs: MINUTE_MS, run: seedManyServices },
+  crowd: { managers: 3, workers: 97, ageMs: MINUTE_MS, run: seedManyStacks(1_200) },
   /** The largest supported cluster, for benchmarks. It takes ten seconds to start. */
-  huge: { managers: 3, workers: 97, ageMs: MINUTE_MS, play: seedManyStacks(6_000) },
+  huge: { managers: 3, workers: 97, ageMs: MINUTE_MS, run: seedManyStacks(6_000) },
 };

@@ -36,7 +36,7 @@ export class Shells {
     const id = resume?.id ?? `s${String(this.#shells.size + 1)}`;
     this.#shells.set(id, shell);
     const stream = new ShellStream(shell);
-    shell.show(stream, request.shell === undefined ? undefined : { id, seen: resume?.seen ?? 0 });
+    shell.attach(stream, request.shell === undefined ? undefined : { id, seen: resume?.seen ?? 0 });
     return stream;
   }
 
@@ -63,7 +63,7 @@ class ShellStream extends FakeStream {
   }
 
   override send(input: StreamInput): boolean {
-    this.#shell.take(input);
+    this.#shell.handleInput(input);
     return true;
   }
 }
@@ -81,7 +81,7 @@ class Shell {
     this.#print(PROMPT);
   }
 
-  show(stream: FakeStream, from: { readonly id: string; readonly seen: number } | undefined): void {
+  attach(stream: FakeStream, from: { readonly id: string; readonly seen: number } | undefined): void {
     this.#client?.end();
     this.#client = stream;
     if (from !== undefined) {
@@ -92,7 +92,7 @@ class Shell {
     this.#emit(this.#output.slice(from?.seen ?? 0));
   }
 
-  take(input: StreamInput): void {
+  handleInput(input: StreamInput): void {
     if (input.type === 'resize') {
       this.#size = input;
     } else if (input.type === 'hangUp') {

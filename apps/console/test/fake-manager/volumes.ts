@@ -48,7 +48,7 @@ export class Volumes {
       task: { container: { image: 'postgres:17', mounts: [{ type: 'volume', source, target: '/data' }] } },
       mode: { type: 'replicated', replicas: 1 },
     });
-    world.pass(2_000);
+    world.advance(2_000);
   }
 
   /** Records a backup of one volume, without files. */

@@ -163,7 +163,7 @@ export class World implements Timers {
   }
 
   /** Advances the clock and fires the timers that become due. */
-  pass(durationMs: number): void {
+  advance(durationMs: number): void {
     const endMs = this.nowMs + durationMs;
     for (;;) {
       const due = this.#timers.filter(({ atMs }) => atMs <= endMs);
@@ -205,7 +205,7 @@ export class World implements Timers {
     });
     dispatcher.leadershipGained();
     while (this.node(name).status.state !== 'down') {
-      this.pass(500);
+      this.advance(500);
       // The dispatcher writes on a later event loop iteration.
       await new Promise((resolve) => setImmediate(resolve));
     }

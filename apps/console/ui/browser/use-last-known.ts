@@ -3,7 +3,7 @@
 import { useState } from 'react';
 
 interface LastKnown<T> {
-  readonly thing: T;
+  readonly value: T;
   readonly address: string;
 }
 
@@ -13,8 +13,8 @@ interface LastKnown<T> {
  */
 export function useLastKnown<T>(current: T | undefined, address: string): T | undefined {
   const [last, setLast] = useState<LastKnown<T>>();
-  if (current !== undefined && (last?.thing !== current || last.address !== address)) {
-    setLast({ thing: current, address });
+  if (current !== undefined && (last?.value !== current || last.address !== address)) {
+    setLast({ value: current, address });
   }
-  return current ?? (last?.address === address ? last.thing : undefined);
+  return current ?? (last?.address === address ? last.value : undefined);
 }

@@ -98,7 +98,7 @@ export function isolatedSteps(values: Values): number[] {
 
 interface PlacedMark {
   /** From 0 (left) to 1 (right). */
-  readonly place: number;
+  readonly position: number;
   /** Oldest first. */
   readonly marks: readonly ChartMark[];
 }
@@ -109,14 +109,14 @@ export function placeMarks(
   { fromMs, untilMs }: { readonly fromMs: number; readonly untilMs: number },
   minDistance: number,
 ): readonly PlacedMark[] {
-  const placed: { place: number; marks: ChartMark[] }[] = [];
+  const placed: { position: number; marks: ChartMark[] }[] = [];
   for (const mark of [...marks].sort((a, b) => a.atMs - b.atMs)) {
     const position = (mark.atMs - fromMs) / Math.max(1, untilMs - fromMs);
     const last = placed.at(-1);
-    if (last !== undefined && position - last.place < minDistance) {
+    if (last !== undefined && position - last.position < minDistance) {
       last.marks.push(mark);
     } else if (position >= 0 && position <= 1) {
-      placed.push({ place: position, marks: [mark] });
+      placed.push({ position, marks: [mark] });
     }
   }
   return placed;

@@ -162,7 +162,7 @@ function Marks({ data, marks, untilMs }: Pick<ChartProps, 'data' | 'marks'> & { 
   return placed.length === 0 ? null : (
     // The margin matches the width of the y-axis labels.
     <div className="relative ml-16 h-6">
-      {placed.map(({ place, marks: group }) => {
+      {placed.map(({ position: place, marks: group }) => {
         const text = formatMarks(group, timeText);
         const worst =
           group.find(({ tone }) => tone === 'bad') ?? group.find(({ tone }) => tone === 'warn') ?? group[0];

@@ -71,11 +71,11 @@ interface CopyFieldProps {
   /** The text to display if it differs, such as a masked secret. */
   readonly shown?: string;
   /** Shows the label above the field. */
-  readonly isNamed?: boolean;
+  readonly hasVisibleLabel?: boolean;
 }
 
 /** Shows a command or value with a copy button. */
-export function CopyField({ label, text, shown, isNamed = false }: CopyFieldProps) {
+export function CopyField({ label, text, shown, hasVisibleLabel: isNamed = false }: CopyFieldProps) {
   const field = (
     <div className="flex items-start gap-1 rounded-sm border border-line bg-bg py-1 pr-1 pl-3">
       <code

@@ -104,10 +104,10 @@ export function useClock(): (atMs: number) => string {
 interface ClockProps {
   readonly atMs: number;
   /** Omits the date, for lists that have date headings. */
-  readonly isHourOnly?: boolean;
+  readonly isTimeOnly?: boolean;
 }
 
-export function Clock({ atMs, isHourOnly = false }: ClockProps) {
+export function Clock({ atMs, isTimeOnly: isHourOnly = false }: ClockProps) {
   const format = useFormatter();
   const clock = useClock();
   return (

@@ -26,14 +26,14 @@ interface FilterBoxProps {
   /** A sample filter for the placeholder. */
   readonly example?: string | undefined;
   /** The filterable fields of the rows. Enables suggestions. */
-  readonly facts?: readonly FilterFields[] | undefined;
+  readonly fields?: readonly FilterFields[] | undefined;
   /** The field is in the dock, so `/` goes to the page's filter instead. */
-  readonly isAside?: boolean;
+  readonly isInDock?: boolean;
 }
 
 /** Shows a filter field. `/` focuses it, Escape clears it, and the down arrow opens the suggestions. */
 export function FilterBox(props: FilterBoxProps) {
-  const { value, onChange, label, placeholder, example, facts, isAside = false } = props;
+  const { value, onChange, label, placeholder, example, fields: facts, isInDock: isAside = false } = props;
   const t = useTranslations('common');
   const input = useRef<HTMLInputElement>(null);
   /** The input element, while suggestions are open. */
@@ -97,7 +97,7 @@ export function FilterBox(props: FilterBoxProps) {
           <FilterSuggestions
             field={anchor}
             text={value}
-            facts={facts}
+            fields={facts}
             onPick={(next) => {
               onChange(next);
               // After a key, keep the suggestions open for its value.

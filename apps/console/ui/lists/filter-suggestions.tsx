@@ -12,7 +12,7 @@ interface FilterSuggestionsProps {
   /** The filter input. It keeps the focus and handles the keys that the list does not use. */
   readonly field: HTMLInputElement;
   readonly text: string;
-  readonly facts: readonly FilterFields[];
+  readonly fields: readonly FilterFields[];
   readonly onPick: (text: string) => void;
   readonly onClose: () => void;
 }
@@ -23,7 +23,7 @@ const STEPS: Readonly<Record<string, number>> = { ArrowDown: 1, ArrowUp: -1 };
  * Shows completions below the filter field. Nothing is active until an arrow key is pressed, so Enter and Tab keep
  * their usual behaviour.
  */
-export function FilterSuggestions({ field, text, facts, onPick, onClose }: FilterSuggestionsProps) {
+export function FilterSuggestions({ field, text, fields: facts, onPick, onClose }: FilterSuggestionsProps) {
   const t = useTranslations('filters');
   const id = useId();
   const nameOf = useValueLabel();

@@ -14,7 +14,7 @@ export interface Filtered<T> {
   readonly setFilter: (text: string) => void;
   readonly chips?: readonly Chip[];
   /** The source of the filter's suggestions. */
-  readonly facts?: readonly FilterFields[];
+  readonly fields?: readonly FilterFields[];
 }
 
 /** Memoizes by row identity, so that an update recomputes only the changed rows. */
@@ -50,7 +50,7 @@ export function useFiltered<T extends object>(
     const terms = parseFilter(filter);
     return rows.filter((row) => matchesFilter(terms, cachedFieldsOf(row), counts));
   }, [rows, cachedFieldsOf, counts, filter]);
-  return { total, shown, filter, setFilter, chips, facts: fields };
+  return { total, shown, filter, setFilter, chips, fields };
 }
 
 /**

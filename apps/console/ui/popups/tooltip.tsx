@@ -20,7 +20,7 @@ const loadContent = () => import('./tooltip-content.tsx');
 const coordinator = new TooltipCoordinator();
 
 interface Shown {
-  readonly Part: typeof TooltipContent;
+  readonly Content: typeof TooltipContent;
   readonly element: HTMLElement;
 }
 
@@ -29,7 +29,7 @@ interface TooltipState {
   /** Opens immediately or after the hover delay. */
   readonly open: (element: HTMLElement, isImmediate: boolean) => void;
   /** Cancels a pending open. */
-  readonly forget: () => void;
+  readonly cancel: () => void;
   readonly close: () => void;
 }
 
@@ -62,7 +62,7 @@ function useTooltipState(): TooltipState {
           void loading.then((module) => {
             if (module !== undefined && pending.current === element) {
               coordinator.begin(hide);
-              setShown({ Part: module.TooltipContent, element });
+              setShown({ Content: module.TooltipContent, element });
             }
           });
         },
@@ -71,7 +71,7 @@ function useTooltipState(): TooltipState {
     },
     [cancel, hide],
   );
-  return { shown, open, forget: cancel, close };
+  return { shown, open, cancel, close };
 }
 
 /** Tracks hover and press state, which never affects rendering. */
@@ -113,7 +113,7 @@ interface TooltipProps {
 /** Shows a tooltip for a control. It stays open while hovered, and Escape dismisses it. */
 export function Tooltip({ text, children, side = 'top' }: TooltipProps) {
   const id = useId();
-  const { shown, open, forget: cancel, close } = useTooltipState();
+  const { shown, open, cancel, close } = useTooltipState();
   const [pointer] = useState(() => new PointerState());
   const { props } = children;
   const described = props['aria-describedby'];
@@ -146,7 +146,7 @@ export function Tooltip({ text, children, side = 'top' }: TooltipProps) {
     <>
       {control}
       {shown === undefined ? null : (
-        <shown.Part id={id} element={shown.element} text={text} side={side} onClose={close} />
+        <shown.Content id={id} element={shown.element} text={text} side={side} onClose={close} />
       )}
     </>
   );

@@ -9,7 +9,7 @@ const THROTTLE_MS = 5_000;
 interface AnnouncementProps {
   readonly text: string;
   /** The text updates only when this value changes. */
-  readonly turn: number;
+  readonly tick: number;
 }
 
 const Announcement = memo(
@@ -20,11 +20,11 @@ const Announcement = memo(
       </p>
     );
   },
-  (before, after) => before.turn === after.turn,
+  (before, after) => before.tick === after.tick,
 );
 
 /** Announces text to screen readers in a live region, throttled to once every five seconds. */
 export function LiveRegion({ text }: { readonly text: string }) {
   const tick = useNow(THROTTLE_MS);
-  return <Announcement text={text} turn={tick} />;
+  return <Announcement text={text} tick={tick} />;
 }

@@ -43,11 +43,11 @@ export function useProblemText(): (problem: Problem) => string {
 interface InlineProblemProps {
   readonly error: unknown;
   /** Messages by code that override the general ones. */
-  readonly sentences?: Readonly<Record<string, string>>;
+  readonly messages?: Readonly<Record<string, string>>;
 }
 
 /** Shows a request's error next to the control that sent it. */
-export function InlineProblem({ error, sentences = {} }: InlineProblemProps) {
+export function InlineProblem({ error, messages: sentences = {} }: InlineProblemProps) {
   const text = useProblemText();
   if (error === undefined) {
     return null;

@@ -34,7 +34,7 @@ interface DataTableProps<T> {
   readonly rowHref?: (row: T) => string;
   /** A second line that spans the row, such as the reason for a failure. */
   readonly note?: (row: T) => ReactNode;
-  readonly verbs?: (row: T) => ReactNode;
+  readonly actions?: (row: T) => ReactNode;
   /** Renders the row on a phone. */
   readonly card: (row: T) => ReactNode;
   /** Single-key shortcuts for the focused row. */
@@ -151,7 +151,20 @@ function NoteRow({ span, children }: { readonly span: number; readonly children:
 const SELECT_BOX = { type: 'checkbox', className: 'size-4 align-middle accent-accent' } as const;
 
 function Grid<T>(props: GridProps<T>) {
-  const { label, columns, rows, rowKey, rowHref, note, verbs, keys, sort, onSort, isDim, selection } = props;
+  const {
+    label,
+    columns,
+    rows,
+    rowKey,
+    rowHref,
+    note,
+    actions: verbs,
+    keys,
+    sort,
+    onSort,
+    isDim,
+    selection,
+  } = props;
   const router = useRouter();
   const t = useTranslations('common');
   const body = useRef<HTMLTableElement>(null);

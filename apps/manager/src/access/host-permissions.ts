@@ -60,7 +60,7 @@ export interface HostFindings {
 }
 
 /** The positions in the compose file that request host access. */
-type Positions = StackSpecs['hostPlaces'];
+type Positions = StackSpecs['hostAccessPositions'];
 
 /** Most compose files mount these, and a user who has the permission has nothing to review. */
 const TIME_ZONE = /^mounts host path \/etc\/(?:localtime|timezone)$/;

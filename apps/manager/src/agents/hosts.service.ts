@@ -33,7 +33,7 @@ type ResponseTo<Q extends HostRequest> = HostResponse<Q['ask']>;
 
 /** The responses of a fan-out, and the nodes that did not respond. */
 export interface HostResponses<A> {
-  readonly answers: readonly { readonly at: NodeRef; readonly answer: A }[];
+  readonly responses: readonly { readonly at: NodeRef; readonly answer: A }[];
   readonly missing: MissingNode[];
 }
 
@@ -52,7 +52,7 @@ export class HostsService {
   }
 
   /** @throws SwarmError `not_found`. */
-  place(ref: string): NodeRef {
+  resolveNode(ref: string): NodeRef {
     return toNodeRef(this.view((tx) => findNode(tx, ref, this.controlPlane.nodeId)));
   }
 
@@ -61,7 +61,7 @@ export class HostsService {
   }
 
   /** Queries all nodes, or those in `refs`, concurrently. @throws SwarmError `not_found` for an unknown node. */
-  async askAll<Q extends HostRequest>(
+  async queryAll<Q extends HostRequest>(
     refs: readonly string[] | undefined,
     request: Q,
     timeoutMs = LIST_MS,
@@ -88,33 +88,33 @@ export class HostsService {
       }
     };
     await Promise.all(nodes.map(queryNode));
-    return { answers: answers.sort(byNode), missing: missing.sort((a, b) => byNode({ at: a }, { at: b })) };
+    return { responses: answers.sort(byNode), missing: missing.sort((a, b) => byNode({ at: a }, { at: b })) };
   }
 
   /** Sends a request to one node. @throws the SwarmError that the node returns. */
-  ask<Q extends HostRequest>(nodeId: string, request: Q, timeoutMs = HOST_WORK_MS): Promise<ResponseTo<Q>> {
-    return this.client.ask(nodeId, request, timeoutMs);
+  send<Q extends HostRequest>(nodeId: string, request: Q, timeoutMs = HOST_WORK_MS): Promise<ResponseTo<Q>> {
+    return this.client.request(nodeId, request, timeoutMs);
   }
 
   /** Returns the credentials for pulling an image: those of the service, if given, and those of the cluster. */
-  loginsFor(image: string, serviceId = ''): RegistryCredentials[] {
+  credentialsFor(image: string, serviceId = ''): RegistryCredentials[] {
     const candidates = this.view((tx) => credentialsFor(tx, { serviceId, image }));
     const sent = candidates.filter(({ credentials }) => credentials !== undefined).slice(0, CREDENTIALS_MAX);
     for (const { id, registry } of sent) {
       const target = { kind: 'registryLogin', id, name: registry };
-      void this.notes.credentialsUsedAgain({ target, sentTo: `nodes for a request to ${registry}` });
+      void this.notes.recordRepeatedCredentialUse({ target, sentTo: `nodes for a request to ${registry}` });
     }
     return sent.flatMap(({ credentials }) => credentials ?? []);
   }
 
   /** Writes an audit entry for an operation on a host. */
-  note(
+  audit(
     { principal, requestId }: Pick<Caller, 'principal' | 'requestId'>,
     { node }: NodeRef,
     note: Pick<AuditNote, 'action' | 'target'> & { readonly detail?: AuditDetail },
   ): Promise<void> {
     const detail = [...coded('onNode', node), ...partsOf(note.detail)];
-    return this.notes.note(
+    return this.notes.record(
       principal,
       { requestId, from: principal.from },
       { action: note.action, target: note.target, outcome: 'ok', ...detailFields(detail) },
@@ -131,7 +131,7 @@ export class HostsService {
     if (inFlight !== undefined) {
       return inFlight;
     }
-    const answer = this.client.ask(nodeId, request, timeoutMs).finally(() => this.#inFlight.delete(key));
+    const answer = this.client.request(nodeId, request, timeoutMs).finally(() => this.#inFlight.delete(key));
     this.#inFlight.set(key, answer);
     return answer;
   }

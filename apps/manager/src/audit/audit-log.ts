@@ -57,7 +57,7 @@ export class AuditLog {
   ) {}
 
   /** Resolves when the entry is written or the write has failed. */
-  async note(principal: Principal, request: Request, note: AuditNote): Promise<void> {
+  async record(principal: Principal, request: Request, note: AuditNote): Promise<void> {
     try {
       if (!this.door.hasLeader()) {
         throw new Error('no leader');
@@ -88,10 +88,10 @@ export class AuditLog {
   }
 
   /** Audits the disclosure of a cluster secret. Call it before returning the secret. */
-  async disclosed({ principal, requestId }: Caller, action: string, detail?: string): Promise<void> {
+  async recordDisclosure({ principal, requestId }: Caller, action: string, detail?: string): Promise<void> {
     const target = { kind: 'cluster' };
     this.logger.warn({ actor: principal.id, from: principal.from, action, detail, requestId }, 'disclosed');
-    await this.note(
+    await this.record(
       principal,
       { requestId, from: principal.from },
       defined({ action, target, outcome: 'ok', detail }),
@@ -99,10 +99,10 @@ export class AuditLog {
   }
 
   /**
-   * Like {@link disclosed}, but skips repeats for the same caller and secret: monitoring tools read the join tokens
+   * Like {@link recordDisclosure}, but skips repeats for the same caller and secret: monitoring tools read the join tokens
    * through Docker's API every few seconds.
    */
-  async disclosedOnce(caller: Caller, action: string, secret: string): Promise<void> {
+  async recordDisclosureOnce(caller: Caller, action: string, secret: string): Promise<void> {
     const { id, from } = caller.principal;
     const key = sha256Of([action, id, from, secret].join('\0'));
     if (this.#disclosures.has(key)) {
@@ -112,22 +112,22 @@ export class AuditLog {
       this.#disclosures.clear();
     }
     this.#disclosures.add(key);
-    await this.disclosed(caller, action);
+    await this.recordDisclosure(caller, action);
   }
 
   /** Records that credentials were sent for a caller's request. */
-  credentialsUsed({ principal, requestId }: Caller, use: CredentialUse): Promise<void> {
-    return this.note(principal, { requestId, from: principal.from }, credentialEntry(use));
+  recordCredentialUse({ principal, requestId }: Caller, use: CredentialUse): Promise<void> {
+    return this.record(principal, { requestId, from: principal.from }, credentialEntry(use));
   }
 
   /** The same for automatic uses, which repeat: see {@link RepeatedUses}. Without a caller, the actor is `system`. */
-  credentialsUsedAgain(use: CredentialUse, caller?: Caller): Promise<void> {
+  recordRepeatedCredentialUse(use: CredentialUse, caller?: Caller): Promise<void> {
     const { principal, requestId } = caller ?? {
       principal: { ...localPrincipal(this.config.hostname, 'system'), id: 'system' },
       requestId: this.ids.newId(),
     };
     return this.#uses.record(use, (entry) =>
-      this.note(principal, { requestId, from: principal.from }, entry),
+      this.record(principal, { requestId, from: principal.from }, entry),
     );
   }
 

@@ -22,14 +22,14 @@ export class FailureAudit {
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
-  note(operation: Operation, request: Request, error: unknown): void {
+  record(operation: Operation, request: Request, error: unknown): void {
     const { principal, requestId, from } = contextOf(request);
     if (!isSwarmError(error) || UNAUDITED_CODES.has(error.code) || principal === undefined) {
       return;
     }
     this.logger.info({ requestId, op: operation, code: error.code }, 'request rejected');
     this.#write(() =>
-      this.notes.note(
+      this.notes.record(
         principal,
         { requestId, from },
         {
@@ -43,7 +43,7 @@ export class FailureAudit {
   }
 
   /** Audits a failed sign-in or setup. Leader only. `user` is the account that was tried, if it exists. */
-  stranger(
+  recordFailedAuthentication(
     { requestId, from }: RequestContext,
     attempt: { readonly action: string; readonly user?: { readonly id: string; readonly name: string } },
     detail: string,

@@ -28,7 +28,7 @@ const SENSITIVE_READS: ReadonlySet<Operation> = new Set([
 export class AuthGuard implements CanActivate {
   constructor(
     @Inject(Authenticator) private readonly authenticator: Authenticator,
-    @Inject(SessionExtender) private readonly keeper: SessionExtender,
+    @Inject(SessionExtender) private readonly extender: SessionExtender,
     @Inject(FailureAudit) private readonly failures: FailureAudit,
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
   ) {}
@@ -47,7 +47,7 @@ export class AuthGuard implements CanActivate {
     if (principal?.kind === 'user' && !contextOf(request).isForwarded) {
       assertSameOrigin(request, { isChange: endpoint.method !== 'GET' });
     }
-    this.keeper.used(contextOf(request));
+    this.extender.touch(contextOf(request));
     this.#assertAccess(operation, request, principal);
     return true;
   }
@@ -58,7 +58,7 @@ export class AuthGuard implements CanActivate {
       assertAccess(principal, endpoint.access, this.controlPlane.view(deployerPermissionsIn));
     } catch (error: unknown) {
       if (endpoint.isWrite || SENSITIVE_READS.has(operation)) {
-        this.failures.note(operation, request, error);
+        this.failures.record(operation, request, error);
       }
       throw error;
     }

@@ -67,7 +67,7 @@ export class PasswordLinks {
    * Sets the password of the link's user and invalidates the link, atomically.
    * @throws SwarmError `unauthenticated` for an invalid, used or expired link.
    */
-  async use({ token, password, locale }: ChosenPassword, context: RequestContext): Promise<User> {
+  async redeem({ token, password, locale }: ChosenPassword, context: RequestContext): Promise<User> {
     const attempt = { subject: 'a password link', address: context.from };
     this.throttle.begin(attempt);
     const digest = sha256Of(token);

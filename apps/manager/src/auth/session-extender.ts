@@ -20,7 +20,7 @@ export class SessionExtender {
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
-  used(context: RequestContext): void {
+  touch(context: RequestContext): void {
     const { principal } = context;
     const sessionId = principal?.sessionId;
     if (

@@ -55,18 +55,18 @@ export class SessionService {
   ): Promise<OpenedSession> {
     const { username, password } = credentials;
     const user = this.controlPlane.view((tx) => tx.byName('user', username));
-    const isValid = await this.proves(user, { username, password, from: context.from });
+    const isValid = await this.verifyPassword(user, { username, password, from: context.from });
     if (!isValid || user === undefined || user.disabled === true) {
       const reason =
         user === undefined ? 'no such account' : isValid ? 'the account is disabled' : 'wrong password';
-      this.failures.stranger(context, defined({ action: 'session.create', user }), reason);
+      this.failures.recordFailedAuthentication(context, defined({ action: 'session.create', user }), reason);
       throw new SwarmError('unauthenticated', 'incorrect username or password');
     }
     return this.open(user, context);
   }
 
   /** Verifies a user's password, with throttling. @throws SwarmError `resource_exhausted`. */
-  async proves(
+  async verifyPassword(
     user: User | undefined,
     input: { readonly username: string; readonly password: string; readonly from: string },
   ): Promise<boolean> {
@@ -79,7 +79,7 @@ export class SessionService {
       }
       return isValid;
     } catch (error: unknown) {
-      this.throttle.withdrawn(attempt);
+      this.throttle.cancel(attempt);
       throw error;
     }
   }

@@ -82,7 +82,7 @@ test('ignores cancelled attempts and forgets failures after 30 minutes', () => {
   const throttle = new SignInThrottle(clock);
   for (let attempt = 0; attempt < 20; attempt += 1) {
     throttle.begin(ANN);
-    throttle.withdrawn(ANN);
+    throttle.cancel(ANN);
   }
   for (let failure = 0; failure < 5; failure += 1) {
     expect(fail(throttle, ANN)).toBe(0);

@@ -70,11 +70,11 @@ export class SignInThrottle {
   /** Resets the failures of this subject and address. Failures on other accounts still count. */
   succeeded(attempt: Attempt): void {
     this.#failures.delete(keysOf(attempt).pair);
-    this.withdrawn(attempt);
+    this.cancel(attempt);
   }
 
   /** Stops counting an attempt that was never verified. */
-  withdrawn(attempt: Attempt): void {
+  cancel(attempt: Attempt): void {
     for (const key of Object.values(keysOf(attempt))) {
       if (this.#failures.has(key)) {
         this.#add(key, -1);

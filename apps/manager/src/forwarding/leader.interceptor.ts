@@ -81,7 +81,7 @@ export class LeaderInterceptor implements NestInterceptor {
       }),
       catchError((error: unknown) => {
         if (ENDPOINTS[operation].isWrite) {
-          this.failures.note(operation, request, error);
+          this.failures.record(operation, request, error);
         }
         return throwError(() => error);
       }),

@@ -69,7 +69,7 @@ export class HealthService {
   }
 
   /** Returns why this manager cannot accept writes, or undefined if it can. The text is public. */
-  unreadiness(): string | undefined {
+  notReadyReason(): string | undefined {
     const status = this.controlPlane.status();
     if (status.isLeftBehind === true) {
       return 'left behind by the cluster';

@@ -77,7 +77,7 @@ export class Database implements Executor {
           installation: options.installation,
           logger: options.logger,
           onExit: () => {
-            this.lost('the history database exited and is restarting');
+            this.reconnect('the history database exited and is restarting');
           },
         }),
       );
@@ -198,7 +198,7 @@ export class Database implements Executor {
       return await work(connections);
     } catch (error: unknown) {
       if (isOutage(error)) {
-        this.lost('the history database is not responding');
+        this.reconnect('the history database is not responding');
         throw new SwarmError('unavailable', this.#reason, { cause: error, details: { dependency: 'db' } });
       }
       throw error;
@@ -212,7 +212,7 @@ export class Database implements Executor {
   }
 
   /** Closes the current connections and reconnects. */
-  lost(reason: string): void {
+  reconnect(reason: string): void {
     const connections = this.#connections;
     this.#connections = undefined;
     this.#reason = reason;

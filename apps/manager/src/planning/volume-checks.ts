@@ -30,10 +30,10 @@ const keyOf = (image: string): string => image.slice(image.indexOf('@') + 1);
 
 /** Finds the volume warnings of service changes, with a cache of the `VOLUME` paths of images. */
 export class VolumeChecks {
-  readonly #hosts: Pick<HostsService, 'view' | 'ask' | 'loginsFor'>;
+  readonly #hosts: Pick<HostsService, 'view' | 'send' | 'credentialsFor'>;
   readonly #lookups = new Map<string, Lookup>();
 
-  constructor(hosts: Pick<HostsService, 'view' | 'ask' | 'loginsFor'>) {
+  constructor(hosts: Pick<HostsService, 'view' | 'send' | 'credentialsFor'>) {
     this.#hosts = hosts;
   }
 
@@ -87,11 +87,11 @@ export class VolumeChecks {
     }
     const question = { ask: 'imageVolumes', image } as const;
     const local = nodeIds.map((id) =>
-      this.#hosts.ask(id, { ...question, logins: [], isLocalOnly: true }, LOCAL_TIMEOUT_MS),
+      this.#hosts.send(id, { ...question, logins: [], isLocalOnly: true }, LOCAL_TIMEOUT_MS),
     );
     const fromRegistry = (): Promise<{ paths: string[] }> => {
-      const logins = this.#hosts.loginsFor(image, serviceId);
-      return this.#hosts.ask(first, { ...question, logins }, REGISTRY_TIMEOUT_MS);
+      const logins = this.#hosts.credentialsFor(image, serviceId);
+      return this.#hosts.send(first, { ...question, logins }, REGISTRY_TIMEOUT_MS);
     };
     const lookup: Lookup = {
       startedAtMs: nowMs,

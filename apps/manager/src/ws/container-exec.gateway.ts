@@ -29,10 +29,10 @@ export class ContainerExecGateway extends ExecSockets {
   protected override async open(connection: Connection, frame: ExecStart): Promise<OpenedExec> {
     const { node = '', container = '' } = connection.params;
     const { principal, context } = connection;
-    const place = this.hosts.place(node);
+    const place = this.hosts.resolveNode(node);
     const shell = shellWish(this.controlPlane, frame, { principal, nodeId: place.nodeId });
     if (frame.resume === undefined) {
-      await this.hosts.note({ principal, requestId: context.requestId }, place, {
+      await this.hosts.audit({ principal, requestId: context.requestId }, place, {
         action: 'container.exec',
         target: { kind: 'container', name: container },
         detail: whatRan(frame.cmd?.[0]),

@@ -35,7 +35,7 @@ export class ContainerLogsGateway extends LogSockets {
       );
     }
     const { node = '', container = '' } = params;
-    const parts = containerLogs(this.hosts.client, this.hosts.place(node), container);
+    const parts = containerLogs(this.hosts.client, this.hosts.resolveNode(node), container);
     const reader = new LogReader({ ...parts, socket, clock: this.clock });
     opened(reader);
     reader.read(parts.sources.find(frame.select), frame);

@@ -22,7 +22,7 @@ export function containerLogs(hosts: HostClient, place: NodeRef, container: stri
         if (request.kind !== 'host') {
           throw new SwarmError('internal', 'only a host is asked for the logs of a container');
         }
-        return named(await hosts.open(nodeId, request.open), container, (error) => hosts.toldBy(error));
+        return named(await hosts.open(nodeId, request.open), container, (error) => hosts.toNodeError(error));
       },
     },
   };

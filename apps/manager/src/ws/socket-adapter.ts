@@ -154,7 +154,7 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
       assertSameOrigin(request, { isChange: false });
     }
     assertAccess(principal, 'signed-in');
-    this.keeper.used(context);
+    this.keeper.touch(context);
     const { door, match } = found;
     const { access, farewell, isCompressed } = door.options;
     const refusal = this.#refusal(principal, door.options);

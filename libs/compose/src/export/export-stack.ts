@@ -74,7 +74,7 @@ function exportNetwork(spec: NetworkSpec, keys: ObjectKeys): [string, object | n
     defined({ subnet, gateway, ip_range: range, aux_addresses: auxAddresses }),
   );
   const definition = defined({
-    name: keys.ownName(name),
+    name: keys.explicitName(name),
     labels: withoutLabels(labels, [STACK_LABEL]),
     driver_opts: driverOpts,
     internal,
@@ -92,7 +92,7 @@ function exportPayload(
   return [
     keys.keyOf(name),
     defined({
-      name: keys.ownName(name),
+      name: keys.explicitName(name),
       content: textOf(data) ?? UNCHANGED,
       labels: withoutLabels(labels, [STACK_LABEL]),
       template_driver: templating,

@@ -15,5 +15,5 @@ test('objects whose keys would collide get distinct keys', () => {
     web: { external: true, name: 'shop_web' },
     web_: { external: true, name: 'web' },
   });
-  expect(keys.ownName('shop_db')).toBeUndefined();
+  expect(keys.explicitName('shop_db')).toBeUndefined();
 });

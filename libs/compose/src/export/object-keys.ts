@@ -33,7 +33,7 @@ export class ObjectKeys {
   }
 
   /** Returns the name if it differs from the default `<stack>_<key>`. */
-  ownName(name: string): string | undefined {
+  explicitName(name: string): string | undefined {
     return scopedName(this.#stackName, this.keyOf(name)) === name ? undefined : name;
   }
 }

@@ -120,7 +120,7 @@ export class ComposeLoader {
       reportError(`${path} includes itself, or is nested more than ${String(DEPTH_MAX)} levels deep`);
       return undefined;
     }
-    const bytes = this.#files.take(path);
+    const bytes = this.#files.read(path);
     if (bytes === undefined) {
       reportError(`file "${path}" was not found; send it with the Compose file`);
       return undefined;
@@ -247,7 +247,7 @@ export class ComposeLoader {
     name: string,
     { values, variables, at }: { values: Map<string, string>; variables: Variables; at: Reference },
   ): boolean {
-    const bytes = this.#files.take(name);
+    const bytes = this.#files.read(name);
     if (bytes === undefined) {
       return false;
     }

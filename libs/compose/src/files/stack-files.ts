@@ -25,16 +25,16 @@ export class StackFiles {
     }
   }
 
-  take(path: string): Uint8Array | undefined {
+  read(path: string): Uint8Array | undefined {
     const file = this.#files.get(normalizePath(path));
     if (file !== undefined) {
       this.#used.add(file.name);
     }
-    return this.look(path);
+    return this.peek(path);
   }
 
   /** Reads a file without marking it as used. */
-  look(path: string): Uint8Array | undefined {
+  peek(path: string): Uint8Array | undefined {
     const bytes = this.#files.get(normalizePath(path))?.bytes;
     if (bytes === undefined) {
       this.#missing.add(path);
@@ -67,7 +67,7 @@ export class StackFiles {
   }
 
   /** Whether the previous deploy has this file. Always false if the caller provided files. */
-  isFormer(path: string): boolean {
+  isDeployed(path: string): boolean {
     return this.#deployed.some((file) => file.path === normalizePath(path));
   }
 

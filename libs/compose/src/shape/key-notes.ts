@@ -3,15 +3,15 @@ import type { KeyNote, KeyStatus, Notes } from './shapes.ts';
 const changed = (status: KeyStatus, message: string): KeyNote => ({
   effect: 'changed',
   status,
-  says: message,
+  message,
 });
-const quiet = (status: KeyStatus, message: string): KeyNote => ({ effect: 'quiet', status, says: message });
-const rejected = (message: string): KeyNote => ({ effect: 'refused', status: 'rejected', says: message });
+const quiet = (status: KeyStatus, message: string): KeyNote => ({ effect: 'quiet', status, message });
+const rejected = (message: string): KeyNote => ({ effect: 'refused', status: 'rejected', message });
 /** A key that has no effect and gets a warning. */
 const ignored = (advice?: string): KeyNote =>
   changed('no effect', advice === undefined ? 'has no effect' : `has no effect; ${advice}`);
 /** The diagnostic depends on the value, so the code that converts the value reports it. */
-const valueDependent = (note: KeyNote): KeyNote => ({ ...note, isToldElsewhere: true });
+const valueDependent = (note: KeyNote): KeyNote => ({ ...note, isValueDependent: true });
 /** A key of which some values are rejected or ignored. */
 const partial = (message: string): KeyNote => quiet('partial', message);
 

@@ -78,7 +78,7 @@ function labelOf(key: Key): string {
 function descriptionOf(key: Key): string {
   const help =
     statusOf(key) === 'supported' && fileKeys.includes(key) ? helpOn(keyHelp, key.name) : undefined;
-  const note = key.note?.says.replace(/^(?:has no effect|is not supported)(?:; |$)/, '') ?? '';
+  const note = key.note?.message.replace(/^(?:has no effect|is not supported)(?:; |$)/, '') ?? '';
   return [help ?? '', note].filter((part) => part !== '').join('; ');
 }
 

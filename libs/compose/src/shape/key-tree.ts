@@ -78,7 +78,7 @@ function keysOf({ shape, name: level }: Step): readonly KeyView[] {
     const name = nameOf(level, key);
     const note = Object.hasOwn(notes, key) ? notes[key] : undefined;
     // An effect that depends on the value does not apply to the key itself.
-    const effect = note?.isToldElsewhere === true ? undefined : note?.effect;
+    const effect = note?.isValueDependent === true ? undefined : note?.effect;
     return { key, name, isRequired: REQUIRED.has(name), holds: valueTypeOf(inner), effect };
   });
 }

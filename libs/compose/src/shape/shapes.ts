@@ -44,9 +44,9 @@ export interface KeyNote {
   readonly effect: 'changed' | 'quiet' | 'refused';
   /** How the reference page labels the key. A key without a note is supported. */
   readonly status: KeyStatus;
-  readonly says: string;
+  readonly message: string;
   /** The diagnostic depends on the value, so the code that converts the value reports it. */
-  readonly isToldElsewhere?: boolean;
+  readonly isValueDependent?: boolean;
 }
 
 export type Notes = Readonly<Record<string, KeyNote>>;
@@ -241,10 +241,10 @@ function reportNote(
 ): void {
   const key = String(path.at(-1));
   const note = Object.hasOwn(notes, key) ? notes[key] : undefined;
-  if (note === undefined || note.effect === 'quiet' || note.isToldElsewhere === true || isOff) {
+  if (note === undefined || note.effect === 'quiet' || note.isValueDependent === true || isOff) {
     return;
   }
-  const message = `${key}: ${note.says}`;
+  const message = `${key}: ${note.message}`;
   report(
     note.effect === 'refused'
       ? { severity: 'error', path, atKey: true, message }

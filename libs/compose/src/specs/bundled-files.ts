@@ -58,7 +58,7 @@ export class BundledFiles {
     }
     const { files: stackFiles } = context;
     if (
-      requested.filter(({ full }) => stackFiles.look(full) === undefined && !stackFiles.isFormer(full))
+      requested.filter(({ full }) => stackFiles.peek(full) === undefined && !stackFiles.isDeployed(full))
         .length > 0
     ) {
       return NOT_FOUND_REASON;
@@ -98,7 +98,7 @@ export class BundledFiles {
     const name = this.#nameOf(path, kind, context);
     const permissions = [owner.mode.toString(8), owner.uid, owner.gid].join(':');
     const labels = { [FILE_LABEL]: `${permissions}:${path}`, [STACK_LABEL]: stackName };
-    const data = files.take(path);
+    const data = files.read(path);
     return data === undefined ? { name, labels, isKept: true } : { name, labels, data };
   }
 

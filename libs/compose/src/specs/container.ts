@@ -16,7 +16,7 @@ import { toTuning } from './tuning.ts';
 
 export function toContainer(key: string, service: ComposeService, context: StackContext): ContainerSpec {
   const path: DocumentPath = ['services', key];
-  const { mounts, imageMounts, brought: bundled } = toMounts(service, path, context);
+  const { mounts, imageMounts, bundled } = toMounts(service, path, context);
   const { privileges, confinement } = toSecurity(service, path, context);
   return defined({
     image: runImageOf(key, service, context),

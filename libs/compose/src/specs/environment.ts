@@ -116,7 +116,7 @@ function readFile(
   path: DocumentPath,
   context: StackContext,
 ): Iterable<[string, string]> {
-  const bytes = context.files.take(name);
+  const bytes = context.files.read(name);
   const reject = (message: string): [] => {
     context.report({ severity: 'error', path, message });
     return [];

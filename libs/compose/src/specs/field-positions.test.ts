@@ -18,7 +18,7 @@ test('records the source position of each setting that requires a host permissio
     'volumes: {data: {}}',
   ].join('\n');
   const result = parseStack({ name: 'shop', text });
-  expect(result.ok && Object.fromEntries(result.stack.hostPlaces)).toEqual({
+  expect(result.ok && Object.fromEntries(result.stack.hostAccessPositions)).toEqual({
     'shop_web task.container.mounts[1].source': { line: 4, column: 27 },
     'shop_web task.container.capabilityAdd[1]': { line: 7, column: 9 },
     'shop_web task.container.hostAccess.pidMode': { line: 8, column: 10 },

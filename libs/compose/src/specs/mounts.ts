@@ -23,7 +23,7 @@ export interface ServiceMounts {
   readonly mounts: Mount[] | undefined;
   readonly imageMounts: ImageMount[] | undefined;
   /** The files that relative mounts bundle into the stack. */
-  readonly brought: readonly BundledFile[];
+  readonly bundled: readonly BundledFile[];
 }
 
 export function toMounts(service: ComposeService, path: DocumentPath, context: StackContext): ServiceMounts {
@@ -50,7 +50,7 @@ export function toMounts(service: ComposeService, path: DocumentPath, context: S
       { path: at, access: accessOf(volume) },
       context,
     );
-    bundled.push(...converted.brought);
+    bundled.push(...converted.bundled);
     return [...converted.mounts];
   });
   const tmpfsMounts = (service.tmpfs ?? []).flatMap((text, index): Mount[] => {
@@ -90,7 +90,7 @@ export function toMounts(service: ComposeService, path: DocumentPath, context: S
   return {
     mounts: all.length === 0 ? undefined : all,
     imageMounts: images.length === 0 ? undefined : images,
-    brought: bundled,
+    bundled,
   };
 }
 

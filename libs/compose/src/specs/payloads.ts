@@ -71,7 +71,7 @@ function references(
 
 /** Returns the secrets or configs of a stack: the declared ones, then the bundled files. */
 export function toPayloads(kind: 'secrets' | 'configs', context: StackContext): PayloadSpec[] {
-  return [...declaredPayloads(kind, context), ...context.brought.of(kind)];
+  return [...declaredPayloads(kind, context), ...context.bundled.of(kind)];
 }
 
 function declaredPayloads(kind: 'secrets' | 'configs', context: StackContext): PayloadSpec[] {
@@ -155,7 +155,7 @@ function findPayloadData(declared: ComposePayload, { variables, files }: StackCo
     return noData('set exactly one of file, content, environment or external: true', false);
   }
   if (declared.file !== undefined) {
-    return files.take(declared.file) ?? noData(notSent(declared.file, 'or use content'));
+    return files.read(declared.file) ?? noData(notSent(declared.file, 'or use content'));
   }
   const text = declared.content ?? variables[declared.environment ?? ''];
   if (text === undefined) {

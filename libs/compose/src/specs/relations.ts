@@ -13,7 +13,7 @@ export interface Relations {
   /** The services that others require to complete. */
   readonly awaited: ReadonlySet<string>;
   /** The services in a dependency cycle, up to the limit on diagnostics. */
-  readonly waitingForThemselves: ReadonlySet<string>;
+  readonly inCycle: ReadonlySet<string>;
 }
 
 export function relationsOf({ services }: ComposeFile): Relations {
@@ -50,7 +50,7 @@ export function relationsOf({ services }: ComposeFile): Relations {
     linkedNames,
     linkedServices: blockedByCycles(all).size === blocked.size ? linkedServices : new Map(),
     awaited,
-    waitingForThemselves: new Set(stuck.filter((key) => isInCycle(key, graph))),
+    inCycle: new Set(stuck.filter((key) => isInCycle(key, graph))),
   };
 }
 

@@ -17,7 +17,7 @@ interface FakeFile {
 interface Deployed {
   readonly result: ReturnType<typeof parseStack>;
   readonly files: Readonly<Record<string, Uint8Array>>;
-  readonly said: readonly string[];
+  readonly messages: readonly string[];
   readonly stack: StackSpecs;
 }
 
@@ -52,7 +52,7 @@ function deploy(
       return {
         result,
         files,
-        said: result.diagnostics.map(({ message }) => message),
+        messages: result.diagnostics.map(({ message }) => message),
         stack: stackOf(result),
       };
     }
@@ -73,7 +73,7 @@ const containerOf = ({ services }: StackSpecs) => services[0]?.task.container;
 
 describe('a relative bind mount of a file', () => {
   test('becomes a config at the same target if it is read-only', () => {
-    const { stack, said: messages } = deploy(web('./nginx.conf:/etc/nginx/nginx.conf:ro'), {
+    const { stack, messages } = deploy(web('./nginx.conf:/etc/nginx/nginx.conf:ro'), {
       'nginx.conf': { text: 'events {}' },
     });
     expect(messages).toEqual([]);
@@ -132,7 +132,7 @@ describe('a relative bind mount of a file', () => {
       false,
     ],
   ])('%s', (_name, volume, file, message, isBundled) => {
-    const { stack, said: messages, files } = deploy(web(volume), { a: file });
+    const { stack, messages, files } = deploy(web(volume), { a: file });
     expect(messages).toHaveLength(message === '' ? 0 : 1);
     expect(messages.join()).toContain(message);
     expect(stack.configs).toHaveLength(isBundled ? 1 : 0);
@@ -181,7 +181,7 @@ describe('a relative bind mount of a directory', () => {
   };
 
   test('becomes configs over a tmpfs if it is read-only', () => {
-    const { stack, said: messages } = deploy(web('./conf.d:/etc/conf.d/:ro'), folder);
+    const { stack, messages } = deploy(web('./conf.d:/etc/conf.d/:ro'), folder);
     expect(messages).toEqual([]);
     expect(stack.configs.map(({ name }) => name)).toEqual(['shop_conf.d_a.conf', 'shop_conf.d_more_b.conf']);
     expect(containerOf(stack)?.configs?.map(({ file }) => file.name)).toEqual([
@@ -194,7 +194,7 @@ describe('a relative bind mount of a directory', () => {
   });
 
   test('stays a host path without :ro, and its files are not requested', () => {
-    const { files, said: messages } = deploy(web('./conf.d:/etc/conf.d'), folder);
+    const { files, messages } = deploy(web('./conf.d:/etc/conf.d'), folder);
     expect(messages).toEqual([
       '/home/ann/conf.d is a host path that pins web to the node that has it, and is created if it is missing: it is a directory and may hold data; add :ro to copy its files into the stack',
     ]);
@@ -205,7 +205,7 @@ describe('a relative bind mount of a directory', () => {
     const many = Object.fromEntries(
       Array.from({ length: 101 }, (_, index) => [`html/${String(index)}`, { text: 'x' }]),
     );
-    const { stack, said: messages } = deploy(web('./html:/html:ro'), many);
+    const { stack, messages } = deploy(web('./html:/html:ro'), many);
     expect(messages[0]).toMatch(/: the stack would exceed its limit of 100 copied files or 1 MiB$/);
     expect(stack.configs).toEqual([]);
   });

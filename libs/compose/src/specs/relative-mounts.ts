@@ -27,7 +27,7 @@ export interface RelativeBind extends Pick<MountRequest, 'access'> {
 
 interface ConvertedMount {
   readonly mounts: readonly Mount[];
-  readonly brought: readonly BundledFile[];
+  readonly bundled: readonly BundledFile[];
 }
 
 /**
@@ -42,7 +42,7 @@ export function convertRelativeMount(
   const isData = request.access === 'rw' || writerOf(mount.source, context) !== undefined;
   const bundled = isData ? '' : bundle(mount, request, context);
   return typeof bundled === 'string'
-    ? { mounts: [toHostMount(mount, { wish: request, why: bundled }, context)], brought: [] }
+    ? { mounts: [toHostMount(mount, { wish: request, why: bundled }, context)], bundled: [] }
     : bundled;
 }
 
@@ -119,7 +119,7 @@ function bundle(
     return 'it is empty';
   }
   const target = normalizePath(mount.target);
-  const bundled = context.brought.add(files, { root: source, target }, context);
+  const bundled = context.bundled.add(files, { root: source, target }, context);
   if (typeof bundled === 'string') {
     return bundled;
   }
@@ -147,7 +147,7 @@ function bundle(
   }
   // A tmpfs hides the image's files in the directory, as the bind mount would.
   const cover: Mount = { type: 'tmpfs', target, readOnly: true, tmpfs: { mode: 0o755 } };
-  return { mounts: isDirectory ? [cover] : [], brought: bundled };
+  return { mounts: isDirectory ? [cover] : [], bundled };
 }
 
 /**
@@ -163,11 +163,11 @@ function whyData(file: ListedFile | undefined, source: string, { files }: StackC
   if (isPrivate(file)) {
     return 'it is not world-readable; add :ro to copy it into the stack as a secret';
   }
-  if (files.isFormer(source)) {
+  if (files.isDeployed(source)) {
     return undefined;
   }
   // The client sends the content of a listed text file, but not of a data file.
-  const bytes = file.size > TEXT_BYTES_MAX ? undefined : files.look(source);
+  const bytes = file.size > TEXT_BYTES_MAX ? undefined : files.peek(source);
   return bytes !== undefined && isText(bytes)
     ? undefined
     : 'it is binary or larger than 1 MiB; add :ro to copy it into the stack';

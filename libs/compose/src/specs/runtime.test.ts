@@ -6,10 +6,10 @@ import { exportStack } from '../export/export-stack.ts';
 import { parseStack, type StackInput } from '../parse-stack.ts';
 
 interface Parsed {
-  readonly said: readonly string[];
+  readonly messages: readonly string[];
   readonly container: ContainerSpec | undefined;
   /** The container after a round trip through an export. */
-  readonly again: ContainerSpec | undefined;
+  readonly roundTripped: ContainerSpec | undefined;
 }
 
 /** Parses a service with these lines, which start at line 4. */
@@ -23,9 +23,9 @@ function read(lines: string, options: Partial<StackInput> = {}): Parsed {
   const source = exportStack({ name: 'shop', services, networks: [], secrets: [], configs: [] });
   const second = parseStack({ name: 'shop', text: source });
   return {
-    said: messages,
+    messages,
     container: services[0]?.task.container,
-    again: second.ok ? second.stack.services[0]?.task.container : undefined,
+    roundTripped: second.ok ? second.stack.services[0]?.task.container : undefined,
   };
 }
 
@@ -56,7 +56,7 @@ blkio_config:
   weight: 300
   device_read_bps: [{path: /dev/sda, rate: 1mb}]
   device_write_iops: [{path: /dev/sda, rate: 30}]`);
-  expect(parsed.said).toEqual([]);
+  expect(parsed.messages).toEqual([]);
   expect(parsed.container).toMatchObject({
     domainname: 'example.org',
     hostAccess: {
@@ -91,7 +91,7 @@ blkio_config:
       ],
     },
   });
-  expect(parsed.again).toEqual(parsed.container);
+  expect(parsed.roundTripped).toEqual(parsed.container);
 });
 
 test.each([
@@ -108,9 +108,9 @@ test.each([
   ],
 ])('%s', (lines, gpus) => {
   const parsed = read(lines);
-  expect(parsed.said).toEqual([]);
+  expect(parsed.messages).toEqual([]);
   expect(parsed.container?.hostAccess).toEqual({ gpus });
-  expect(parsed.again).toEqual(parsed.container);
+  expect(parsed.roundTripped).toEqual(parsed.container);
 });
 
 test('converts lifecycle hooks', () => {
@@ -126,7 +126,7 @@ pre_stop:
     environment: {A: 1}`,
     { variables: { TOKEN: 'x' } },
   );
-  expect(parsed.said).toEqual([]);
+  expect(parsed.messages).toEqual([]);
   expect(parsed.container?.hooks).toEqual({
     postStart: [
       {
@@ -139,7 +139,7 @@ pre_stop:
     ],
     preStop: [{ command: ['sync'], env: ['A=1'] }],
   });
-  expect(parsed.again).toEqual(parsed.container);
+  expect(parsed.roundTripped).toEqual(parsed.container);
 });
 
 test.each([
@@ -156,5 +156,5 @@ test.each([
   ['post_start: [{user: root}]', 'error 4:18 command is required'],
   ['pre_stop: [{comand: sync}]', 'error 4:17 unknown key comand; did you mean command?'],
 ])('reports %s at its position', (line, error) => {
-  expect(read(line).said.join('\n')).toMatch(error);
+  expect(read(line).messages.join('\n')).toMatch(error);
 });

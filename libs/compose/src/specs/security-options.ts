@@ -78,7 +78,7 @@ function appArmorOf(profile: string): Settings {
 }
 
 function readProfile(file: string, path: DocumentPath, { files, report }: StackContext): string {
-  const bytes = files.take(file);
+  const bytes = files.read(file);
   const text = bytes === undefined ? undefined : decodeText(bytes, file);
   if (text?.ok !== true) {
     const message = text === undefined ? notSent(file, 'or use seccomp:unconfined') : text.error.message;

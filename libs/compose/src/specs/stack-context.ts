@@ -18,7 +18,7 @@ export interface StackContext {
   readonly variable: (name: string) => string | undefined;
   readonly files: StackFiles;
   readonly builtImages: BuiltImages;
-  readonly brought: BundledFiles;
+  readonly bundled: BundledFiles;
   readonly data: DataDirectories;
   /** See StackInput. */
   readonly kept: ReadonlyMap<string, string | undefined> | undefined;

@@ -9,7 +9,7 @@ const EXPANDED_NODES_MAX = 500_000;
 
 interface Built {
   readonly tree: Tree;
-  readonly pieces: number;
+  readonly nodeCount: number;
 }
 
 /** A problem in a document that is syntactically valid YAML. */
@@ -45,7 +45,7 @@ export class TreeBuilder {
       if (built === undefined) {
         this.#report('error', `anchor &${node.source} is not defined before this alias`, this.#locate(node));
       }
-      this.#expandedNodes += built?.pieces ?? 0;
+      this.#expandedNodes += built?.nodeCount ?? 0;
       if (this.#expandedNodes > EXPANDED_NODES_MAX) {
         throw new RangeError('YAML aliases expand to too many nodes');
       }
@@ -64,13 +64,13 @@ export class TreeBuilder {
     const common = { place: this.#locate(node), ...(mark === undefined ? {} : { mark }) };
     if (isMap(node)) {
       const { entries, pieces } = this.#entries(node);
-      return { tree: { kind: 'map', entries, ...common }, pieces };
+      return { tree: { kind: 'map', entries, ...common }, nodeCount: pieces };
     }
     if (isSeq(node)) {
       const items = node.items.map((item) => this.#build(isPair(item) ? item.value : item));
       return {
         tree: { kind: 'list', items: items.map(({ tree }) => tree), ...common },
-        pieces: sizeOf(items),
+        nodeCount: sizeOf(items),
       };
     }
     return leaf({ ...this.#scalar(isScalar(node) ? node : undefined, node), ...common });
@@ -150,6 +150,7 @@ function textOf({ value, source }: Scalar): string {
   return value === null || value === undefined ? '' : (source ?? JSON.stringify(value));
 }
 
-const leaf = (tree: ScalarTree): Built => ({ tree, pieces: 1 });
+const leaf = (tree: ScalarTree): Built => ({ tree, nodeCount: 1 });
 
-const sizeOf = (built: readonly Built[]): number => built.reduce((sum, { pieces }) => sum + pieces, 1);
+const sizeOf = (built: readonly Built[]): number =>
+  built.reduce((sum, { nodeCount: pieces }) => sum + pieces, 1);

@@ -66,7 +66,7 @@ class World {
         volumes: 'all',
       }),
     );
-    await this.pass(0);
+    await this.advance(0);
   }
 
   setRecovery(isOn: boolean): void {
@@ -80,7 +80,7 @@ class World {
       .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  async pass(ms: number): Promise<void> {
+  async advance(ms: number): Promise<void> {
     const endMs = this.nowMs + ms;
     for (;;) {
       await setImmediate();
@@ -179,12 +179,12 @@ test('neither skips nor repeats a backup across a failover, and deletes expired 
   world.loop.stop();
   const next = world.newLoop();
   next.start();
-  await world.pass(MINUTE);
+  await world.advance(MINUTE);
   expect(timesOf(world.backups)).toEqual(['000000']);
   next.stop();
-  await world.pass(3 * HOUR);
+  await world.advance(3 * HOUR);
   world.loop.start();
-  await world.pass(HOUR);
+  await world.advance(HOUR);
   expect(timesOf(world.backups)).toEqual(['030100', '040000']);
   expect(world.records.map(({ name }) => name)).toEqual(world.backups);
 });
@@ -193,10 +193,10 @@ test('retries and counts failures, reports them once, and clears them after a su
   const world = new World();
   world.onSave = () => Promise.reject(new SwarmError('failed_precondition', 'no space'));
   await world.schedule(1);
-  await world.pass(21 * MINUTE);
+  await world.advance(21 * MINUTE);
   expect(world.records).toMatchObject([{ failures: 3, error: 'no space' }]);
   world.onSave = () => Promise.resolve();
-  await world.pass(10 * MINUTE);
+  await world.advance(10 * MINUTE);
   expect(world.records.map(({ error }) => error)).toEqual([undefined]);
   expect(world.events).toEqual(['backup.failed', 'backup.made']);
 });
@@ -211,7 +211,7 @@ test('a request during a backup waits, gets a newer state and its own name, and 
   expect(world.loop.startJob({ type: 'backup' }).job.id).toBe(job.id);
   release();
   expect((await done).rev).toBeGreaterThanOrEqual(rev);
-  await world.pass(MINUTE);
+  await world.advance(MINUTE);
   expect(world.loop.job(job.id).state).toBe('completed');
   expect(timesOf(world.backups)).toEqual(['000001']);
 });
@@ -225,7 +225,7 @@ test('the queue is bounded, and stop() ends its jobs without a record', async ()
   world.loop.stop();
   await expect(jobs.at(-1)?.done).rejects.toThrow(/leader changed/);
   release();
-  await world.pass(MINUTE);
+  await world.advance(MINUTE);
   expect([world.records, world.volumes]).toEqual([[], []]);
 });
 
@@ -233,13 +233,13 @@ test('a destination that hangs fails the backup, and gets no new work until it r
   const world = new World();
   const release = block(world);
   await world.schedule(3);
-  await world.pass(29 * MINUTE);
+  await world.advance(29 * MINUTE);
   expect(world.records).toEqual([]);
-  await world.pass(2 * MINUTE);
+  await world.advance(2 * MINUTE);
   expect(world.records[0]?.error).toMatch(/has not responded/);
   await expect(world.loop.startJob({ type: 'backup' }).done).rejects.toMatchObject({ code: 'unavailable' });
   release();
-  await world.pass(0);
+  await world.advance(0);
   expect(await world.loop.startJob({ type: 'backup' }).done).not.toHaveProperty('error');
 });
 
@@ -248,7 +248,7 @@ test('a failed hook fails the job, and the last good backup stays', async () => 
   await world.schedule(1);
   world.hookError = 'skep.backup.before exited with 1';
   const { job } = world.loop.startJob({ type: 'backup' });
-  await world.pass(MINUTE);
+  await world.advance(MINUTE);
   expect(world.loop.job(job.id)).toMatchObject({ state: 'failed', backup: { volumes: [{ name: 'db' }] } });
   expect(world.records.map(({ error }) => error)).toEqual([
     undefined,
@@ -260,11 +260,11 @@ test('a failed hook fails the job, and the last good backup stays', async () => 
 test('retains the copy that precedes a damaged one', async () => {
   const world = new World();
   await world.schedule(2);
-  await world.pass(HOUR);
+  await world.advance(HOUR);
   world.damaged = ['db'];
   await expect(world.loop.startJob({ type: 'check' }).done).rejects.toMatchObject({ code: 'data_loss' });
   world.names = [];
-  await world.pass(3 * HOUR);
+  await world.advance(3 * HOUR);
   expect(timesOf(world.volumes.map(({ backup }) => backup))).toEqual(['000000']);
   expect(world.records[0]).toMatchObject({ isKeptForVolumes: true, volumes: [{ name: 'db' }] });
 });
@@ -276,13 +276,13 @@ test('suspends the schedule and deletion during recovery, and reconciles the rec
   world.backups = [found];
   world.volumes = [{ backup: found, node: 'a', name: 'db', dataId: 'x' }];
   world.setRecovery(true);
-  await world.pass(2 * HOUR);
+  await world.advance(2 * HOUR);
   expect(world.records).toMatchObject([{ name: found, volumes: [{ node: 'a', name: 'db' }] }]);
   await world.loop.startJob({ type: 'backup' }).done;
   await expect(world.loop.remove(found, { force: true, context: CONTEXT })).rejects.toThrow(/swarm recover/);
   expect(timesOf(world.backups)).toEqual(['001000', '020000']);
   world.setRecovery(false);
-  await world.pass(0);
+  await world.advance(0);
   expect(timesOf(world.backups)).toEqual(['020001']);
 });
 
@@ -302,7 +302,7 @@ test('a restore that starts during a prune keeps its backup', async () => {
       }),
     );
   };
-  await world.pass(2 * HOUR);
+  await world.advance(2 * HOUR);
   expect(timesOf(world.volumes.map(({ backup }) => backup))).toEqual(['000000', '020000']);
   await expect(world.loop.remove(name, { force: true, context: CONTEXT })).rejects.toThrow(/being restored/);
   world.commit((tx) => tx.patch('volumeTransfer', 't', { phase: 'completed' }));

@@ -32,7 +32,7 @@ export function readLogs(
   selection: LogSelection,
 ): StreamChannel {
   const reader = new LogReader(ports, request, selection);
-  reader.begin();
+  reader.start();
   return reader.merged;
 }
 
@@ -61,7 +61,7 @@ class LogReader {
     });
   }
 
-  begin(): void {
+  start(): void {
     this.#stops = [
       this.#ports.onApplied(({ events }) => {
         const covered = events.filter((event) => this.#selection.covers(event));
@@ -122,12 +122,12 @@ class LogReader {
     const nodeId = task.nodeId ?? '';
     try {
       const stream = this.#ports.openOnNode(nodeId, this.#openRequest(task.id, cursor));
-      cursor.beginAgain();
+      cursor.reopen();
       this.merged.add({
         stream,
         nodeId,
         taskId: task.id,
-        fresh: (lines) => cursor.take(lines),
+        dedupe: (lines) => cursor.advance(lines),
         onLost: () => {
           this.#onLost(task.id);
         },

@@ -34,7 +34,7 @@ function newForwarder(): {
       };
     },
   };
-  const forwarder = new Forwarder({ link, fates, term: () => 4, newId: () => 'made-up' }, timers);
+  const forwarder = new Forwarder({ link, outcomes: fates, term: () => 4, newId: () => 'made-up' }, timers);
   return { forwarder, fates, sent, waits };
 }
 

@@ -10,7 +10,7 @@ export const OUTCOME_TIMEOUT_MS = 5000;
 
 export interface ForwarderPorts {
   readonly link: Pick<LeaderLink, 'forward'>;
-  readonly fates: RequestOutcomes;
+  readonly outcomes: RequestOutcomes;
   /** The current Raft term. */
   term(): number;
   newId(): string;
@@ -35,7 +35,7 @@ export class Forwarder {
     const requestId = request.headers['x-request-id'] ?? this.#ports.newId();
     // The leader records this ID in the log. Without it, an applied request would look as if it had not been applied.
     const sent = { ...request, headers: { ...request.headers, 'x-request-id': requestId } };
-    const watched = this.#ports.fates.watch(requestId, term);
+    const watched = this.#ports.outcomes.watch(requestId, term);
     try {
       return await this.#ports.link.forward(sent, term);
     } catch (error) {
@@ -53,7 +53,7 @@ export class Forwarder {
       watched.end();
     });
     try {
-      return await watched.fate();
+      return await watched.outcome();
     } finally {
       cancel();
     }

@@ -49,7 +49,7 @@ test('closes a stream that opens after the request has timed out', async () => {
         open = resolve;
       }),
   });
-  await expect(client.ask('n1', { ask: 'containers' }, 1)).rejects.toMatchObject({
+  await expect(client.request('n1', { ask: 'containers' }, 1)).rejects.toMatchObject({
     code: 'deadline_exceeded',
   });
   open(stream);

@@ -33,7 +33,7 @@ export class HostClient {
    * @throws SwarmError `deadline_exceeded` if the node does not respond in time. The operation may still have
    * succeeded.
    */
-  async ask<Q extends HostRequest>(
+  async request<Q extends HostRequest>(
     nodeId: string,
     question: Q,
     timeoutMs: number,
@@ -88,7 +88,7 @@ export class HostClient {
   }
 
   /** Restores the node's original error from the close error of a stream that {@link open} returned. */
-  toldBy(error: SwarmError): SwarmError {
+  toNodeError(error: SwarmError): SwarmError {
     return unwrapNodeError(error);
   }
 

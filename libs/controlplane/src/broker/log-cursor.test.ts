@@ -25,10 +25,10 @@ test('delivers each line exactly once, wherever the stream is interrupted', () =
         const read: LogLine[] = [];
         for (const end of [...breaks.sort((a, b) => a - b), lines.length]) {
           const { sinceMs = 0 } = cursor;
-          cursor.beginAgain();
+          cursor.reopen();
           const sent = lines.slice(0, end).filter(({ tsNs }) => Math.floor(Number(tsNs) / 1e6) >= sinceMs);
           for (let at = 0; at < sent.length; at += size) {
-            read.push(...cursor.take(sent.slice(at, at + size)));
+            read.push(...cursor.advance(sent.slice(at, at + size)));
           }
         }
         expect(read.map(({ text }) => text)).toEqual(lines.map(({ text }) => text));

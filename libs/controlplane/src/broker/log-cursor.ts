@@ -17,13 +17,13 @@ export class LogCursor {
   }
 
   /** Called when the log is reopened at `sinceMs`. */
-  beginAgain(): void {
+  reopen(): void {
     this.#isRepeating = this.#lastNs >= 0n;
     this.#repeated = 0;
   }
 
   /** Returns the lines that were not read before, and advances the position. */
-  take(lines: readonly LogLine[]): readonly LogLine[] {
+  advance(lines: readonly LogLine[]): readonly LogLine[] {
     const fresh = this.#isRepeating ? lines.slice(this.#skip(lines)) : lines;
     for (const { tsNs } of fresh) {
       const ns = BigInt(tsNs);

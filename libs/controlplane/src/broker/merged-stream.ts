@@ -12,7 +12,7 @@ export interface StreamSource {
   /** The task of a log stream. */
   readonly taskId?: string;
   /** Filters out lines that were already delivered. */
-  readonly fresh?: (lines: readonly LogLine[]) => readonly LogLine[];
+  readonly dedupe?: (lines: readonly LogLine[]) => readonly LogLine[];
   /** Called when the stream fails. */
   readonly onLost?: () => void;
 }
@@ -180,7 +180,7 @@ export class MergedStream implements StreamChannel {
       return;
     }
     const { nodeId } = source;
-    const lines = source.fresh?.(part.lines ?? []) ?? part.lines ?? [];
+    const lines = source.dedupe?.(part.lines ?? []) ?? part.lines ?? [];
     if (lines.length > 0) {
       onItem({ type: 'lines', taskId: source.taskId ?? '', nodeId, lines });
     }

@@ -11,7 +11,7 @@ describe('RequestOutcomes', () => {
     outcomes.applied({ requestId: 'r2' });
     outcomes.reachedTerm(4);
     let reported: string | undefined;
-    const outcome = request.fate().then((result) => (reported = result));
+    const outcome = request.outcome().then((result) => (reported = result));
     await Promise.resolve();
     expect(reported).toBeUndefined();
     outcomes.reachedTerm(5);
@@ -23,7 +23,7 @@ describe('RequestOutcomes', () => {
     const request = outcomes.watch('r1', 4);
     outcomes.applied({ requestId: 'r1' });
     outcomes.reachedTerm(5);
-    expect(await request.fate()).toBe('made');
+    expect(await request.outcome()).toBe('made');
   });
 
   test('reports a request whose entry was rejected as not applied', async () => {
@@ -31,7 +31,7 @@ describe('RequestOutcomes', () => {
     const request = outcomes.watch('r1', 4);
     outcomes.applied({ requestId: 'r1', error: new SwarmError('version_conflict', 'overtaken') });
     outcomes.reachedTerm(5);
-    expect(await request.fate()).toBe('notMade');
+    expect(await request.outcome()).toBe('notMade');
   });
 
   test('reports an unknown outcome after a snapshot is restored', async () => {
@@ -39,13 +39,13 @@ describe('RequestOutcomes', () => {
     const request = outcomes.watch('r1', 4);
     outcomes.restored();
     outcomes.reachedTerm(5);
-    expect(await request.fate()).toBe('unknown');
+    expect(await request.outcome()).toBe('unknown');
   });
 
   test('resolves waiters with an unknown outcome when the watch ends', async () => {
     const outcomes = new RequestOutcomes();
     const request = outcomes.watch('r1', 4);
-    const outcome = request.fate();
+    const outcome = request.outcome();
     request.end();
     expect(await outcome).toBe('unknown');
   });

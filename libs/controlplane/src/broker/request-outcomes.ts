@@ -7,14 +7,14 @@ interface Watched {
   readonly requestId: string;
   /** The term in which the request was sent. The leader executes it only in this term. */
   readonly term: number;
-  fate: RequestOutcome | undefined;
+  outcome: RequestOutcome | undefined;
   resolve: ((outcome: RequestOutcome) => void) | undefined;
 }
 
 /** A request that is tracked from before it is sent. */
 export interface WatchedRequest {
   /** Resolves when the Raft log determines the outcome. */
-  fate(): Promise<RequestOutcome>;
+  outcome(): Promise<RequestOutcome>;
   end(): void;
 }
 
@@ -26,15 +26,15 @@ export class RequestOutcomes {
   readonly #watched = new Set<Watched>();
 
   watch(requestId: string, term: number): WatchedRequest {
-    const watched: Watched = { requestId, term, fate: undefined, resolve: undefined };
+    const watched: Watched = { requestId, term, outcome: undefined, resolve: undefined };
     this.#watched.add(watched);
     return {
-      fate: () =>
-        watched.fate === undefined
+      outcome: () =>
+        watched.outcome === undefined
           ? new Promise((resolve) => {
               watched.resolve = resolve;
             })
-          : Promise.resolve(watched.fate),
+          : Promise.resolve(watched.outcome),
       end: () => {
         this.#watched.delete(watched);
         settle(watched, 'unknown');
@@ -70,6 +70,6 @@ export class RequestOutcomes {
 
 /** The first outcome wins. */
 function settle(watched: Watched, outcome: RequestOutcome): void {
-  watched.fate ??= outcome;
-  watched.resolve?.(watched.fate);
+  watched.outcome ??= outcome;
+  watched.resolve?.(watched.outcome);
 }

@@ -141,10 +141,10 @@ describe('streams', () => {
     const samples = (): number => stats.items.filter(({ type }) => type === 'stats').length;
     await eventually('a sample', () => samples() === 1);
     agent.disconnect();
-    agent.say('while it was away');
+    agent.log('while it was away');
     await eventually('samples again', () => samples() === 2);
     await eventually('they read on', () => logsOf.every((log) => texts(log).length === 2));
-    agent.say('after it');
+    agent.log('after it');
     const expected = ['hello from t1', 'while it was away', 'after it'];
     await eventually('they follow', () => logsOf.every((log) => texts(log).length === 3));
     expect(logsOf.map(texts)).toEqual([expected, expected]);

@@ -46,7 +46,7 @@ function newCluster(
     log: pino({ level: 'silent' }),
     view: (fn) => fn(store.view()),
     audit: () => undefined,
-    askHelper: () => Promise.reject(new SwarmError('failed_precondition', 'no login')),
+    getHelperCredentials: () => Promise.reject(new SwarmError('failed_precondition', 'no login')),
     ...ports,
   });
   const loopback = new RpcLoopback(
@@ -84,7 +84,7 @@ test('shares one helper result between concurrent requests', async () => {
     calls += 1;
     return Promise.resolve({ username: `${name}@${registry}`, password: 'pw' });
   };
-  const { ask } = newCluster([{ helper: 'ecr-login' }], { askHelper });
+  const { ask } = newCluster([{ helper: 'ecr-login' }], { getHelperCredentials: askHelper });
   const [first] = await Promise.all([ask(), ask()]);
   expect(first).toMatchObject({ login: { credentials: { username: 'ecr-login@registry.example.com' } } });
   expect(calls).toBe(1);

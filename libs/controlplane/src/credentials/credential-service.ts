@@ -21,7 +21,7 @@ export interface CredentialPorts {
   readonly log: Logger;
   view<T>(fn: (tx: ReadTx) => T): T;
   /** @throws SwarmError if the helper has no credentials. */
-  askHelper(name: string, registry: string): Promise<RegistryCredentials>;
+  getHelperCredentials(name: string, registry: string): Promise<RegistryCredentials>;
   audit(use: CredentialUse): void;
 }
 
@@ -98,7 +98,7 @@ export class CredentialService {
     if (cached !== undefined && cached.untilMs > nowMs) {
       return cached.credentials;
     }
-    const credentials = this.#ports.askHelper(helper, registry);
+    const credentials = this.#ports.getHelperCredentials(helper, registry);
     this.#helperCache.set(key, { credentials, untilMs: nowMs + HELPER_CACHE_MS });
     credentials.catch(() => {
       this.#helperCache.delete(key);

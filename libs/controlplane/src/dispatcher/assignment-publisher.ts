@@ -48,14 +48,14 @@ export class AssignmentPublisher {
   }
 
   /** Queues the complete assignment set for a session. */
-  tellAll(session: AgentSession): void {
+  sendComplete(session: AgentSession): void {
     session.requestComplete();
-    this.#subscribers.follow(session);
+    this.#subscribers.upsert(session);
     this.#scheduleFlush(session);
   }
 
-  leave(session: AgentSession): void {
-    this.#subscribers.leave(session);
+  remove(session: AgentSession): void {
+    this.#subscribers.remove(session);
     this.#pending.delete(session);
   }
 
@@ -73,8 +73,8 @@ export class AssignmentPublisher {
         continue;
       }
       const networkIds = [...(changed.formerNetworkIds ?? []), ...this.#indexes.members.networksOf(event.id)];
-      for (const session of this.#subscribers.of(tx, event, networkIds)) {
-        session.note(changed);
+      for (const session of this.#subscribers.affectedBy(tx, event, networkIds)) {
+        session.enqueue(changed);
         this.#scheduleFlush(session);
       }
     }
@@ -131,7 +131,7 @@ export class AssignmentPublisher {
       for (const session of this.#pending) {
         this.#pending.delete(session);
         session.flush(view);
-        this.#subscribers.follow(session);
+        this.#subscribers.upsert(session);
         if (clock.monotonicMs() - startMs >= FLUSH_SLICE_MS) {
           break;
         }
@@ -140,7 +140,7 @@ export class AssignmentPublisher {
     if (this.#pending.size > 0) {
       this.#flushAfter(0);
     } else {
-      this.#shared.forget();
+      this.#shared.clear();
     }
   }
 }

@@ -51,14 +51,14 @@ class Leader {
   }
 
   /** Resolves the pending updates. */
-  async tell(): Promise<void> {
+  async resolveUpdates(): Promise<void> {
     this.#pending.splice(0).forEach((resolveUpdate) => {
       resolveUpdate();
     });
     await new Promise((resolve) => setImmediate(resolve));
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     this.#cluster.pass(ms);
   }
 
@@ -109,8 +109,8 @@ describe('a node whose agent was restarted', () => {
   test('stays ready if its grace period expires while its new session is being committed', async () => {
     const leader = new Leader();
     sendHello(leader);
-    leader.pass(10_000);
-    await leader.tell();
+    leader.advance(10_000);
+    await leader.resolveUpdates();
     expect(leader.dispatcher.connectedNodeIds()).toEqual(['n1']);
     expect(leader.state).toBe('ready');
   });
@@ -118,10 +118,10 @@ describe('a node whose agent was restarted', () => {
   test('is marked down if it disconnects again before its session starts', async () => {
     const leader = new Leader();
     sendHello(leader).isOpen = false;
-    leader.pass(10_000);
-    await leader.tell();
+    leader.advance(10_000);
+    await leader.resolveUpdates();
     expect(leader.state).toBe('ready');
-    leader.pass(10_000);
+    leader.advance(10_000);
     expect(leader.state).toBe('down');
   });
 });
@@ -129,17 +129,17 @@ describe('a node whose agent was restarted', () => {
 describe('after an election', () => {
   test('a node that does not connect is down after 2.5 seconds', () => {
     const leader = new Leader();
-    leader.pass(2_800);
+    leader.advance(2_800);
     expect(leader.state).toBe('down');
   });
 
   test('a node that has connected has three heartbeats to open its session', () => {
     const leader = new Leader();
-    leader.pass(2_000);
+    leader.advance(2_000);
     connect(leader, { t: 'whoLeads' });
-    leader.pass(2_800);
+    leader.advance(2_800);
     expect(leader.state).toBe('ready');
-    leader.pass(600);
+    leader.advance(600);
     expect(leader.state).toBe('down');
   });
 
@@ -148,7 +148,7 @@ describe('after an election', () => {
     for (let seconds = 0; seconds < 16; seconds += 1) {
       expect(leader.state).toBe('ready');
       connect(leader, { t: 'whoLeads' });
-      leader.pass(1_000);
+      leader.advance(1_000);
     }
     expect(leader.state).toBe('down');
   });
@@ -162,7 +162,7 @@ test.each([
   const leader = new Leader();
   const received: ManagerMessage[] = [];
   sendHello(leader, level, received);
-  await leader.tell();
+  await leader.resolveUpdates();
   const [welcome] = received;
   expect(welcome?.t === 'welcome' && welcome.level).toBe(managerLevel);
 });

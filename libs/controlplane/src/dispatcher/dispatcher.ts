@@ -84,7 +84,7 @@ export class Dispatcher {
     this.clones = new CloneGuard(ports, {
       timers: this.#timers,
       of: (nodeId) => this.#sessions.get(nodeId),
-      keepAlive: (nodeId) => this.#liveness.beat(nodeId, ports.clock.monotonicMs()),
+      keepAlive: (nodeId) => this.#liveness.heartbeat(nodeId, ports.clock.monotonicMs()),
     });
     this.#conditions = new ConditionReports(ports);
     this.#batcher = new StatusBatcher((reports) => this.#commitReports(reports), {
@@ -102,8 +102,8 @@ export class Dispatcher {
     return this.#usage;
   }
 
-  callToUpgrade(nodeId: string): void {
-    this.#sessions.get(nodeId)?.callToUpgrade();
+  notifyUpgrade(nodeId: string): void {
+    this.#sessions.get(nodeId)?.notifyUpgrade();
   }
 
   /** Subscribes to new sessions. */
@@ -124,7 +124,12 @@ export class Dispatcher {
       for (const node of tx.list('node')) {
         // A node that never had a session has no tasks to fail over.
         if (node.status.state === 'ready' || node.status.state === 'disconnected') {
-          this.#liveness.awaitReturn(node.id, nowMs, reconnectTimeoutMs(heartbeatMs(tx)), node.sessionEpoch);
+          this.#liveness.awaitReconnect(
+            node.id,
+            nowMs,
+            reconnectTimeoutMs(heartbeatMs(tx)),
+            node.sessionEpoch,
+          );
           this.images.expect(node.id, sessionLevelOf(node.description), nowMs);
         }
       }
@@ -148,7 +153,7 @@ export class Dispatcher {
     for (const session of this.#sessions.values()) {
       session.post(reply);
       session.close('this manager is no longer the leader');
-      this.#assignments.leave(session);
+      this.#assignments.remove(session);
     }
     this.#sessions.clear();
   }
@@ -160,7 +165,7 @@ export class Dispatcher {
     }
     this.#assignments.rebuild();
     this.#sessions.forEach((session) => {
-      this.#assignments.tellAll(session);
+      this.#assignments.sendComplete(session);
     });
   }
 
@@ -182,7 +187,7 @@ export class Dispatcher {
   managersChanged(): void {
     const managers = this.#ports.managers();
     this.#sessions.forEach((session) => {
-      session.sayManagers(managers);
+      session.sendManagers(managers);
     });
   }
 
@@ -299,7 +304,7 @@ export class Dispatcher {
     }
     // Track the node even if its agent has disconnected again, because the store has it as ready.
     const graceMs = this.#ports.view(gracePeriodMs);
-    this.#liveness.seen(peer.nodeId, this.#ports.clock.monotonicMs(), graceMs, result.epoch);
+    this.#liveness.track(peer.nodeId, this.#ports.clock.monotonicMs(), graceMs, result.epoch);
     if (!channel.isOpen) {
       return undefined;
     }
@@ -315,18 +320,18 @@ export class Dispatcher {
     this.images.expect(peer.nodeId, result.level, this.#ports.clock.monotonicMs());
     this.#ports.view((tx) => {
       sendWelcome(tx, session, this.#ports.managers());
-      this.#assignments.tellAll(session);
-      session.measure(this.#usage.paceMs());
+      this.#assignments.sendComplete(session);
+      session.setUsageInterval(this.#usage.intervalMs());
       const node = tx.get('node', peer.nodeId);
       if (node !== undefined) {
-        session.sayRole(effectiveRole(node));
+        session.sendRole(effectiveRole(node));
       }
     });
     this.#ports.log.info(
       { nodeId: peer.nodeId, sessionId: session.sessionId, epoch: session.epoch },
       'session opened',
     );
-    this.#onSession.tell(peer.nodeId);
+    this.#onSession.emit(peer.nodeId);
     return session;
   }
 
@@ -335,14 +340,14 @@ export class Dispatcher {
       channel.close(1000, 'this session is closed');
       return;
     }
-    this.#liveness.beat(session.nodeId, this.#ports.clock.monotonicMs());
+    this.#liveness.heartbeat(session.nodeId, this.#ports.clock.monotonicMs());
     switch (message.t) {
       case 'hello':
       case 'whoLeads':
         channel.close(1008, 'duplicate hello frame');
         return;
       case 'heartbeat':
-        session.answerHeartbeat();
+        session.ackHeartbeat();
         return;
       case 'status':
         this.#queueReport(session, message);
@@ -351,7 +356,7 @@ export class Dispatcher {
         storeDescription(this.#ports, session.nodeId, message.description);
         return;
       case 'resync':
-        this.#assignments.tellAll(session);
+        this.#assignments.sendComplete(session);
         return;
       case 'leave':
         this.#leave(session);
@@ -360,19 +365,19 @@ export class Dispatcher {
         session.streams.receive(message);
         return;
       case 'usage':
-        session.measure(this.#usage.take(session.nodeId, message));
+        session.setUsageInterval(this.#usage.record(session.nodeId, message));
         return;
       case 'images':
-        this.images.take(session.nodeId, message);
+        this.images.record(session.nodeId, message);
         return;
       case 'volumes':
-        this.volumes.take(session.nodeId, message);
+        this.volumes.record(session.nodeId, message);
         return;
       case 'dataPath':
         storeDataPath(this.#ports, session, message.result);
         return;
       case 'conditions':
-        this.#conditions.take(session, message.conditions);
+        this.#conditions.record(session, message.conditions);
         return;
       case 'shellEnded':
         recordExecEnd(this.#ports, session.nodeId, message);
@@ -429,7 +434,7 @@ export class Dispatcher {
       this.#end(session, 'this node was removed from the cluster');
       return;
     }
-    session.sayRole(effectiveRole(node));
+    session.sendRole(effectiveRole(node));
   }
 
   #onClosed(session: AgentSession, code: number): void {
@@ -451,7 +456,7 @@ export class Dispatcher {
   }
 
   #forget(session: AgentSession): void {
-    this.#assignments.leave(session);
+    this.#assignments.remove(session);
     if (this.#sessions.get(session.nodeId) === session) {
       this.#sessions.delete(session.nodeId);
       this.volumes.forget(session.nodeId);

@@ -8,7 +8,7 @@ import { heartbeatMs } from './nodes/node-status.ts';
 /** Sends the first message of a session. */
 export function sendWelcome(tx: ReadTx, session: AgentSession, managers: readonly ManagerAddress[]): void {
   const cluster = tx.cluster();
-  session.noteManagers(managers);
+  session.recordManagers(managers);
   session.post({
     t: 'welcome',
     v: SESSION_PROTOCOL_VERSION,

@@ -36,7 +36,7 @@ export class DigestCheck {
   }
 
   /** Records the digest of a manager, including this one. */
-  note(nodeId: string, logIndex: number, digest: string): void {
+  record(nodeId: string, logIndex: number, digest: string): void {
     const byNode = this.#digests.get(logIndex) ?? new Map<string, string>();
     byNode.set(nodeId, digest);
     this.#digests.set(logIndex, byNode);

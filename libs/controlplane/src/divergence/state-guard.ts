@@ -56,14 +56,14 @@ export class StateGuard {
   applied({ logIndex }: Pick<AppliedEntry, 'logIndex'>): void {
     if (this.#check.isDue(logIndex)) {
       const digest = this.#ports.store.digest();
-      this.#check.note(this.#ports.nodeId, logIndex, digest);
+      this.#check.record(this.#ports.nodeId, logIndex, digest);
       this.#ports.leaderLink.sendDigest(logIndex, digest);
     }
   }
 
   /** Records the digest of another manager. */
-  note(nodeId: string, logIndex: number, digest: string): void {
-    this.#check.note(nodeId, logIndex, digest);
+  record(nodeId: string, logIndex: number, digest: string): void {
+    this.#check.record(nodeId, logIndex, digest);
   }
 
   /** Saves diagnostics and stops this manager, because its state cannot be trusted. */

@@ -25,8 +25,8 @@ export interface GitOpsPorts<C extends Requester> extends ChangesState, Controll
   /** Returns undefined if any address is allowed. @throws SwarmError if the caller may no longer deploy. */
   addressCheck(caller: C, owner: StackGitOwner | undefined): AddressCheck | undefined;
   readonly audit: {
-    credentialsUsed(caller: C, use: CredentialUse): Promise<void>;
+    recordCredentialUse(caller: C, use: CredentialUse): Promise<void>;
     /** May omit the entry of a repeated use. */
-    credentialsUsedAgain(use: CredentialUse, caller: C): Promise<void>;
+    recordRepeatedCredentialUse(use: CredentialUse, caller: C): Promise<void>;
   };
 }

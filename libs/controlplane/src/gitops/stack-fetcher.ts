@@ -74,8 +74,8 @@ export class StackFetcher<C extends Requester> {
     // Polls repeat, so only those that fetch a new commit always get an entry.
     const audit = (isRoutine: boolean, error?: unknown): Promise<void> =>
       purpose === 'poll' && isRoutine
-        ? this.#ports.audit.credentialsUsedAgain({ ...use, error }, caller)
-        : this.#ports.audit.credentialsUsed(caller, { ...use, error });
+        ? this.#ports.audit.recordRepeatedCredentialUse({ ...use, error }, caller)
+        : this.#ports.audit.recordCredentialUse(caller, { ...use, error });
     try {
       const authenticated = { ...source, secret: location.secret, credentials };
       const fetched = await this.#fetch(name, { place: location, source: authenticated }, options);

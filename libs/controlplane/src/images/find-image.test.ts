@@ -16,19 +16,19 @@ const find = ({ image = 'app', ...search }: Partial<Search> & { readonly image?:
   findImage({
     name: parseImageName(image),
     nodeId: 'n0',
-    lineId: 1,
+    connectionId: 1,
     hasRegistryFailed: false,
     copies: [],
-    givers: IDLE,
+    uploads: IDLE,
     isComplete: true,
-    turn: undefined,
+    lease: undefined,
     random: 0,
     ...search,
   });
 
 const lease = (state: PullLease['state'], changes: Partial<PullLease> = {}): PullLease => ({
   nodeId: 'n1',
-  lineId: 2,
+  connectionId: 2,
   before: undefined,
   state,
   sinceMs: 0,
@@ -49,12 +49,12 @@ const pulled = [aCopy('n1', 'a', PULLED), aCopy('n2', 'b', PULLED)];
 describe('an image', () => {
   test.each<[string, Parameters<typeof find>[0], unknown]>([
     ['that no node has is pulled by one node', {}, PULL],
-    ['while others wait', { turn: lease('asking') }, WAIT],
-    ['is pulled without a lease after a failed pull', { turn: lease('failed') }, PULL_WITHOUT_LEASE],
+    ['while others wait', { lease: lease('asking') }, WAIT],
+    ['is pulled without a lease after a failed pull', { lease: lease('failed') }, PULL_WITHOUT_LEASE],
     ['fails if the registry does not have it either', { hasRegistryFailed: true }, { do: 'giveUp' }],
     [
       'does not fail while another node holds the lease',
-      { hasRegistryFailed: true, turn: lease('asking') },
+      { hasRegistryFailed: true, lease: lease('asking') },
       WAIT,
     ],
     ['does not fail before all nodes have reported', { hasRegistryFailed: true, isComplete: false }, WAIT],
@@ -80,10 +80,10 @@ describe('an image', () => {
 describe('a tag that a registry has', () => {
   test.each<[string, Partial<Search>, unknown]>([
     ['is looked up there by one node', { copies: pulled }, PULL],
-    ['while others wait', { copies: pulled, turn: lease('asking') }, WAIT],
+    ['while others wait', { copies: pulled, lease: lease('asking') }, WAIT],
     [
       'and then get what that node got',
-      { copies: pulled, turn: lease('got', { nodeId: 'n2' }) },
+      { copies: pulled, lease: lease('got', { nodeId: 'n2' }) },
       from('b', 'n2'),
     ],
     [
@@ -111,10 +111,10 @@ test('rejects an ambiguous name, except on a node that has one of its images', (
 
 test('orders sources by load, breaks ties randomly, and limits the uploads per node', () => {
   const copies = ['n1', 'n2', 'n3'].map((nodeId) => aCopy(nodeId, 'a'));
-  const sources = (...loads: number[]): Search['givers'] =>
+  const sources = (...loads: number[]): Search['uploads'] =>
     new Map(loads.map((load, index) => [`n${String(index + 1)}`, load]));
-  expect(find({ copies, givers: sources(2, 0, 1) })).toEqual(from('a', 'n2', 'n3', 'n1'));
+  expect(find({ copies, uploads: sources(2, 0, 1) })).toEqual(from('a', 'n2', 'n3', 'n1'));
   expect(find({ copies, random: 0.5 })).toEqual(from('a', 'n2', 'n3', 'n1'));
-  expect(find({ copies, givers: sources(6, 1, 6) })).toEqual(from('a', 'n2'));
-  expect(find({ copies, givers: sources(6, 6, 6) })).toEqual(WAIT);
+  expect(find({ copies, uploads: sources(6, 1, 6) })).toEqual(from('a', 'n2'));
+  expect(find({ copies, uploads: sources(6, 6, 6) })).toEqual(WAIT);
 });

@@ -12,16 +12,16 @@ export const SOURCES_MAX = 16;
 export interface Search {
   readonly name: ImageName;
   readonly nodeId: string;
-  readonly lineId: number;
+  readonly connectionId: number;
   readonly hasRegistryFailed: boolean;
   /** The copies on ready nodes. See `copiesFor`. */
   readonly copies: readonly Copy[];
   /** The nodes that can serve the image, with their current number of uploads. */
-  readonly givers: ReadonlyMap<string, number>;
+  readonly uploads: ReadonlyMap<string, number>;
   /** Whether every node has reported its images. */
   readonly isComplete: boolean;
   /** The current or recent registry pull lease for the image. */
-  readonly turn: PullLease | undefined;
+  readonly lease: PullLease | undefined;
   /** In the range [0, 1). */
   readonly random: number;
 }
@@ -57,13 +57,13 @@ export function findImage(search: Search): PullDecision {
 }
 
 /** Returns a predicate for the copies that match the image that the lease holder pulled. */
-function isFresh({ turn, copies }: Search): (copy: Copy) => boolean {
+function isFresh({ lease: turn, copies }: Search): (copy: Copy) => boolean {
   const pulled = turn?.state === 'got' ? copies.find(({ nodeId }) => nodeId === turn.nodeId) : undefined;
   return ({ image }) => image.manifest === pulled?.image.manifest;
 }
 
 /** Returns undefined if no node can serve the image. */
-function fromNodes({ givers, random }: Search, copies: readonly Copy[]): PullDecision | undefined {
+function fromNodes({ uploads: givers, random }: Search, copies: readonly Copy[]): PullDecision | undefined {
   const servable = copies.filter(({ nodeId }) => givers.has(nodeId));
   const manifest = mostCommonManifest(servable);
   if (manifest === undefined) {
@@ -79,8 +79,15 @@ function fromNodes({ givers, random }: Search, copies: readonly Copy[]): PullDec
   return nodeIds.length === 0 ? { do: 'wait' } : { do: 'fetch', manifest, nodeIds };
 }
 
-function fromRegistry({ turn, lineId, copies, isComplete, hasRegistryFailed, name }: Search): PullDecision {
-  const isLeasedByOther = turn?.state === 'asking' && turn.lineId !== lineId;
+function fromRegistry({
+  lease: turn,
+  connectionId: lineId,
+  copies,
+  isComplete,
+  hasRegistryFailed,
+  name,
+}: Search): PullDecision {
+  const isLeasedByOther = turn?.state === 'asking' && turn.connectionId !== lineId;
   const isReportPending = !isComplete && (hasRegistryFailed || name.digest !== undefined);
   if (isLeasedByOther || isReportPending) {
     return { do: 'wait' };

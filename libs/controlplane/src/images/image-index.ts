@@ -41,7 +41,7 @@ export class ImageIndex {
     }
   }
 
-  take(nodeId: string, { port, images }: ImageReport): void {
+  record(nodeId: string, { port, images }: ImageReport): void {
     this.forget(nodeId);
     const copies = images.map((image): Copy => ({ nodeId, image }));
     this.#inventories.set(nodeId, { port, copies });
@@ -55,7 +55,7 @@ export class ImageIndex {
         }
       }
     }
-    this.onReport.tell(nodeId);
+    this.onReport.emit(nodeId);
   }
 
   forget(nodeId: string): void {

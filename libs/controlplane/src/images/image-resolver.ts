@@ -17,7 +17,7 @@ const POLL_MS = 25;
 
 interface Ports extends ReadsState {
   readonly clock: Pick<Clock, 'monotonicMs'>;
-  readonly book: ImageIndex;
+  readonly index: ImageIndex;
 }
 
 /** Resolves image names for specs that are about to be stored. Only the leader has the inventories. */
@@ -30,7 +30,7 @@ export class ImageResolver {
 
   /** Waits briefly while a pending image report could change how one of the names resolves. */
   async settle(images: readonly string[]): Promise<void> {
-    const { book, clock } = this.#ports;
+    const { index: book, clock } = this.#ports;
     const names = images.map(parseImageName).filter(({ digest }) => digest === undefined);
     const mayChange = (tx: ReadTx): boolean =>
       names.some((name) => resolveTag(name, readyCopies(tx, book, name)).is !== 'registry');
@@ -55,7 +55,7 @@ export class ImageResolver {
     if (name.digest !== undefined || hasOldAgents(tx)) {
       return image;
     }
-    const copies = readyCopies(tx, this.#ports.book, name);
+    const copies = readyCopies(tx, this.#ports.index, name);
     if (copies.length === 0) {
       return this.#isOnlyUntagged(tx, name, before) ? before : image;
     }
@@ -76,7 +76,7 @@ export class ImageResolver {
     if (name.digest === undefined || name.tag === undefined) {
       return undefined;
     }
-    const { book } = this.#ports;
+    const { index: book } = this.#ports;
     const tag = parseImageName(image.slice(0, image.indexOf('@')));
     const copies = newerBuild(tag, book.copiesOf(name), readyCopies(tx, book, tag));
     const [first] = copies;
@@ -97,7 +97,7 @@ export class ImageResolver {
     if (previous?.digest === undefined || fullTag(previous) !== fullTag(name)) {
       return false;
     }
-    const copies = readyCopies(tx, this.#ports.book, previous);
+    const copies = readyCopies(tx, this.#ports.index, previous);
     return copies.length > 0 && copies.every(({ image }) => image.digests.length === 0);
   }
 }

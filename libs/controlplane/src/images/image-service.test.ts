@@ -23,7 +23,7 @@ beforeEach(() => {
   });
   service = new ImageService({
     clock: { nowMs: () => nowMs, monotonicMs: () => nowMs },
-    book: index,
+    index,
     random: () => 0,
     view: (fn) => fn(cluster.store.view()),
     readCopy: (packed) => packed,
@@ -41,7 +41,7 @@ const connectionOf = (nodeId: string): RpcContext => ({
   },
 });
 const has = (nodeId: string, ...images: NodeImage[]): void => {
-  index.take(nodeId, { t: 'images', port: 7946, images });
+  index.record(nodeId, { t: 'images', port: 7946, images });
 };
 const find = (
   connection: RpcContext,

@@ -19,7 +19,7 @@ const WAIT_MS = 1_000;
 
 export interface ImagePorts {
   readonly clock: Clock;
-  readonly book: ImageIndex;
+  readonly index: ImageIndex;
   /** Returns a number in the range [0, 1). */
   readonly random: () => number;
   view<T>(fn: (tx: ReadTx) => T): T;
@@ -45,7 +45,7 @@ export class ImageService {
 
   constructor(ports: ImagePorts) {
     this.#ports = ports;
-    ports.book.onReport.add((nodeId) => {
+    ports.index.onReport.add((nodeId) => {
       this.#onReport(nodeId);
     });
   }
@@ -83,7 +83,7 @@ export class ImageService {
       this.#connections.set(id, connection);
       channel.onClose(() => {
         this.#connections.delete(id);
-        this.#leases.end(id, this.#manifestForLease, this.#nowMs());
+        this.#leases.release(id, this.#manifestForLease, this.#nowMs());
       });
     }
     return connection;
@@ -103,16 +103,16 @@ export class ImageService {
     if (hasRegistryFailed) {
       this.#leases.fail(key, connection.id, nowMs);
     }
-    const copies = copiesFor(platform, name, readyCopies(tx, this.#ports.book, name));
+    const copies = copiesFor(platform, name, readyCopies(tx, this.#ports.index, name));
     const decision = findImage({
       name,
       nodeId: node.id,
-      lineId: connection.id,
+      connectionId: connection.id,
       hasRegistryFailed,
       copies,
-      givers: this.#uploadCounts(copies, [...failedNodes, node.id]),
-      isComplete: this.#ports.book.isComplete(nowMs),
-      turn: this.#leases.of(key, nowMs),
+      uploads: this.#uploadCounts(copies, [...failedNodes, node.id]),
+      isComplete: this.#ports.index.isComplete(nowMs),
+      lease: this.#leases.get(key, nowMs),
       random: this.#ports.random(),
     });
     return this.#toResponse(tx, decision, { line: connection, key, name, copies });
@@ -140,7 +140,7 @@ export class ImageService {
       case 'askRegistry':
         if (decision.isForAll) {
           const before = copies.find((copy) => copy.nodeId === nodeId)?.image.manifest;
-          this.#leases.begin(key, { nodeId, lineId: connection.id, before }, this.#nowMs());
+          this.#leases.acquire(key, { nodeId, connectionId: connection.id, before }, this.#nowMs());
         }
         return { t: 'registry' };
       case 'fetch': {
@@ -166,7 +166,7 @@ export class ImageService {
   /** A connection searches for one image at a time, so a new key releases its lease. */
   #selectImage(connection: ImageConnection, key: string): void {
     if (connection.key !== key) {
-      this.#leases.end(connection.id, this.#manifestForLease, this.#nowMs());
+      this.#leases.release(connection.id, this.#manifestForLease, this.#nowMs());
     }
     connection.key = key;
     connection.fetching = undefined;
@@ -177,7 +177,7 @@ export class ImageService {
     const excepted = new Set(except);
     const uploads = new Map<string, number>();
     for (const { nodeId } of copies) {
-      if (!excepted.has(nodeId) && this.#ports.book.portOf(nodeId) !== undefined) {
+      if (!excepted.has(nodeId) && this.#ports.index.portOf(nodeId) !== undefined) {
         uploads.set(nodeId, 0);
       }
     }
@@ -196,17 +196,17 @@ export class ImageService {
       .filter((connection) => connection.fetching?.manifest === manifest)
       .map((connection) => connection.nodeId);
     return [...new Set(downloading)].filter(
-      (id) => !except.includes(id) && this.#ports.book.portOf(id) !== undefined,
+      (id) => !except.includes(id) && this.#ports.index.portOf(id) !== undefined,
     );
   }
 
   #sourceOf(tx: ReadTx, nodeId: string): ImageSource {
     const host = hostOf(tx.get('node', nodeId)?.status.addr ?? '');
-    return { nodeId, addr: formatHostPort(host, this.#ports.book.portOf(nodeId) ?? 0) };
+    return { nodeId, addr: formatHostPort(host, this.#ports.index.portOf(nodeId) ?? 0) };
   }
 
   #resolve(tx: ReadTx, image: string): RpcResponse<'resolveImage'> {
-    const { book } = this.#ports;
+    const { index: book } = this.#ports;
     const name = parseImageName(image);
     if (name.digest === undefined && !book.isComplete(this.#nowMs())) {
       return { t: 'wait', afterMs: WAIT_MS };
@@ -220,7 +220,7 @@ export class ImageService {
     node: Node,
     { images, isRequested }: RpcRequest<'spareImages'>,
   ): RpcResponse<'spareImages'> {
-    const { book } = this.#ports;
+    const { index: book } = this.#ports;
     const requested = new Set(images);
     const needs = neededImages(tx, (packed) => this.#ports.readCopy(packed));
     const candidates = book
@@ -239,7 +239,7 @@ export class ImageService {
   }
 
   #onReport(nodeId: string): void {
-    this.#leases.told(nodeId, this.#manifestForLease, this.#nowMs());
+    this.#leases.onReport(nodeId, this.#manifestForLease, this.#nowMs());
     for (const connection of this.#connections.values()) {
       const manifest = connection.nodeId === nodeId ? connection.fetching?.manifest : undefined;
       if (manifest !== undefined && this.#manifestOn(nodeId, manifest) !== undefined) {
@@ -253,7 +253,7 @@ export class ImageService {
     this.#manifestOn(nodeId, key.slice(key.indexOf(' ') + 1));
 
   #manifestOn(nodeId: string, key: string): string | undefined {
-    return this.#ports.book.copiesBy(key).find((copy) => copy.nodeId === nodeId)?.image.manifest;
+    return this.#ports.index.copiesBy(key).find((copy) => copy.nodeId === nodeId)?.image.manifest;
   }
 
   #nowMs(): number {

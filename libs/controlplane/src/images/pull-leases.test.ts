@@ -6,45 +6,45 @@ const CONNECTION = 1;
 let leases: PullLeases;
 let held: string | undefined;
 const manifestOf = (): string | undefined => held;
-const state = (nowMs: number): string | undefined => leases.of('app', nowMs)?.state;
+const state = (nowMs: number): string | undefined => leases.get('app', nowMs)?.state;
 
 beforeEach(() => {
   leases = new PullLeases();
   held = undefined;
-  leases.begin('app', { nodeId: 'n1', lineId: CONNECTION, before: undefined }, 0);
+  leases.acquire('app', { nodeId: 'n1', connectionId: CONNECTION, before: undefined }, 0);
 });
 
 test('holds a lease until its connection closes, and remembers a failure for 30 seconds', () => {
   expect(state(1e9)).toBe('asking');
-  leases.end(CONNECTION, manifestOf, 1_000);
+  leases.release(CONNECTION, manifestOf, 1_000);
   expect(state(30_999)).toBe('failed');
   expect(state(31_000)).toBeUndefined();
 });
 
 test('remembers a successful pull for a minute', () => {
-  leases.told('n1', manifestOf, 500);
+  leases.onReport('n1', manifestOf, 500);
   expect(state(500)).toBe('asking');
   held = 'a';
-  leases.told('n2', manifestOf, 500);
+  leases.onReport('n2', manifestOf, 500);
   expect(state(500)).toBe('asking');
-  leases.told('n1', manifestOf, 1_000);
+  leases.onReport('n1', manifestOf, 1_000);
   expect(state(60_999)).toBe('got');
   expect(state(61_000)).toBeUndefined();
 });
 
 test('completes the pull of an unchanged image only when the connection closes', () => {
   held = 'a';
-  leases.begin('app', { nodeId: 'n1', lineId: CONNECTION, before: 'a' }, 0);
-  leases.told('n1', manifestOf, 1);
+  leases.acquire('app', { nodeId: 'n1', connectionId: CONNECTION, before: 'a' }, 0);
+  leases.onReport('n1', manifestOf, 1);
   expect(state(1)).toBe('asking');
-  leases.end(CONNECTION, manifestOf, 2);
+  leases.release(CONNECTION, manifestOf, 2);
   expect(state(2)).toBe('got');
 });
 
 test("completes the pull if the node's report arrives after its connection has closed", () => {
-  leases.end(CONNECTION, manifestOf, 1);
+  leases.release(CONNECTION, manifestOf, 1);
   held = 'a';
-  leases.told('n1', manifestOf, 2);
+  leases.onReport('n1', manifestOf, 2);
   expect(state(2)).toBe('got');
 });
 

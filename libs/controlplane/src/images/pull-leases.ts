@@ -7,7 +7,7 @@ const FAILED_MS = 30_000;
 export interface PullLease {
   readonly nodeId: string;
   /** The lease lasts as long as this connection. */
-  readonly lineId: number;
+  readonly connectionId: number;
   /** The manifest that the node had under that name before the pull. */
   readonly before: string | undefined;
   readonly state: 'asking' | 'got' | 'failed';
@@ -28,12 +28,12 @@ const TTL_MS: Readonly<Record<PullLease['state'], number>> = {
 export class PullLeases {
   readonly #leases = new Map<string, PullLease>();
 
-  of(key: string, nowMs: number): PullLease | undefined {
+  get(key: string, nowMs: number): PullLease | undefined {
     const lease = this.#leases.get(key);
     return lease !== undefined && nowMs - lease.sinceMs < TTL_MS[lease.state] ? lease : undefined;
   }
 
-  begin(key: string, lease: Pick<PullLease, 'nodeId' | 'lineId' | 'before'>, nowMs: number): void {
+  acquire(key: string, lease: Pick<PullLease, 'nodeId' | 'connectionId' | 'before'>, nowMs: number): void {
     for (const [old, { state, sinceMs }] of this.#leases) {
       if (nowMs - sinceMs >= TTL_MS[state]) {
         this.#leases.delete(old);
@@ -45,7 +45,7 @@ export class PullLeases {
   /** Records that the pull on this connection failed. */
   fail(key: string, connectionId: number, nowMs: number): void {
     const lease = this.#leases.get(key);
-    if (lease?.state === 'asking' && lease.lineId === connectionId) {
+    if (lease?.state === 'asking' && lease.connectionId === connectionId) {
       this.#leases.set(key, { ...lease, state: 'failed', sinceMs: nowMs });
     }
   }
@@ -54,10 +54,10 @@ export class PullLeases {
    * Releases the leases of a connection that has closed or moved to another image. The pull succeeded if its node has
    * the image.
    */
-  end(connectionId: number, manifestOf: ManifestLookup, nowMs: number): void {
+  release(connectionId: number, manifestOf: ManifestLookup, nowMs: number): void {
     this.#settle(
       (key, lease) =>
-        lease.state === 'asking' && lease.lineId === connectionId
+        lease.state === 'asking' && lease.connectionId === connectionId
           ? manifestOf(key, lease.nodeId) === undefined
             ? 'failed'
             : 'got'
@@ -70,7 +70,7 @@ export class PullLeases {
    * Handles a node's image report. A new manifest under the name completes its pull, even if the connection closed
    * first.
    */
-  told(nodeId: string, manifestOf: ManifestLookup, nowMs: number): void {
+  onReport(nodeId: string, manifestOf: ManifestLookup, nowMs: number): void {
     this.#settle((key, lease) => {
       const now = lease.nodeId === nodeId && lease.state !== 'got' ? manifestOf(key, nodeId) : undefined;
       return now !== undefined && now !== lease.before ? 'got' : undefined;

@@ -99,7 +99,7 @@ export class ControlLoops {
 
   #onApplied({ events }: AppliedEntry): void {
     if (events.length > 0) {
-      this.#ports.view((tx) => this.#work.note(tx, events));
+      this.#ports.view((tx) => this.#work.addEvents(tx, events));
       this.#schedulePass();
     }
   }
@@ -152,7 +152,7 @@ export class ControlLoops {
     const nowMs = this.#ports.clock.nowMs();
     const work = this.#work;
     this.#wakeTimes.takeDue(nowMs).forEach((key) => {
-      work.noteDue(key);
+      work.addDue(key);
     });
     if (work.isEmpty) {
       this.#schedulePass();
@@ -167,7 +167,7 @@ export class ControlLoops {
     this.#ports.change(
       (tx) => {
         const result = this.#reconcile(tx);
-        work.looked(result);
+        work.finishPass(result);
         work.hasNewNetworks = false;
         work.isRetryDue = isRetryDue && !isRetrying;
         if (isRetrying && result.unplacedCount > 0) {
@@ -229,7 +229,7 @@ export class ControlLoops {
           status.sinceMs !== undefined &&
           nowMs - status.sinceMs >= ORPHAN_AFTER_MS
         ) {
-          this.#work.noteNodeTasks(tx, id);
+          this.#work.addNodeTasks(tx, id);
         }
       }
     });

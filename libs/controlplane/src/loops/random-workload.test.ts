@@ -54,7 +54,7 @@ class RandomWorkload {
     store.view().list('service');
     this.#work.rebuild(store.view());
     store.onApplied(({ events }) => {
-      this.#work.note(store.view(), events);
+      this.#work.addEvents(store.view(), events);
       try {
         this.#check(events);
       } catch (error) {
@@ -123,7 +123,7 @@ class RandomWorkload {
   }
 
   /** Fails and recovers a node. The full reconciliation of a new leader must then find nothing to do. */
-  losesNode(): void {
+  failAndRecoverNode(): void {
     const { cluster } = this;
     const isConverged = (): boolean => convergenceProblem(cluster.store.view()) === undefined;
     cluster.killNode('n2', 10);
@@ -288,7 +288,7 @@ describe('random operations', () => {
       const workload = new RandomWorkload(seed);
       workload.run(STEPS);
       workload.heal();
-      workload.losesNode();
+      workload.failAndRecoverNode();
       workload.assertNothingLeaked();
     },
     120_000,

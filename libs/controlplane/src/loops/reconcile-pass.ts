@@ -20,7 +20,7 @@ export interface PassResult {
   /** Services that need another pass immediately. */
   readonly unfinished: readonly string[];
   /** Slots that were deferred to the next pass, by service. */
-  readonly leftPlaces: ReadonlyMap<string, Set<number>>;
+  readonly deferredSlots: ReadonlyMap<string, Set<number>>;
   /** The number of tasks for which no address or node is available. */
   readonly unplacedCount: number;
 }
@@ -46,12 +46,12 @@ export function runPass(tx: WriteTx, context: PassContext): PassResult {
       unfinished.push(serviceId);
     }
   };
-  const leftPlaces = reconcileDirtySlots(tx, shared, reconcile);
+  const deferredSlots = reconcileDirtySlots(tx, shared, reconcile);
   work.services.forEach(reconcile);
   continueScaleUps(tx, shared);
   const unplacedCount = placeTasks(tx, tasksToPlace(tx, created, work), shared);
   releaseNetworks(tx);
-  return { unfinished, leftPlaces, unplacedCount };
+  return { unfinished, deferredSlots, unplacedCount };
 }
 
 /**
@@ -66,7 +66,7 @@ function reconcileDirtySlots(
   const { work } = context;
   // Each slot may create one task.
   let budget = context.createMax;
-  for (const [serviceId, slots] of work.places) {
+  for (const [serviceId, slots] of work.slots) {
     if (work.services.has(serviceId)) {
       continue;
     }

@@ -36,7 +36,7 @@ describe('a converged service', () => {
           newId: cluster.newId,
           onProblem: () => undefined,
         });
-        work.looked(result);
+        work.finishPass(result);
       },
       { nowMs: cluster.nowMs },
     );
@@ -50,7 +50,7 @@ describe('a converged service', () => {
     cluster.until(() => cluster.running(serviceId).length === REPLICAS);
     work.rebuild(cluster.store.view());
     stop = cluster.store.onApplied(({ events }) => {
-      work.note(cluster.store.view(), events);
+      work.addEvents(cluster.store.view(), events);
     });
     expect(countTaskReads()).toBeGreaterThanOrEqual(REPLICAS);
     cluster.loops.stop();

@@ -28,7 +28,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   const stored = tx.get('service', serviceId);
   if (stored === undefined) {
     wakeTimes.set(serviceId, dropTasks(tx, serviceId));
-    work.noteLook(serviceId);
+    work.recordServicePass(serviceId);
     return false;
   }
   const { service, error } = allocateService(tx, stored, context.allocator);
@@ -55,7 +55,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   const reapAtMs = reapTasks(tx, isIdle ? tasks : tx.tasksByService(serviceId), current);
   removeServiceIfEmpty(tx, current);
   const hasSettled = error === undefined && isSettled(service, plan);
-  work.noteLook(serviceId, hasSettled ? plan : undefined);
+  work.recordServicePass(serviceId, hasSettled ? plan : undefined);
   if (work.rollouts.has(serviceId)) {
     wakeTimes.set(serviceId, earliest(plan.wakeAtMs, reapAtMs));
     wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), plan.rolloutWakeAtMs);
@@ -75,7 +75,7 @@ export function continueScaleUps(tx: WriteTx, context: ServiceContext): void {
       return;
     }
     if (service === undefined) {
-      work.noteGrowth(serviceId, undefined);
+      work.setGrowth(serviceId, undefined);
       continue;
     }
     const plan = continueScaleUp(
@@ -89,7 +89,7 @@ export function continueScaleUps(tx: WriteTx, context: ServiceContext): void {
       growth,
     );
     created.push(...applyTaskPlan(tx, service, plan, context.newId));
-    work.noteGrowth(serviceId, plan.growth);
+    work.setGrowth(serviceId, plan.growth);
   }
 }
 

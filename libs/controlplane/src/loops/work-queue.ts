@@ -79,7 +79,7 @@ export class WorkQueue {
   /** Services that need a full pass. */
   readonly services = new Set<string>();
   /** Slots to reconcile individually, by service, so that one change does not scan a large service. */
-  readonly places = new Map<string, Set<number>>();
+  readonly slots = new Map<string, Set<number>>();
   /** Services that are reconciled slot by slot until the service changes. See `isSettled`. */
   readonly settled = new Set<string>();
   /** The update progress of settled services. */
@@ -97,7 +97,7 @@ export class WorkQueue {
   isAdoptionDue = false;
 
   get hasServices(): boolean {
-    return this.services.size > 0 || this.places.size > 0 || this.growth.size > 0;
+    return this.services.size > 0 || this.slots.size > 0 || this.growth.size > 0;
   }
 
   get isEmpty(): boolean {
@@ -108,7 +108,7 @@ export class WorkQueue {
   rebuild(tx: ReadTx): void {
     this.nodes = NodeSet.fromStore(tx);
     this.waiting.clear();
-    this.places.clear();
+    this.slots.clear();
     this.settled.clear();
     this.growth.clear();
     this.rollouts.clear();
@@ -128,7 +128,7 @@ export class WorkQueue {
   }
 
   /** Queues the work for the events of an applied entry. */
-  note(tx: ReadTx, events: readonly StoreEvent[]): void {
+  addEvents(tx: ReadTx, events: readonly StoreEvent[]): void {
     for (const event of events) {
       switch (event.kind) {
         case 'task':
@@ -161,7 +161,7 @@ export class WorkQueue {
   }
 
   /** Records the result of a full pass. Without a plan, the service is not settled. */
-  noteLook(serviceId: string, plan?: Pick<TaskPlan, 'growth' | 'progress'>): void {
+  recordServicePass(serviceId: string, plan?: Pick<TaskPlan, 'growth' | 'progress'>): void {
     this.rollouts.delete(serviceId);
     if (plan === undefined) {
       this.settled.delete(serviceId);
@@ -172,10 +172,10 @@ export class WorkQueue {
       const places = plan.progress.map((progress) => [progress.facts.slot.slot, progress] as const);
       this.rollouts.set(serviceId, new Map(places));
     }
-    this.noteGrowth(serviceId, plan?.growth);
+    this.setGrowth(serviceId, plan?.growth);
   }
 
-  noteGrowth(serviceId: string, growth: PendingScaleUp | undefined): void {
+  setGrowth(serviceId: string, growth: PendingScaleUp | undefined): void {
     if (growth === undefined) {
       this.growth.delete(serviceId);
     } else {
@@ -184,40 +184,40 @@ export class WorkQueue {
   }
 
   /** Queues a slot, or its service if that is not settled. */
-  notePlace(serviceId: string, slot: number): void {
+  addSlot(serviceId: string, slot: number): void {
     if (!this.settled.has(serviceId)) {
       this.services.add(serviceId);
       return;
     }
-    const slots = this.places.get(serviceId) ?? new Set();
-    this.places.set(serviceId, slots.add(slot));
+    const slots = this.slots.get(serviceId) ?? new Set();
+    this.slots.set(serviceId, slots.add(slot));
   }
 
   /** Queues the slots of all tasks on a node, because they may have to move. */
-  noteNodeTasks(tx: ReadTx, nodeId: string): void {
+  addNodeTasks(tx: ReadTx, nodeId: string): void {
     tx.tasksByNode(nodeId).forEach(({ serviceId, slot }) => {
-      this.notePlace(serviceId, slot);
+      this.addSlot(serviceId, slot);
     });
   }
 
   /** Replaces the queue with the work that a pass left unfinished. */
-  looked(result: {
+  finishPass(result: {
     readonly unfinished: readonly string[];
-    readonly leftPlaces: ReadonlyMap<string, Set<number>>;
+    readonly deferredSlots: ReadonlyMap<string, Set<number>>;
   }): void {
     this.services.clear();
-    this.places.clear();
+    this.slots.clear();
     result.unfinished.forEach((id) => this.services.add(id));
-    result.leftPlaces.forEach((slots, id) => this.places.set(id, slots));
+    result.deferredSlots.forEach((slots, id) => this.slots.set(id, slots));
   }
 
   /** Queues a service or slot whose wake time is due. See {@link slotKey}. */
-  noteDue(key: string): void {
+  addDue(key: string): void {
     const slash = key.indexOf('/');
     if (slash < 0) {
       this.services.add(key);
     } else {
-      this.notePlace(key.slice(0, slash), Number(key.slice(slash + 1)));
+      this.addSlot(key.slice(0, slash), Number(key.slice(slash + 1)));
     }
   }
 
@@ -239,7 +239,7 @@ export class WorkQueue {
     }
     const task = after ?? before;
     if (task !== undefined && affectsService(before, after)) {
-      this.notePlace(task.serviceId, task.slot);
+      this.addSlot(task.serviceId, task.slot);
     }
     const hasFreedAddress =
       before !== undefined &&
@@ -258,21 +258,21 @@ export class WorkQueue {
       return;
     }
     this.isRetryDue = true;
-    this.noteNodeTasks(tx, id);
+    this.addNodeTasks(tx, id);
     this.#globalServices.forEach((serviceId) => this.services.add(serviceId));
   }
 
   #onVolume(tx: ReadTx, before: Volume | undefined, after: Volume | undefined): void {
     this.isRetryDue = true;
     if (after?.stale !== undefined && before?.stale === undefined) {
-      this.noteNodeTasks(tx, after.nodeId);
+      this.addNodeTasks(tx, after.nodeId);
     }
   }
 
   #onTransfer(tx: ReadTx, transfer: VolumeTransfer | undefined): void {
     this.isRetryDue = true;
     if (transfer?.phase === 'stopping') {
-      this.noteNodeTasks(tx, heldNodeOf(transfer));
+      this.addNodeTasks(tx, heldNodeOf(transfer));
     }
   }
 

@@ -291,7 +291,7 @@ class Manager implements ControlPlane {
     this.#components.identity = identity;
     await this.#components.raft.setTls(identity.tls);
     this.#config.options.log.info({ expiresAtMs: identity.expiresAtMs }, 'loaded the renewed certificate');
-    this.#onCertificate.tell(identity.tls);
+    this.#onCertificate.emit(identity.tls);
   }
 }
 

@@ -119,17 +119,17 @@ export class ManagerComponents {
     this.logins = new CredentialService({
       ...ports,
       log: log.child({ component: 'logins' }),
-      askHelper: getHelperCredentials,
+      getHelperCredentials,
       audit,
     });
     this.attachments = new AttachmentService(ports);
     this.images = new ImageService({
       ...ports,
-      book: this.dispatcher.images,
+      index: this.dispatcher.images,
       random: () => Math.random(),
       readCopy: options.readStackCopy ?? (() => ''),
     });
-    this.imageNames = new ImageResolver({ ...ports, book: this.dispatcher.images });
+    this.imageNames = new ImageResolver({ ...ports, index: this.dispatcher.images });
     this.packages = new PackageStore(join(options.raftDir, 'packages'));
     const upgradePorts = { ...ports, log: log.child({ component: 'upgrade' }), packages: this.packages };
     const copier = new PackageCopier({
@@ -140,10 +140,10 @@ export class ManagerComponents {
     this.upgrades = new UpgradeService({
       ...upgradePorts,
       timers: processTimers,
-      copyPackages: () => copier.look(),
+      copyPackages: () => copier.copyMissing(),
       isBehind: (nodeId) => isBehind(this.raft.status(), nodeId),
       notify: (nodeId) => {
-        this.dispatcher.callToUpgrade(nodeId);
+        this.dispatcher.notifyUpgrade(nodeId);
       },
     });
     this.dispatcher.onSession((nodeId) => {
@@ -165,7 +165,7 @@ export class ManagerComponents {
     });
     this.forwarder = new Forwarder({
       link: this.leaderLink,
-      fates: this.#outcomes,
+      outcomes: this.#outcomes,
       term: () => this.raft.status().term,
       newId,
     });
@@ -264,7 +264,7 @@ export class ManagerComponents {
         this.membership.announced(nodeId, announcement);
       },
       digest: (nodeId, logIndex, digest) => {
-        this.#guard.note(nodeId, logIndex, digest);
+        this.#guard.record(nodeId, logIndex, digest);
       },
     });
   }
@@ -385,7 +385,7 @@ export class ManagerComponents {
   }
 
   #emitStatus(): void {
-    this.onStatus.tell(this.status());
+    this.onStatus.emit(this.status());
   }
 
   #managers(): ManagerInfo[] {

@@ -38,7 +38,7 @@ export function volumeDuties(
     reports: dispatcher.volumes,
     onApplied: (callback) => replica.store.onApplied(callback),
     onRestored: (callback) => replica.store.onRestored(callback),
-    ask: (nodeId, request) => client.ask(nodeId, request, REQUEST_TIMEOUT_MS),
+    request: (nodeId, request) => client.request(nodeId, request, REQUEST_TIMEOUT_MS),
     connectedNodeIds: () => dispatcher.connectedNodeIds(),
     stage: (request) => stage(parts.backups, request),
   };

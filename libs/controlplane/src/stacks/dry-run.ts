@@ -39,7 +39,7 @@ export function dryRunWithReview<C extends Requester, T>(
   ports: StackPorts<C>,
   caller: C,
   fn: (tx: WriteTx) => T,
-  places?: StackSpecs['hostPlaces'],
+  places?: StackSpecs['hostAccessPositions'],
 ): Promise<{ readonly value: T } & Pick<Plan, 'warnings' | 'blockers'>> {
   return dryRun(ports, caller, (tx) => {
     const before = tx.list('service');

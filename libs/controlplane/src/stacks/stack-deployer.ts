@@ -95,7 +95,7 @@ export class StackDeployer<C extends Requester> {
             how: { prune: body.prune !== false, isReset: body.reset === true, isBlind: true },
             caller,
           }),
-        stack.hostPlaces,
+        stack.hostAccessPositions,
       );
       const { actions, doubts, volumes } = value;
       return toPlan({

@@ -12,7 +12,7 @@ export function stackBlockers(error: unknown, stack: StackSpecs): FieldProblem[]
       ? blocker
       : {
           ...blocker,
-          ...positionOf(service, blocker.path, stack.fieldPlaces),
+          ...positionOf(service, blocker.path, stack.fieldPositions),
           message: `${service}: ${blocker.message}${remedyOf(service, blocker, stack)}`,
         },
   );
@@ -25,7 +25,7 @@ export function stackError(error: unknown, stack: StackSpecs): unknown {
     return error;
   }
   const { code, temporary, fields, details } = error;
-  const line = positionOf(service, fields[0]?.path ?? '', stack.fieldPlaces)?.line;
+  const line = positionOf(service, fields[0]?.path ?? '', stack.fieldPositions)?.line;
   const message =
     `${service}: ${error.message}${remedyOf(service, fields[0], stack)}` +
     (line === undefined ? '' : ` (line ${String(line)})`);
@@ -37,7 +37,7 @@ function serviceOf(error: unknown): string | undefined {
   return typeof service === 'string' ? service : undefined;
 }
 
-const positionOf = (service: string, path: string, places: StackSpecs['fieldPlaces']) =>
+const positionOf = (service: string, path: string, places: StackSpecs['fieldPositions']) =>
   places.get(`${service} ${path.split('[')[0] ?? ''}`) ?? places.get(`${service} `);
 
 /** Returns a hint with the command that creates a missing external object. */

@@ -25,7 +25,7 @@ function slowQueue(failsAt = 0): { queue: ApplyQueue; done: string[]; later: (()
       done.push(String(logIndex));
       clock.advance(3);
     },
-    onStretch: (term) => done.push(`term ${String(term)}`),
+    onSliceApplied: (term) => done.push(`term ${String(term)}`),
     onError: (error) => done.push(String(error)),
   });
   return { queue, done, later: deferred };

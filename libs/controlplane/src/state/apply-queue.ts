@@ -11,7 +11,7 @@ export interface ApplyPorts {
   readonly restore: (snapshot: Uint8Array) => void;
   readonly apply: (entry: CommittedBatch['entries'][number]) => void;
   /** Called after each time slice, with the term of its last entry, if any. */
-  readonly onStretch: (term: number | undefined) => void;
+  readonly onSliceApplied: (term: number | undefined) => void;
   /** Called when an entry fails to apply. No later entry is applied. */
   readonly onError: (error: unknown) => void;
 }
@@ -40,7 +40,7 @@ export class ApplyQueue {
   }
 
   #run(): void {
-    const { clock, timers, onStretch, onError } = this.#ports;
+    const { clock, timers, onSliceApplied: onStretch, onError } = this.#ports;
     const endMs = clock.monotonicMs() + TIME_SLICE_MS;
     let term: number | undefined;
     try {

@@ -82,7 +82,7 @@ export class Replica {
       apply: (entry) => {
         this.#apply(entry);
       },
-      onStretch: (term) => {
+      onSliceApplied: (term) => {
         this.#onSliceApplied(term);
       },
       onError: (error) => {

@@ -162,7 +162,7 @@ export class FakeAgent {
   }
 
   /** Appends a line to the log of every container. */
-  say(text: string): void {
+  log(text: string): void {
     const line = { tsNs: String(this.#logLines.length + 2), stream: 'stdout' as const, text };
     this.#logLines.push(line);
     this.#followed.forEach((streamId) => {

@@ -27,9 +27,9 @@ export interface AcceptedSocket {
 export interface ServerPath {
   readonly roles: readonly PeerRole[];
   /** Whether a client may connect without a certificate. */
-  readonly isOpenToAll: boolean;
+  readonly allowsAnonymous: boolean;
   /** Whether an expired certificate is accepted. */
-  readonly takesExpired: () => boolean;
+  readonly acceptsExpired: () => boolean;
   readonly frameBytesMax: number;
   readonly accept: (accepted: AcceptedSocket) => void;
 }
@@ -40,8 +40,8 @@ export function serverPath(endpoint: RpcEndpoint, accept: ServerPath['accept']):
   return {
     roles,
     frameBytesMax,
-    isOpenToAll,
-    takesExpired: () => clientCertificate === 'mayBeExpired',
+    allowsAnonymous: isOpenToAll,
+    acceptsExpired: () => clientCertificate === 'mayBeExpired',
     accept,
   };
 }
@@ -162,8 +162,8 @@ export class ManagerServer {
       throw new SwarmError('unauthenticated', 'the connection is not encrypted');
     }
     const { clusterId, tls } = this.#options;
-    const peer = peerOf(socket, { clusterId, caPem: tls.caPem, takesExpired: rules.takesExpired() });
-    if (peer === undefined && !rules.isOpenToAll) {
+    const peer = peerOf(socket, { clusterId, caPem: tls.caPem, takesExpired: rules.acceptsExpired() });
+    if (peer === undefined && !rules.allowsAnonymous) {
       throw new SwarmError('unauthenticated', `${path} requires a client certificate of this cluster`);
     }
     if (peer !== undefined && !rules.roles.includes(peer.role)) {

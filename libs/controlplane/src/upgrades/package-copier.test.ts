@@ -85,21 +85,21 @@ test('copies a package once, from the first manager that has it', async () => {
     throw new SwarmError('unavailable', 'not here');
   };
   managers = { off: part, empty, full: part, other: part };
-  await copier().look();
+  await copier().copyMissing();
   expect(packages.find(expected.digest)).toEqual(expected);
   expect(requests.slice(0, 2)).toEqual(['empty 0', 'full 0']);
   requests = [];
-  await copier().look();
+  await copier().copyMissing();
   expect(requests).toEqual([]);
 });
 
 test('resumes an interrupted copy from another manager', async () => {
   managers = { breaks: (offset) => (offset < PART_BYTES ? part(offset) : 'gone') };
-  await copier().look();
+  await copier().copyMissing();
   expect(packages.find(expected.digest)).toBeUndefined();
   managers = { full: part };
   requests = [];
-  await copier().look();
+  await copier().copyMissing();
   expect(packages.find(expected.digest)).toEqual(expected);
   expect(requests.slice(0, 2)).toEqual(['full 0', `full ${String(PART_BYTES)}`]);
 });
@@ -107,6 +107,6 @@ test('resumes an interrupted copy from another manager', async () => {
 test('copies nothing once all nodes have their packages', async () => {
   managers = { full: part };
   step = 'ready';
-  await copier().look();
+  await copier().copyMissing();
   expect(requests).toEqual([]);
 });

@@ -29,7 +29,7 @@ export class PackageCopier {
   }
 
   /** Copies the missing packages, unless a copy is in progress. The next call retries those that failed. */
-  async look(): Promise<void> {
+  async copyMissing(): Promise<void> {
     if (this.#isBusy) {
       return;
     }

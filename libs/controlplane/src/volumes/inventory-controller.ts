@@ -155,7 +155,7 @@ export class InventoryController implements Controller {
       const found = new Map<string, ObservedVolume>();
       await Promise.all(
         nodes.map(async ({ id }) => {
-          const observed = await ports.ask(id, { ask: 'findDirectory', path });
+          const observed = await ports.request(id, { ask: 'findDirectory', path });
           if (observed !== null) {
             found.set(id, observed);
           }

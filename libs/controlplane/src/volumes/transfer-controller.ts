@@ -218,7 +218,7 @@ export class TransferController implements Controller {
     }
     this.#discarding.add(key);
     try {
-      await this.#ports.ask(nodeId, { ask: 'discardTransfer', transferId });
+      await this.#ports.request(nodeId, { ask: 'discardTransfer', transferId });
     } catch (error) {
       this.#ports.log.debug({ nodeId, transferId, err: errorMessage(error) }, 'failed to discard a transfer');
     }

@@ -85,7 +85,7 @@ export class TransferWork {
           offer === undefined
             ? { labels: staged?.labels ?? {} }
             : { labels: offer.labels, dataId: offer.dataId };
-        await this.#ports.ask(toNodeId, { ask: 'commitVolume', transferId, volume, replace, ...origin });
+        await this.#ports.request(toNodeId, { ask: 'commitVolume', transferId, volume, replace, ...origin });
       }
     }
   }
@@ -106,7 +106,7 @@ export class TransferWork {
 
   #offer(volume: string, isFinal: boolean): Promise<{ port: number; labels: Labels; dataId: string }> {
     const { id: transferId, fromNodeId = '', toNodeId } = this.#transfer;
-    return this.#ports.ask(fromNodeId, { ask: 'offerVolume', transferId, volume, toNodeId, isFinal });
+    return this.#ports.request(fromNodeId, { ask: 'offerVolume', transferId, volume, toNodeId, isFinal });
   }
 
   async #pass(isFinal: boolean, signal: AbortSignal): Promise<void> {
@@ -121,7 +121,7 @@ export class TransferWork {
       const request = { ask: 'pullVolume', transferId, volume, passId: this.#ports.newId(), from } as const;
       for (let isDone = false, counted = 0; !isDone;) {
         signal.throwIfAborted();
-        const response = await this.#ports.ask(toNodeId, request);
+        const response = await this.#ports.request(toNodeId, request);
         this.#addProgress(volume, Math.max(0, response.bytes - counted), response.totalBytes);
         ({ isDone, bytes: counted } = response);
       }

@@ -12,5 +12,5 @@ export interface VolumePorts extends LoopPorts {
   readonly timers: Timers;
   readonly reports: Pick<VolumeReports, 'get' | 'nodeIds' | 'onReport'>;
   /** @throws SwarmError from the node; `unavailable` or `deadline_exceeded` when it does not respond. */
-  ask<R extends VolumeRequest>(nodeId: string, request: R): Promise<HostResponse<R['ask']>>;
+  request<R extends VolumeRequest>(nodeId: string, request: R): Promise<HostResponse<R['ask']>>;
 }

@@ -15,9 +15,9 @@ export class VolumeReports {
     return [...this.#reports.keys()];
   }
 
-  take(nodeId: string, report: VolumeReport): void {
+  record(nodeId: string, report: VolumeReport): void {
     this.#reports.set(nodeId, report);
-    this.#onReport.tell(nodeId);
+    this.#onReport.emit(nodeId);
   }
 
   /** A report is only valid during its session: the node can create volumes while it is disconnected. */

@@ -35,12 +35,12 @@ function label(file: FrameFile, sequence: number): Buffer {
 export interface FramePosition {
   readonly file: FrameFile;
   readonly sequence: number;
-  readonly room?: Allocator;
+  readonly allocate?: Allocator;
 }
 
 /** Encrypts `plain` and prepends the frame header. */
 export function encodeFrame(keys: Sealer, position: FramePosition, plain: Uint8Array): Buffer {
-  const { file, sequence, room } = position;
+  const { file, sequence, allocate: room } = position;
   const frame = keys.seal(plain, label(file, sequence), EMPTY_HEADER, room);
   MAGIC.copy(frame, 0);
   frame.writeUInt32LE(frame.length - FRAME_HEADER_BYTES, 4);

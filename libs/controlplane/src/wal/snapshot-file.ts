@@ -79,7 +79,7 @@ export class SnapshotStore {
   }
 
   /** Re-encrypts all snapshots with the current key, replacing each atomically. */
-  async reseal(): Promise<void> {
+  async reencrypt(): Promise<void> {
     // A save that started before the rotation uses both keys.
     await Promise.allSettled(this.#saving);
     for (const name of this.#names()) {

@@ -148,7 +148,7 @@ export class Wal {
   #encode(records: readonly WalRecord[]): Buffer {
     const plain = encodeRecords(records, this.#writer);
     const room = (sizeBytes: number): Buffer => this.#allocate(sizeBytes);
-    return encodeFrame(this.#keys, { file: 'wal', sequence: this.#sequence, room }, plain);
+    return encodeFrame(this.#keys, { file: 'wal', sequence: this.#sequence, allocate: room }, plain);
   }
 
   /** Reuses one buffer, because the previous frame is on disk before the next is encoded. */
@@ -188,7 +188,7 @@ export class Wal {
    * Re-encrypts the log with the current key while writes continue. New writes go to a new segment, and the older
    * segments are replaced atomically, one at a time.
    */
-  async reseal(): Promise<void> {
+  async reencrypt(): Promise<void> {
     await this.#rollOver();
     for (const segment of this.#segments.slice(0, -1)) {
       const path = join(this.#folder, segmentName(segment.number));

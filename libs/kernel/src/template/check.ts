@@ -9,7 +9,7 @@ export interface Fields {
 
 interface CheckContext {
   readonly functions: TemplateFunctions;
-  readonly progress: Position;
+  readonly position: Position;
   readonly root: Fields | null;
   /** The fields of `.`. */
   readonly dot: Fields | null;
@@ -21,7 +21,7 @@ export function checkNodes(nodes: readonly Node[], context: CheckContext): void 
     if (!('value' in node)) {
       continue;
     }
-    context.progress.line = node.line;
+    context.position.line = node.line;
     const found = checkExpression(node.value, context);
     if ('then' in node) {
       const dot = node.kind === 'if' ? context.dot : node.kind === 'with' ? found : null;

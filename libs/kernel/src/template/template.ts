@@ -47,10 +47,10 @@ export function compileTemplate(text: string, options: TemplateOptions): Templat
   };
   const nodes = withErrorContext((progress) => {
     const parsed = parseTemplate(text, progress);
-    checkNodes(parsed, { functions, progress, root: fields, dot: fields });
+    checkNodes(parsed, { functions, position: progress, root: fields, dot: fields });
     return parsed;
   });
-  return (data) => withErrorContext((progress) => new Execution(options, progress).fill(nodes, data));
+  return (data) => withErrorContext((progress) => new Execution(options, progress).execute(nodes, data));
 }
 
 interface Scope {
@@ -109,7 +109,7 @@ class Execution {
     this.#progress = progress;
   }
 
-  fill(nodes: readonly Node[], data: unknown): string {
+  execute(nodes: readonly Node[], data: unknown): string {
     this.#run(nodes, { data, variables: new Variables().declare('$', data), isTop: true });
     return this.#parts.join('');
   }

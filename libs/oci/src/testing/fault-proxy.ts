@@ -24,9 +24,9 @@ export type FaultInjector = (
 export class FaultProxy {
   readonly #server: Server;
   readonly #registry: URL;
-  meddle: FaultInjector = () => 'pass';
+  inject: FaultInjector = () => 'pass';
   /** The method and URL of each request since the last reset. */
-  asked: string[] = [];
+  requests: string[] = [];
   /** The range of each blob GET: `whole` or `bytes=...`. */
   blobRanges: string[] = [];
 
@@ -49,8 +49,8 @@ export class FaultProxy {
   }
 
   reset(): void {
-    this.meddle = () => 'pass';
-    this.asked = [];
+    this.inject = () => 'pass';
+    this.requests = [];
     this.blobRanges = [];
   }
 
@@ -60,11 +60,11 @@ export class FaultProxy {
   }
 
   #forward(request: IncomingMessage, response: ServerResponse): void {
-    this.asked.push(`${request.method ?? ''} ${request.url ?? ''}`);
+    this.requests.push(`${request.method ?? ''} ${request.url ?? ''}`);
     if (request.method === 'GET' && request.url?.includes('/blobs/') === true) {
       this.blobRanges.push(request.headers.range ?? 'whole');
     }
-    const fault = this.meddle(request, response);
+    const fault = this.inject(request, response);
     if (fault === 'answered') {
       request.resume();
       return;

@@ -14,7 +14,7 @@ export interface TokenRequest {
 
 export interface TokenService {
   readonly realm: string;
-  readonly asked: TokenRequest[];
+  readonly requests: TokenRequest[];
   stop(): void;
 }
 
@@ -74,7 +74,7 @@ export async function startTokenService(options: {
   await once(server, 'listening');
   return {
     realm: `http://127.0.0.1:${String((server.address() as AddressInfo).port)}/token`,
-    asked: requests,
+    requests,
     stop: () => {
       server.closeAllConnections();
       server.close();

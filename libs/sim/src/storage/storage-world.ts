@@ -142,7 +142,7 @@ export class StorageWorld implements WorldExtension {
     const volumePorts: TransferPorts = {
       ...ports,
       reports: dispatcher.volumes,
-      ask: (nodeId, request) => this.#ask(manager, nodeId, request),
+      request: (nodeId, request) => this.#ask(manager, nodeId, request),
       stage: (request) => this.#backups.stage(manager, request),
     };
     const inventoryPorts = { ...volumePorts, connectedNodeIds: () => dispatcher.connectedNodeIds() };

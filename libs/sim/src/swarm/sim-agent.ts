@@ -82,7 +82,7 @@ export class SimAgent {
       managersChanged: (managers) => {
         this.#managers = managers;
       },
-      roleWanted: this.#outside.roleWanted,
+      roleRequested: this.#outside.roleWanted,
       removed: () => {
         throw new Error(`${this.nodeId} was told that it is not part of the cluster`);
       },

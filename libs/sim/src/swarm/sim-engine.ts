@@ -100,7 +100,7 @@ export class SimEngine {
       this.#call(process, delayMs, effect);
     const containers: Partial<ContainerApi> = {
       create: (config) => call(() => ({ id: this.#create(config).id, warnings: [] })),
-      makeReady: (ref) =>
+      prepare: (ref) =>
         call(() => {
           this.#find(ref);
         }),

@@ -7,7 +7,7 @@ import type { EngineContext } from '../../state/engine-context.ts';
 export function profileRequest(security: SecurityConfig = {}): ProfileRequest {
   const options = parseSecurityOptions(security);
   return {
-    wanted: options.ok ? options.value.appArmor : undefined,
+    requested: options.ok ? options.value.appArmor : undefined,
     isPrivileged: security.privileged ?? false,
   };
 }

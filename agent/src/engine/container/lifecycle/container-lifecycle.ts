@@ -70,8 +70,8 @@ export class ContainerLifecycle {
   }
 
   /** Protects the container's image layers from garbage collection until it is removed. */
-  hold(entry: ContainerEntry): void {
-    this.#removal.hold(entry);
+  pinLayers(entry: ContainerEntry): void {
+    this.#removal.pinLayers(entry);
   }
 
   /** Runs `work` while holding the container's lock. */
@@ -85,7 +85,7 @@ export class ContainerLifecycle {
   }
 
   /** Creates the process of a container that was never started. Rolls back if `until` aborts before the start. */
-  async makeReady(entry: ContainerEntry, until?: AbortSignal): Promise<void> {
+  async prepare(entry: ContainerEntry, until?: AbortSignal): Promise<void> {
     await this.#withStartLock(entry, () =>
       this.#limitStarts(async () => {
         if (until?.aborted !== true) {
@@ -259,7 +259,7 @@ export class ContainerLifecycle {
   }
 
   /** Handles the exit of a container's process, if it has exited. Safe to call at any time. */
-  async noticeExit(containerId: string): Promise<void> {
+  async handleExit(containerId: string): Promise<void> {
     const entry = this.#context.containers.find(containerId);
     if (entry === undefined || this.#isClosed) {
       this.#context.exits.forget(containerId);
@@ -363,7 +363,7 @@ export class ContainerLifecycle {
       listener.started(entry);
     }
     // It may have exited before its start was recorded.
-    void this.noticeExit(entry.record.id);
+    void this.handleExit(entry.record.id);
   }
 
   async #startFailed(entry: ContainerEntry, error: unknown): Promise<void> {
@@ -435,7 +435,7 @@ export class ContainerLifecycle {
       this.waiters.settle(record.id, 'exit', exitStatusOf(entry));
     }
     if (isAutoRemoved) {
-      await this.#removal.leave(entry);
+      await this.#removal.autoRemove(entry);
     } else {
       await Promise.all([saved, teardown(this.#context, entry, { hasEnded: true })]);
       publishAllNetworkEvents(this.#context.events, entry.record, 'disconnect');

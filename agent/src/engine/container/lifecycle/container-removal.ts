@@ -24,7 +24,7 @@ export class ContainerRemoval {
   }
 
   /** Protects the container's image layers from garbage collection until it is removed. */
-  hold(entry: ContainerEntry): void {
+  pinLayers(entry: ContainerEntry): void {
     const { id, chainIds, mounts } = entry.record;
     const mounted = mounts.flatMap(({ layers }) => layers?.chainIds ?? []);
     this.#pins.set(id, this.#context.images.pin([...chainIds, ...mounted]));
@@ -42,7 +42,7 @@ export class ContainerRemoval {
    * Removes an auto-remove (`--rm`) container after its exit. Waiters are notified as soon as its name, addresses,
    * ports and volumes are free. The removal need not be durable by then, because recovery removes such a container too.
    */
-  async leave(entry: ContainerEntry): Promise<void> {
+  async autoRemove(entry: ContainerEntry): Promise<void> {
     // When PID 1 of a private PID namespace exits, the kernel kills all other processes in it.
     const haveAllExited = entry.record.config.namespaces?.pid === undefined;
     if (!haveAllExited) {

@@ -6,7 +6,7 @@ import type { ExitStatus } from '../../api/container-api.ts';
 type ExitEvent = 'exit' | 'stopped' | 'removed';
 
 interface Waiter {
-  readonly moments: readonly ExitEvent[];
+  readonly events: readonly ExitEvent[];
   readonly resolve: (status: ExitStatus) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -57,7 +57,7 @@ export class ExitWaiters {
         reject(new SwarmError('cancelled', 'the wait was cancelled'));
       };
       const waiter: Waiter = {
-        moments: events,
+        events,
         resolve: (status) => {
           settle();
           resolve(status);
@@ -79,7 +79,7 @@ export class ExitWaiters {
   /** Resolves all waiters for this event. */
   settle(containerId: string, event: ExitEvent, status: ExitStatus): void {
     for (const waiter of [...(this.#waiters.get(containerId) ?? [])]) {
-      if (waiter.moments.includes(event)) {
+      if (waiter.events.includes(event)) {
         waiter.resolve(status);
       }
     }

@@ -50,7 +50,7 @@ describe('rotated files that exceed the limit', () => {
     }
     const log = { path: join(directory, 'log'), controlPath: '/dev/null' };
     // The engine's next periodic check can begin while this one still copies.
-    await Promise.all([rotation.look('id', log, limits), rotation.look('id', log, limits)]);
+    await Promise.all([rotation.check('id', log, limits), rotation.check('id', log, limits)]);
     return Object.fromEntries(
       readdirSync(directory, { withFileTypes: true })
         .filter((entry) => entry.isFile())

@@ -61,7 +61,7 @@ export class LogRotation {
   }
 
   /** Trims and rotates a log that exceeds its limits, and repeats that for as long as it grows fast. */
-  async look(containerId: string, log: ContainerLog, limits: LogLimits): Promise<void> {
+  async check(containerId: string, log: ContainerLog, limits: LogLimits): Promise<void> {
     if (this.#timers.has(containerId)) {
       return;
     }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { bindOptions } from './bind-options.ts';
 
 const MOUNT = { destination: '/d', isReadOnly: true, propagation: 'rprivate' };
-const NEW = { sourceWords: [], isFolder: true, kernelRelease: '5.12.0', runtimeProtectsSubmounts: true };
+const NEW = { sourceFlags: [], isDirectory: true, kernelRelease: '5.12.0', runtimeProtectsSubmounts: true };
 const OLD = { ...NEW, kernelRelease: '5.10.0-28-amd64' };
 const OLD_RUNTIME = { ...NEW, runtimeProtectsSubmounts: false };
 
@@ -13,7 +13,7 @@ test.each([
   ['an old runtime falls back to ro', {}, OLD_RUNTIME, ['rbind', 'ro', 'rprivate']],
   ['submounts can stay writable', { submounts: 'writable' }, NEW, ['rbind', 'ro', 'rprivate']],
   ['a non-recursive bind uses ro', { isRecursive: false }, NEW, ['bind', 'ro', 'private']],
-  ['a file uses ro', {}, { ...NEW, isFolder: false }, ['rbind', 'ro', 'rprivate']],
+  ['a file uses ro', {}, { ...NEW, isDirectory: false }, ['rbind', 'ro', 'rprivate']],
   [
     'a non-recursive bind gets non-recursive propagation',
     { isRecursive: false, propagation: 'rslave' },
@@ -24,13 +24,13 @@ test.each([
   [
     'the flags of the source are preserved',
     { isReadOnly: false },
-    { ...NEW, sourceWords: ['ro', 'nosuid'] },
+    { ...NEW, sourceFlags: ['ro', 'nosuid'] },
     ['rbind', 'ro', 'nosuid', 'rprivate'],
   ],
   [
     'rro replaces the ro of the source',
     {},
-    { ...NEW, sourceWords: ['ro', 'nodev'] },
+    { ...NEW, sourceFlags: ['ro', 'nodev'] },
     ['rbind', 'rro', 'nodev', 'rprivate'],
   ],
 ] as const)('%s', (_name, change, environment, options) => {
@@ -47,5 +47,5 @@ test('fails if submounts must be read-only and the kernel or runtime cannot enfo
     error: { message: expect.stringContaining('requires crun 1.4 or runc 1.1') },
   });
   expect(bindOptions({ ...MOUNT, submounts: 'readonly' }, NEW).ok).toBe(true);
-  expect(bindOptions({ ...MOUNT, submounts: 'readonly' }, { ...OLD, isFolder: false }).ok).toBe(true);
+  expect(bindOptions({ ...MOUNT, submounts: 'readonly' }, { ...OLD, isDirectory: false }).ok).toBe(true);
 });

@@ -4,9 +4,9 @@ import type { ResolvedMount } from '../../state/container-record.ts';
 
 interface MountEnvironment {
   /** Flags of the host mount that contains the source, such as `ro` and `nosuid`. Runtimes would drop them. */
-  readonly sourceWords: readonly string[];
+  readonly sourceFlags: readonly string[];
   /** A file has no submounts, and crun 1.8 cannot mount one with a recursive option. */
-  readonly isFolder: boolean;
+  readonly isDirectory: boolean;
   /** From uname(2), such as `6.1.0-18-amd64`. */
   readonly kernelRelease: string;
   /** Whether the runtime supports `rro`. */
@@ -22,7 +22,12 @@ function protectsSubmounts(kernelRelease: string): boolean {
 /** Returns the OCI mount options of a volume or bind mount. */
 export function bindOptions(
   mount: Pick<ResolvedMount, 'destination' | 'isReadOnly' | 'isRecursive' | 'propagation' | 'submounts'>,
-  { sourceWords, isFolder, kernelRelease, runtimeProtectsSubmounts }: MountEnvironment,
+  {
+    sourceFlags: sourceWords,
+    isDirectory: isFolder,
+    kernelRelease,
+    runtimeProtectsSubmounts,
+  }: MountEnvironment,
 ): Result<readonly string[]> {
   const { isReadOnly, isRecursive = true, submounts } = mount;
   const mayHaveSubmounts = isRecursive && isFolder;

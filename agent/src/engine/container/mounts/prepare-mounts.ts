@@ -49,8 +49,8 @@ function optionsOf(
   { mount, source }: { readonly mount: ResolvedMount; readonly source: string },
 ): readonly string[] {
   const options = bindOptions(mount, {
-    sourceWords: mountFlagsOf(source),
-    isFolder: statSync(source).isDirectory(),
+    sourceFlags: mountFlagsOf(source),
+    isDirectory: statSync(source).isDirectory(),
     kernelRelease: release(),
     runtimeProtectsSubmounts: runtimeOf(context, record).abilities.protectsSubmounts,
   });

@@ -43,7 +43,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
     context.exits.forget(record.id);
     conmon = startConmon(conmonRequest(context, record));
     if (record.idMap !== undefined) {
-      context.userNamespaces.requirePassing(record.idMap, record.name);
+      context.userNamespaces.requireActiveMap(record.idMap, record.name);
       allowTraversal(paths.bundle, record.idMap);
     }
     const rootfs = mountRootfs(context, record, { isVolatile: record.config.autoRemove === true });

@@ -8,7 +8,7 @@ import { registerImagePush } from './image-push.ts';
 
 /** Describes a command group for a local engine resource. The paths belong to the Docker Engine API. */
 interface EngineResource {
-  readonly noun: ResourceKind;
+  readonly kind: ResourceKind;
   readonly description: string;
   readonly examples: { readonly ls: readonly string[]; readonly inspect: string; readonly rm: string };
   readonly listPath: string;
@@ -32,7 +32,7 @@ const when = (value: unknown): string => (typeof value === 'number' ? ago(value 
 
 const RESOURCES: readonly EngineResource[] = [
   {
-    noun: 'container',
+    kind: 'container',
     description: 'manage the containers on this host, including those of tasks',
     examples: {
       ls: ['swarm container ls', 'swarm container ls --all-nodes'],
@@ -53,7 +53,7 @@ const RESOURCES: readonly EngineResource[] = [
     removePath: (name, isForced) => `/containers/${encodeURIComponent(name)}?force=${String(isForced)}`,
   },
   {
-    noun: 'image',
+    kind: 'image',
     description: 'manage the images on this host',
     examples: {
       ls: ['swarm image ls', 'swarm image ls --all-nodes', 'swarm image ls shop:2'],
@@ -88,21 +88,21 @@ export function registerEngine(program: Command): void {
 }
 
 function registerResource(program: Command, resource: EngineResource): Command {
-  const command = program.command(resource.noun).description(resource.description);
+  const command = program.command(resource.kind).description(resource.description);
   addListOptions(
     command
       .command(resource.isFoundByName === true ? 'ls [name...]' : 'ls')
       .description(
-        `list the ${resource.noun}s on this host or on other nodes` +
+        `list the ${resource.kind}s on this host or on other nodes` +
           (resource.isFoundByName === true ? '; with a name, show which nodes have the image' : ''),
       )
       .examples(...resource.examples.ls)
-      .option('--all-nodes', `list the ${resource.noun}s on all nodes`)
-      .option('--node <name>', `list the ${resource.noun}s on this node (repeatable)`, collect),
+      .option('--all-nodes', `list the ${resource.kind}s on all nodes`)
+      .option('--node <name>', `list the ${resource.kind}s on this node (repeatable)`, collect),
   ).action(
     action<NodeOptions>(async ({ connection, options, args }) => {
       if (selectsNodes(options) || args.length > 0) {
-        await printHostList(connection.client, resource.noun, { options, names: args });
+        await printHostList(connection.client, resource.kind, { options, names: args });
         return;
       }
       const items = (await connection.engine('GET', resource.listPath)) as Record<string, unknown>[];
@@ -112,7 +112,7 @@ function registerResource(program: Command, resource: EngineResource): Command {
   addFormatOption(
     command
       .command('inspect <name...>')
-      .description(`show detailed information on ${resource.noun}s`)
+      .description(`show detailed information on ${resource.kind}s`)
       .examples(resource.examples.inspect),
   ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
@@ -122,9 +122,9 @@ function registerResource(program: Command, resource: EngineResource): Command {
   );
   command
     .command('rm <name...>')
-    .description(`remove ${resource.noun}s`)
+    .description(`remove ${resource.kind}s`)
     .examples(resource.examples.rm)
-    .option('-f, --force', `remove the ${resource.noun} even if it is in use`)
+    .option('-f, --force', `remove the ${resource.kind} even if it is in use`)
     .action(
       action<{ force?: boolean }>(async ({ connection, options, args }) => {
         for (const name of args) {

@@ -148,7 +148,7 @@ async function planFor(connection: Connection, options: AddOptions): Promise<Add
     advertiseAddr: options.advertiseAddr,
     start: options.startCommand,
     source,
-    oneByOne: (work) => mutex.run(work),
-    say: (host, line) => note(`${host.name}: ${line}`),
+    serialize: (work) => mutex.run(work),
+    report: (host, line) => note(`${host.name}: ${line}`),
   };
 }

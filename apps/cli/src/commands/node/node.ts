@@ -167,7 +167,7 @@ function registerDrain(node: Command): void {
       await (options.moveVolumes === true ? drainWithVolumes : drainTasks)(connection, args, options);
       const tasks = async () =>
         (await connection.client.call('listTasks', { query: { node: [...args], limit: 10_000 } })).items;
-      await waitForTasksToStop(connection, { what: args.join(', '), tasks }, options);
+      await waitForTasksToStop(connection, { subject: args.join(', '), tasks }, options);
       args.forEach((name) => print(`${name} ${options.detach === true ? 'draining' : 'drained'}`));
       await warnOnUnschedulable(connection);
     }),

@@ -100,7 +100,7 @@ async function uninstall(
         connect,
         isPurge: purge,
         isForced: force,
-        say: report,
+        report,
         confirm,
       });
       print(name);

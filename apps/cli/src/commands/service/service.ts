@@ -243,7 +243,7 @@ function registerRestartAndRm(service: Command): void {
       }
       const what = removed.map(({ spec }) => spec.name).join(', ');
       const tasks = tasksOfRemoved(connection, removed);
-      await waitForTasksToStop(connection, { what, tasks, isRemoval: true }, options);
+      await waitForTasksToStop(connection, { subject: what, tasks, isRemoval: true }, options);
       await noteRemainingVolumes(connection.client, removed);
     }),
   );

@@ -80,7 +80,7 @@ describe('readInput', () => {
     symlinkSync('..', at('conf.d/more/round'));
     symlinkSync('../data/rows', at('conf.d/outside'));
     symlinkSync('nowhere', at('conf.d/broken'));
-    const { told: warnings, files } = readInput('shop', { composeFile: [at('c.yaml')] });
+    const { warnings, files } = readInput('shop', { composeFile: [at('c.yaml')] });
     const sent = Object.entries(files).filter(([path]) => !path.endsWith('/'));
     expect(Object.fromEntries(sent.map(([path, data]) => [path, text(data)]))).toEqual({
       'conf.d/a.conf': 'a',
@@ -109,7 +109,7 @@ describe('readInput', () => {
       'c.yaml': 'include: [more.yaml]\nservices: {web: {image: web, storage_opt: {size: 1G}}}\n',
       'more.yaml': 'services: {db: {image: db, storage_opt: {size: 1G}}}\n',
     });
-    const { told: warnings } = readInput('shop', { composeFile: [at('c.yaml')] });
+    const { warnings } = readInput('shop', { composeFile: [at('c.yaml')] });
     printDeferred(warnings);
     expect(stderr.match(/warning: /g)).toHaveLength(1);
     expect(stderr).toContain('(also in web)');

@@ -42,7 +42,7 @@ export interface StackInput extends StackText, Pick<StackSpecs, 'builds' | 'buil
   readonly folder: string;
   readonly texts?: readonly NamedText[];
   /** The warnings that the CLI prints itself. The manager returns them too. */
-  readonly told: readonly LocalWarning[];
+  readonly warnings: readonly LocalWarning[];
 }
 
 const STANDARD_INPUT = '-';
@@ -85,7 +85,7 @@ export function readInput(name: string, options: FileOptions): StackInput {
       source,
       variables: Object.fromEntries(used),
       files: Object.fromEntries(sent),
-      told: warnings,
+      warnings,
       texts,
       folder,
       builds,

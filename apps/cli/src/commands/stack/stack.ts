@@ -68,7 +68,11 @@ export function registerStack(program: Command): void {
         // If a name is invalid, wait for the stacks before it and then report the error.
         if (removed.length > 0) {
           const tasks = tasksOfRemoved(connection, removed);
-          await waitForTasksToStop(connection, { what: names.join(', '), tasks, isRemoval: true }, options);
+          await waitForTasksToStop(
+            connection,
+            { subject: names.join(', '), tasks, isRemoval: true },
+            options,
+          );
           await noteRemainingVolumes(connection.client, removed);
         }
       }
@@ -118,7 +122,7 @@ function inputOf(name: string, options: PlanOptions, template: TemplateInput | u
         source: template.source,
         variables: template.variables,
         files: {},
-        told: [],
+        warnings: [],
         folder: '.',
         builds: [],
         builtNames: new Map(),
@@ -188,8 +192,8 @@ function registerDeployAndPlan(stack: Command): void {
             ...(options.message === undefined ? {} : { message: options.message }),
           },
         });
-        print(renderPlan(plan, input.told));
-        printDeferred(input.told);
+        print(renderPlan(plan, input.warnings));
+        printDeferred(input.warnings);
         if (template !== undefined) {
           printGeneratedPasswords(template);
         }
@@ -264,7 +268,7 @@ function parseRevision(text: string): number {
   return revision;
 }
 
-function printPlan(plan: Plan, { told: warnings = [], texts }: Partial<StackInput> = {}): void {
+function printPlan(plan: Plan, { warnings: warnings = [], texts }: Partial<StackInput> = {}): void {
   print(renderPlan(plan, warnings, texts));
   printDeferred(warnings);
   process.exitCode = plan.blockers.length === 0 ? 0 : 2;

@@ -78,7 +78,7 @@ export interface TemplateInput {
   readonly source: string;
   readonly variables: Record<string, string>;
   /** One line for each password that was generated for this deploy. */
-  readonly told: readonly string[];
+  readonly generatedPasswords: readonly string[];
 }
 
 /**
@@ -113,7 +113,7 @@ export async function readTemplate(
   const generatedPasswords = template.questions
     .filter(({ name, kind }) => kind === 'password' && variables[name] === defaults[name])
     .map(({ name, ask }) => `${ask.en}: ${variables[name] ?? ''}`);
-  return { source: template.source, variables, told: generatedPasswords };
+  return { source: template.source, variables, generatedPasswords };
 }
 
 /** Merges parameter values. Flags override the stack's current values, which override the defaults. */
@@ -154,7 +154,7 @@ async function promptParameters(parameters: readonly TemplateParameter[]): Promi
 }
 
 /** Prints generated passwords once, because a secret cannot be read back. */
-export function printGeneratedPasswords({ told: generatedPasswords }: TemplateInput): void {
+export function printGeneratedPasswords({ generatedPasswords }: TemplateInput): void {
   generatedPasswords.forEach((line) => {
     note(line);
   });

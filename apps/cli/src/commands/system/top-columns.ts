@@ -10,7 +10,7 @@ export interface Column<T> {
   readonly value: (item: T) => Value;
   readonly cell?: (item: T) => string | undefined;
   /** The metric by which the managers sort tasks, since the list can be very long. */
-  readonly figure?: ContainerMetric;
+  readonly metric?: ContainerMetric;
 }
 
 const UNKNOWN = '-';
@@ -104,7 +104,7 @@ interface WithUsage {
 /** As in `docker stats`, 100 % is one CPU. */
 const CPU: Column<WithUsage> = {
   title: 'CPU',
-  figure: 'cpusUsed',
+  metric: 'cpusUsed',
   value: ({ usage }) => usage?.cpusUsed,
   cell: ({ usage }) => percent(usage?.cpusUsed ?? 0),
 };
@@ -114,11 +114,11 @@ const COUNTER_COLUMNS: readonly Column<WithUsage>[] = [
   rateColumn('SENT', 'sentBytesPerSecond'),
   rateColumn('READ', 'readBytesPerSecond'),
   rateColumn('WRITTEN', 'writtenBytesPerSecond'),
-  { title: 'PIDS', figure: 'pids', value: ({ usage }) => usage?.pids },
+  { title: 'PIDS', metric: 'pids', value: ({ usage }) => usage?.pids },
 ];
 
 function rateColumn(title: string, metric: ContainerMetric): Column<WithUsage> {
-  return { ...rate(title, ({ usage }: WithUsage) => usage?.[metric]), figure: metric };
+  return { ...rate(title, ({ usage }: WithUsage) => usage?.[metric]), metric };
 }
 
 export const SERVICE_COLUMNS: readonly Column<ServiceUsage>[] = [
@@ -139,7 +139,7 @@ export const TASK_COLUMNS: readonly Column<TaskUsage>[] = [
   CPU,
   {
     title: 'MEMORY',
-    figure: 'memoryUsedBytes',
+    metric: 'memoryUsedBytes',
     value: ({ usage }) => usage?.memoryUsedBytes,
     cell: ({ usage, memoryLimitBytes }) => formatUsage(usage?.memoryUsedBytes, memoryLimitBytes),
   },

@@ -107,7 +107,7 @@ function Install({ kind }: { readonly kind: InstallMethod }) {
           {kind === 'source' ? t.rich('installText', { code }) : t('installPackage')}
         </p>
         {INSTALL[kind].map(({ key, command }) => (
-          <CopyField key={key} isNamed label={t(key)} text={command} />
+          <CopyField key={key} hasVisibleLabel label={t(key)} text={command} />
         ))}
       </div>
     </Panel>

@@ -33,7 +33,7 @@ export function RolloutControls({ service, isRunning }: RolloutControlsProps) {
       params: { service: service.id },
     });
     await settled(rev);
-    offerUndo({ name, done: { kind: 'rollout', id: service.id, verb } });
+    offerUndo({ name, change: { kind: 'rollout', id: service.id, verb } });
   });
   return (
     <span className="flex flex-wrap items-center gap-2">

@@ -70,7 +70,7 @@ export function RolloutFailureBanner({ report, culprit }: RolloutNoteProps) {
 /** Banner that reports an automatic rollback and its cause. */
 export function AutoRollbackBanner({
   service,
-  report: { isAutomatic, isOver, cause },
+  report: { isAutomatic, isFinished: isOver, cause },
   culprit,
 }: RolloutNoteProps & { readonly service: ServiceRow }) {
   const t = useTranslations('service');

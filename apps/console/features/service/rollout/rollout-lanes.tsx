@@ -98,7 +98,11 @@ function Lane({ title, tasks, isOld }: LaneProps) {
 }
 
 /** Shows the old and the new tasks side by side, in slot order. */
-export function RolloutLanes({ report: { isBack, old, fresh } }: { readonly report: RolloutReport }) {
+export function RolloutLanes({
+  report: { isRollback: isBack, old, fresh },
+}: {
+  readonly report: RolloutReport;
+}) {
   const t = useTranslations('service');
   return (
     <div className="flex flex-wrap gap-4">

@@ -38,10 +38,10 @@ export interface RolloutFailure {
 }
 
 export interface RolloutReport {
-  readonly isBack: boolean;
+  readonly isRollback: boolean;
   /** Whether the managers rolled back because the new version failed. */
   readonly isAutomatic: boolean;
-  readonly isOver: boolean;
+  readonly isFinished: boolean;
   readonly policy: RolloutPolicy;
   /** Tasks of the desired version, and outdated tasks. Both are in slot order. */
   readonly fresh: readonly TaskRow[];
@@ -52,7 +52,7 @@ export interface RolloutReport {
   readonly batch: { readonly at: number; readonly of: number } | undefined;
   readonly wait: RolloutWait | undefined;
   /** Lower bound of the remaining time. Undefined if it is unknown or `wait` already covers it. */
-  readonly leastLeftMs: number | undefined;
+  readonly minRemainingMs: number | undefined;
   /** Task failures during the update. */
   readonly failure: RolloutFailure | undefined;
   /** Number of slots that may fail before the failure action applies. */
@@ -76,7 +76,7 @@ export interface RolloutInput {
 /** The state of one slot in an update. */
 interface SlotState {
   /** Tasks that this update created in the slot, newest first. */
-  readonly made: readonly TaskRow[];
+  readonly created: readonly TaskRow[];
   readonly fresh: TaskRow | undefined;
   readonly old: readonly TaskRow[];
   /** When the first new task started or ended. */
@@ -113,9 +113,9 @@ export function rolloutReport(input: RolloutInput): RolloutReport | undefined {
   const wait = isOver ? undefined : waitOf(slots, input, policy);
   const fresh = slots.flatMap((slot) => slot.fresh ?? []);
   return {
-    isBack,
+    isRollback: isBack,
     isAutomatic,
-    isOver,
+    isFinished: isOver,
     policy,
     fresh,
     old: slots.flatMap(({ old }) => old),
@@ -126,7 +126,7 @@ export function rolloutReport(input: RolloutInput): RolloutReport | undefined {
     ).length,
     batch: isOver ? undefined : batchOf(slots, policy),
     wait,
-    leastLeftMs: wait === undefined ? undefined : minRemainingOf(slots, wait, policy),
+    minRemainingMs: wait === undefined ? undefined : minRemainingOf(slots, wait, policy),
     failure: isOver && failedSlots(service) === 0 ? undefined : failureOf(slots),
     allowed: Math.floor((policy.maxFailurePerMille * input.desired) / 1000),
     // Without a spec to roll back to, the managers pause.
@@ -145,7 +145,7 @@ function slotStateOf(slot: Slot, { service, nodeOf }: RolloutInput, policy: Roll
   const ends = created.map(({ startedAtMs, endedAtMs }) => startedAtMs ?? endedAtMs);
   const times = ends.filter((atMs) => atMs !== undefined);
   return {
-    made: created,
+    created,
     // A failed task represents its slot until it is replaced.
     fresh:
       tasks.find((task) => isOnVersion(service, task) && isActive(task)) ??
@@ -184,7 +184,7 @@ function waitOf(
     };
   }
   const starting = slots.filter(
-    ({ made: created, fresh, failed }) =>
+    ({ created, fresh, failed }) =>
       created.length > 0 &&
       failed === undefined &&
       fresh !== undefined &&
@@ -227,7 +227,7 @@ function holdOf({ doneAtMs, old }: SlotState, policy: RolloutPolicy, isLast: boo
 }
 
 function batchOf(slots: readonly SlotState[], { parallelism }: RolloutPolicy): RolloutReport['batch'] {
-  const created = slots.filter((slot) => slot.made.length > 0).length;
+  const created = slots.filter((slot) => slot.created.length > 0).length;
   const all = created + slots.filter(isDirty).length;
   const of = parallelism === 0 ? 1 : Math.ceil(all / parallelism);
   return of < 2 ? undefined : { at: Math.max(1, Math.ceil(created / parallelism)), of };

@@ -48,7 +48,7 @@ export function RolloutStatus({
   const t = useTranslations('service');
   const duration = useDuration();
   const formatWait = useWaitText();
-  const { batch, wait, leastLeftMs, policy } = report;
+  const { batch, wait, minRemainingMs: leastLeftMs, policy } = report;
   return (
     <div>
       {wait === undefined ? null : (

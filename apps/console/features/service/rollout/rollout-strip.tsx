@@ -22,7 +22,7 @@ import { RolloutStatus } from './rollout-status.tsx';
 const LINGER_MS = 60_000;
 
 /** Returns the final state of an update. Only an update without failures is a success. */
-function endState({ isBack, isAutomatic, failure }: RolloutReport): ViewState {
+function endState({ isRollback: isBack, isAutomatic, failure }: RolloutReport): ViewState {
   if (isBack) {
     return {
       family: 'warn',
@@ -73,7 +73,7 @@ function Rollout({ service, summary, report, nowMs }: RolloutProps) {
   const t = useTranslations('service');
   const duration = useDuration();
   const stateOf = useTaskState();
-  const { isBack, isAutomatic, isOver, done, fresh, failure } = report;
+  const { isRollback: isBack, isAutomatic, isFinished: isOver, done, fresh, failure } = report;
   const { startedAtMs = 0, completedAtMs = nowMs } = service.updateStatus ?? {};
   const counts = { done, total: summary.desired };
   const progress = t(isBack ? 'rollbackProgress' : 'rolloutProgress', {

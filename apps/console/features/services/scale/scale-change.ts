@@ -16,5 +16,5 @@ export function sendScale({ id, after, version }: ScaleChange): Promise<{ readon
 
 /** Offers to undo a change once it is applied. */
 export function offerScaleUndo({ id, name, before, after }: ScaleChange): void {
-  offerUndo({ name, done: { kind: 'scale', id, before, after } });
+  offerUndo({ name, change: { kind: 'scale', id, before, after } });
 }

@@ -29,7 +29,7 @@ export function ScaleProvider({ children }: { readonly children: ReactNode }) {
   const steps = useMemo(
     () =>
       new ScaleSteps({
-        presentOf: (id) => scaleStateOf(store.get('services', id) as unknown as ServiceRow | undefined),
+        stateOf: (id) => scaleStateOf(store.get('services', id) as unknown as ServiceRow | undefined),
         send: async (change) => {
           const { rev } = await sendScale(change);
           await settled(rev);
@@ -69,12 +69,12 @@ export function useScaling(id: string): Scaling | undefined {
 
 /** Returns a service's pending replica count. */
 export function usePendingReplicas(id: string): number | undefined {
-  return useStepsValue((steps) => steps.wantedOf(id));
+  return useStepsValue((steps) => steps.targetOf(id));
 }
 
 /** Returns the ids of the services that have a confirmation or an error to show. */
 export function useScaleNotices(): ReadonlySet<string> {
-  return useStepsValue((steps) => steps.told);
+  return useStepsValue((steps) => steps.notices);
 }
 
 /** Returns the id of the service that was scaled last, for screen reader announcements. */

@@ -16,21 +16,21 @@ test.each([
   { what: 'from zero', before: 0, wanted: 1, decision: { act: 'ask' } },
   { what: 'unchanged', before: 4, wanted: 4, decision: { act: 'nothing' } },
 ])('decides on scaling from $before to $wanted ($what)', ({ before, wanted, decision }) => {
-  expect(decide({ before, wanted }, web(before), false)).toEqual(decision);
+  expect(decide({ before, target: wanted }, web(before), false)).toEqual(decision);
 });
 
 test('sends a large change after confirmation', () => {
-  expect(decide({ before: 4, wanted: 0 }, web(4), true)).toEqual(send);
+  expect(decide({ before: 4, target: 0 }, web(4), true)).toEqual(send);
 });
 
 test.each([false, true])('does not overwrite a concurrent scale (confirmed: %s)', (isConfirmed) => {
-  expect(decide({ before: 4, wanted: 5 }, web(9), isConfirmed)).toEqual({ act: 'refuse' });
-  expect(decide({ before: 4, wanted: 5 }, web(5), isConfirmed)).toEqual({ act: 'nothing' });
-  expect(decide({ before: 4, wanted: 5 }, undefined, isConfirmed)).toEqual({ act: 'nothing' });
+  expect(decide({ before: 4, target: 5 }, web(9), isConfirmed)).toEqual({ act: 'refuse' });
+  expect(decide({ before: 4, target: 5 }, web(5), isConfirmed)).toEqual({ act: 'nothing' });
+  expect(decide({ before: 4, target: 5 }, undefined, isConfirmed)).toEqual({ act: 'nothing' });
 });
 
 test("clamps steps to zero and the API's limit", () => {
-  expect(applyStep({ before: 1, wanted: 0 }, -1)).toEqual({ before: 1, wanted: 0 });
-  expect(applyStep({ before: 1, wanted: 100_000 }, 1)).toEqual({ before: 1, wanted: 100_000 });
-  expect(applyStep({ before: 1, wanted: 2 }, 1)).toEqual({ before: 1, wanted: 3 });
+  expect(applyStep({ before: 1, target: 0 }, -1)).toEqual({ before: 1, wanted: 0 });
+  expect(applyStep({ before: 1, target: 100_000 }, 1)).toEqual({ before: 1, wanted: 100_000 });
+  expect(applyStep({ before: 1, target: 2 }, 1)).toEqual({ before: 1, wanted: 3 });
 });

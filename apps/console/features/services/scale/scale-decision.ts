@@ -7,7 +7,7 @@ const CONFIRM_THRESHOLD = 0.5;
 export interface Steps {
   /** Replica count before the first step. */
   readonly before: number;
-  readonly wanted: number;
+  readonly target: number;
 }
 
 /** The service's current state. */
@@ -22,11 +22,11 @@ type Decision =
   | { readonly act: 'nothing' | 'ask' | 'refuse' }
   | { readonly act: 'send'; readonly name: string; readonly version: number };
 
-export function applyStep({ before, wanted }: Steps, by: number): Steps {
-  return { before, wanted: Math.min(REPLICAS_MAX, Math.max(0, wanted + by)) };
+export function applyStep({ before, target: wanted }: Steps, by: number): Steps {
+  return { before, target: Math.min(REPLICAS_MAX, Math.max(0, wanted + by)) };
 }
 
-function isLarge({ before, wanted }: Steps): boolean {
+function isLarge({ before, target: wanted }: Steps): boolean {
   return wanted === 0 || Math.abs(wanted - before) > before * CONFIRM_THRESHOLD;
 }
 
@@ -36,7 +36,7 @@ function isLarge({ before, wanted }: Steps): boolean {
  * Conflicts are detected by comparing the replica count with the one that the user saw.
  */
 export function decide(steps: Steps, current: ScaleState | undefined, isConfirmed: boolean): Decision {
-  const { before, wanted } = steps;
+  const { before, target: wanted } = steps;
   if (current === undefined || wanted === before || wanted === current.replicas) {
     return { act: 'nothing' };
   }

@@ -28,13 +28,13 @@ export function TasksStepper({ row: { service, summary } }: { readonly row: Summ
 interface SlotsProps {
   readonly summary: ServiceSummary;
   /** Pending replica count. */
-  readonly wanted?: number | undefined;
+  readonly target?: number | undefined;
   readonly less?: ReactNode;
   readonly more?: ReactNode;
 }
 
 /** Shows the slot bar and the task count. The layout keeps the counts aligned with and without buttons. */
-function Slots({ summary, wanted: target, less, more }: SlotsProps) {
+function Slots({ summary, target, less, more }: SlotsProps) {
   const t = useTranslations('services');
   const { bar, healthy, desired } = summary;
   return (
@@ -87,7 +87,7 @@ function Steps({ id, name, summary }: StepsProps) {
       {by > 0 ? <Plus size={12} /> : <Minus size={12} />}
     </IconButton>
   );
-  return <Slots summary={summary} wanted={target} less={button(-1)} more={button(1)} />;
+  return <Slots summary={summary} target={target} less={button(-1)} more={button(1)} />;
 }
 
 /** Announces the pending replica count to screen readers. */

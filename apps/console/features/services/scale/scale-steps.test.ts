@@ -10,7 +10,7 @@ function setUp(replicas: number) {
   let pause: (() => void) | undefined;
   let response: { readonly resolve: () => void; readonly reject: (error: Error) => void } | undefined;
   const steps = new ScaleSteps({
-    presentOf: (id) => (id === 'w' ? { ...web } : undefined),
+    stateOf: (id) => (id === 'w' ? { ...web } : undefined),
     send: (change) => {
       sent.push(change);
       return new Promise<void>((resolve, reject) => {
@@ -52,11 +52,11 @@ test('merges consecutive steps into one change and shows it until it is applied'
   steps.step('w', 1);
   steps.step('w', 1);
   steps.step('w', 1);
-  expect(steps.wantedOf('w')).toBe(13);
+  expect(steps.targetOf('w')).toBe(13);
   expect(sent).toEqual([]);
   endPause();
   expect(sent).toEqual([{ id: 'w', name: 'web', before: 10, after: 13, version: 1 }]);
-  expect(steps.wantedOf('w')).toBe(13);
+  expect(steps.targetOf('w')).toBe(13);
   await apply();
   expect(steps.of('w')).toBeUndefined();
 });
@@ -69,35 +69,35 @@ test('steps during a request become the next change', async () => {
   endPause();
   expect(sent).toHaveLength(1);
   await apply();
-  expect(steps.wantedOf('w')).toBe(12);
+  expect(steps.targetOf('w')).toBe(12);
   endPause();
   expect(sent[1]).toEqual({ id: 'w', name: 'web', before: 11, after: 12, version: 2 });
 });
 
 test('a large change waits for confirmation and accepts further steps', () => {
   const { steps, sent, endPause } = setUp(2);
-  const before = steps.told;
+  const before = steps.notices;
   steps.step('w', 1);
-  expect(steps.told).toBe(before);
+  expect(steps.notices).toBe(before);
   steps.step('w', 1);
   endPause();
-  expect([...steps.told]).toEqual(['w']);
+  expect([...steps.notices]).toEqual(['w']);
   steps.step('w', 1);
   expect(steps.of('w')).toEqual({ before: 2, wanted: 5, phase: 'asking' });
   expect(sent).toEqual([]);
-  steps.agree('w');
+  steps.confirm('w');
   expect(sent).toEqual([{ id: 'w', name: 'web', before: 2, after: 5, version: 1 }]);
-  expect([...steps.told]).toEqual([]);
+  expect([...steps.notices]).toEqual([]);
 });
 
 test('stepping back to the original count cancels the confirmation', () => {
   const { steps, endPause } = setUp(1);
   steps.step('w', -1);
   endPause();
-  expect(steps.told.has('w')).toBe(true);
+  expect(steps.notices.has('w')).toBe(true);
   steps.step('w', 1);
   expect(steps.of('w')).toBeUndefined();
-  expect(steps.told.has('w')).toBe(false);
+  expect(steps.notices.has('w')).toBe(false);
 });
 
 test('reports a failure, and the next step starts from the current count', async () => {
@@ -107,7 +107,7 @@ test('reports a failure, and the next step starts from the current count', async
   endPause();
   await refuse(error);
   expect(steps.of('w')).toMatchObject({ phase: 'refused', error });
-  expect(steps.wantedOf('w')).toBeUndefined();
+  expect(steps.targetOf('w')).toBeUndefined();
   steps.step('w', 1);
   expect(steps.of('w')).toEqual({ before: 10, wanted: 11, phase: 'collecting' });
 });

@@ -11,7 +11,7 @@ export interface Scaling extends Steps {
 
 interface ScaleStepsOptions {
   /** Returns undefined if the service was removed or is not replicated. */
-  readonly presentOf: (id: string) => ScaleState | undefined;
+  readonly stateOf: (id: string) => ScaleState | undefined;
   /** Resolves when the change is visible in the live store. */
   readonly send: (change: ScaleChange) => Promise<void>;
   /** Starts the debounce timer and returns a function that cancels it. */
@@ -42,7 +42,7 @@ export class ScaleSteps {
   };
 
   /** Ids of the services that have a confirmation or an error to show. */
-  get told(): ReadonlySet<string> {
+  get notices(): ReadonlySet<string> {
     return this.#notices;
   }
 
@@ -56,13 +56,13 @@ export class ScaleSteps {
   }
 
   /** Returns the pending replica count, if any. */
-  wantedOf(id: string): number | undefined {
+  targetOf(id: string): number | undefined {
     const scaling = this.of(id);
-    return scaling?.phase === 'refused' ? undefined : scaling?.wanted;
+    return scaling?.phase === 'refused' ? undefined : scaling?.target;
   }
 
   step(id: string, by: number): void {
-    const current = this.#options.presentOf(id);
+    const current = this.#options.stateOf(id);
     if (current === undefined) {
       return;
     }
@@ -70,11 +70,11 @@ export class ScaleSteps {
     const last = this.of(id);
     const from: Scaling =
       last === undefined || last.phase === 'refused'
-        ? { before: replicas, wanted: replicas, phase: 'collecting' }
+        ? { before: replicas, target: replicas, phase: 'collecting' }
         : last;
     const scaling = { ...from, ...applyStep(from, by) };
     this.#latest = id;
-    if (scaling.phase === 'asking' && scaling.wanted === scaling.before) {
+    if (scaling.phase === 'asking' && scaling.target === scaling.before) {
       this.drop(id);
       return;
     }
@@ -85,7 +85,7 @@ export class ScaleSteps {
   }
 
   /** Sends the change that awaits confirmation. */
-  agree(id: string): void {
+  confirm(id: string): void {
     this.#proceed(id, true);
   }
 
@@ -112,21 +112,21 @@ export class ScaleSteps {
     if (scaling === undefined) {
       return;
     }
-    const { before, wanted } = scaling;
-    const decision = decide(scaling, this.#options.presentOf(id), isConfirmed);
+    const { before, target: wanted } = scaling;
+    const decision = decide(scaling, this.#options.stateOf(id), isConfirmed);
     switch (decision.act) {
       case 'nothing':
         this.#set(id, undefined);
         break;
       case 'ask':
-        this.#set(id, { before, wanted, phase: 'asking' });
+        this.#set(id, { before, target: wanted, phase: 'asking' });
         break;
       case 'refuse':
         this.#fail(id, new ApiError({ title: 'Conflict', status: 409, code: 'version_conflict' }));
         break;
       case 'send': {
         const { name, version } = decision;
-        this.#set(id, { before, wanted, phase: 'sending' });
+        this.#set(id, { before, target: wanted, phase: 'sending' });
         void this.#send({ id, name, before, after: wanted, version });
       }
     }
@@ -140,19 +140,19 @@ export class ScaleSteps {
       this.#fail(id, error);
       return;
     }
-    const wanted = this.of(id)?.wanted ?? after;
+    const wanted = this.of(id)?.target ?? after;
     if (wanted === after) {
       this.#set(id, undefined);
     } else {
       // Steps made during the request become the next change.
-      this.#set(id, { before: after, wanted, phase: 'collecting' });
+      this.#set(id, { before: after, target: wanted, phase: 'collecting' });
       this.#debounce(id);
     }
   }
 
   #fail(id: string, error: unknown): void {
-    const { before, wanted } = this.of(id) ?? { before: 0, wanted: 0 };
-    this.#set(id, { before, wanted, phase: 'refused', error });
+    const { before, target: wanted } = this.of(id) ?? { before: 0, target: 0 };
+    this.#set(id, { before, target: wanted, phase: 'refused', error });
   }
 
   #set(id: string, scaling: Scaling | undefined): void {

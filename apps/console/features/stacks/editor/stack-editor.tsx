@@ -56,7 +56,7 @@ function useDeploy(value: StackDraft, plan: StackPlan) {
         ...(plan.current === undefined ? {} : { planId: plan.current.planId }),
       },
     }).catch((error: unknown) => {
-      plan.refuse(error);
+      plan.recordError(error);
       throw error;
     });
     await settled(rev);
@@ -91,7 +91,7 @@ export function StackEditor(props: StackEditorProps) {
       return;
     }
     // The user must see the plan first.
-    if (plan.planned.isLoading) {
+    if (plan.query.isLoading) {
       return;
     }
     const [first] = plan.blockers;
@@ -149,7 +149,7 @@ export function StackEditor(props: StackEditorProps) {
             ref={editor}
             text={value.source}
             label={t('editor')}
-            remarks={plan.remarks}
+            diagnostics={plan.remarks}
             names={names}
             onChange={(source) => {
               onChange({ ...value, source });
@@ -184,7 +184,7 @@ export function StackEditor(props: StackEditorProps) {
         <Panel title={t('plan')}>
           <div className="space-y-3">
             <PlanResult plan={plan} hasName={hasName} waitsFor={waitsFor} onGo={goTo} />
-            {isReset || plan.planned.data?.actions.some(isDrifted) === true ? (
+            {isReset || plan.query.data?.actions.some(isDrifted) === true ? (
               <Checkbox label={r('reset')} hint={r('resetHint')} checked={isReset} onChange={setReset} />
             ) : null}
             <TextField
@@ -194,12 +194,12 @@ export function StackEditor(props: StackEditorProps) {
               value={value.message ?? ''}
               onChange={(text) => onChange({ ...value, message: text })}
             />
-            {plan.hasRefusal ? null : <InlineProblem error={action.error} />}
+            {plan.hasDeployError ? null : <InlineProblem error={action.error} />}
             <Button
               tone="primary"
               className="h-9! w-full"
               blocked={blocked}
-              busy={action.isBusy || plan.planned.isLoading}
+              busy={action.isBusy || plan.query.isLoading}
               onClick={() => void apply()}
             >
               {isNameFixed ? t('redeploy') : t('deploy')}
@@ -221,7 +221,7 @@ interface PlanResultProps {
 /** Shows the plan or its blockers. */
 function PlanResult({ plan, hasName, waitsFor, onGo }: PlanResultProps) {
   const t = useTranslations('stackEditor');
-  const { planned, blockers, isTooLarge } = plan;
+  const { query: planned, blockers, isTooLarge } = plan;
   const isClear = blockers.length === 0;
   return (
     <div

@@ -20,7 +20,7 @@ interface StackFilesPanelProps {
 /** Panel that lists the files that the Compose file references, attached or missing. */
 export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
   const t = useTranslations('stackEditor');
-  const { sent, refused, warnings } = files;
+  const { sent, rejected: refused, warnings } = files;
   const unresolved = missingPaths(missing, Object.keys(sent));
   if (Object.keys(sent).length + unresolved.length + refused.length + warnings.length === 0) {
     return null;
@@ -56,7 +56,7 @@ export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
               aria-label={t('chooseFor', { path })}
               onClick={() => {
                 void pickFiles({ isSeveral: path.endsWith('/') }).then((selected) =>
-                  files.give(path, selected),
+                  files.attach(path, selected),
                 );
               }}
             >

@@ -14,7 +14,7 @@ interface TemplateQuestionsProps {
   readonly questions: readonly TemplateParameter[];
   readonly values: Readonly<Record<string, string>>;
   /** Whether the stack already exists and keeps its secrets. */
-  readonly isThere: boolean;
+  readonly exists: boolean;
   /** Number of deploy attempts. Each focuses the first empty field. Errors are hidden before the first. */
   readonly tries: number;
   readonly onAnswer: (name: string, value: string) => void;
@@ -22,7 +22,7 @@ interface TemplateQuestionsProps {
 
 /** Panel with a template's parameters. Generated secrets are not shown. */
 export function TemplateQuestions(props: TemplateQuestionsProps) {
-  const { questions, values, isThere, tries, onAnswer } = props;
+  const { questions, values, exists: isThere, tries, onAnswer } = props;
   const t = useTranslations('templates');
   const locale = useLocale();
   const visible = questions.filter(

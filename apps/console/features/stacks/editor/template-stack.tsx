@@ -82,7 +82,7 @@ export function TemplateStack({ template }: { readonly template: Template }) {
           <TemplateQuestions
             questions={template.questions}
             values={variables}
-            isThere={exists}
+            exists={exists}
             tries={tries}
             onAnswer={(name, value) => {
               setAnswers({ ...answers, [name]: value });

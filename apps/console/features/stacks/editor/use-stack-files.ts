@@ -31,7 +31,7 @@ export interface StackFiles {
   /** Warnings about unset variables in the `.env` files. */
   readonly warnings: readonly string[];
   /** Files that were rejected, with the reasons. */
-  readonly refused: readonly RejectedFile[];
+  readonly rejected: readonly RejectedFile[];
   /** Changes whenever `sent` changes. */
   readonly key: string;
   /** Returns the files in the API's format. */
@@ -39,7 +39,7 @@ export interface StackFiles {
   /** Adds dropped or selected files. Returns the editor's new text if they include a Compose file. */
   readonly open: (files: readonly File[]) => Promise<OpenedText | undefined>;
   /** Attaches files for a referenced path. */
-  readonly give: (path: string, chosen: readonly File[]) => Promise<void>;
+  readonly attach: (path: string, chosen: readonly File[]) => Promise<void>;
   readonly remove: (path: string) => void;
 }
 
@@ -132,11 +132,11 @@ export function useStackFiles(text: string, requested: readonly string[]): Stack
   return {
     environment,
     sent,
-    refused: rejected,
+    rejected,
     warnings,
     toBody,
     open,
-    give: attach,
+    attach,
     remove,
     key: `${String(version)} ${Object.keys(sent).join(' ')}`,
   };

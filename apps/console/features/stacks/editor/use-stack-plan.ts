@@ -24,7 +24,7 @@ export interface StackDraft {
 }
 
 export interface StackPlan {
-  readonly planned: QueryResult<Plan>;
+  readonly query: QueryResult<Plan>;
   /** The plan of the current input. Undefined while it is loading. */
   readonly current: Plan | undefined;
   /** Errors from the plan or from a rejected deploy. */
@@ -38,8 +38,8 @@ export interface StackPlan {
   readonly texts: readonly string[];
   readonly toBody: () => BodyOf<'planStack'>;
   /** Records the errors of a rejected deploy until the text changes. */
-  readonly refuse: (error: unknown) => void;
-  readonly hasRefusal: boolean;
+  readonly recordError: (error: unknown) => void;
+  readonly hasDeployError: boolean;
 }
 
 export function remarksOf(
@@ -116,7 +116,7 @@ export function useStackPlan(
   );
   const hasDeployError = deployProblems.length > 0;
   return {
-    planned: query,
+    query,
     current,
     blockers,
     remarks,
@@ -125,7 +125,7 @@ export function useStackPlan(
     missing,
     texts,
     toBody,
-    refuse: recordError,
-    hasRefusal: hasDeployError,
+    recordError,
+    hasDeployError,
   };
 }

@@ -13,11 +13,11 @@ interface GitFieldsProps {
   /** Error messages by request field. */
   readonly errors: Readonly<Record<string, string>>;
   /** Names of the variables that already have stored values. */
-  readonly kept: readonly string[];
+  readonly storedVariables: readonly string[];
 }
 
 /** Form fields for the repository, credentials, Compose files and poll interval. */
-export function GitFields({ form, onChange, errors, kept }: GitFieldsProps) {
+export function GitFields({ form, onChange, errors, storedVariables: kept }: GitFieldsProps) {
   const t = useTranslations('stackGit');
   const duration = useDuration();
   const secrets = useRows('secrets');

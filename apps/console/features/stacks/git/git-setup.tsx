@@ -81,7 +81,7 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
     >
       <div className="min-w-0 space-y-4">
         {children}
-        <GitFields form={form} onChange={setForm} errors={errors} kept={view?.variables ?? []} />
+        <GitFields form={form} onChange={setForm} errors={errors} storedVariables={view?.variables ?? []} />
       </div>
       <div className="min-w-0 lg:sticky lg:top-4">
         <Panel title={p('title')}>

@@ -42,14 +42,18 @@ export function GitWebhook({ name, path, onChanged }: GitWebhookProps) {
       <div className="space-y-3">
         <p className="text-muted">{t('webhookText')}</p>
         {address === undefined ? null : (
-          <CopyField isNamed label={t('webhookAddress')} text={`${window.location.origin}${address}`} />
+          <CopyField
+            hasVisibleLabel
+            label={t('webhookAddress')}
+            text={`${window.location.origin}${address}`}
+          />
         )}
         {created === undefined ? null : (
           <>
             <Banner tone="warn" role="status">
               {t('once')}
             </Banner>
-            <CopyField isNamed label={t('webhookSecret')} text={created.secret} />
+            <CopyField hasVisibleLabel label={t('webhookSecret')} text={created.secret} />
           </>
         )}
         <InlineProblem error={action.error} />

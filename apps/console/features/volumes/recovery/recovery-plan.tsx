@@ -118,7 +118,7 @@ function LostVolume({ placement, plan }: LostVolumeProps) {
         </EntityLink>
         <div className="flex flex-wrap gap-x-3 text-xs leading-6">
           <CopyNode copy={copy} />
-          <CopyUsers copy={copy} isWhole />
+          <CopyUsers copy={copy} isExpanded />
         </div>
       </div>
       <div className="min-w-0">

@@ -51,7 +51,7 @@ export class SessionController {
     const context = contextOf(request);
     const user = await this.setup.setUp(body, context).catch((error: unknown) => {
       if (isSwarmError(error, 'unauthenticated')) {
-        this.failures.stranger(context, { action: 'setup' }, 'wrong set-up link');
+        this.failures.recordFailedAuthentication(context, { action: 'setup' }, 'wrong set-up link');
       }
       throw error;
     });
@@ -79,9 +79,9 @@ export class SessionController {
     @Res({ passthrough: true }) response: Response,
   ): Promise<MeView> {
     const context = contextOf(request);
-    const user = await this.links.use(body, context).catch((error: unknown) => {
+    const user = await this.links.redeem(body, context).catch((error: unknown) => {
       if (isSwarmError(error, 'unauthenticated')) {
-        this.failures.stranger(context, { action: 'user.update' }, 'wrong password link');
+        this.failures.recordFailedAuthentication(context, { action: 'user.update' }, 'wrong password link');
       }
       throw error;
     });

@@ -152,7 +152,9 @@ export class UsersService {
     password: { readonly current: string; readonly new: string },
     from: string,
   ): Promise<string> {
-    if (!(await this.sessions.proves(user, { username: user.name, password: password.current, from }))) {
+    if (
+      !(await this.sessions.verifyPassword(user, { username: user.name, password: password.current, from }))
+    ) {
       throw new SwarmError('permission_denied', 'the current password is wrong', {
         fields: [{ path: 'password.current', code: 'wrong_password', message: 'is wrong' }],
       });

@@ -110,7 +110,7 @@ export class BackupsController {
     const { job } = this.controlPlane.backups.startJob(body);
     if (body.type === 'restore-images') {
       const { principal, requestId } = caller;
-      await this.notes.note(
+      await this.notes.record(
         principal,
         { requestId, from: principal.from },
         {
@@ -147,7 +147,7 @@ export class BackupsController {
   /** A backup holds every secret, so the request is audited before the backup is made. */
   async #auditBackup(caller: Caller): Promise<void> {
     const { place } = this.controlPlane.view(requireBackupPlan);
-    await this.notes.disclosed(caller, 'cluster.backup', `to ${formatBackupDestination(place)}`);
+    await this.notes.recordDisclosure(caller, 'cluster.backup', `to ${formatBackupDestination(place)}`);
   }
 
   #toView(plan: BackupPlan): BackupScheduleView {

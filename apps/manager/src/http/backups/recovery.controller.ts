@@ -29,7 +29,7 @@ export class RecoveryController {
 
   @Handles('getUnlockKey')
   async getUnlockKey(@From() caller: Caller): Promise<UnlockKeyView> {
-    await this.notes.disclosed(caller, 'unlockKey.read');
+    await this.notes.recordDisclosure(caller, 'unlockKey.read');
     return this.controlPlane.view((tx) => ({ unlockKey: requireCluster(tx).unlockKey ?? null }));
   }
 
@@ -48,7 +48,7 @@ export class RecoveryController {
     const history = await this.history.copy();
     const createdAtMs = this.clock.nowMs();
     const { file, rev } = await this.controlPlane.backup(body.passphrase, history.file);
-    await this.notes.disclosed(caller, 'cluster.backup', `state of index ${String(rev)}`);
+    await this.notes.recordDisclosure(caller, 'cluster.backup', `state of index ${String(rev)}`);
     return {
       clusterId: this.controlPlane.status().clusterId,
       rev,

@@ -91,7 +91,7 @@ export class ClusterController {
   @Handles('getJoinTokens')
   async getJoinTokens(@From() caller: Caller): Promise<JoinTokensView> {
     const tokens = this.#joinTokens();
-    await this.notes.disclosedOnce(caller, 'joinToken.read', JSON.stringify(tokens));
+    await this.notes.recordDisclosureOnce(caller, 'joinToken.read', JSON.stringify(tokens));
     return tokens;
   }
 

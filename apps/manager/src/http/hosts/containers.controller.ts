@@ -24,7 +24,7 @@ export class ContainersController {
 
   @Handles('listContainers')
   async list(@Input() { query }: RequestOf<'listContainers'>): Promise<ResponseOf<'listContainers'>> {
-    const { answers, missing } = await this.hosts.askAll(query.node, { ask: 'containers' });
+    const { responses: answers, missing } = await this.hosts.queryAll(query.node, { ask: 'containers' });
     const containers = answers
       .flatMap(({ at, answer }) => answer.map((container) => toContainerView(at, container)))
       .filter(
@@ -67,7 +67,7 @@ export class ContainersController {
   async logs(
     @Input() { params, query }: RequestOf<'getContainerLogs'>,
   ): Promise<ResponseOf<'getContainerLogs'>> {
-    const { nodeId } = this.hosts.place(query.node);
+    const { nodeId } = this.hosts.resolveNode(query.node);
     const { tail = TAIL_DEFAULT, sinceMs, untilMs } = query;
     const channel = await this.hosts.client.open(
       nodeId,
@@ -93,7 +93,7 @@ export class ContainersController {
         if (error === undefined) {
           resolve();
         } else {
-          reject(this.hosts.client.toldBy(error));
+          reject(this.hosts.client.toNodeError(error));
         }
       });
       channel.onItem((item: StreamItem) => {
@@ -110,10 +110,10 @@ export class ContainersController {
     node: string,
     question: Extract<HostRequest, { readonly container: string }>,
   ): Promise<Done> {
-    const place = this.hosts.place(node);
-    await this.hosts.ask(place.nodeId, question);
+    const place = this.hosts.resolveNode(node);
+    await this.hosts.send(place.nodeId, question);
     const { container } = question;
-    await this.hosts.note(caller, place, {
+    await this.hosts.audit(caller, place, {
       action: `container.${question.ask.replace('Container', '')}`,
       target: { kind: 'container', name: container },
     });

@@ -19,7 +19,7 @@ export class ImagesController {
 
   @Handles('listImages')
   async list(@Input() { query }: RequestOf<'listImages'>): Promise<ResponseOf<'listImages'>> {
-    const { answers, missing } = await this.hosts.askAll(query.node, { ask: 'images' });
+    const { responses: answers, missing } = await this.hosts.queryAll(query.node, { ask: 'images' });
     return this.hosts.view((tx) => {
       const images = toImageViews(tx, answers).filter(
         ({ isUnused }) => query.unused === undefined || query.unused === isUnused,
@@ -41,16 +41,16 @@ export class ImagesController {
     const { image } = body;
     const places = this.#places(body.nodes);
     const wanted = body.from === undefined ? { image } : await this.#imageOf(body.from, image);
-    const logins = this.hosts.loginsFor(image);
+    const logins = this.hosts.credentialsFor(image);
     const nodes = await Promise.all(
       places.map(async (place) => {
         try {
           if (body.from !== undefined) {
             this.#checkLevel(place);
           }
-          const answer = await this.hosts.ask(place.nodeId, { ask: 'pullImage', ...wanted, logins });
+          const answer = await this.hosts.send(place.nodeId, { ask: 'pullImage', ...wanted, logins });
           if (answer.isDone) {
-            await this.hosts.note(caller, place, { action: 'image.pull', target: targetOf(image) });
+            await this.hosts.audit(caller, place, { action: 'image.pull', target: targetOf(image) });
           }
           return { ...place, ...answer };
         } catch (error) {
@@ -77,8 +77,8 @@ export class ImagesController {
           if (refusal !== undefined) {
             throw refusal;
           }
-          await this.hosts.ask(place.nodeId, { ask: 'removeImage', image, force });
-          await this.hosts.note(caller, place, { action: 'image.remove', target: targetOf(image) });
+          await this.hosts.send(place.nodeId, { ask: 'removeImage', image, force });
+          await this.hosts.audit(caller, place, { action: 'image.remove', target: targetOf(image) });
           return place;
         } catch (error) {
           const told = toTold(error);
@@ -95,7 +95,7 @@ export class ImagesController {
   /** The error for each node on which a removal could delete the last copy of an image that is needed. */
   async #lastCopies(ref: string, places: readonly NodeRef[]): Promise<ReadonlyMap<string, SwarmError>> {
     const targets = places.map(({ nodeId }) => nodeId);
-    const { answers, missing } = await this.hosts.askAll(targets, { ask: 'images' });
+    const { responses: answers, missing } = await this.hosts.queryAll(targets, { ask: 'images' });
     const needOf = this.hosts.view(imageNeeds);
     const needed = answers.flatMap(({ at, answer }) =>
       answer.flatMap((image) => {
@@ -103,7 +103,8 @@ export class ImagesController {
         return need === undefined ? [] : [{ nodeId: at.nodeId, id: image.id, need }];
       }),
     );
-    const all = needed.length === 0 ? [] : (await this.hosts.askAll(undefined, { ask: 'images' })).answers;
+    const all =
+      needed.length === 0 ? [] : (await this.hosts.queryAll(undefined, { ask: 'images' })).responses;
     const remaining = new Set(
       all.flatMap(({ at, answer }) =>
         answer.filter((each) => !targets.includes(at.nodeId) || !isDeletedBy(each, ref)).map(({ id }) => id),
@@ -122,9 +123,12 @@ export class ImagesController {
 
   /** What others are to ask for to get the image of a node, or of any. @throws SwarmError as `exactImage` does. */
   async #imageOf(from: string, image: string): Promise<ExactImage> {
-    const { answers, missing } = await this.hosts.askAll(from === ANY_NODE ? undefined : [from], {
-      ask: 'images',
-    });
+    const { responses: answers, missing } = await this.hosts.queryAll(
+      from === ANY_NODE ? undefined : [from],
+      {
+        ask: 'images',
+      },
+    );
     const [silent] = missing;
     if (from !== ANY_NODE && silent !== undefined) {
       throw new SwarmError('unavailable', `${silent.node} cannot provide ${image}: ${silent.reason}`);
@@ -152,7 +156,9 @@ export class ImagesController {
           .map(({ id }) => id),
       );
     return [
-      ...new Map(wanted.map((ref) => this.hosts.place(ref)).map((place) => [place.nodeId, place])).values(),
+      ...new Map(
+        wanted.map((ref) => this.hosts.resolveNode(ref)).map((place) => [place.nodeId, place]),
+      ).values(),
     ];
   }
 }

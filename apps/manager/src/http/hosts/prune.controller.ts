@@ -39,9 +39,9 @@ export class PruneController {
   async plan(@Input() { query }: RequestOf<'planPrune'>): Promise<ResponseOf<'planPrune'>> {
     const kinds = query.kind ?? KINDS;
     const [containers, images, volumes] = await Promise.all([
-      this.hosts.askAll(query.node, { ask: 'containers' }),
-      this.hosts.askAll(query.node, { ask: 'images' }),
-      this.hosts.askAll(query.node, { ask: 'volumes', measure: kinds.includes('volume') }, HOST_WORK_MS),
+      this.hosts.queryAll(query.node, { ask: 'containers' }),
+      this.hosts.queryAll(query.node, { ask: 'images' }),
+      this.hosts.queryAll(query.node, { ask: 'volumes', measure: kinds.includes('volume') }, HOST_WORK_MS),
     ]);
     const wanted = this.hosts.view((tx) => tx.list('service').map(({ spec }) => spec.task.container));
     const wish = {
@@ -59,10 +59,10 @@ export class PruneController {
       [containers, images, volumes].flatMap((asked) => asked.missing).map((one) => [one.nodeId, one]),
     );
     // A node that told a part of it only would have things in the plan that are used.
-    const items = containers.answers.flatMap(({ at, answer }) => {
+    const items = containers.responses.flatMap(({ at, answer }) => {
       const ofNode = <A>(answers: readonly { at: NodeRef; answer: A }[]): A | undefined =>
         answers.find((other) => other.at.nodeId === at.nodeId)?.answer;
-      const content = { images: ofNode(images.answers), volumes: ofNode(volumes.answers) };
+      const content = { images: ofNode(images.responses), volumes: ofNode(volumes.responses) };
       return content.images === undefined || content.volumes === undefined
         ? []
         : planPruneOf(at, { containers: answer, images: content.images, volumes: content.volumes }, wish);
@@ -85,7 +85,7 @@ export class PruneController {
     const endMs = performance.now() + HOST_WORK_MS;
     // A node that is gone refuses the request before anything is removed elsewhere.
     const byNode = [...Map.groupBy(body.items, ({ nodeId }) => nodeId)].map(([nodeId, items]) => ({
-      place: this.hosts.place(nodeId),
+      place: this.hosts.resolveNode(nodeId),
       items,
     }));
     const results = await Promise.all(
@@ -113,7 +113,7 @@ export class PruneController {
         throw new SwarmError('deadline_exceeded', 'skipped because the request timed out; try again');
       }
       await this.#removeUnused({ nodeId: place.nodeId, endMs }, { kind, id });
-      await this.hosts.note(caller, place, {
+      await this.hosts.audit(caller, place, {
         action: `${kind}.remove`,
         target: { kind, name: id.slice(0, 256) },
         detail: coded('unused'),
@@ -167,6 +167,6 @@ export class PruneController {
   }
 
   #ask<Q extends HostRequest>({ nodeId, endMs }: Work, question: Q): Promise<HostResponse<Q['ask']>> {
-    return this.hosts.ask(nodeId, question, Math.max(1, endMs - performance.now()));
+    return this.hosts.send(nodeId, question, Math.max(1, endMs - performance.now()));
   }
 }

@@ -23,7 +23,7 @@ export class VolumesController {
   @Handles('listVolumes')
   async list(@Input() { query }: RequestOf<'listVolumes'>): Promise<ResponseOf<'listVolumes'>> {
     const { measure = false } = query;
-    const { answers, missing } = await this.hosts.askAll(
+    const { responses: answers, missing } = await this.hosts.queryAll(
       query.node,
       { ask: 'volumes', measure },
       // Every folder is read.
@@ -49,17 +49,17 @@ export class VolumesController {
     @From() caller: Caller,
   ): Promise<ResponseOf<'removeVolume'>> {
     const { volume } = params;
-    const place = this.hosts.place(query.node);
+    const place = this.hosts.resolveNode(query.node);
     const canRemoveTasks = this.hosts.view((tx) => {
       assertNotInTransfer(new VolumeIndex(tx), { name: volume, nodeId: place.nodeId });
       return canTransfer(tx.get('node', place.nodeId));
     });
-    await this.hosts.ask(place.nodeId, {
+    await this.hosts.send(place.nodeId, {
       ask: 'removeVolume',
       volume,
       ...(canRemoveTasks ? { withEndedTasks: true } : {}),
     });
-    await this.hosts.note(caller, place, { action: 'volume.remove', target: targetOf(volume) });
+    await this.hosts.audit(caller, place, { action: 'volume.remove', target: targetOf(volume) });
     return { ...place, volume };
   }
 
@@ -67,9 +67,9 @@ export class VolumesController {
   async files(
     @Input() { params, query }: RequestOf<'listVolumeFiles'>,
   ): Promise<ResponseOf<'listVolumeFiles'>> {
-    const { nodeId } = this.hosts.place(query.node);
+    const { nodeId } = this.hosts.resolveNode(query.node);
     const path = clean(query.path);
-    const { files, isCut } = await this.hosts.ask(nodeId, { ask: 'files', volume: params.volume, path });
+    const { files, isCut } = await this.hosts.send(nodeId, { ask: 'files', volume: params.volume, path });
     return { path, items: files, isTruncated: isCut };
   }
 
@@ -108,7 +108,7 @@ export class VolumesController {
     @Req() request: Request,
   ): Promise<ResponseOf<'uploadVolumeFile'>> {
     const { volume } = params;
-    const place = this.hosts.place(query.node);
+    const place = this.hosts.resolveNode(query.node);
     const path = clean(query.path);
     let sizeBytes = 0;
     const counted = async function* (): AsyncGenerator<Uint8Array> {
@@ -125,7 +125,7 @@ export class VolumesController {
       // Clients hear the answer when all that they send is taken.
       request.resume();
     }
-    await this.hosts.note(caller, place, {
+    await this.hosts.audit(caller, place, {
       action: 'volume.write',
       target: targetOf(volume),
       detail: `${path}, ${String(sizeBytes)} bytes`,
@@ -147,14 +147,14 @@ export class VolumesController {
       readonly fileName: string;
     },
   ): Promise<StreamableFile> {
-    const place = this.hosts.place(node);
+    const place = this.hosts.resolveNode(node);
     const content = await this.hosts.client.read(place.nodeId, open);
     response.once('close', () => content.destroy());
     if (response.destroyed) {
       content.destroy();
     }
     await begun(content);
-    await this.hosts.note(caller, place, {
+    await this.hosts.audit(caller, place, {
       action: 'volume.read',
       target: targetOf(open.volume),
       detail: open.path,

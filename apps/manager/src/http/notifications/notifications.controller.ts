@@ -78,7 +78,7 @@ export class NotificationsController {
     }
     const tested = await controller.sendTest(channel);
     const target = { kind: 'notificationChannel', name: channel };
-    await this.notes.note(
+    await this.notes.record(
       principal,
       { requestId, from: principal.from },
       { action: 'notificationChannel.test', target, outcome: 'ok' },

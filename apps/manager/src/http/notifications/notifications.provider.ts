@@ -18,7 +18,7 @@ export const notificationsProvider: FactoryProvider<NotificationLoop> = {
       watch: (options) => controlPlane.watch(options),
       usage: () => controlPlane.usage(),
       send: sendMessage,
-      auditCredentialUse: (use) => void notes.credentialsUsedAgain(use),
+      auditCredentialUse: (use) => void notes.recordRepeatedCredentialUse(use),
     });
     duties.addAll(notifications);
     return notifications.loop;

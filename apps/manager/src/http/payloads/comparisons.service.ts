@@ -53,7 +53,7 @@ export class ComparisonsService {
         otherRef === undefined ? Buffer.from(data ?? '', 'base64') : resolveSecret(tx, otherRef).data;
       return { secret: found, isEqual: isSame(found.data, other) };
     });
-    await this.notes.note(
+    await this.notes.record(
       principal,
       { requestId, from: principal.from },
       {

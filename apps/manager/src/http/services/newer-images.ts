@@ -76,9 +76,9 @@ export class NewerImages {
     { service, tag, asker }: Pick<Found, 'service' | 'tag' | 'asker'>,
     timeoutMs = RESOLVE_MS,
   ): Promise<string> {
-    const logins = this.hosts.loginsFor(tag, service.id);
+    const logins = this.hosts.credentialsFor(tag, service.id);
     const question = { ask: 'resolveImage', image: tag, logins } as const;
-    const { digest } = await this.hosts.ask(asker, question, timeoutMs);
+    const { digest } = await this.hosts.send(asker, question, timeoutMs);
     return digest;
   }
 
@@ -92,7 +92,7 @@ export class NewerImages {
     if (image.includes('@') || runningTasks.length === 0) {
       return image.endsWith(`@${digest}`);
     }
-    const { answers } = await this.hosts.askAll(taskNodes, { ask: 'images' });
+    const { responses: answers } = await this.hosts.queryAll(taskNodes, { ask: 'images' });
     return isRunByAll(
       answers.flatMap(({ answer }) => answer),
       digest,

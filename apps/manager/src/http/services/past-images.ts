@@ -57,7 +57,7 @@ export class PastImages {
 
   async #digestThatRan(tasks: readonly PastTask[]): Promise<string | undefined> {
     const nodes = [...new Set(tasks.map(({ nodeId }) => nodeId))];
-    const { answers } = await this.hosts.askAll(nodes, { ask: 'images' }, ASK_MS);
+    const { responses: answers } = await this.hosts.queryAll(nodes, { ask: 'images' }, ASK_MS);
     return digestOf(
       answers.flatMap(({ answer }) => answer),
       tasks.map(({ id }) => id),

@@ -125,7 +125,7 @@ export class MetricsService implements OnApplicationShutdown {
     const status = this.controlPlane.status();
     const samples: Sample[] = [
       { name: 'skep_build_info', labels: { version: build }, value: 1 },
-      { name: 'skep_manager_ready', value: Number(this.health.unreadiness() === undefined) },
+      { name: 'skep_manager_ready', value: Number(this.health.notReadyReason() === undefined) },
       { name: 'skep_managers', value: managers.length },
       { name: 'skep_raft_has_leader', value: Number(quorum) },
       { name: 'skep_raft_is_leader', value: Number(status.isLeader) },

@@ -44,7 +44,7 @@ export class SystemController {
   /** The manager can take changes: it knows a leader and its state is fresh. */
   @Get('readyz')
   readyz(@Res() response: Response): void {
-    const reason = this.health.unreadiness();
+    const reason = this.health.notReadyReason();
     response.setHeader('cache-control', 'no-store');
     response
       .status(reason === undefined ? 200 : 503)

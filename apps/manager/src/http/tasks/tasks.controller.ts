@@ -60,7 +60,7 @@ export class TasksController {
     if (nodeId === undefined || container === undefined) {
       return { probes: [] };
     }
-    return { probes: await this.hosts.ask(nodeId, { ask: 'probes', container }, PROBES_MS) };
+    return { probes: await this.hosts.send(nodeId, { ask: 'probes', container }, PROBES_MS) };
   }
 
   @Handles('getLogs')

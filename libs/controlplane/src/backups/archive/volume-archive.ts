@@ -52,7 +52,7 @@ export class VolumeArchive {
     selection: BackupVolumes,
     stamp: BackupStamp,
   ): Promise<{ volumes: SavedVolume[]; hookError?: string }> {
-    return saveVolumes({ ...this.#ports, backup, wanted: selection, stamp });
+    return saveVolumes({ ...this.#ports, backup, selection, stamp });
   }
 
   /** Throws only when the signal aborts. The nodes of an image are tried in order. */

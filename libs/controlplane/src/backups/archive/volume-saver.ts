@@ -27,7 +27,7 @@ export interface ArchivePorts extends ReadsState {
 
 interface Job extends ArchivePorts {
   readonly backup: string;
-  readonly wanted: BackupVolumes;
+  readonly selection: BackupVolumes;
   readonly stamp: BackupStamp;
 }
 
@@ -39,7 +39,7 @@ export async function saveVolumes(job: Job): Promise<{ volumes: SavedVolume[]; h
   }
   job.files.throwIfAborted();
   const missing =
-    job.wanted === 'all' ? [] : job.wanted.filter((name) => !saved.some((each) => each.name === name));
+    job.selection === 'all' ? [] : job.selection.filter((name) => !saved.some((each) => each.name === name));
   const hookError = saved.find(({ errorCode }) => errorCode === 'hook_failed')?.error;
   return {
     volumes: [
@@ -57,7 +57,7 @@ async function saveNode(job: Job, node: BackupNode): Promise<SavedVolume[]> {
       ? saveSnapshots(job, node)
       : saveTars(job, node));
   } catch (error) {
-    return failed(job, node, job.view((tx) => expectedVolumes(tx, nodeId, job.wanted)) ?? [''], error);
+    return failed(job, node, job.view((tx) => expectedVolumes(tx, nodeId, job.selection)) ?? [''], error);
   }
 }
 
@@ -68,7 +68,7 @@ async function saveSnapshots(job: Job, node: BackupNode): Promise<SavedVolume[]>
     volumes: await job.client.request(nodeId, { ask: 'volumes', measure: false }),
     containers: await job.client.request(nodeId, { ask: 'containers' }),
   };
-  for (const group of job.view((tx) => volumeGroups(tx, { nodeId, wanted: job.wanted }, host))) {
+  for (const group of job.view((tx) => volumeGroups(tx, { nodeId, wanted: job.selection }, host))) {
     const names = group.volumes.map(({ name }) => name);
     saved.push(
       ...(await saveGroup(job, node, group).catch((error: unknown) => failed(job, node, names, error))),
@@ -110,7 +110,7 @@ async function saveGroup(job: Job, origin: BackupNode, group: VolumeGroup): Prom
 
 /** Agents of 0.2.0 can only send a tar archive of the live volume. */
 async function saveTars(job: Job, origin: BackupNode): Promise<SavedVolume[]> {
-  const { files, nodes, backup, stamp, wanted: selection } = job;
+  const { files, nodes, backup, stamp, selection } = job;
   const { nodeId, node } = origin;
   const names = await nodes.list(nodeId);
   const saved: SavedVolume[] = [];

@@ -100,7 +100,7 @@ export class BackupKey {
   }
 
   /** @throws SwarmError `invalid_argument` if the passphrase is too short to encrypt with. */
-  assertLong(): void {
+  assertMinLength(): void {
     if (this.#passphrase.length < BACKUP_PASSPHRASE_LENGTH_MIN) {
       throw new SwarmError(
         'invalid_argument',
@@ -109,7 +109,7 @@ export class BackupKey {
     }
   }
 
-  make({ N, r, p, salt }: BackupHeader['kdf']): Promise<Buffer> {
+  derive({ N, r, p, salt }: BackupHeader['kdf']): Promise<Buffer> {
     const id = [N, r, p, salt].join();
     const cost = { N, r, p, maxmem: COST.maxmem };
     const key =
@@ -146,7 +146,7 @@ export async function encryptBackup(
   passphrase: string | BackupKey,
 ): Promise<Buffer> {
   const secret = typeof passphrase === 'string' ? new BackupKey(passphrase) : passphrase;
-  secret.assertLong();
+  secret.assertMinLength();
   const nonce = randomBytes(NONCE_BYTES);
   const header: BackupHeader = {
     version: versionOf(metadata),
@@ -155,7 +155,7 @@ export async function encryptBackup(
     nonce: nonce.toString('base64'),
   };
   const head = Buffer.from(JSON.stringify(header));
-  const key = await secret.make(header.kdf);
+  const key = await secret.derive(header.kdf);
   const cipher = createCipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
   cipher.setAAD(head);
   const length = Buffer.alloc(LENGTH_BYTES);
@@ -233,7 +233,7 @@ function versionOf({ part, archive }: Pick<BackupHeader, 'part' | 'archive'>): n
 /** Decrypts a file of any version. @throws SwarmError as {@link openBackup}. */
 export async function openBackupFile(file: Uint8Array, secret: BackupKey): Promise<OpenedBackup> {
   const { header, head, sealed } = parseFile(Buffer.from(file.buffer, file.byteOffset, file.byteLength));
-  const key = await secret.make(header.kdf);
+  const key = await secret.derive(header.kdf);
   const nonce = Buffer.from(header.nonce, 'base64');
   const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
   decipher.setAAD(head);

@@ -42,7 +42,7 @@ export function etcdTarget(port: number, valueBytes: number): LoadTarget {
     open: async (count) => {
       const sessions = await Promise.all(Array.from({ length: count }, () => connected(port)));
       return {
-        askers: sessions.map((session) => etcdSender(session, value)),
+        senders: sessions.map((session) => etcdSender(session, value)),
         close: () => {
           sessions.forEach((session) => {
             session.destroy();

@@ -13,7 +13,9 @@ export type Send = (kind: 'write' | 'read', key: number) => Promise<void>;
 /** A server under load, with a client for its protocol. */
 export interface LoadTarget {
   /** Opens `count` connections and returns a sender for each. */
-  readonly open: (count: number) => Promise<{ readonly askers: readonly Send[]; readonly close: () => void }>;
+  readonly open: (
+    count: number,
+  ) => Promise<{ readonly senders: readonly Send[]; readonly close: () => void }>;
 }
 
 /** Clients share this many connections, as a program with one client library would. */
@@ -32,7 +34,7 @@ export interface LoadRun {
  * A closed-loop load generator: each client waits for a response before its next request. The first 500 ms are warm-up.
  */
 export async function runLoad(target: LoadTarget, run: LoadRun): Promise<LoadResult> {
-  const { askers, close } = await target.open(Math.min(run.clients, CONNECTIONS_MAX));
+  const { senders: askers, close } = await target.open(Math.min(run.clients, CONNECTIONS_MAX));
   const latencies: number[] = [];
   let errors = 0;
   const startMs = performance.now() + 500;
@@ -73,7 +75,7 @@ export function memberTarget(port: number, valueBytes: number): LoadTarget {
     open: async (count) => {
       const sockets = await Promise.all(Array.from({ length: count }, () => connected(port)));
       return {
-        askers: sockets.map((socket) => memberSender(socket, valueBytes)),
+        senders: sockets.map((socket) => memberSender(socket, valueBytes)),
         close: () => {
           sockets.forEach((socket) => socket.destroy());
         },

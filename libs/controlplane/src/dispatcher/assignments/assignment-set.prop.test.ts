@@ -53,7 +53,7 @@ test('incremental changes sent to the affected nodes converge on the complete as
       }));
       for (const { set, known: state } of sets) {
         applyTo(state, set.complete(cluster.view));
-        subscribers.follow(set);
+        subscribers.upsert(set);
       }
       for (const round of rounds) {
         cluster.changed = [];
@@ -66,12 +66,12 @@ test('incremental changes sent to the affected nodes converge on the complete as
             ...(object.formerNetworkIds ?? []),
             ...networkIdsOf({ networks: now?.networks ?? [] }),
           ];
-          return { object, to: new Set(subscribers.of(cluster, event, networkIds)) };
+          return { object, to: new Set(subscribers.affectedBy(cluster, event, networkIds)) };
         });
         for (const { set, known: state } of sets) {
           const changed = sent.filter(({ to }) => to.has(set)).map(({ object }) => object);
           applyTo(state, set.incremental(cluster.view, changed));
-          subscribers.follow(set);
+          subscribers.upsert(set);
           const fresh = new Map<string, unknown>();
           applyTo(fresh, new AssignmentSet(set.nodeId, SESSION_LEVEL).complete(cluster.view));
           expect(new Map([...state].sort())).toEqual(new Map([...fresh].sort()));

@@ -125,7 +125,7 @@ export class AssignmentSet {
     }
     this.#addScopeKeys(view, this.#scope, keys);
     const peers = view.peers();
-    this.#peers.share(peers);
+    this.#peers.rebase(peers);
     return this.#changes(
       view,
       keys,
@@ -144,8 +144,8 @@ export class AssignmentSet {
       this.#updateScope(view, keys);
     }
     const changes = this.#changes(view, keys, []);
-    if (this.#peers.isFarFromShared) {
-      this.#peers.share(view.peers());
+    if (this.#peers.needsRebase) {
+      this.#peers.rebase(view.peers());
     }
     return changes;
   }

@@ -19,7 +19,7 @@ interface EndpointContext {
 
 interface CacheEntry {
   readonly source: Node | Task;
-  readonly wanted: DesiredObject | undefined;
+  readonly desired: DesiredObject | undefined;
 }
 
 /**
@@ -34,7 +34,7 @@ export class ChangeCache {
   readonly #plainEndpoints = new Map<string, CacheEntry>();
   readonly #encoded = new Map<AssignmentChange | string, Uint8Array>();
 
-  forget(): void {
+  clear(): void {
     this.#peers.clear();
     this.#endpoints.clear();
     this.#plainEndpoints.clear();
@@ -99,9 +99,9 @@ function memoize(
 ): DesiredObject | undefined {
   const cached = cache.get(id);
   if (cached?.source === source) {
-    return cached.wanted;
+    return cached.desired;
   }
   const desired = create();
-  cache.set(id, { source, wanted: desired });
+  cache.set(id, { source, desired });
   return desired;
 }

@@ -22,23 +22,23 @@ function listOf(nodes: readonly Node[]): PeerList {
 test('overlays later changes on the shared list until it is replaced', () => {
   const peers = new SentPeers('n0');
   const nodes = Array.from({ length: 40 }, (_, index) => nodeOf(index));
-  peers.share(listOf(nodes));
+  peers.rebase(listOf(nodes));
   const before = peers.get('n1');
   expect(before).toContain('10.0.0.1');
   peers.set('n1', 'moved');
   expect(peers.delete('n2')).toBe(true);
   expect(peers.delete('n2')).toBe(false);
-  expect([peers.get('n1'), peers.get('n2'), peers.isFarFromShared]).toEqual(['moved', undefined, false]);
+  expect([peers.get('n1'), peers.get('n2'), peers.needsRebase]).toEqual(['moved', undefined, false]);
   peers.set('n3', 'moved');
-  expect(peers.isFarFromShared).toBe(true);
-  peers.share(listOf(nodes));
-  expect([peers.get('n1'), peers.isFarFromShared]).toEqual([before, false]);
+  expect(peers.needsRebase).toBe(true);
+  peers.rebase(listOf(nodes));
+  expect([peers.get('n1'), peers.needsRebase]).toEqual([before, false]);
 });
 
 test('never removes the node itself, and omits nodes without an address', () => {
   const list = listOf([nodeOf(0), nodeOf(1, '')]);
   expect(list.changes.map(({ id }) => id)).toEqual(['n0']);
   const peers = new SentPeers('n0');
-  peers.share(list);
+  peers.rebase(list);
   expect([peers.delete('n0'), peers.delete('n1')]).toEqual([false, false]);
 });

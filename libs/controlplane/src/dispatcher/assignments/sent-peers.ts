@@ -63,12 +63,12 @@ export class SentPeers {
   }
 
   /** Replaces the base list and clears the overlay. */
-  share({ fingerprints }: PeerList): void {
+  rebase({ fingerprints }: PeerList): void {
     this.#shared = fingerprints;
     this.#overlay.clear();
   }
 
-  get isFarFromShared(): boolean {
+  get needsRebase(): boolean {
     return this.#overlay.size > this.#shared.size / OVERLAY_RATIO;
   }
 }

@@ -12,7 +12,7 @@ const HUNDRED = Array.from({ length: 100 }, (_, index) => ({
 function countAffected(...steps: Step[]): number {
   const subscribers = new SubscriberIndex();
   HUNDRED.forEach((node) => {
-    subscribers.follow(node);
+    subscribers.upsert(node);
   });
   const cluster = new MemoryCluster();
   steps.forEach((step) => {
@@ -21,7 +21,7 @@ function countAffected(...steps: Step[]): number {
   const last = cluster.changed.at(-1);
   return last === undefined
     ? 0
-    : [...subscribers.of(cluster, last.event, last.object.formerNetworkIds ?? [])].length;
+    : [...subscribers.affectedBy(cluster, last.event, last.object.formerNetworkIds ?? [])].length;
 }
 
 describe('with 100 nodes, 10 of them on a network', () => {

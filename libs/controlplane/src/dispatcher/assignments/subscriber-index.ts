@@ -27,7 +27,7 @@ export class SubscriberIndex<L extends Subscriber> {
   readonly #networkIdsOf = new Map<L, ReadonlySet<string>>();
 
   /** Adds a subscriber, or updates its networks. */
-  follow(subscriber: L): void {
+  upsert(subscriber: L): void {
     const former = this.#networkIdsOf.get(subscriber);
     const { nodeId, networkIds } = subscriber;
     if (former === networkIds) {
@@ -46,7 +46,7 @@ export class SubscriberIndex<L extends Subscriber> {
     });
   }
 
-  leave(subscriber: L): void {
+  remove(subscriber: L): void {
     if (this.#byNode.get(subscriber.nodeId) === subscriber) {
       this.#byNode.delete(subscriber.nodeId);
     }
@@ -65,7 +65,7 @@ export class SubscriberIndex<L extends Subscriber> {
   }
 
   /** Returns the affected subscribers. `networkIds` are the current and former networks of the task or container. */
-  of(tx: TasksOfServices, event: StoreEvent, networkIds: Iterable<string>): Iterable<L> {
+  affectedBy(tx: TasksOfServices, event: StoreEvent, networkIds: Iterable<string>): Iterable<L> {
     switch (event.kind) {
       case 'task':
         return affectsAssignments(event.old, event.new) ? this.#ofMember(event, networkIds) : [];

@@ -80,7 +80,7 @@ export class ConditionReports {
     this.#ports = ports;
   }
 
-  take(session: AgentSession, observed: readonly ObservedCondition[]): void {
+  record(session: AgentSession, observed: readonly ObservedCondition[]): void {
     const running = this.#writes.get(session);
     if (running !== undefined) {
       running.next = observed;
@@ -111,7 +111,7 @@ export class ConditionReports {
     const next = this.#writes.get(session)?.next;
     this.#writes.delete(session);
     if (next !== undefined) {
-      this.take(session, next);
+      this.record(session, next);
     }
   }
 }

@@ -55,7 +55,7 @@ export class NodeLiveness {
   #awaitEndMs = 0;
 
   /** Starts or renews tracking of a node, for the session with this epoch. */
-  seen(nodeId: string, nowMs: number, graceMs: number, epoch?: number): void {
+  track(nodeId: string, nowMs: number, graceMs: number, epoch?: number): void {
     if (this.#nodes.get(nodeId)?.isAwaited === true) {
       this.#extendAwaited(nowMs);
     }
@@ -63,7 +63,7 @@ export class NodeLiveness {
   }
 
   /** Starts tracking a node that had a session with the previous leader. */
-  awaitReturn(nodeId: string, nowMs: number, graceMs: number, epoch?: number): void {
+  awaitReconnect(nodeId: string, nowMs: number, graceMs: number, epoch?: number): void {
     this.#awaitEndMs = nowMs + AWAIT_MAX_MS;
     this.#nodes.set(nodeId, { lastSeenMs: nowMs, graceMs, isAwaited: true, epoch });
   }
@@ -92,7 +92,7 @@ export class NodeLiveness {
   }
 
   /** Records a heartbeat of a tracked node. */
-  beat(nodeId: string, nowMs: number): void {
+  heartbeat(nodeId: string, nowMs: number): void {
     const tracked = this.#nodes.get(nodeId);
     if (tracked !== undefined) {
       tracked.lastSeenMs = nowMs;

@@ -29,7 +29,7 @@ function report(host: HostMetrics, tasks: Readonly<Record<string, TaskMetrics>> 
 }
 
 test("computes rates from the node's clock, starting with the second report", () => {
-  cache.take('n1', report({ atSeconds: 100, sentBytesTotal: 5 }, { a: { cpuSecondsTotal: 10, pids: 3 } }));
+  cache.record('n1', report({ atSeconds: 100, sentBytesTotal: 5 }, { a: { cpuSecondsTotal: 10, pids: 3 } }));
   expect(cache.task('n1', 'a')).toEqual({
     atMs: nowMs,
     everyMs: 10_000,
@@ -38,7 +38,7 @@ test("computes rates from the node's clock, starting with the second report", ()
   });
   // The report is delayed in transit.
   nowMs += 13_000;
-  cache.take(
+  cache.record(
     'n1',
     report(
       { atSeconds: 110, sentBytesTotal: 25 },
@@ -51,15 +51,15 @@ test("computes rates from the node's clock, starting with the second report", ()
 });
 
 test('reports no rate after a counter reset', () => {
-  cache.take('n1', report({ atSeconds: 100, sentBytesTotal: 500 }));
-  cache.take('n1', report({ atSeconds: 110, sentBytesTotal: 1 }));
+  cache.record('n1', report({ atSeconds: 100, sentBytesTotal: 500 }));
+  cache.record('n1', report({ atSeconds: 110, sentBytesTotal: 1 }));
   expect(cache.node('n1')).toMatchObject({ figures: { sentBytesTotal: 1 }, perSecond: {} });
-  cache.take('n1', report({ atSeconds: 3, sentBytesTotal: 9 }));
+  cache.record('n1', report({ atSeconds: 3, sentBytesTotal: 9 }));
   expect(cache.node('n1')?.perSecond).toEqual({});
 });
 
 test('returns nothing after three missed intervals, or for an unreported task', () => {
-  cache.take('n1', report({ atSeconds: 1 }, { a: { pids: 1 } }));
+  cache.record('n1', report({ atSeconds: 1 }, { a: { pids: 1 } }));
   nowMs += 30_000;
   expect(cache.task('n1', 'a')).toBeDefined();
   expect(cache.task('n1', 'other')).toBeUndefined();
@@ -71,15 +71,15 @@ test('returns nothing after three missed intervals, or for an unreported task', 
 test('increases the reporting interval with the task count of the node and the cluster', () => {
   const many = (count: number): Readonly<Record<string, TaskMetrics>> =>
     Object.fromEntries(Array.from({ length: count }, (_, index) => [String(index), {}]));
-  expect(cache.take('small', report({}, many(100)))).toBe(10_000);
-  expect(cache.take('large', report({}, many(1_000)))).toBe(20_000);
-  expect(cache.take('huge', report({}, many(9_000)))).toBe(60_000);
+  expect(cache.record('small', report({}, many(100)))).toBe(10_000);
+  expect(cache.record('large', report({}, many(1_000)))).toBe(20_000);
+  expect(cache.record('huge', report({}, many(9_000)))).toBe(60_000);
   cache.forget('huge');
   for (let index = 0; index < 500; index += 1) {
-    cache.take(`n${String(index)}`, report({}, many(200)));
+    cache.record(`n${String(index)}`, report({}, many(200)));
   }
-  expect(cache.paceMs()).toBe(30_000);
+  expect(cache.intervalMs()).toBe(30_000);
   cache.clear();
-  expect(cache.paceMs()).toBe(10_000);
+  expect(cache.intervalMs()).toBe(10_000);
   expect(cache.node('small')).toBeUndefined();
 });

@@ -40,7 +40,7 @@ export interface UsageView {
 interface Sample {
   readonly atMs: number;
   /** The arrival time by the monotonic clock, for expiry. */
-  readonly cameMs: number;
+  readonly receivedMs: number;
   readonly everyMs: number;
   readonly host: HostMetrics;
   readonly report: UsageReport;
@@ -62,7 +62,7 @@ export class UsageCache implements UsageView {
   }
 
   /** Returns the reporting interval for a node with this many tasks. It bounds the CPU cost of sampling. */
-  paceMs(nodeTasks = 0): number {
+  intervalMs(nodeTasks = 0): number {
     const targetMs = Math.max(
       nodeTasks * INTERVAL_PER_NODE_TASK_MS,
       this.#taskCount * INTERVAL_PER_CLUSTER_TASK_MS,
@@ -72,15 +72,15 @@ export class UsageCache implements UsageView {
   }
 
   /** Stores a report and returns the node's next reporting interval. */
-  take(nodeId: string, report: UsageReport): number {
+  record(nodeId: string, report: UsageReport): number {
     const before = this.#samples.get(nodeId)?.last;
     this.#taskCount += report.taskIds.length - (before?.report.taskIds.length ?? 0);
-    const everyMs = this.paceMs(report.taskIds.length);
+    const everyMs = this.intervalMs(report.taskIds.length);
     const host = unpackMetrics(HOST_METRICS, report.host);
     this.#samples.set(nodeId, {
       last: {
         atMs: this.#clock.nowMs(),
-        cameMs: this.#clock.monotonicMs(),
+        receivedMs: this.#clock.monotonicMs(),
         everyMs,
         host,
         report,
@@ -126,7 +126,7 @@ export class UsageCache implements UsageView {
     }
     const { last, before } = samples;
     const { atMs, everyMs } = last;
-    const isOld = this.#clock.monotonicMs() - last.cameMs > EXPIRY_INTERVALS * everyMs;
+    const isOld = this.#clock.monotonicMs() - last.receivedMs > EXPIRY_INTERVALS * everyMs;
     const figures = isOld ? undefined : read(last);
     if (figures === undefined) {
       return undefined;

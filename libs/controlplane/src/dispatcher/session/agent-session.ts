@@ -81,12 +81,12 @@ export class AgentSession {
     }
   }
 
-  answerHeartbeat(): void {
+  ackHeartbeat(): void {
     this.#postFrame(HEARTBEAT_ACK);
   }
 
   /** Queues a change for the next {@link flush}. */
-  note(changed: ChangedObject): void {
+  enqueue(changed: ChangedObject): void {
     if (this.#needsComplete) {
       return;
     }
@@ -129,14 +129,14 @@ export class AgentSession {
   }
 
   /** Sends the desired role if it has changed. */
-  sayRole(role: NodeRole): void {
+  sendRole(role: NodeRole): void {
     if (role !== this.#sentRole) {
       this.#sentRole = role;
       this.post({ t: 'role', role });
     }
   }
 
-  sayManagers(managers: readonly ManagerAddress[]): void {
+  sendManagers(managers: readonly ManagerAddress[]): void {
     const text = JSON.stringify(managers);
     if (text !== this.#sentManagers) {
       this.#sentManagers = text;
@@ -145,7 +145,7 @@ export class AgentSession {
   }
 
   /** Sets the usage reporting interval, if the agent supports it. */
-  measure(everyMs: number): void {
+  setUsageInterval(everyMs: number): void {
     if (sessionSupports(this.level, 'usageInterval') && everyMs !== this.#sentIntervalMs) {
       this.#sentIntervalMs = everyMs;
       this.post({ t: 'measure', everyMs });
@@ -153,14 +153,14 @@ export class AgentSession {
   }
 
   /** Notifies the agent to poll for upgrade instructions, if it supports them. */
-  callToUpgrade(): void {
+  notifyUpgrade(): void {
     if (sessionSupports(this.level, 'selfUpgrade')) {
       this.post({ t: 'upgrade' });
     }
   }
 
   /** Records the manager list that the welcome message contained. */
-  noteManagers(managers: readonly ManagerAddress[]): void {
+  recordManagers(managers: readonly ManagerAddress[]): void {
     this.#sentManagers = JSON.stringify(managers);
   }
 

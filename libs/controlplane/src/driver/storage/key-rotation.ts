@@ -46,8 +46,8 @@ export class KeyRotation {
     const { keys, wal, snapshots, dataDir, logger } = this.#options;
     const keyId = keys.currentKeyId;
     try {
-      await wal.reseal();
-      await snapshots.reseal();
+      await wal.reencrypt();
+      await snapshots.reencrypt();
       // If a later rotation has started, that one deletes the old keys.
       if (keys.currentKeyId === keyId && keys.hasOldKeys && !this.#isStopped) {
         keys.forgetOldKeys(dataDir);

@@ -30,7 +30,7 @@ function newSnapshotter(snapshotBytes: number): {
       logger: pino({ level: 'silent' }),
       intervalEntries: 100,
       keepEntries: 5,
-      ask: (index) => {
+      requestSnapshot: (index) => {
         requested.push(index);
       },
     },

@@ -13,7 +13,7 @@ export interface SnapshotterOptions extends SnapshotPolicy {
   readonly snapshots: Pick<SnapshotStore, 'save' | 'removeOld'>;
   readonly logger: Logger;
   /** Requests a snapshot of the applied state from the application. */
-  readonly ask: (logIndex: number) => void;
+  readonly requestSnapshot: (logIndex: number) => void;
 }
 
 /**
@@ -63,7 +63,7 @@ export class Snapshotter {
     if (!this.#isRequested && isLong && logIndex >= this.#notBefore) {
       this.#isRequested = true;
       this.#sinceBytes = 0;
-      this.#options.ask(logIndex);
+      this.#options.requestSnapshot(logIndex);
     }
   }
 

@@ -16,7 +16,7 @@ export interface GroupAdminOptions {
   /** Returns an unused Raft ID. */
   readonly newRaftId: () => number;
   /** Sends this member's address to the leader. */
-  readonly tellAddress: (leader: Member, self: Member) => Promise<unknown>;
+  readonly reportAddress: (leader: Member, self: Member) => Promise<unknown>;
   /** If true, any node with a manager certificate may join. Otherwise only those passed to {@link GroupAdmin.admit}. */
   readonly isOpenToAll: boolean;
   readonly logger: Logger;
@@ -139,7 +139,7 @@ export class GroupAdmin {
       'deadline_exceeded',
       'timed out waiting for the membership change to be committed',
     ] as const;
-    loop.requests.add(MEMBERSHIP_TICKS, { isDone, answer: done, late });
+    loop.requests.add(MEMBERSHIP_TICKS, { isDone, done, timeoutError: late });
     loop.schedule();
   }
 
@@ -168,8 +168,8 @@ export class GroupAdmin {
     node.transferLeadership(target);
     loop.requests.add(TRANSFER_TICKS, {
       isDone: () => node.term > term && node.leaderId !== 0 && node.leaderId !== node.raftId,
-      answer: done,
-      late: ['deadline_exceeded', 'the leadership transfer timed out'],
+      done,
+      timeoutError: ['deadline_exceeded', 'the leadership transfer timed out'],
     });
     loop.schedule();
   }
@@ -204,7 +204,7 @@ export class GroupAdmin {
 
   /** Reports this member's address to the leader if it differs from the committed one. */
   #checkAddress(): void {
-    const { node, logger, tellAddress } = this.#options;
+    const { node, logger, reportAddress: tellAddress } = this.#options;
     const self = this.#options.self();
     const committed = node.membership.members.find((member) => member.raftId === self.raftId);
     const leader = node.membership.members.find((member) => member.raftId === node.leaderId);

@@ -3,8 +3,8 @@ import { SwarmError, type ErrorCode } from '@skep/kernel';
 interface PendingRequest {
   readonly deadlineTick: number;
   readonly isDone: () => boolean;
-  readonly answer: (error?: unknown) => void;
-  readonly late: readonly [ErrorCode, string];
+  readonly done: (error?: unknown) => void;
+  readonly timeoutError: readonly [ErrorCode, string];
 }
 
 /** Requests that wait for a condition, with a deadline in ticks. */
@@ -31,15 +31,15 @@ export class PendingRequests {
   #settle(request: PendingRequest): boolean {
     try {
       if (request.isDone()) {
-        request.answer();
+        request.done();
         return true;
       }
     } catch (error) {
-      request.answer(error);
+      request.done(error);
       return true;
     }
     if (this.#tick >= request.deadlineTick) {
-      request.answer(new SwarmError(...request.late));
+      request.done(new SwarmError(...request.timeoutError));
       return true;
     }
     return false;

@@ -53,7 +53,7 @@ export class RaftLoop {
   });
   readonly #reads: ReadRequests;
   readonly requests = new PendingRequests();
-  readonly snapshotKeeper: Snapshotter;
+  readonly snapshotter: Snapshotter;
   #isScheduled = false;
   #isStopped = false;
   #ticksWithoutLeadership = 0;
@@ -78,9 +78,9 @@ export class RaftLoop {
       onError: options.onFailure,
     });
     this.#reads = new ReadRequests(node, (id, value, error) => {
-      this.answer(id, value, error);
+      this.respond(id, value, error);
     });
-    this.snapshotKeeper = new Snapshotter(
+    this.snapshotter = new Snapshotter(
       {
         node,
         wal,
@@ -88,7 +88,7 @@ export class RaftLoop {
         logger,
         intervalEntries: options.snapshotIntervalEntries,
         keepEntries: options.snapshotKeepEntries,
-        ask: (logIndex) => {
+        requestSnapshot: (logIndex) => {
           options.post({ op: 'snapshotNeeded', logIndex });
         },
       },
@@ -114,7 +114,7 @@ export class RaftLoop {
   }
 
   /** Responds to a request from the main thread. */
-  answer(id: number, value: number, error?: unknown): void {
+  respond(id: number, value: number, error?: unknown): void {
     this.#options.post({
       op: 'answer',
       id,
@@ -159,7 +159,7 @@ export class RaftLoop {
         this.#reads.add(command.id);
         break;
       case 'snapshot':
-        this.snapshotKeeper.onData(command.logIndex, command.data).catch(this.#options.onFailure);
+        this.snapshotter.onData(command.logIndex, command.data).catch(this.#options.onFailure);
         break;
     }
     this.schedule();
@@ -207,7 +207,7 @@ export class RaftLoop {
   #onApplied(logIndex: number): void {
     this.#applyWindow.onApplied(logIndex);
     this.#node.setApplyPaused(this.#applyWindow.isFull);
-    this.snapshotKeeper.onApplied(logIndex);
+    this.snapshotter.onApplied(logIndex);
   }
 
   /** Schedules `Ready` processing for after the pending I/O callbacks. */
@@ -284,7 +284,7 @@ export class RaftLoop {
     }));
     const packed = packEntries(entries);
     this.#applyWindow.add(entries.at(-1)?.logIndex ?? 0, packed.length);
-    this.snapshotKeeper.onDelivered(packed.length);
+    this.snapshotter.onDelivered(packed.length);
     this.#node.setApplyPaused(this.#applyWindow.isFull);
     this.#options.post({ op: 'committed', packed, snapshot: undefined, resolved });
     if (lost.length > 0) {
@@ -303,7 +303,7 @@ export class RaftLoop {
       // Copied, not transferred: the core may still need it.
       const copy = { logIndex, data: new Uint8Array(data) };
       this.#options.post({ op: 'committed', packed, snapshot: copy, resolved: [] });
-      this.snapshotKeeper.onInstalled(logIndex);
+      this.snapshotter.onInstalled(logIndex);
     }
     this.#options.transport.send(ready.messagesAfterWrite);
     this.#node.advance();

@@ -118,7 +118,7 @@ class RaftThread {
       loop: this.#loop,
       self: () => this.#self,
       newRaftId,
-      tellAddress: ({ addr: to }, { raftId, addr }) =>
+      reportAddress: ({ addr: to }, { raftId, addr }) =>
         peerClient([to], { clusterId: options.clusterId, tls: this.#tls }).call('setMemberAddress', {
           raftId,
           addr,
@@ -161,7 +161,7 @@ class RaftThread {
       clusterId,
       self: () => this.#self,
       tls,
-      takesExpired: () => this.#acceptsExpired(),
+      acceptsExpired: () => this.#acceptsExpired(),
       logger: this.#logger,
       onMessages: (messages) => {
         this.#loop.step(messages);
@@ -183,8 +183,8 @@ class RaftThread {
           this.#isolate();
         }
       },
-      begunMs: () => this.#epochMs,
-      onBegunAnew: (begunMs) => {
+      epochMs: () => this.#epochMs,
+      onNewEpoch: (begunMs) => {
         this.#epochMs = begunMs;
         saveClusterEpoch(this.#options.dataDir, begunMs);
       },
@@ -210,8 +210,8 @@ class RaftThread {
   #servePaths(paths: Map<string, ServerPath>, log: Logger): void {
     paths.set('/raft', {
       roles: ['manager'],
-      isOpenToAll: false,
-      takesExpired: () => this.#acceptsExpired(),
+      allowsAnonymous: false,
+      acceptsExpired: () => this.#acceptsExpired(),
       frameBytesMax: RAFT_FRAME_BYTES_MAX,
       accept: (accepted) => {
         this.#transport.accept(accepted);
@@ -280,7 +280,7 @@ class RaftThread {
       node: this.#node.status(),
       nodeId: this.#options.nodeId,
       applied: this.#loop.applied,
-      snapshotIndex: this.#loop.snapshotKeeper.snapshotIndex,
+      snapshotIndex: this.#loop.snapshotter.snapshotIndex,
       hasQuorum: this.#node.hasQuorum,
       isRemoved: this.#isRemoved,
       disk: this.#loop.disk,
@@ -317,7 +317,7 @@ class RaftThread {
         });
         break;
       case 'setSnapshotPolicy':
-        this.#loop.snapshotKeeper.setPolicy(command.policy);
+        this.#loop.snapshotter.setPolicy(command.policy);
         break;
       case 'admit':
         this.#admin.admit(command.nodeIds);
@@ -350,7 +350,7 @@ class RaftThread {
 
   #request(id: number, run: (done: (error?: unknown) => void) => void): void {
     const done = (error?: unknown): void => {
-      this.#loop.answer(id, 0, error);
+      this.#loop.respond(id, 0, error);
     };
     try {
       run(done);
@@ -369,7 +369,7 @@ class RaftThread {
   /** Detects a change of the host's address at runtime, such as by DHCP. */
   #checkLocalAddress(): void {
     const listed = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
-    const moved = this.#localAddress.look(
+    const moved = this.#localAddress.detectChange(
       listed.map((item) => item.address),
       this.#transport.localAddress,
     );
@@ -391,7 +391,7 @@ class RaftThread {
     await this.#server.close();
     await this.#rotation.stop();
     await this.#storage.wal.close();
-    this.#loop.answer(id, 0);
+    this.#loop.respond(id, 0);
     this.#bridge.close();
     parentPort?.close();
   }

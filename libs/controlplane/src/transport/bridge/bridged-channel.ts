@@ -102,7 +102,7 @@ class BridgedChannel implements Channel {
     this.closed.add(callback);
   }
 
-  noteSent(bytes: number): void {
+  onSent(bytes: number): void {
     this.#unsentBytes -= bytes;
     if (this.#wantsDrain && this.#unsentBytes <= HIGH_WATER_BYTES / 2) {
       this.#wantsDrain = false;
@@ -155,7 +155,7 @@ export class BridgedChannels implements ChannelServer {
         this.#guard(channel, () => channel?.inbox.add(event.data));
         break;
       case 'sent':
-        this.#guard(channel, () => channel?.noteSent(event.bytes));
+        this.#guard(channel, () => channel?.onSent(event.bytes));
         break;
       case 'closed':
         this.#channels.delete(event.id);

@@ -24,7 +24,7 @@ export class AddressTracker {
    * Returns the new `host:port` if the advertised address is no longer among the `listed` interface addresses. The
    * replacement is `localAddress`, the local end of a connection to another manager.
    */
-  look(listed: readonly string[], localAddress: string | undefined): string | undefined {
+  detectChange(listed: readonly string[], localAddress: string | undefined): string | undefined {
     const parsed = parseHostPort(this.#addr);
     if (!parsed.ok) {
       return undefined;

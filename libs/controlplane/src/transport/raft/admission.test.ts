@@ -49,7 +49,7 @@ test.each<[string, Partial<PeerHello>, Partial<LocalMember>, number | 'welcome' 
   ['any peer during shutdown', {}, { isClosed: true }, CLOSE_POLICY],
 ])('%s', (_who, changes, changed, expected) => {
   const admission = admit({ ...peer, ...changes }, { ...local, ...changed });
-  const outcome = admission.isWelcome
+  const outcome = admission.isAccepted
     ? admission.begunMs === undefined
       ? 'welcome'
       : 'newer'

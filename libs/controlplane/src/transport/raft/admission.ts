@@ -32,14 +32,14 @@ export interface LocalMember {
 }
 
 export type Admission =
-  | { readonly isWelcome: false; readonly code: number; readonly reason: string }
+  | { readonly isAccepted: false; readonly code: number; readonly reason: string }
   | {
-      readonly isWelcome: true;
+      readonly isAccepted: true;
       /** Set if the peer has a newer cluster epoch, which this member must adopt. */
       readonly begunMs?: number;
     };
 
-const reject = (code: number, reason: string): Admission => ({ isWelcome: false, code, reason });
+const reject = (code: number, reason: string): Admission => ({ isAccepted: false, code, reason });
 
 /**
  * Decides whether to accept a Raft connection. When a group has split, the newer cluster epoch wins: a member that
@@ -68,5 +68,5 @@ export function admit(peer: PeerHello, local: LocalMember): Admission {
     return reject(CLOSE_POLICY, 'the certificate does not belong to this member');
   }
   const isNewerEpoch = begunMs !== undefined && (local.begunMs === undefined || begunMs > local.begunMs);
-  return isNewerEpoch ? { isWelcome: true, begunMs } : { isWelcome: true };
+  return isNewerEpoch ? { isAccepted: true, begunMs } : { isAccepted: true };
 }

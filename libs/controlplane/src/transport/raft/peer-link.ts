@@ -18,7 +18,7 @@ export interface PeerLinkOptions {
   readonly linkClass: LinkClass;
   readonly tls: () => TlsMaterial;
   /** Whether to accept an expired peer certificate. */
-  readonly takesExpired: () => boolean;
+  readonly acceptsExpired: () => boolean;
   readonly logger: Logger;
   /** Called when the peer reports that this member was removed. */
   readonly onRemoved: () => void;
@@ -114,7 +114,7 @@ export class PeerLink {
   }
 
   #connect(): void {
-    const { to, linkClass, clusterId, tls, takesExpired } = this.#options;
+    const { to, linkClass, clusterId, tls, acceptsExpired: takesExpired } = this.#options;
     const tlsOptions = takesExpired() ? clientOptionsAllowingExpired : clientOptions;
     const from = this.#options.from();
     const begunMs = this.#options.begunMs();

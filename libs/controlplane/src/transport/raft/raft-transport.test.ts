@@ -37,7 +37,7 @@ afterEach(async () => {
 
 interface PeerOptions {
   /** False for a member that accepts connections and never reads from them. */
-  readonly hears?: boolean;
+  readonly reads?: boolean;
   readonly port?: number;
   /** Treats each announced address as the source of its connection, because all test members share one host. */
   readonly hasOwnHosts?: boolean;
@@ -46,7 +46,7 @@ interface PeerOptions {
 async function startPeer(
   authority: TestAuthority,
   raftId: number,
-  { hears = true, port: requestedPort = 0, hasOwnHosts = false }: PeerOptions = {},
+  { reads: hears = true, port: requestedPort = 0, hasOwnHosts = false }: PeerOptions = {},
 ): Promise<TestPeer> {
   const nodeId = `n${String(raftId)}`;
   const tls = await authority.issue(nodeId, 'manager');
@@ -63,8 +63,8 @@ async function startPeer(
       path === '/raft'
         ? {
             roles: ['manager'],
-            isOpenToAll: false,
-            takesExpired: () => false,
+            allowsAnonymous: false,
+            acceptsExpired: () => false,
             frameBytesMax: RAFT_FRAME_BYTES_MAX,
             accept: (accepted) => {
               if (hears) {
@@ -83,7 +83,7 @@ async function startPeer(
     clusterId,
     self: () => member,
     tls,
-    takesExpired: () => false,
+    acceptsExpired: () => false,
     logger,
     onMessages: (messages) => {
       received.push(...messages);
@@ -95,8 +95,8 @@ async function startPeer(
       snapshotsSent.push(hasArrived);
     },
     onRemoved: () => undefined,
-    begunMs: () => undefined,
-    onBegunAnew: () => undefined,
+    epochMs: () => undefined,
+    onNewEpoch: () => undefined,
     loadSnapshot: () => new Uint8Array(SNAPSHOT_BYTES),
   });
   const peer = { member, server, transport: late.transport, received, unreachable, snapshotsSent };
@@ -108,7 +108,7 @@ async function startPair({ secondHears = true } = {}): Promise<readonly [TestPee
   const authority = await TestAuthority.create();
   const pair = [
     await startPeer(authority, 1),
-    await startPeer(authority, 2, { hears: secondHears }),
+    await startPeer(authority, 2, { reads: secondHears }),
   ] as const;
   for (const { transport } of pair) {
     transport.setMembers(

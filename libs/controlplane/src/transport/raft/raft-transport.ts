@@ -25,16 +25,16 @@ export interface RaftTransportOptions {
   readonly self: () => Member;
   readonly tls: TlsMaterial;
   /** Whether to accept expired peer certificates, in both directions. */
-  readonly takesExpired: () => boolean;
+  readonly acceptsExpired: () => boolean;
   readonly logger: Logger;
   readonly onMessages: (messages: readonly Message[]) => void;
   readonly onUnreachable: (raftId: number) => void;
   readonly onSnapshotSent: (raftId: number, hasArrived: boolean) => void;
   readonly onRemoved: () => void;
   /** Returns this member's cluster epoch. See `PeerHello`. */
-  readonly begunMs: () => number | undefined;
+  readonly epochMs: () => number | undefined;
   /** Called when a peer reports a newer cluster epoch. */
-  readonly onBegunAnew: (begunMs: number) => void;
+  readonly onNewEpoch: (begunMs: number) => void;
   /** Loads the data of a local snapshot. */
   readonly loadSnapshot: (meta: SnapshotMeta) => Uint8Array;
 }
@@ -112,7 +112,14 @@ export class RaftTransport {
   }
 
   #dial(member: Member, linkClass: LinkClass): PeerLink {
-    const { clusterId, self, begunMs, takesExpired, logger, onRemoved } = this.#options;
+    const {
+      clusterId,
+      self,
+      epochMs: begunMs,
+      acceptsExpired: takesExpired,
+      logger,
+      onRemoved,
+    } = this.#options;
     return new PeerLink({
       clusterId,
       from: self,
@@ -120,7 +127,7 @@ export class RaftTransport {
       to: member,
       linkClass,
       tls: () => this.#tls,
-      takesExpired,
+      acceptsExpired: takesExpired,
       logger,
       onRemoved,
     });
@@ -234,7 +241,7 @@ export class RaftTransport {
   #serve(accepted: AcceptedSocket): void {
     const { socket, query, peer } = accepted;
     const admission = this.#admit(query, peer?.nodeId ?? '');
-    if (!admission.isWelcome) {
+    if (!admission.isAccepted) {
       this.#options.logger.warn(
         { peer: peer?.nodeId, reason: admission.reason },
         'rejected a connection from a manager',
@@ -243,7 +250,7 @@ export class RaftTransport {
       return;
     }
     if (admission.begunMs !== undefined) {
-      this.#options.onBegunAnew(admission.begunMs);
+      this.#options.onNewEpoch(admission.begunMs);
     }
     this.#learn(query, peer?.nodeId ?? '');
     startKeepalive(socket);
@@ -283,7 +290,7 @@ export class RaftTransport {
   }
 
   #admit(query: AcceptedSocket['query'], nodeId: string): Admission {
-    const { self, begunMs } = this.#options;
+    const { self, epochMs: begunMs } = this.#options;
     return admit(
       {
         version: query['v'],

@@ -5,17 +5,17 @@ import { parseRetryAfter } from './retry-after.ts';
 
 export interface RegistryTimeouts {
   /** Timeout for the response headers. */
-  readonly answerMs: number;
+  readonly responseMs: number;
   /** Timeout for the response to an upload. Some registries copy or scan the content first. */
-  readonly acceptMs: number;
+  readonly uploadResponseMs: number;
   /** Longest wait for a rate limit. A longer one fails the request with the retry time. */
-  readonly pauseMs: number;
+  readonly rateLimitWaitMs: number;
 }
 
 export const DEFAULT_TIMEOUTS: RegistryTimeouts = {
-  answerMs: 60_000,
-  acceptMs: 30 * 60_000,
-  pauseMs: 60_000,
+  responseMs: 60_000,
+  uploadResponseMs: 30 * 60_000,
+  rateLimitWaitMs: 60_000,
 };
 
 const ATTEMPTS_MAX = 4;
@@ -28,7 +28,7 @@ export class RegistryRateLimits {
   readonly #endsMs = new Map<string, number>();
 
   /** Returns the remaining time of the limit for a key (`account@host`). */
-  leftMs(key: string, nowMs: number): number {
+  remainingMs(key: string, nowMs: number): number {
     const remainingMs = Math.max((this.#endsMs.get(key) ?? 0) - nowMs, 0);
     if (remainingMs === 0) {
       this.#endsMs.delete(key);
@@ -36,18 +36,18 @@ export class RegistryRateLimits {
     return remainingMs;
   }
 
-  begin(key: string, endMs: number): void {
+  record(key: string, endMs: number): void {
     this.#endsMs.set(key, endMs);
   }
 }
 
 interface RateLimitedRequest {
   readonly registry: string;
-  readonly who: string;
+  readonly key: string;
   readonly signal: AbortSignal | undefined;
-  readonly ask: () => Promise<RegistryResponse>;
-  readonly pauses: RegistryRateLimits;
-  readonly pauseMaxMs: number;
+  readonly send: () => Promise<RegistryResponse>;
+  readonly rateLimits: RegistryRateLimits;
+  readonly waitMaxMs: number;
 }
 
 /**
@@ -56,23 +56,23 @@ interface RateLimitedRequest {
  * @throws SwarmError `resource_exhausted` while a long rate limit is active.
  */
 export async function retryOnRateLimit(request: RateLimitedRequest): Promise<RegistryResponse> {
-  const { registry, who: key, signal, pauses, pauseMaxMs } = request;
+  const { registry, key, signal, rateLimits: pauses, waitMaxMs: pauseMaxMs } = request;
   for (let attempt = 1; ; attempt += 1) {
-    const remainingMs = pauses.leftMs(key, Date.now());
+    const remainingMs = pauses.remainingMs(key, Date.now());
     if (remainingMs > pauseMaxMs) {
       throw rateLimitError(`the rate limit of the registry ${registry} was exceeded`, remainingMs);
     }
     if (remainingMs > 0) {
       await sleep(remainingMs, { signal });
     }
-    const response = await request.ask();
+    const response = await request.send();
     const isLimit = response.status === 429;
     if (!isLimit && response.status !== 503) {
       return response;
     }
     const retryAfterMs = parseRetryAfter(headerOf(response, 'retry-after'), Date.now());
     if (isLimit && retryAfterMs !== undefined) {
-      pauses.begin(key, Date.now() + Math.min(retryAfterMs, LIMIT_TTL_MAX_MS));
+      pauses.record(key, Date.now() + Math.min(retryAfterMs, LIMIT_TTL_MAX_MS));
     }
     const waitMs =
       retryAfterMs ??

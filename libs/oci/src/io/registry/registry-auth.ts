@@ -40,7 +40,7 @@ export class RegistryAuthenticator {
   }
 
   /** Returns the cached `Authorization` header for a scope, if it has not expired. */
-  known(scope: string): string | undefined {
+  cachedHeader(scope: string): string | undefined {
     if (this.#credentials.registryToken !== undefined) {
       return `Bearer ${this.#credentials.registryToken}`;
     }
@@ -49,7 +49,7 @@ export class RegistryAuthenticator {
   }
 
   /** Returns the `Authorization` header for a 401 challenge, or undefined if the credentials cannot satisfy it. */
-  async answer(challengeHeader: string, scope: string): Promise<string | undefined> {
+  async authorize(challengeHeader: string, scope: string): Promise<string | undefined> {
     const challenges = parseAuthChallenges(challengeHeader);
     const bearer = challenges.find((challenge) => challenge.scheme === 'bearer');
     if (bearer !== undefined) {

@@ -20,7 +20,7 @@ export interface RegistryConfig {
   readonly certificateDirectory?: string;
   /** Proxies for registries, mirrors and their redirect targets. */
   readonly proxies?: ProxySettings;
-  readonly patience?: Partial<RegistryTimeouts>;
+  readonly timeouts?: Partial<RegistryTimeouts>;
   /** Shared by all clients, so that they all respect a rate limit that one of them hit. */
   readonly pauses?: RegistryRateLimits;
 }

@@ -69,7 +69,7 @@ export class RegistryConnection {
     this.#isInsecure = isInsecureRegistry(host, config.insecureRegistries ?? []);
     this.#pool = registryPool(host, config, this.#isInsecure);
     this.#caDirectory = config.certificateDirectory;
-    this.#timeouts = { ...DEFAULT_TIMEOUTS, ...config.patience };
+    this.#timeouts = { ...DEFAULT_TIMEOUTS, ...config.timeouts };
     this.#rateLimits = config.pauses ?? new RegistryRateLimits();
     this.#account = credentials.username ?? credentials.identityToken ?? credentials.registryToken ?? '';
     this.#authenticator = new RegistryAuthenticator(credentials, (request) => this.#fetchToken(request));
@@ -159,13 +159,13 @@ export class RegistryConnection {
         ...request.headers,
         ...(authorization === undefined ? {} : { authorization }),
       });
-    const first = await send(authenticator.known(request.scope));
+    const first = await send(authenticator.cachedHeader(request.scope));
     if (first.status !== 401) {
       return first;
     }
     const challenge = headerOf(first, 'www-authenticate') ?? '';
     await discard(first);
-    const authorization = await authenticator.answer(challenge, request.scope);
+    const authorization = await authenticator.authorize(challenge, request.scope);
     if (authorization === undefined) {
       throw new SwarmError(
         'permission_denied',
@@ -183,11 +183,11 @@ export class RegistryConnection {
   ): Promise<RegistryResponse> {
     return retryOnRateLimit({
       registry: this.domain,
-      who: `${this.#account}@${new URL(url).host}`,
+      key: `${this.#account}@${new URL(url).host}`,
       signal: request.signal,
-      ask: () => this.#exchange(url, request, headers),
-      pauses: this.#rateLimits,
-      pauseMaxMs: this.#timeouts.pauseMs,
+      send: () => this.#exchange(url, request, headers),
+      rateLimits: this.#rateLimits,
+      waitMaxMs: this.#timeouts.rateLimitWaitMs,
     });
   }
 
@@ -201,7 +201,8 @@ export class RegistryConnection {
         url,
         defined({
           method: request.method,
-          headersTimeout: request.isSlow === true ? this.#timeouts.acceptMs : this.#timeouts.answerMs,
+          headersTimeout:
+            request.isSlow === true ? this.#timeouts.uploadResponseMs : this.#timeouts.responseMs,
           bodyTimeout: BODY_TIMEOUT_MS,
           headers,
           body: request.body === undefined ? undefined : request.body(),

@@ -187,7 +187,7 @@ export class ContentStore {
   }
 
   /** Removes the corrupt blobs among `digests`, so that they can be fetched again. Returns their number. */
-  async dropDamaged(digests: readonly Digest[]): Promise<number> {
+  async dropCorrupt(digests: readonly Digest[]): Promise<number> {
     let dropped = 0;
     for (const digest of digests) {
       if ((await this.size(digest)) !== undefined && !(await this.verify(digest))) {

@@ -13,7 +13,7 @@ export type ImageReader = Pick<RegistryClient, 'getManifest' | 'findDigest' | 'o
 export interface LayerOrder {
   /** Index of the first layer to download. The order wraps around. */
   readonly first: number;
-  readonly atOnce: number;
+  readonly concurrency: number;
 }
 
 /** Manifests are read from the store if present, otherwise from the registry. */

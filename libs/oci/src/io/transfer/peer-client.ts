@@ -29,7 +29,7 @@ export interface ImagePeer {
   readonly addr: string;
   readonly tls: ConnectionOptions;
   /** Verifies the peer's identity before any request. Returns an error on a mismatch. */
-  readonly refuse: (socket: TLSSocket) => Error | undefined;
+  readonly verify: (socket: TLSSocket) => Error | undefined;
 }
 
 interface Peer {
@@ -37,10 +37,10 @@ interface Peer {
   readonly origin: string;
   readonly pool: HttpPool;
   /** Number of requests in flight. */
-  underWay: number;
+  inFlight: number;
   hasFailed: boolean;
   /** Number of failed transfers, by blob. */
-  readonly broken: Map<Digest, number>;
+  readonly failures: Map<Digest, number>;
 }
 
 type PeerResponse = PoolResponse;
@@ -66,11 +66,11 @@ export class PeerClient implements ImageReader {
       id: peer.id,
       origin: `https://${peer.addr}`,
       pool: poolOf(peer),
-      underWay: 0,
+      inFlight: 0,
       hasFailed: false,
-      broken: new Map<Digest, number>(),
+      failures: new Map<Digest, number>(),
     }));
-    this.layerOrder = { first: peers.length - 1, atOnce: LAYER_CONCURRENCY };
+    this.layerOrder = { first: peers.length - 1, concurrency: LAYER_CONCURRENCY };
   }
 
   /** IDs of the peers that failed a request. */
@@ -150,9 +150,9 @@ export class PeerClient implements ImageReader {
       candidates.delete(peer);
       const source = peer;
       const release = (): void => {
-        source.underWay -= 1;
+        source.inFlight -= 1;
       };
-      source.underWay += 1;
+      source.inFlight += 1;
       try {
         const response = await peer.pool.request(`${peer.origin}/v2/image/${kind}/${digest}`, {
           headers: offset === 0 ? {} : { range: `bytes=${String(offset)}-` },
@@ -186,7 +186,7 @@ export class PeerClient implements ImageReader {
   #recordFailure(digest: Digest): void {
     const last = this.#lastSource.get(digest);
     if (last !== undefined) {
-      last.broken.set(digest, (last.broken.get(digest) ?? 0) + 1);
+      last.failures.set(digest, (last.failures.get(digest) ?? 0) + 1);
       last.hasFailed = true;
     }
   }
@@ -195,9 +195,9 @@ export class PeerClient implements ImageReader {
 /** Ranks peers by failures for this blob, then any failure, then load, then proximity. */
 function selectPeer(peers: Iterable<Peer>, digest: Digest): Peer | undefined {
   const cost = (peer: Peer): readonly number[] => [
-    peer.broken.get(digest) ?? 0,
+    peer.failures.get(digest) ?? 0,
     Number(peer.hasFailed),
-    peer.underWay,
+    peer.inFlight,
   ];
   return [...peers].toSorted((a, b) => {
     const other = cost(b);
@@ -209,10 +209,10 @@ function selectPeer(peers: Iterable<Peer>, digest: Digest): Peer | undefined {
   })[0];
 }
 
-function poolOf({ addr, tls, refuse }: ImagePeer): HttpPool {
+function poolOf({ addr, tls, verify }: ImagePeer): HttpPool {
   return HttpPool.peer(addr, {
     tls,
-    verify: refuse,
+    verify,
     connectTimeout: CONNECT_TIMEOUT_MS,
     connections: CONNECTIONS_MAX,
     headersTimeout: HEADERS_TIMEOUT_MS,

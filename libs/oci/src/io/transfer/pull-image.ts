@@ -120,7 +120,7 @@ async function fetchContent(request: PullRequest, manifest: ImageManifest): Prom
   } catch (error: unknown) {
     const digests = [manifest.config.digest, ...manifest.layers.map((layer) => layer.digest)];
     const wasLocalCorruption =
-      isSwarmError(error, 'data_loss') && (await request.store.content.dropDamaged(digests)) > 0;
+      isSwarmError(error, 'data_loss') && (await request.store.content.dropCorrupt(digests)) > 0;
     if (!wasLocalCorruption) {
       throw error;
     }
@@ -196,7 +196,10 @@ async function fetchLayers(
 ): Promise<void> {
   const { store, signal } = request;
   const report = request.onProgress ?? (() => undefined);
-  const { first, atOnce } = request.client.layerOrder ?? { first: 0, atOnce: DOWNLOADS_MAX };
+  const { first, concurrency: atOnce } = request.client.layerOrder ?? {
+    first: 0,
+    concurrency: DOWNLOADS_MAX,
+  };
   const limit = limitConcurrency(atOnce);
   const chains = chainIds(diffIds);
   const isUnpacked = chains.map((chainId) => store.layers.get(chainId) !== undefined);

@@ -135,7 +135,7 @@ test('applies the push format of each name', async () => {
 
 test('lists tags across pages, and rejects a malformed list', async () => {
   let lastTag = 'a';
-  front.meddle = ({ url = '' }, response) => {
+  front.inject = ({ url = '' }, response) => {
     const isFirst = !url.includes('last=b');
     response.writeHead(200, isFirst ? { link: '</v2/app/tags/list?last=b>; rel="next"' } : {});
     response.end(JSON.stringify({ tags: [isFirst ? 'b' : lastTag] }));

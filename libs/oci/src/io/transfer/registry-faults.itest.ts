@@ -76,7 +76,7 @@ async function pull(store: ImageStore, domain: string, credentials?: Credentials
 
 test('resumes a transfer that is interrupted repeatedly', async () => {
   let cuts = 0;
-  front.meddle = (request) => {
+  front.inject = (request) => {
     const isBlob = request.url?.includes('/blobs/') === true;
     cuts += isBlob ? 1 : 0;
     return isBlob ? { cutAfterBytes: 600_000 } : 'pass';
@@ -89,11 +89,11 @@ test('resumes a transfer that is interrupted repeatedly', async () => {
 });
 
 test('rejects and discards content that does not match its digest', async () => {
-  front.meddle = (request) => (request.url?.includes('/blobs/') === true ? 'corrupt' : 'pass');
+  front.inject = (request) => (request.url?.includes('/blobs/') === true ? 'corrupt' : 'pass');
   await withStore(async (store) => {
     await expect(pull(store, front.domain)).rejects.toMatchObject({ code: 'data_loss' });
     expect(store.list()).toEqual([]);
-    front.meddle = () => 'pass';
+    front.inject = () => 'pass';
     expect(await pull(store, front.domain)).toBe(image.imageId);
   });
 }, 60_000);
@@ -125,7 +125,7 @@ test('shares transfers between concurrent pulls of an image', async () => {
 test('stops a cancelled pull, and resumes it in the next one', async () => {
   await withStore(async (store) => {
     const abort = new AbortController();
-    front.meddle = (request) => {
+    front.inject = (request) => {
       if (request.url?.includes('/blobs/') === true && front.blobRanges.length === 3) {
         abort.abort();
       }
@@ -139,7 +139,7 @@ test('stops a cancelled pull, and resumes it in the next one', async () => {
       code: 'cancelled',
     });
     await client.close();
-    front.meddle = () => 'pass';
+    front.inject = () => 'pass';
     expect(await pull(store, front.domain)).toBe(image.imageId);
   });
 });
@@ -166,7 +166,7 @@ test('reports a full disk, and leaves the store consistent', async () => {
 
 test("authenticates with a bearer token for the repository's scope", async () => {
   const tokenRequests: { scope: string | null; authorization: string | undefined }[] = [];
-  front.meddle = (request, response) => {
+  front.inject = (request, response) => {
     const url = new URL(request.url ?? '/', `http://${front.domain}`);
     if (url.pathname === '/token') {
       tokenRequests.push({
@@ -246,7 +246,7 @@ test('tries a mirror first, and falls back to the registry', async () => {
     await client.close();
   });
   expect(front.blobRanges).toHaveLength(4);
-  front.meddle = (_request, response) => {
+  front.inject = (_request, response) => {
     response.writeHead(503).end();
     return 'answered';
   };

@@ -92,24 +92,24 @@ test('does not download a stored manifest: HEAD for a tag, no request for a dige
   await push(first, 'app:1');
   await withStore(async (store) => {
     await pull(store, 'app:1');
-    expect(front.asked.filter((line) => MANIFEST.test(line))).toHaveLength(1);
+    expect(front.requests.filter((line) => MANIFEST.test(line))).toHaveLength(1);
     front.reset();
     for (let round = 0; round < 3; round += 1) {
       expect(await pull(store, 'app:1')).toBe(first.imageId);
     }
-    expect(front.asked.filter((line) => !line.endsWith(' /v2/'))).toEqual(
+    expect(front.requests.filter((line) => !line.endsWith(' /v2/'))).toEqual(
       Array(3).fill('HEAD /v2/app/manifests/1'),
     );
     front.reset();
     expect(await pull(store, `app@${first.manifestDigest}`)).toBe(first.imageId);
     expect(await pull(store, `app:1@${first.manifestDigest}`)).toBe(first.imageId);
-    expect(front.asked).toEqual([]);
+    expect(front.requests).toEqual([]);
     // Another repository may not have it.
     await expect(pull(store, `other@${first.manifestDigest}`)).rejects.toMatchObject({ code: 'not_found' });
 
     await push(second, 'app:1');
     expect(await pull(store, 'app:1')).toBe(second.imageId);
-    front.meddle = ({ method }, response) => {
+    front.inject = ({ method }, response) => {
       if (method === 'HEAD') {
         response.writeHead(405).end();
       }
@@ -125,7 +125,7 @@ test('retries after a short rate limit', async () => {
   await push(image, 'busy:1');
   const limited = new Map<string, number>();
   let isEarly = false;
-  front.meddle = ({ url = '' }, response) => {
+  front.inject = ({ url = '' }, response) => {
     const before = limited.get(url);
     limited.set(url, before ?? Date.now());
     if (before === undefined && url !== '/v2/') {
@@ -148,7 +148,7 @@ test('reports a long rate limit with its duration, shares it between clients, an
   const image = newImage();
   await push(image, 'limited:1');
   const pauses = new RegistryRateLimits();
-  front.meddle = ({ url = '' }, response) => {
+  front.inject = ({ url = '' }, response) => {
     if (!url.endsWith(`/blobs/${image.imageId}`)) {
       return 'pass';
     }
@@ -173,23 +173,23 @@ test('reports a long rate limit with its duration, shares it between clients, an
         /the rate limit of the registry \S+ was exceeded; try again in (10m|9m)/,
       ),
     });
-    expect(front.asked).toEqual([]);
+    expect(front.requests).toEqual([]);
     expect(await pull(store, 'limited:1')).toBe(image.imageId);
   });
 });
 
 test('waits for a registry that is slow to accept a blob', async () => {
   const image = newImage();
-  const config = { patience: { answerMs: 400, acceptMs: 20_000 } };
-  front.meddle = ({ method }) => (method === 'PUT' ? { delayMs: 1500 } : 'pass');
+  const config = { timeouts: { responseMs: 400, uploadResponseMs: 20_000 } };
+  front.inject = ({ method }) => (method === 'PUT' ? { delayMs: 1500 } : 'pass');
   expect(await push(image, 'slow:1', { domain: front.domain, config })).toContain('Pushed');
-  expect(front.asked.filter((line) => line.startsWith('PUT'))).toHaveLength(3);
+  expect(front.requests.filter((line) => line.startsWith('PUT'))).toHaveLength(3);
 });
 
 test('retries a broken upload, and detects one whose response was lost', async () => {
   const image = newImage();
   let puts = 0;
-  front.meddle = ({ method, url = '', socket }) => {
+  front.inject = ({ method, url = '', socket }) => {
     if (method !== 'PUT' || !url.includes('/blobs/')) {
       return 'pass';
     }

@@ -201,12 +201,12 @@ test('pushes, mounts and pulls with tokens, and fails without valid credentials'
     await expect(push(first, { credentials: { ...account, password: 'wrong' } })).rejects.toMatchObject({
       code: 'permission_denied',
     });
-    tokens.asked.length = 0;
+    tokens.requests.length = 0;
     expect(await push(first, { credentials: account })).toBe(image.manifestDigest);
     expect(await push(second, { credentials: account }, [`${domain}/team/first`])).toBe(image.manifestDigest);
     expect(await pull(second, { credentials: account })).toBe(image.imageId);
     await expect(pull(second, {})).rejects.toMatchObject({ code: 'permission_denied' });
-    const scopes = tokens.asked
+    const scopes = tokens.requests
       .filter(({ account: options }) => options === 'bee')
       .map((each) => each.scopes);
     // The mount requested both repositories in one token.
@@ -228,7 +228,7 @@ test('pushes without access to the mount source, and logs in despite a bogus cha
   const { domain } = await start({ token: tokenAuthentication(tokens) });
   const front = await FaultProxy.start(domain);
   // Some registries challenge `/v2/` with a scope that no account has.
-  front.meddle = ({ url, headers }, response) => {
+  front.inject = ({ url, headers }, response) => {
     if (url !== '/v2/' || headers.authorization !== undefined) {
       return 'pass';
     }
@@ -242,10 +242,10 @@ test('pushes without access to the mount source, and logs in despite a bogus cha
     expect(await push(name, { credentials: account }, [`${front.domain}/vendor/base`])).toBe(
       image.manifestDigest,
     );
-    expect(front.asked.filter((line) => line.includes('from=vendor'))).not.toEqual([]);
+    expect(front.requests.filter((line) => line.includes('from=vendor'))).not.toEqual([]);
     expect(await pull(name, { credentials: account })).toBe(image.imageId);
     await checkRegistryLogin(front.domain, {}, account);
-    expect(tokens.asked.at(-1)).toEqual({ account: 'bee', scopes: [] });
+    expect(tokens.requests.at(-1)).toEqual({ account: 'bee', scopes: [] });
     await expect(
       checkRegistryLogin(front.domain, {}, { ...account, password: 'wrong' }),
     ).rejects.toMatchObject({ code: 'unauthenticated' });
