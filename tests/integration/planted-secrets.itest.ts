@@ -10,15 +10,15 @@ import { must, mustCall, run, waitUntil } from '@skep/lab';
 
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
-/** Each secret that is planted has this in it. */
+/** Every planted secret contains this marker. */
 const PLANT = 'PLANTED';
-/** It looks different in base 64 depending on where in the text it stands. */
+/** The base64 encoding of the marker depends on its offset in the text. */
 const ENCODED = [0, 1, 2].map((shift) => {
   const text = Buffer.from('x'.repeat(shift) + PLANT).toString('base64');
   return text.slice(Math.ceil((shift * 8) / 6), Math.floor(((shift + PLANT.length) * 8) / 6));
 });
 const FORMS = [PLANT, ...ENCODED, 'PRIVATE KEY'];
-/** Nothing secret: what finds this finds secrets as well. */
+/** A public value that serves as the positive control: a search that finds it would also find a secret. */
 const MARK = 'MARKED-for-all';
 
 /** A manager and a worker. */
@@ -40,7 +40,7 @@ services:
 secrets: {pin: {file: ./pin}}
 `;
 
-/** Backups on a schedule, into a bucket that wants the planted key. */
+/** Schedules backups to an S3 bucket that requires the planted key. */
 async function scheduleBackups(): Promise<void> {
   const address = fixture.report.registry.replace(/:\d+$/, '');
   const [enter = '', namespace = ''] = fixture.lab.client([]);
@@ -152,14 +152,14 @@ const formsIn = (text: string): string[] => FORMS.filter((form) => text.includes
 const ask = (host: string, path: string): Promise<string> =>
   must(['curl', '--silent', '--max-time', '20', '--unix-socket', socketOf(host), `http://docker${path}`]);
 
-/** Ids or names in the answer to a list; none where the host has no such list to give. */
+/** Returns the IDs or names in a list response, or none if the host does not serve that list. */
 function refsOf(answer: string): string[] {
   const json = JSON.parse(answer) as { readonly Volumes?: object[] } | object[];
   const rows = (Array.isArray(json) ? json : (json.Volumes ?? [])) as Record<string, string>[];
   return rows.map((row) => row['ID'] ?? row['Id'] ?? row['Name'] ?? '');
 }
 
-/** Each kind of object: where it is listed, and what can be read of one. */
+/** The list path and the detail paths of each object kind. */
 const OBJECTS: readonly (readonly [list: string, one: readonly string[]])[] = [
   ['/nodes', ['/nodes/:id']],
   ['/services?status=true', ['/services/:id', '/services/:id/logs?stdout=1&stderr=1&details=1']],
@@ -181,7 +181,7 @@ const OBJECTS: readonly (readonly [list: string, one: readonly string[]])[] = [
   ],
 ];
 
-/** Every answer of a host's Docker API that a client can ask for without changing anything, by its path. */
+/** Returns the response of every read-only endpoint of a host's Docker API, keyed by path. */
 async function everythingTold(host: string): Promise<Map<string, string>> {
   const until = String(Date.now() / 1000);
   const told = new Map<string, string>();
@@ -207,7 +207,7 @@ test.each(HOSTS)('the Docker API of %s tells no secret', async (host) => {
   const told = await everythingTold(host);
   expect([...told.values()].join('\n')).toContain(MARK);
   const leaks = [...told].map(([path, answer]) => {
-    // Who may open the socket of a manager may read its join tokens there, as with Docker.
+    // As in Docker, access to a manager's socket grants access to the join tokens.
     const isTokenPlace = host === 'h1' && path === '/swarm';
     const found = [unlockKey, ...(isTokenPlace ? [] : tokens)].filter((secret) => answer.includes(secret));
     return [path, ...formsIn(answer), ...found];
@@ -220,7 +220,7 @@ test.each(HOSTS)('no file or log of %s has a secret in it', async (host) => {
   const { dataRoot, runRoot, agentLog } = fixture.lab.host(host).paths;
   const filesWith = async (texts: readonly string[]): Promise<string[]> => {
     const patterns = texts.flatMap((text) => ['-e', text]);
-    // Whatever is mounted for the host alone, as its memory-backed files are, does not show here.
+    // Mounts in the host's own namespace, such as its in-memory secret files, are not visible here.
     const grep = ['grep', '-rlaF', '--devices=skip', ...patterns, dataRoot, runRoot, agentLog];
     return (await run(grep, { timeoutMs: 60_000 })).stdout.split('\n').filter(Boolean);
   };

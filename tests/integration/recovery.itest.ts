@@ -8,9 +8,9 @@ import { mustCall, run, waitUntil, type CommandResult } from '@skep/lab';
 
 import { LabFixture } from './lab-fixture.ts';
 
-/** The runbooks of docs/runbooks, as commands of both CLIs on real hosts. The tests follow each other. */
+/** Runs the runbooks in docs/runbooks with both CLIs on real hosts. The tests run in order and share state. */
 const fixture = new LabFixture({ hosts: 4, managers: 3 });
-// Seconds on an idle machine; each wait says by itself what it waited for.
+// The tests take seconds on an idle machine. Each wait has its own timeout and message.
 vi.setConfig({ testTimeout: 400_000 });
 let folder = '';
 
@@ -96,7 +96,7 @@ describe('a dead manager', () => {
     await managersReachable('h1', ['h1', 'h2']);
     expect(await advice()).toMatch(/two managers have no fault tolerance/);
     const token = await fixture.swarmOk('h1', 'join-token', '--quiet', 'manager');
-    // The host comes back with the state of the member that was removed, and is turned away with it.
+    // The host restarts with the state of the removed member, so the cluster rejects it.
     await fixture.lab.start('h3');
     await fixture.swarm('h3', 'leave', '--force');
     await waitUntil('h3 is outside', async () => (await swarmState('h3')) === 'inactive', soon);
@@ -193,7 +193,7 @@ describe('a lost majority', () => {
     }
     await waitUntil('all four are Ready', async () => (await fixture.lab.readyNodes()) === 4, soon);
     expect(await configs('h1')).toEqual(['after-the-backup', 'after-the-loss', 'from-the-beginning']);
-    // What only the old cluster knew is kept on the host that led it.
+    // The old cluster's divergent state is preserved on its former leader.
     const kept = lost.filter((name) =>
       existsSync(join(fixture.lab.host(name).paths.dataRoot, 'raft.left-behind')),
     );
@@ -227,7 +227,7 @@ describe('restore', () => {
       ...['restore', join(folder, 'damaged'), '--passphrase-file', join(folder, 'passphrase'), ...where],
     );
     expect(broken.stderr).toMatch(/the backup is damaged/);
-    // A script that tries again for ever would be wrong to.
+    // A distinct exit code, so that scripts do not retry.
     expect(broken.exitCode).toBe(11);
     expect(await swarmState('h1')).toBe('inactive');
     await fixture.swarmOk('h1', 'restore', file, '--passphrase-file', join(folder, 'passphrase'), ...where);
@@ -237,7 +237,7 @@ describe('restore', () => {
     const waiting = (): readonly string[] =>
       readdirSync(raft).filter((name) => name.startsWith('restored-history'));
     await waitUntil('its history is in the database', () => Promise.resolve(waiting().length === 0), soon);
-    // Its only worker knows this address and has a certificate of the cluster's own authority.
+    // The only worker knows this address and has a certificate from the cluster's CA.
     await waitUntil(
       'h4 is Ready',
       async () =>

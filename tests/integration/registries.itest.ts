@@ -14,7 +14,7 @@ const folder = mkdtempSync(join(tmpdir(), 'skep-registries-'));
 chmodSync(folder, 0o755);
 process.env['PATH'] = `${process.env['PATH'] ?? ''}:${folder}`;
 
-/** Services from a registry that wants a login, on the manager and on a worker. */
+/** Tests services from a registry that requires authentication, on a manager and a worker. */
 const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
 const PASSWORD = 'open sesame';
 /** bcrypt of the password, for `ada`. */
@@ -24,7 +24,7 @@ let registry: ChildProcess | undefined;
 let host = '';
 
 const imageOf = (name: string): string => `${host}/team/${name}:1`;
-/** As `docker login` leaves it on the user's machine. */
+/** Writes a Docker config directory as `docker login` does. */
 const dockerConfig = (password: string): string => {
   const config = mkdtempSync(join(folder, 'docker-'));
   const auth = Buffer.from(`ada:${password}`).toString('base64');

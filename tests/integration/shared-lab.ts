@@ -5,14 +5,14 @@ import { vi } from 'vitest';
 import { Lab, labPaths, mustCall, waitUntil, type Host, type UpOptions } from '@skep/lab';
 
 /*
- * Starting a lab costs more CPU time than most files spend on their tests, so the files of one job of `npm test` pass
- * their lab on. A file that has passed empties the cluster and leaves a marker, and the next file takes the lab if it
- * asks for the same one. In every other case, such as after a failure or a crash, the next file starts a new lab.
+ * Starting a lab costs more CPU time than most files spend on their tests, so the files of one `npm test` job share a
+ * lab. A file that passes empties the cluster and leaves a marker, and the next file reuses the lab if it requests the
+ * same options. Otherwise, such as after a failure or a crash, the next file starts a new lab.
  */
 
 const WAIT = { timeoutMs: 60_000, everyMs: 200 };
 
-/** In the order in which they can be removed. */
+/** In dependency order for removal. */
 const COLLECTIONS = ['stacks', 'services', 'secrets', 'configs', 'registry-logins'];
 
 const markerOf = (name: string): string => `${labPaths(name).root}/reusable.json`;

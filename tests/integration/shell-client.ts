@@ -7,14 +7,17 @@ interface Kept {
   readonly from: number;
 }
 
-/** A terminal in a task or container, as the console has it, through the API socket of a host. */
+/**
+ * Client of a resumable exec session in a task or container, as in the console. It connects through a host's API
+ * socket.
+ */
 export class ShellClient {
   readonly #socket: WebSocket;
   #text = '';
   #kept: Kept | undefined;
   #problem = '';
 
-  /** @param place Such as `tasks/ID`, or `nodes/NAME/containers/NAME`. */
+  /** @param target Such as `tasks/ID` or `nodes/NAME/containers/NAME`. */
   constructor(
     apiSocket: string,
     place: string,
@@ -38,12 +41,12 @@ export class ShellClient {
     });
   }
 
-  /** By what another connection goes on with it. */
+  /** The position from which another connection can resume the session. */
   get place(): { readonly session: string; readonly seen: number } {
     return { session: this.#kept?.id ?? '', seen: (this.#kept?.from ?? 0) + this.#text.length };
   }
 
-  /** Types a line once the shell is there, and waits for what it prints. */
+  /** Waits for the session to start, types a line and waits for matching output. */
   async say(line: string, answer: RegExp): Promise<void> {
     await waitUntil(`a shell (${this.#problem})`, () => this.#kept !== undefined, {
       timeoutMs: 20_000,

@@ -28,7 +28,7 @@ function start(command: StreamCommand, script: string): ChildProcessWithoutNullS
   return child;
 }
 
-/** Writes `mib` blocks as fast as the command takes them, or fewer if `signal` aborts. Then it ends the input. */
+/** Writes `mib` blocks as fast as the command reads them, or fewer if `signal` aborts, and then closes stdin. */
 function feed(child: ChildProcessWithoutNullStreams, mib: number, signal?: AbortSignal): () => number {
   let written = 0;
   function* blocks(): Generator<Buffer> {
@@ -41,7 +41,7 @@ function feed(child: ChildProcessWithoutNullStreams, mib: number, signal?: Abort
   return () => written;
 }
 
-/** Short output as text, long output as its size and digest. */
+/** Returns short output as text, and long output as its size and digest. */
 async function summarize(source: AsyncIterable<Buffer> | Iterable<Buffer>): Promise<string> {
   const hash = createHash('md5');
   let bytes = 0;

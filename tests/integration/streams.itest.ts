@@ -11,7 +11,10 @@ import { run } from '@skep/lab';
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 import { STREAM_CASES, type StreamCommand } from './stream-cases.ts';
 
-/** Every stream that takes input, through the real clients. The task runs on the worker h4, and h1 is the leader. */
+/**
+ * Tests every stream that accepts input, through the real clients. The task runs on the worker h4, and h1 is the
+ * leader.
+ */
 const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
 const folder = mkdtempSync(join(tmpdir(), 'skep-streams-'));
 const caFile = join(folder, 'ca.pem');

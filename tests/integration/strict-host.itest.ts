@@ -7,7 +7,7 @@ import { LabFixture } from './lab-fixture.ts';
 
 const fixture = new LabFixture({ hosts: 1, managers: 1, isBare: true });
 
-/** Hardened servers have `umask 077` in their shells, and swarmd is started from one on folders that are not there. */
+/** Hardened servers set `umask 077`. Start swarmd with that umask and without its data directory. */
 beforeAll(async () => {
   const host = fixture.lab.host('h1');
   await host.killAgent();
@@ -28,7 +28,7 @@ test('a folder that the manager cannot enter is named at once, with the remedy',
   chmodSync(above, 0o755);
   expect(result.exitCode).not.toBe(0);
   expect(result.stderr).toContain(`cannot access ${above}; run chmod o+x ${above}`);
-  // Long before the minute that a slow manager is given.
+  // Well below the one-minute startup timeout of a manager.
   expect(performance.now() - started).toBeLessThan(30_000);
 });
 

@@ -9,7 +9,7 @@ import { run, waitUntil, type CommandResult } from '@skep/lab';
 import { describeDeployOutcomes } from './deploy-outcomes.ts';
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
-/** The swarm command against a real manager: how its waits end, what its verbs do, and its exit codes. */
+/** Tests the swarm CLI against a real manager: waiting for convergence, subcommands and exit codes. */
 const fixture = new LabFixture({ hosts: 2, managers: 1 });
 let folder = '';
 
@@ -22,7 +22,7 @@ afterAll(() => {
 
 const swarm = (...args: string[]): Promise<CommandResult> => fixture.swarm('h1', ...args);
 const swarmOk = (...args: string[]): Promise<string> => fixture.swarmOk('h1', ...args);
-/** The same with standard input. */
+/** Runs the CLI with standard input. */
 const swarmWith = (input: string, ...args: string[]): Promise<CommandResult> =>
   run([SWARM_CLI, '--host', `unix://${fixture.lab.host('h1').paths.apiSocket}`, ...args], {
     input,
@@ -373,7 +373,7 @@ describe('a compose file that says how its image is built', () => {
     writeFileSync(beside('web/page'), 'one\n');
     writeFileSync(
       beside('compose.yaml'),
-      // On the host that has not built it, too: no registry has the image.
+      // A global service also runs on the host that did not build the image, which no registry has.
       'services:\n  web: { build: ./web, command: sleep 1000, stop_signal: SIGKILL, deploy: { mode: global } }\n',
     );
     const first = await deploy();
@@ -561,7 +561,7 @@ configs:
 });
 
 describe('a service that reaches for its node', () => {
-  /** One node has its volume, which outlives the tasks. */
+  /** Pinned to one node, so that the volume outlives the tasks. */
   const text = (): string => `
 services:
   web:

@@ -9,7 +9,7 @@ import { must, waitUntil } from '@skep/lab';
 
 import { LabFixture } from './lab-fixture.ts';
 
-/** The unmodified docker CLI on hosts that are in no swarm yet, from init to leave. */
+/** Tests the unmodified docker CLI from `swarm init` to `swarm leave`. */
 const fixture = new LabFixture({ hosts: 3, managers: 1, isBare: true });
 const HOSTS = ['h1', 'h2', 'h3'];
 const soon = { timeoutMs: 60_000, everyMs: 200 };
@@ -25,7 +25,7 @@ afterAll(() => {
 const on = (host: string, ...args: string[]): Promise<string> => fixture.dockerOk(host, ...args);
 const socketOf = (host: string): string => `unix://${fixture.lab.host(host).paths.dockerSocket}`;
 
-/** What `docker` says when it refuses. */
+/** Runs a `docker` command that must fail and returns its stderr. */
 async function refused(host: string, ...args: string[]): Promise<string> {
   const { exitCode, stderr } = await fixture.docker(host, ...args);
   expect(exitCode, args.join(' ')).not.toBe(0);
@@ -35,7 +35,7 @@ async function refused(host: string, ...args: string[]): Promise<string> {
 const withInput = (host: string, input: string, ...args: string[]): Promise<string> =>
   must(['docker', '--host', socketOf(host), ...args], { input, timeoutMs: 30_000 });
 
-/** Runs the command that `docker swarm init` or `join-token` printed, as a person who copies it does. */
+/** Runs the join command that `docker swarm init` or `join-token` printed. */
 async function joinAsTold(host: string, said: string): Promise<string> {
   const command = /^\s+docker (swarm join --token \S+ \S+)$/m.exec(said)?.[1];
   expect(command, said).toBeDefined();
@@ -115,7 +115,7 @@ describe('docker swarm init', () => {
   });
 });
 
-/** A web server on a network of its own that shows its config, if it can read its secret. */
+/** A web server on its own network that serves its config if it can read its secret. */
 const stackOf = (image: string): string => `
 version: "3.8"
 services:
@@ -133,14 +133,14 @@ secrets: {word: {file: ./text}}
 configs: {text: {file: ./text}}
 `;
 
-/** A few tasks that end at once, and many that end together a second later. */
+/** A few tasks that stop immediately, and many that stop together a second later. */
 const staggeredStack = (image: string): string => `
 services:
   few: {image: "${image}", command: sleep 1000, stop_signal: SIGKILL, deploy: {replicas: 2}}
   many: {image: "${image}", command: sh -c "trap '' TERM; sleep 1000", stop_grace_period: 1s, deploy: {replicas: 10}}
 `;
 
-/** The tests follow each other. */
+/** The tests run in order and share state. */
 describe('a swarm over IPv6', () => {
   test('begins on one host and is joined by the commands it prints', async () => {
     for (const [index, host] of HOSTS.entries()) {
@@ -228,7 +228,7 @@ describe('a swarm over IPv6', () => {
       soon,
     );
     const said = await on('h1', 'service', 'logs', '--raw', 'bound');
-    // Machines may have one mounted above another.
+    // Some machines have stacked mounts on one path.
     const below = new Set(said.split('\n').filter((line) => !line.startsWith('/dev/')));
     expect([...below].sort()).toEqual(['/hard/pts ro', '/soft/pts rw']);
     const options =

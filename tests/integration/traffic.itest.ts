@@ -30,7 +30,7 @@ async function allRunWithout(excluded: readonly string[]): Promise<void> {
   );
 }
 
-/** Waits until the tasks that were told to stop have ended: their end is what may disturb the traffic. */
+/** Waits until all stopping tasks have exited, because their exit can disturb traffic. */
 async function stoppingTasksEnd(): Promise<void> {
   const socket = fixture.lab.host(manager).paths.dockerSocket;
   const isStopping = ({ DesiredState, Status }: ListedTask): boolean =>
@@ -89,7 +89,7 @@ function expectNoFailure(traffic: Traffic): void {
   expect({ http: http.failed, kept: kept.failed, tcp: tcp.failed }).toEqual({ http: {}, kept: {}, tcp: {} });
   const lost = Object.values(udp.failed).reduce((sum, count) => sum + count, 0);
   expect(lost / (udp.answered + lost), JSON.stringify(udp)).toBeLessThan(0.03);
-  // More than a second was seen on a machine with other work.
+  // Gaps of over a second occur on a loaded machine.
   expect(udp.silentMs, JSON.stringify(udp)).toBeLessThan(2_000);
   expectAnswers(traffic);
 }

@@ -106,7 +106,7 @@ afterAll(() => {
 
 let databaseTasks: string[];
 
-/** What the text of each section promises. */
+/** The outcome that each section describes. */
 const CHECKS: Readonly<Record<string, (followSection: () => Promise<string>) => Promise<void>>> = {
   async 'Create the cluster'(followSection) {
     expect(await followSection()).toMatch(/https:\/\/\S+#/);

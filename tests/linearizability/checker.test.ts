@@ -88,7 +88,10 @@ describe('histories that must fail', () => {
   });
 });
 
-/** A history of a real register: each operation takes effect at a random time between call and answer. */
+/**
+ * Generates a history of an atomic register: each operation takes effect at a random time between its call and its
+ * return.
+ */
 function realHistory(seed: bigint, count: number): Op[] {
   const random = new Prng(seed);
   const below = (limit: number): number => random.nextInt(limit);

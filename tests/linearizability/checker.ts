@@ -1,17 +1,20 @@
-/** One operation of a client on one register, from its call to its answer. */
+/** One operation of a client on a register, from call to return. */
 export interface Operation<I, O> {
   readonly client: number;
   readonly input: I;
   readonly output: O;
-  /** Times of one clock. An operation whose outcome is unknown returns at `Infinity`: it may take effect at any time. */
+  /**
+   * Timestamps of a single clock. An operation with an unknown outcome returns at `Infinity`, because it may take
+   * effect at any later time.
+   */
   readonly callMs: number;
   readonly returnMs: number;
 }
 
-/** What a register may do, as a deterministic machine. */
+/** Sequential specification of a register, as a deterministic state machine. */
 export interface Model<S, I, O> {
   readonly initial: S;
-  /** The state after an operation; undefined when it could not have had this output in this state. */
+  /** Returns the state after an operation, or undefined if this output is impossible in this state. */
   step(state: S, input: I, output: O): S | undefined;
   /** Equal states have equal keys. */
   keyOf(state: S): string;
@@ -21,7 +24,7 @@ export type CheckResult<I, O> =
   | { readonly isLinearizable: true }
   | {
       readonly isLinearizable: false;
-      /** The longest order that fits, and the first operation that could not be put behind it. */
+      /** The longest valid linearization prefix. `stuckAt` is the first operation that cannot follow it. */
       readonly longest: readonly Operation<I, O>[];
       readonly stuckAt: Operation<I, O>;
     };
@@ -29,16 +32,16 @@ export type CheckResult<I, O> =
 interface Entry<I, O> {
   readonly operation: Operation<I, O>;
   readonly id: number;
-  /** The entry of the answer, for calls. */
+  /** For a call entry, its return entry. */
   match: Entry<I, O> | undefined;
   previous: Entry<I, O> | undefined;
   next: Entry<I, O> | undefined;
 }
 
 /**
- * Whether a history of one register is linearizable: whether the operations can be put in one order that fits the model
- * and keeps the order of those that did not overlap. Wing and Gong's search (1993) with Lowe's memory of configurations
- * that were seen (2017), without recursion.
+ * Checks whether the history of one register is linearizable: whether some total order of the operations satisfies the
+ * model and preserves real-time order. Implements Wing and Gong's search (1993) iteratively, with Lowe's memoization of
+ * visited configurations (2017).
  */
 export function check<S, I, O>(
   model: Model<S, I, O>,
@@ -48,7 +51,7 @@ export function check<S, I, O>(
   const head = linkedEvents(history);
   const done: { readonly entry: Entry<I, O>; readonly before: S; readonly top: number }[] = [];
   const linearized = new Uint8Array(Math.ceil(history.length / 8));
-  // The highest id in the order so far.
+  // The highest linearized ID.
   let top = -1;
   const seen = new Set<string>();
   let state = model.initial;
@@ -77,7 +80,7 @@ export function check<S, I, O>(
       entry = entry.next;
       continue;
     }
-    // An answer of an operation that is not in the order yet (or the end): go back one step.
+    // The search reached the return of an operation that is not linearized, or the end of the list: backtrack.
     if (done.length >= longest.length && entry !== undefined) {
       longest = done.map((item) => item.entry.operation);
       stuckAt = entry.operation;
@@ -95,7 +98,7 @@ export function check<S, I, O>(
   return { isLinearizable: true };
 }
 
-/** The id of the earliest call that is left when `entry` is taken too: all below it are in the order. */
+/** Returns the ID of the earliest remaining call other than `entry`. All lower IDs are linearized. */
 function firstCallBut<I, O>(head: Entry<I, O>, entry: Entry<I, O>): number {
   for (let item = head.next; item !== undefined; item = item.next) {
     if (item.match !== undefined && item !== entry) {
@@ -105,7 +108,10 @@ function firstCallBut<I, O>(head: Entry<I, O>, entry: Entry<I, O>): number {
   return Infinity;
 }
 
-/** Which operations are in the order, without the many that surely are or are not: a long history has many of these keys. */
+/**
+ * Encodes the set of linearized operations. It omits the bits outside `lowest..highest` to save memory in long
+ * histories.
+ */
 function configurationKey(linearized: Uint8Array, lowest: number, highest: number): string {
   return lowest > highest
     ? String(highest)
@@ -116,7 +122,7 @@ function flip(bits: Uint8Array, id: number): void {
   bits[id >>> 3] = (bits[id >>> 3] ?? 0) ^ (1 << (id & 7));
 }
 
-/** Calls and answers in the order of time, as a list that entries can be taken out of and put back into. */
+/** Builds a doubly linked list of call and return entries in time order. */
 function linkedEvents<I, O>(history: readonly Operation<I, O>[]): Entry<I, O> {
   const events = history.flatMap((operation, id) => {
     const blank = { operation, id, previous: undefined, next: undefined };
@@ -127,7 +133,7 @@ function linkedEvents<I, O>(history: readonly Operation<I, O>[]): Entry<I, O> {
       { atMs: operation.returnMs, order: 1, entry: answer },
     ];
   });
-  // At equal times a call comes first: the two may have overlapped.
+  // On a tie the call comes first, because the operations may have overlapped.
   events.sort((a, b) => (a.atMs === b.atMs ? a.order - b.order : a.atMs < b.atMs ? -1 : 1));
   const head = { previous: undefined, next: undefined } as unknown as Entry<I, O>;
   let last = head;
@@ -139,7 +145,7 @@ function linkedEvents<I, O>(history: readonly Operation<I, O>[]): Entry<I, O> {
   return head;
 }
 
-/** Takes a call and its answer out. */
+/** Unlinks a call and its return. */
 function lift<I, O>(call: Entry<I, O>): void {
   for (const entry of [call, call.match]) {
     if (entry?.previous !== undefined) {
@@ -151,7 +157,7 @@ function lift<I, O>(call: Entry<I, O>): void {
   }
 }
 
-/** Puts them back where they were: the answer first, for it was taken out last. */
+/** Reverts `lift`. It relinks the return first, because that was unlinked last. */
 function unlift<I, O>(call: Entry<I, O>): void {
   for (const entry of [call.match, call]) {
     if (entry?.previous !== undefined) {
@@ -163,7 +169,7 @@ function unlift<I, O>(call: Entry<I, O>): void {
   }
 }
 
-/** Registers do not touch each other: a history is linearizable when each register's part of it is. */
+/** Partitions a history by register. Linearizability is local, so each partition can be checked separately. */
 export function byKey<T extends { readonly key: string }>(
   operations: readonly T[],
 ): ReadonlyMap<string, T[]> {

@@ -19,7 +19,7 @@ interface Answer {
   };
 }
 
-/** A label of a config as a register: the config's version is the register's. */
+/** Client that uses a config's label as a register, and the config's version as the register's version. */
 export class RegisterClient {
   readonly #id: number;
 
@@ -28,8 +28,8 @@ export class RegisterClient {
   }
 
   /**
-   * Carries an operation out through a host's socket and tells how it went; undefined for a read that told nothing,
-   * and for what no manager was there to receive. What is not certainly done and not certainly refused is `unknown`.
+   * Runs an operation through a host's socket and records it. Returns undefined for a failed read and for a request
+   * that was never sent. An in-doubt write has the output `unknown`.
    */
   async run(socketPath: string, key: string, input: RegisterInput): Promise<RecordedOperation | undefined> {
     const callMs = performance.now();
@@ -49,7 +49,7 @@ export class RegisterClient {
   }
 }
 
-/** Nobody listens at the socket: the request was not even sent. */
+/** Reports whether the connection was refused, in which case the request was never sent. */
 function isRefused(error: unknown): boolean {
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
   return code === 'ECONNREFUSED' || code === 'ENOENT';

@@ -3,23 +3,23 @@ import type { Model } from './checker.ts';
 export type RegisterInput =
   | { readonly op: 'read' }
   | { readonly op: 'write'; readonly value: string }
-  /** Writes if the version is still this one. */
+  /** Compare-and-set: writes only if the version matches. */
   | { readonly op: 'cas'; readonly version: number; readonly value: string };
 
 export type RegisterOutput =
   | { readonly kind: 'value'; readonly value: string; readonly version: number }
   | { readonly kind: 'written'; readonly version: number }
   | { readonly kind: 'conflict' }
-  /** No answer, or one that does not tell whether it was done. */
+  /** No response, or one that leaves the outcome in doubt. */
   | { readonly kind: 'unknown' };
 
-/** `version` is undefined after a write whose answer never came, until a read tells it. */
+/** `version` is undefined after an in-doubt write, until a read returns it. */
 export interface RegisterState {
   readonly value: string;
   readonly version: number | undefined;
 }
 
-/** A register with a version that grows with each write, as every object of the API is one. */
+/** Returns the model of a register whose version increases with each write, like that of every API object. */
 export function registerModel(initial: RegisterState): Model<RegisterState, RegisterInput, RegisterOutput> {
   return {
     initial,
@@ -44,7 +44,7 @@ export function registerModel(initial: RegisterState): Model<RegisterState, Regi
           if (input.op === 'read') {
             return state;
           }
-          // Without effect when the version was another one by then.
+          // A compare-and-set with a stale version has no effect.
           return input.op === 'cas' && !mayBe(input.version)
             ? state
             : { value: input.value, version: undefined };

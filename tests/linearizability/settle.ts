@@ -1,9 +1,9 @@
 import type { RecordedOperation } from './register-client.ts';
 
 /**
- * Makes the history of one register small enough to be searched, without making a wrong one right. Every value is
- * written once, so a write without an answer has an end after all when somebody read its value: that read's. One that
- * nobody ever saw is left out; it can only have shown itself by conflicts, so those are left out with it.
+ * Reduces the search space of a register's history without hiding a violation.
+ * Every value is written once, so an in-doubt write must have completed before the first read of its value returned. An
+ * in-doubt write that no read observed is dropped. It could only have caused conflicts, so those are dropped too.
  */
 export function settle(history: readonly RecordedOperation[]): RecordedOperation[] {
   const firstSeenMs = new Map<string, number>();

@@ -13,7 +13,10 @@ import { LabFixture, SWARM_CLI } from '../integration/lab-fixture.ts';
 import { trafficDuring, untilServed } from '../integration/traffic/traffic.ts';
 import { createWeb, webTasks } from '../integration/traffic/web-service.ts';
 
-/** Three managers and a worker go to another build and back, while a client outside counts what fails. */
+/**
+ * Upgrades three managers and a worker to another build and rolls them back, while an external client counts failed
+ * requests.
+ */
 const fixture = new LabFixture({ hosts: 4, managers: 3, readsHistory: false });
 vi.setConfig({ testTimeout: 400_000 });
 
@@ -36,7 +39,10 @@ function makePackage(version: string): void {
 const quoted = (words: readonly string[]): string =>
   words.map((word) => `'${word.replaceAll("'", String.raw`'\''`)}'`).join(' ');
 
-/** What a host without systemd might do: end swarmd, and start the one of the package. */
+/**
+ * Writes install and start scripts for hosts without systemd. The installer stops swarmd and starts the package's
+ * version.
+ */
 function writeCommands(): void {
   const installer = [
     '#!/bin/sh -e',
@@ -49,7 +55,7 @@ function writeCommands(): void {
     'echo "installed $version"',
     '',
   ];
-  // Another build: the same program with one more file.
+  // The new build is the same program with one extra file.
   const { root, node } = copyProgram(CHECKOUT, join(fixture.lab.paths.root, 'next'));
   writeFileSync(join(root, 'apps/manager/dist/next.mjs'), '// another build\n');
   writeFileSync(join(folder, 'install'), installer.join('\n'), { mode: 0o755 });
@@ -75,7 +81,7 @@ function writeCommands(): void {
   }
 }
 
-/** Starts swarmd anew with the command by which it can be upgraded. */
+/** Restarts swarmd with an upgrade command. */
 async function restart(name: string): Promise<void> {
   const host = fixture.lab.host(name);
   await host.killAgent();
@@ -133,7 +139,7 @@ beforeAll(async () => {
       told = stdout + stderr;
       return exitCode === 0 && !told.includes('not upgraded') && !told.includes('cannot start');
     },
-    // All four start at once, beside another lab.
+    // All four hosts start at once, and another lab may be running.
     { timeoutMs: 180_000, everyMs: 2_000 },
   ).catch((error: unknown) => {
     const logs = HOSTS.map(
@@ -155,7 +161,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** Has an upgrade done under traffic: what fails, and each container that is replaced, is one too many. */
+/** Runs an upgrade under traffic and asserts that no request fails and no container is replaced. */
 async function undisturbed(work: () => Promise<CommandResult>): Promise<CommandResult> {
   const before = await containers();
   expect(before).toHaveLength(HOSTS.length);
@@ -176,7 +182,7 @@ async function undisturbed(work: () => Promise<CommandResult>): Promise<CommandR
 }
 
 const sorted = (names: readonly string[]): readonly string[] => [...names].sort();
-/** The nodes in the order in which they were upgraded. */
+/** Returns the nodes in upgrade order. */
 const orderOf = ({ stderr }: CommandResult): readonly string[] =>
   stderr.split('\n').flatMap((line) => /^(h\d): upgraded to /.exec(line)?.[1] ?? []);
 

@@ -20,7 +20,7 @@ const folder = mkdtempSync(join(tmpdir(), 'skep-prepare-'));
 const checkout = join(folder, 'checkout');
 const elsewhere = join(folder, 'elsewhere');
 
-/** npm as a user's shell runs it: this test itself may have been started by npm. */
+/** Environment of a user's shell, without the variables that npm sets when it starts this test. */
 const environment = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !/^(npm_|INIT_CWD|NODE_OPTIONS|VITEST)/i.test(name)),
 );
@@ -32,7 +32,7 @@ const run = (cwd: string, program: string, ...args: readonly string[]): string =
     stdio: 'pipe',
   });
 
-/** A package that the project needs when it runs, with a script of its own as some have. */
+/** Packs a runtime dependency that has an install script. */
 function packNeeded(): string {
   const source = join(folder, 'needed');
   mkdirSync(source);
@@ -42,7 +42,7 @@ function packNeeded(): string {
   return join(source, 'needed-1.0.0.tgz');
 }
 
-/** A project of the same shape, whose build only leaves a file: the real one takes minutes. */
+/** Creates a project with the same layout whose build only writes a file, because the real build takes minutes. */
 beforeAll(() => {
   mkdirSync(join(checkout, 'tools'), { recursive: true });
   mkdirSync(join(checkout, 'libs/one'), { recursive: true });
@@ -56,7 +56,7 @@ beforeAll(() => {
     export const installPackages = () => execFileSync('npm', ['ci', '--no-audit', '--no-fund']);
     export const build = () => { mkdirSync('dist'); writeFileSync('dist/built', ''); };`,
   );
-  // Without it npm unpacks dependencies beside the clone's link, and loses them with it.
+  // Without this, npm unpacks dependencies next to its link to the clone and deletes them with it.
   const { bundleDependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
     readonly bundleDependencies?: boolean;
   };

@@ -9,8 +9,8 @@ import { reservePort } from '@skep/kernel/testing';
 import { must, run, waitUntil, type CommandResult } from '@skep/lab';
 
 /**
- * A laptop with a machine: SKEP_MACHINE_IMAGE names what `npm run package -- --quick --only machine` made. Without it
- * nothing is tested, for in software emulation this takes many minutes.
+ * Tests `swarm machine` with a real VM. SKEP_MACHINE_IMAGE is the output of `npm run package -- --quick --only
+ * machine`. The tests are skipped without it, because they take many minutes in software emulation.
  */
 const IMAGE = process.env['SKEP_MACHINE_IMAGE'];
 const SWARM = fileURLToPath(new URL('../../apps/cli/dist/swarm.mjs', import.meta.url));
@@ -81,7 +81,7 @@ describe.skipIf(IMAGE === undefined)('a machine', { timeout: 30 * MINUTE_MS }, (
   test('lets containers write files that are there on the laptop', async () => {
     const write = 'echo from a container > /home/new; /bin/busybox cat';
     const mount = ['-v', `${home}/site:/home`];
-    // What docker sends ends before what it gets.
+    // Half-close: the input ends before the output.
     const said = await must(
       ['docker', 'run', '--rm', '-i', ...mount, 'try', '/bin/busybox', 'sh', '-c', write],
       { env, input: 'and back\n' },
@@ -111,7 +111,7 @@ describe.skipIf(IMAGE === undefined)('a machine', { timeout: 30 * MINUTE_MS }, (
   });
 });
 
-/** Waits for the words of a web server on the laptop's own address. */
+/** Waits until a web server on localhost returns the expected body. */
 async function answers(port: number, words: string): Promise<void> {
   let said = '';
   const ask = async (): Promise<boolean> => {

@@ -11,7 +11,7 @@ import { must, run } from '@skep/lab';
 import { PACKAGES_TIMEOUT_MS, VERSION, placePackages } from './made-packages.ts';
 import { LOCK_DEFAULT_CGROUP, SCENARIO_TIMEOUT_MS, onNewHost, removeCgroups } from './test-host.ts';
 
-// The same commands against hosts with systemd are in servers.itest.ts.
+// servers.itest.ts runs the same commands against hosts with systemd.
 
 const [ONE, TWO] = [`skep-add-${String(process.pid)}-one`, `skep-add-${String(process.pid)}-two`];
 const folder = mkdtempSync(join(tmpdir(), 'skep-node-add-'));
@@ -40,7 +40,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** A command line that runs a script on a host of its own in a network; see new-host.sh. */
+/** Returns the command that runs a script on a throwaway host in a network namespace; see new-host.sh. */
 function onHost(network: string, script: string): string[] {
   return ['nsenter', `--net=/run/netns/${network}`, ...onNewHost(script, folder)];
 }
@@ -65,7 +65,7 @@ function startTarget(argv: readonly string[]): void {
   target = spawn(program, args, { stdio: ['ignore', 'inherit', 'inherit'] });
 }
 
-/** What the first host says, by what stands before the first colon of each line. */
+/** Runs the scenario on the first host and parses its `name: value` output lines. */
 async function addAndRemove(): Promise<Record<string, string>> {
   const said = await must([...LOCK_DEFAULT_CGROUP, ...onHost(ONE, 'ssh-manager.sh')], {
     timeoutMs: SCENARIO_TIMEOUT_MS,

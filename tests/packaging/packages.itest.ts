@@ -11,7 +11,7 @@ import { LOCK_DEFAULT_CGROUP, SCENARIO_TIMEOUT_MS, onNewHost, removeCgroups } fr
 
 vi.setConfig({ testTimeout: SCENARIO_TIMEOUT_MS });
 
-/** Outside of the repository, which the hosts do not have. */
+/** Outside the repository, which the test hosts cannot see. */
 const folder = mkdtempSync(join(tmpdir(), 'skep-packages-'));
 const packages = join(folder, 'packages');
 
@@ -21,7 +21,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** What a script says on a new host, by what stands before the first colon of each line. */
+/** Runs a script on a throwaway host and parses its `name: value` output lines. */
 async function runScript(script: string, prefix: readonly string[] = []): Promise<Map<string, string>> {
   const said = await must([...prefix, 'unshare', '--net', ...onNewHost(script, folder)], {
     timeoutMs: SCENARIO_TIMEOUT_MS,

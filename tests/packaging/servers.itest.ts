@@ -11,8 +11,8 @@ import { must, waitUntil } from '@skep/lab';
 import { GATEWAY_ADDRESS, Servers, outside, type Server } from '@skep/lab/servers';
 
 /**
- * What an operator does with three fresh servers of Debian 12 and 13 in an afternoon, in virtual machines: half an hour
- * where they are emulated, so only when asked for by SKEP_SERVERS=1. One part stands on the one before.
+ * Tests the operator lifecycle on three fresh Debian 12 and 13 virtual machines. It takes half an hour in emulation, so
+ * it runs only with SKEP_SERVERS=1. The tests run in order and share state.
  */
 const isWanted = process.env['SKEP_SERVERS'] === '1';
 const MINUTE_MS = 60_000;
@@ -33,14 +33,14 @@ let before: readonly string[] = [];
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
-/** What is on a server that a package could leave behind, in the kernel too. */
+/** Lists the files, accounts and kernel state that a package could leave behind. */
 const inventory = async (server: Server): Promise<string> =>
   server.must(
     [
-      // nftables, which other packages like to have, stays with its file; ufw locks when it likes to.
+      // Other packages keep nftables and its file installed, and ufw creates its lock file at any time.
       'ls -d /etc/* /usr/bin/* /usr/lib/* /var/lib/* /run/* /etc/systemd/system/* | grep -v "nftables\\|ufw.lock"',
       'getent passwd && getent group',
-      // After a reboot the default route is there twice: the initial system's, and systemd-networkd's own.
+      // After a reboot there are two default routes: one from the initramfs and one from systemd-networkd.
       'ip -o link | cut -d: -f2 && ip rule && ip route | grep -v "dev eth0 $"',
       'find /sys/fs/cgroup -maxdepth 1 -type d && cut -d" " -f2 /proc/mounts | sort',
       'iptables-save | sed "/^#/d; s/ \\[.*//"',
@@ -94,7 +94,7 @@ async function install(server: Server): Promise<void> {
   await server.must('apt install -y ./skep.deb 2>/dev/null', 10 * MINUTE_MS);
 }
 
-/** The registry of this test has no certificate, which each host must be told. */
+/** Configures a host to use the test registry, which has no TLS. */
 const allowRegistry = (server: Server): Promise<string> =>
   server.must(
     `printf 'insecure-registry:\\n  - ${registry}\\n' >>/etc/skep/swarmd.yaml && swarmd --check-config >/dev/null && systemctl restart skep`,
@@ -143,7 +143,7 @@ test.runIf(isWanted)(
 );
 
 test.runIf(isWanted)('the sample stack answers at every host, and closed ports stay closed', async () => {
-  // A health check is a program more, which takes seconds where the processor is emulated.
+  // Each health check starts a process, which takes seconds on an emulated CPU.
   const stack = readFileSync(join(ROOT, 'docker-dev/stacks/sample.yaml'), 'utf8')
     .replace('interval: 5s', 'interval: 30s')
     .replace('timeout: 3s', 'timeout: 30s');
@@ -159,7 +159,7 @@ test.runIf(isWanted)('the sample stack answers at every host, and closed ports s
   });
 });
 
-/** Tasks with their containers' start times: what must be the same after an upgrade. */
+/** Lists container processes with their start times, which an upgrade must not change. */
 const containers = async (): Promise<string> => {
   const said = await Promise.all(
     all.map((server) => server.must('pgrep -x conmon | xargs -n1 pgrep -P | xargs ps -o lstart=,args= -p')),
@@ -222,7 +222,7 @@ test.runIf(isWanted)('the third host is removed by ssh, with its systemd units',
 
 test.runIf(isWanted)('purged, nothing is left on any of them', async () => {
   await Promise.all([one!, two!].map((server) => server.must('apt-get purge -y skep 2>&1', 10 * MINUTE_MS)));
-  // nftables itself came with the package, and goes now.
+  // nftables was installed as a dependency, so check the tables before it is removed.
   const tables = await Promise.all(all.map((server) => server.must('nft list tables')));
   expect(tables.join('\n')).not.toContain('skep');
   await Promise.all(all.map((server) => server.must('apt-get autoremove --purge -y 2>&1', 10 * MINUTE_MS)));

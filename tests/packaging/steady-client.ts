@@ -3,9 +3,9 @@ import { Agent } from 'node:http';
 import { askWeb, causeOf } from '../integration/traffic/ask.ts';
 
 /**
- * Asks the hosts in turn, so many times a second, however slowly they answer: one time in ten on a new connection, else
- * on a few that are kept. When its input ends it prints what was asked and answered, what failed by its cause, and the
- * longest that an answer took.
+ * Open-loop load generator: sends requests to the hosts round-robin at a fixed rate, regardless of latency. Every tenth
+ * request uses a new connection, and the others use keep-alive connections. When its input ends, it prints the request
+ * and response counts, the failures by cause and the maximum latency.
  */
 const [hosts = '', perSecond = ''] = process.argv.slice(2);
 const addresses = hosts.split(',');
@@ -30,7 +30,7 @@ async function ask(host: string, agent: Agent | false): Promise<void> {
 }
 
 const beganMs = performance.now();
-// What a busy moment kept back is asked as soon as it is over.
+// Catches up on the requests that a stall delayed.
 const timer = setInterval(() => {
   while (asked < ((performance.now() - beganMs) / 1000) * Number(perSecond)) {
     const host = addresses[asked % addresses.length] ?? '';

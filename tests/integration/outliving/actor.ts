@@ -16,25 +16,28 @@ export interface ActorParts {
   readonly engine: EngineClient;
   readonly prng: Prng;
   readonly images: readonly string[];
-  /** Image of the containers; always there. */
+  /** Image of the containers. It is never removed. */
   readonly baseImage: string;
-  /** Is given each image whose pull was answered. */
+  /** Called for each image whose pull succeeded. */
   readonly onPulled: (image: string) => void;
-  /** Is given each image before it may vanish. */
+  /** Called for each image before it is removed. */
   readonly onForgotten: (image: string) => void;
-  /** False from the moment the host is about to lose its power: its cable goes first, and swarmd sees that. */
+  /** False once a power loss has begun. The host's network goes down first, and swarmd notices that. */
   readonly hasPower: () => boolean;
-  /** The engine was killed in this round. Who connects meanwhile waits for the next one, and is not cut off. */
+  /**
+   * True if the engine was killed in this round. A client that connects afterwards waits for the next engine instead of
+   * being interrupted.
+   */
   readonly wasKilled: () => boolean;
 }
 
-/** One client that works without pause until the engine is killed, and keeps track of what it was promised. */
+/** Client that sends random requests until the engine is killed, and tracks the acknowledged state. */
 export class Actor {
   readonly containers: Expected[] = [];
   readonly #name: string;
   readonly #parts: ActorParts;
   #count = 0;
-  /** How many requests were carried out. */
+  /** Number of completed steps. */
   stepCount = 0;
 
   constructor(name: string, parts: ActorParts) {
@@ -42,7 +45,7 @@ export class Actor {
     this.#parts = parts;
   }
 
-  /** Works until the engine is killed. Anything else that goes wrong is thrown. */
+  /** Runs until the engine is killed. Throws on any other failure. */
   async work(): Promise<void> {
     try {
       while (!this.#parts.wasKilled()) {
@@ -127,7 +130,7 @@ export class Actor {
       path: `/containers/${container.name}/exec`,
       body: { Cmd: ['sh', '-c', 'echo hello; sleep 0.05'], AttachStdout: true },
     });
-    // 409: it has ended meanwhile.
+    // The status is 409 if the container has exited.
     if (made.status === 201) {
       const { Id: id } = JSON.parse(made.text) as { Id: string };
       await engine.call({ method: 'POST', path: `/exec/${id}/start`, body: { Detach: false, Tty: false } });
@@ -150,7 +153,7 @@ export class Actor {
       }
       throw new Error(`pulling ${image}: ${String(answer.status)} ${answer.text.slice(-300)}`);
     }
-    // Another client may be forgetting it at this moment.
+    // Another client may be removing the image concurrently.
     onPulled(image);
   }
 
@@ -180,7 +183,7 @@ export class Actor {
     return answer.status === 404 ? undefined : (JSON.parse(answer.text) as Inspected);
   }
 
-  /** Forgets what is known to be gone. */
+  /** Drops the containers that are known to be gone. */
   tidy(): void {
     const left = this.containers.filter(({ created, removed }) => created === 'yes' && removed !== 'yes');
     this.containers.splice(0, this.containers.length, ...left);

@@ -1,12 +1,12 @@
 import { request } from 'node:http';
 
-/** An answer of the Engine API, its body read to the end. */
+/** Engine API response with its complete body. */
 export interface EngineAnswer {
   readonly status: number;
   readonly text: string;
 }
 
-/** The daemon was killed before it had answered: whether the request was carried out is not known. */
+/** The daemon was killed before it responded, so the request is in doubt. */
 export class CutOff extends Error {}
 
 export interface EngineRequest {
@@ -16,7 +16,7 @@ export interface EngineRequest {
   readonly raw?: { readonly type: string; readonly content: Buffer };
 }
 
-/** Requests to one Engine API socket, each on a connection of its own. */
+/** Engine API client that opens a new connection for each request. */
 export class EngineClient {
   readonly #socketPath: string;
 
@@ -24,7 +24,7 @@ export class EngineClient {
     this.#socketPath = socketPath;
   }
 
-  /** @throws CutOff when the connection broke before the whole answer was there. */
+  /** @throws InterruptedError if the connection breaks before the response is complete. */
   call({ method, path, body, raw }: EngineRequest): Promise<EngineAnswer> {
     const payload =
       raw?.content ?? (body === undefined ? Buffer.alloc(0) : Buffer.from(JSON.stringify(body)));
@@ -62,7 +62,7 @@ export class EngineClient {
     });
   }
 
-  /** The JSON of an answer that must not be an error. */
+  /** Returns the JSON body of a response, and throws on an error status. */
   async json(wanted: EngineRequest): Promise<unknown> {
     const answer = await this.call(wanted);
     if (answer.status >= 400) {

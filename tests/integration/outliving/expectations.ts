@@ -1,28 +1,31 @@
-/** Whether something was asked for and carried out: a request that was cut off leaves `maybe`. */
+/** Whether an operation took effect. An interrupted request leaves `maybe`. */
 export type Outcome = 'no' | 'maybe' | 'yes';
 
-/** What a container does: sleeps for ever; ends by itself with a code; is always started again; only while it fails. */
+/**
+ * Container behavior. A `sleeper` runs forever, and an `ender` exits with a code. A `keeper` has the restart policy
+ * `always`, and a `finisher` has `on-failure`.
+ */
 export type Role = 'sleeper' | 'ender' | 'keeper' | 'finisher';
 
-/** What a client of the engine knows of one container of its own. */
+/** The state that a client expects of one of its containers. */
 export interface Expected {
   readonly name: string;
   readonly role: Role;
-  /** The code with which an `ender` ends; a `finisher` ends with 0 and must stay ended. */
+  /** Exit code of an `ender`. A `finisher` exits with 0 and must not restart. */
   readonly exitCode: number;
   created: Outcome;
   started: Outcome;
   stopped: Outcome;
   removed: Outcome;
-  /** Known when the client has seen it run. */
+  /** Set once the client has seen the container running. */
   pid: number;
-  /** The host lost its power while it ran, or a removal that was cut off had killed it already: it may end anyhow. */
+  /** Any exit is valid: the host lost power while the container ran, or an interrupted removal killed it. */
   isEndUnknown: boolean;
   /** The host lost power during a start. As in Docker, the process may have run although no record says so. */
   mayHaveRunUnrecorded?: boolean;
 }
 
-/** The part of `GET /containers/<name>/json` that is looked at. */
+/** The fields of `GET /containers/<name>/json` that the test checks. */
 export interface Inspected {
   readonly Id: string;
   readonly RestartCount: number;
@@ -33,7 +36,7 @@ export interface Inspected {
   };
 }
 
-/** What is wrong with a container, in a sentence; null when it is as it must be or may still become so. */
+/** Describes how a container violates its expected state, or returns null if it matches or still can. */
 export function judge(wanted: Expected, found: Inspected | undefined): string | null {
   if (found === undefined) {
     const mustBeThere = wanted.created === 'yes' && wanted.removed === 'no';
@@ -58,7 +61,7 @@ function judgeRun(wanted: Expected, { State: state, RestartCount }: Inspected): 
   const isUp = state.Status === 'running' || state.Status === 'restarting';
   const ended = `${state.Status} with code ${String(state.ExitCode)}`;
   if (wanted.role === 'keeper') {
-    // `always` means always: after a stop it comes back with the engine.
+    // With the policy `always`, even a stopped container restarts with the engine.
     return isUp || wanted.stopped === 'yes' ? null : `must be kept up and is ${ended}`;
   }
   if (wanted.stopped === 'yes') {
@@ -82,7 +85,7 @@ function judgeRun(wanted: Expected, { State: state, RestartCount }: Inspected): 
   return state.Status === 'exited' && state.ExitCode === wanted.exitCode ? null : `ended as ${ended}`;
 }
 
-/** Whether a container still has to come to its end before it can be judged for good. */
+/** Reports whether a container has to exit before its final state can be checked. */
 export function isUnderWay(wanted: Expected, found: Inspected | undefined): boolean {
   const ends = wanted.role === 'ender' || wanted.role === 'finisher';
   return ends && found !== undefined && found.State.Status === 'running';

@@ -15,16 +15,16 @@ import { isUnderWay, judge, type Expected, type Inspected } from './expectations
 import { observeTraces, type Traces } from './traces.ts';
 
 /**
- * Goal: whenever swarmd is killed, and whenever its host loses power, what clients were promised holds when it is back.
- * Method: a few clients create, start, exec, stop, remove and pull without pause; at a random moment swarmd is killed
- * (sometimes again while it recovers, sometimes with its whole host); then everything is looked at.
+ * Checks that acknowledged state survives a kill of swarmd and a power loss of its host.
+ * Several clients continuously create, start, exec, stop, remove and pull. At a random moment the test kills swarmd,
+ * sometimes again during its recovery and sometimes with its host, and then verifies all state.
  */
 const SEED = Number(process.env['SKEP_SEED'] ?? testSize({ gate: 1, soak: Date.now() % 1_000_000 }));
 const ROUNDS = Number(process.env['SKEP_ROUNDS'] ?? testSize({ gate: 3, soak: 24 }));
 const CLIENTS = 3;
 const KILL_WITHIN_STEPS = 16;
 const KILL_WITHIN_MS = 150;
-/** One for each round, over and over. Three rounds have every kind. */
+/** One per round, in a cycle. The first three rounds cover every kind. */
 const INTERRUPTIONS = [
   'kill',
   'kill twice',
@@ -63,7 +63,7 @@ async function post(path: string, body?: unknown): Promise<Record<string, unknow
   return answer.text.startsWith('{"Id"') ? (JSON.parse(answer.text) as Record<string, unknown>) : {};
 }
 
-/** Images of three layers that share one, pushed to the registry. */
+/** Builds three-layer images with one shared layer and pushes them to the registry. */
 async function makeImages(): Promise<void> {
   let base = SAMPLE_IMAGE;
   for (const image of ['base', ...images]) {
@@ -105,14 +105,14 @@ async function inspectAll(): Promise<Map<string, Inspected>> {
   return found;
 }
 
-/** Ends swarmd or the host in one of the ways it can end, and brings it back. */
+/** Kills swarmd or crashes the host, depending on the round, and restarts it. */
 async function interrupt(round: number, prng: Prng, containers: () => readonly Expected[]): Promise<string> {
   const kind = INTERRUPTIONS[round % INTERRUPTIONS.length];
   if (kind === 'power loss') {
     hasPower = false;
     await host.crash();
     wasKilled = true;
-    // Only now: clients work on until the very end.
+    // This must follow the crash, because clients send requests until then.
     for (const container of containers()) {
       container.isEndUnknown ||= container.started !== 'no';
       container.mayHaveRunUnrecorded ||= container.started === 'maybe';
@@ -136,7 +136,7 @@ async function interrupt(round: number, prng: Prng, containers: () => readonly E
   return 'kill, and kill again at the return';
 }
 
-/** Waits until everything is as it must be; answers what is not. */
+/** Waits until all containers match their expected state, and returns the remaining violations. */
 async function settle(containers: readonly Expected[]): Promise<string[]> {
   let complaints: string[] = [];
   const isSettled = async (): Promise<boolean> => {
@@ -159,7 +159,7 @@ async function settle(containers: readonly Expected[]): Promise<string[]> {
   return complaints;
 }
 
-/** What ended by itself must have said everything, once. */
+/** Checks that each container that exited on its own logged its complete output exactly once. */
 async function checkLogs(containers: readonly Expected[]): Promise<void> {
   for (const {
     name,
@@ -180,12 +180,12 @@ async function checkLogs(containers: readonly Expected[]): Promise<void> {
   }
 }
 
-/** Nothing in the kernel or on the disk belongs to a container that does not run. */
+/** Checks that stopped containers leak nothing in the kernel or on disk. */
 async function checkTraces(wanted: { readonly label: string }): Promise<void> {
   let odd: readonly string[] = [];
   const isClean = async (): Promise<boolean> => {
     const traces = await observeTraces(host);
-    // What is being started again at this moment may have a process and mounts or not.
+    // A restarting container may or may not have a process and mounts.
     const busy = [...(await inspectAll()).values()].filter(({ State: { Status: status } }) =>
       ['running', 'restarting'].includes(status),
     );
@@ -260,18 +260,18 @@ test(
   },
 );
 
-/** After a look, what was `maybe` is known. */
+/** Resolves each `maybe` outcome by inspecting the container. */
 async function settleOutcomes(containers: readonly Expected[]): Promise<void> {
   const found = await inspectAll();
   for (const container of containers) {
     const inspected = found.get(container.name);
     const { Status: status = 'created', Pid: pid = 0 } = inspected?.State ?? {};
-    // Removal by force kills first: what is still there may have been killed.
+    // A forced removal kills first, so a remaining container may have been killed.
     container.isEndUnknown ||= container.removed === 'maybe' && status !== 'running';
     container.removed = inspected === undefined ? 'yes' : 'no';
     container.created = 'yes';
     container.started = status === 'created' ? 'no' : 'yes';
-    // It is judged again once it is started.
+    // Its exit is checked again after it starts.
     container.isEndUnknown &&= container.started === 'yes';
     if (container.stopped === 'maybe') {
       container.stopped = status === 'exited' ? 'yes' : 'no';
@@ -293,7 +293,7 @@ function isSameAs(base: Traces, found: Traces): boolean {
   return JSON.stringify(base) === JSON.stringify(found);
 }
 
-/** Every blob that is there has the digest it is called by: pulls and pushes of all images say so. */
+/** Verifies the content store by pulling and running every image, and checks that swarmd logged no fatal error. */
 async function verifyStore(): Promise<void> {
   for (const image of images) {
     const answer = await engine.call({ method: 'POST', path: `/images/create?fromImage=${image}` });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { must, type Host } from '@skep/lab';
 
-/** What one host's containers leave in the kernel and on the disk, counted by kind. */
+/** Kernel and disk resources of one host's containers, by kind. */
 export interface Traces {
   readonly mounts: readonly string[];
   readonly processes: readonly string[];
@@ -16,7 +16,7 @@ export interface Traces {
 const CONTAINER_ID = /^[0-9a-f]{64}$/;
 const listing = (path: string): string[] => (existsSync(path) ? readdirSync(path) : []);
 
-/** Looks for everything that belongs to containers of a host. */
+/** Lists all resources that belong to a host's containers. */
 export async function observeTraces(host: Host): Promise<Traces> {
   const { dataRoot, runRoot, cgroup } = host.paths;
   const init = host.init?.pid ?? 0;
@@ -24,7 +24,7 @@ export async function observeTraces(host: Host): Promise<Traces> {
     .split('\n')
     .map((line) => line.split(' ')[4] ?? '')
     .filter((path) => path.startsWith(`${dataRoot}/`) || path.startsWith(`${runRoot}/`))
-    // The ramfs of secrets and the pins of namespaces are the daemon's own.
+    // The secrets ramfs and the namespace bind mounts belong to the daemon.
     .filter((path) => !path.endsWith('/engine/files') && !path.startsWith(`${runRoot}/namespaces`))
     .filter((path) => path !== join(runRoot, 'network', 'netns'));
   const links = JSON.parse(await must(host.enter(['ip', '-j', 'link']))) as { ifname: string }[];

@@ -5,16 +5,16 @@ interface Failure extends Error {
   readonly isUsedAgain?: boolean;
 }
 
-/** What an error is counted by. */
+/** Returns the key under which an error is counted. */
 export const causeOf = (error: unknown): string =>
   (error as Failure).code ?? (error instanceof Error ? error.message : String(error));
 
-/** Settles when the service at port 8080 of a host has answered with 200, or has failed to as clients see it. */
+/** Requests port 8080 of a host. Rejects on a status other than 200 or on any failure that a client would see. */
 export async function askWeb(host: string, agent: Agent | false, patienceMs: number): Promise<void> {
   try {
     await askOnce(host, agent, patienceMs);
   } catch (error) {
-    // The other end may close a kept connection as it is used again: every client of HTTP tries once more then.
+    // The server may close a keep-alive connection just as it is reused. HTTP clients retry once in that case.
     if ((error as Failure).isUsedAgain !== true || causeOf(error) !== 'ECONNRESET') {
       throw error;
     }

@@ -16,7 +16,7 @@ const [hosts = '', interval = '', closing = ''] = process.argv.slice(2);
 const INTERVAL_MS = Number(interval);
 const CLOSING_RESULTS = Number(closing);
 const TIMEOUT_MS = 8_000;
-/** Longer than any silence that a test accepts. */
+/** Longer than any gap between responses that a test accepts. */
 const GIVE_UP_MS = 16_000;
 
 let isInputOver = false;

@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import { createServer } from 'node:http';
 import { createServer as createTcpServer, type Socket } from 'node:net';
 
-/** Runs in each task: HTTP on 8080, echo over TCP on 8081 and over UDP on 8082. Says goodbye before it ends. */
+/** Runs in each task: HTTP on 8080, TCP echo on 8081 and UDP echo on 8082. Shuts down gracefully on SIGTERM. */
 const http = createServer((_request, response) => {
   response.end('ok');
 });

@@ -18,7 +18,7 @@ export interface WebOptions {
   readonly isEven?: boolean;
 }
 
-/** A task of the service that is running and is meant to run. */
+/** A task whose actual and desired states are both running. */
 export interface WebTask {
   readonly id: string;
   readonly host: string;

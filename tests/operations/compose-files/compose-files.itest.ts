@@ -23,7 +23,7 @@ const FILES = wanted ?? testSize({ gate: coveringFiles(readKeysByFile()), soak: 
 const STACKS_MAX = testSize({ gate: 8, soak: 20 });
 const ends = new Map<string, Promise<void>>();
 
-/** Speaks to the first host as its administrator. */
+/** Returns an API client for a host's socket, which authenticates as an administrator. */
 function clientOf(socket: string): Client {
   return createClient(async ({ method, path, body }) => {
     const request = { method, path, ...(body === undefined ? {} : { body: JSON.parse(body) as unknown }) };
@@ -68,7 +68,7 @@ beforeAll(async () => {
   const turns = new Turns(STACKS_MAX);
   for (const { file, deployment } of deployments) {
     const end = turns.take(deployment.wants, () => deployment.run());
-    // Each test waits for its own.
+    // The test of this file awaits the promise and reports its failure.
     end.catch(() => undefined);
     ends.set(file, end);
   }

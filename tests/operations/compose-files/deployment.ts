@@ -11,14 +11,14 @@ import { sightsOf, type Sights } from './sights.ts';
 import { hasToEnd, isMade, standIns, tcpPorts } from './stand-in.ts';
 import type { Turns } from './turns.ts';
 
-/** What is not in a file: text of the secrets and configs that it takes as given. */
+/** Content of the secrets and configs that a file declares as external. */
 const GIVEN = 'made before the stack';
 const MESH = { timeout: 30_000, interval: 500 };
 const STACK_LABEL = 'com.docker.stack.namespace';
 
 export interface PlaceOfPorts {
   readonly nodeId: string | undefined;
-  /** Of the node, for those who are on it. */
+  /** Host IP that the port is bound to. The request is then sent from that node. */
   readonly address: string | undefined;
 }
 
@@ -31,13 +31,13 @@ export interface Cluster {
   readonly parser: Turns;
   readonly image: string;
   readonly machine: Machine;
-  /** What somebody outside of the cluster reads from ports of any node, or of that of a task. */
+  /** Reads a line from each port, through any node or, with a location, through a task's node. */
   readonly ask: (ports: readonly number[], place: PlaceOfPorts | undefined) => Promise<string[]>;
 }
 
 const base64 = (data: Uint8Array | string): string => Buffer.from(data).toString('base64');
 
-/** One compose file from its first deploy to its end. */
+/** Deploys, checks and removes one Compose file. */
 export class Deployment {
   readonly #cluster: Cluster;
   readonly #name: string;
@@ -59,7 +59,7 @@ export class Deployment {
     this.#files = Object.fromEntries(Object.entries(files).map(([path, data]) => [path, base64(data)]));
   }
 
-  /** What no other stack may have at the same time. */
+  /** Published ports, which no other stack may use at the same time. */
   get wants(): string[] {
     return this.#stack.services.flatMap(({ endpoint }) =>
       (endpoint?.ports ?? []).map(
@@ -68,7 +68,7 @@ export class Deployment {
     );
   }
 
-  /** Folders of the hosts that its containers see, and that no machine has by itself. */
+  /** Bind-mounted host directories that the test must create. */
   get hostFolders(): string[] {
     return this.#stack.services
       .flatMap(({ task }) => task.container.mounts ?? [])
@@ -84,7 +84,7 @@ export class Deployment {
       );
   }
 
-  /** Deploys it, looks at all of it, and removes it, whatever is found. */
+  /** Deploys and checks the stack, and removes it even if a check fails. */
   async run(): Promise<void> {
     await this.#makeExternal();
     try {
@@ -123,11 +123,11 @@ export class Deployment {
 
   async #tasks(): Promise<TaskView[]> {
     const { items } = await this.#cluster.client.call('listTasks', { query: { stack: this.#name } });
-    // A node closes the port of a service that is gone a moment later, and starts the task that wants it again.
+    // A node releases a removed service's port after a short delay, and restarts a task that failed to bind it.
     return items.filter(({ status }) => !(status.err ?? '').endsWith('port is already allocated'));
   }
 
-  /** Waits until all runs that has to run, all has ended that has to end, and all of them have told what they see. */
+  /** Waits until every service is running or has completed as expected, and every task has logged its report. */
   async #settled(): Promise<{
     services: ServiceView[];
     tasks: TaskView[];
@@ -138,7 +138,7 @@ export class Deployment {
     let tasks: TaskView[] = [];
     let sights: ReadonlyMap<string, Sights> = new Map();
     const isThere = async (): Promise<boolean> => {
-      // First: what it says of the tasks must hold for those that are looked at.
+      // List services first, so that their task counts are not newer than the task list.
       services = (await client.call('listServices', { query: { stack: this.#name } })).items;
       tasks = await this.#tasks();
       const lost = tasks.find(({ status }) => ['failed', 'rejected'].includes(status.state));
@@ -167,7 +167,7 @@ export class Deployment {
       : desired > 0 && running === desired;
   }
 
-  /** The text of a secret or config. */
+  /** Returns the content of a secret or config. */
   #textOf(name: string): string {
     const payload = [...this.#stack.secrets, ...this.#stack.configs].find((one) => one.name === name);
     return payload?.data === undefined ? GIVEN : Buffer.from(payload.data).toString();
@@ -187,13 +187,13 @@ export class Deployment {
       };
       const key = spec.name.slice(this.#name.length + 1);
       expect(published).toHaveLength(wanted.size);
-      // Other hosts hear of a task that runs a moment after its own.
+      // Other hosts learn of a running task shortly after its own host.
       const answers = (): Promise<string[]> => this.#cluster.ask(published, place);
       await expect.poll(answers, { message: spec.name, ...MESH }).toEqual(published.map(() => key));
     }
   }
 
-  /** What the file takes as given. */
+  /** Creates the external networks, secrets and configs that the file references. */
   async #makeExternal(): Promise<void> {
     const { client } = this.#cluster;
     const isGiven = ({ data, isKept }: PayloadSpec): boolean => data === undefined && isKept === undefined;

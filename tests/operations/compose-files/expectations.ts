@@ -12,7 +12,7 @@ const CAPABILITIES: Readonly<Record<string, number>> = {
   MKNOD: 27,
 };
 
-/** What a program says that it sees, beside what its service's spec promises. */
+/** Asserts that a task's report matches its service's spec. */
 export function expectSights(spec: ServiceSpec, sights: Sights, textOf: (payload: string) => string): void {
   const { container } = spec.task;
   const seen = (about: string): string => sights.get(about) ?? '';
@@ -20,7 +20,7 @@ export function expectSights(spec: ServiceSpec, sights: Sights, textOf: (payload
   const environment = seen('/proc/self/environ').split('\0');
   const [user = 'root', group] = (container.user ?? 'root').replace('root', '0').split(':');
   const wanted = {
-    // A placeholder has another value in each task.
+    // A template expands to a different value in each task.
     environment: (container.env ?? []).filter((line) => !line.includes('{{')),
     arguments: [...(container.command ?? []).slice(STAND_IN_WORDS), ...(container.args ?? [])],
     ids: [user, group ?? expect.any(String)],
@@ -90,12 +90,12 @@ function expectPrivileges(container: Container, lines: readonly string[]): void 
   }
 }
 
-/** Of a short task the managers may hear only that it has ended. */
+/** For a short task, the managers may learn only the end time. */
 function startOf({ startedAtMs, endedAtMs }: TaskView): number {
   return startedAtMs ?? endedAtMs ?? 0;
 }
 
-/** Tasks start after what their services depend on has started, is healthy, or has ended well. */
+/** Asserts that tasks start after their dependencies have started, become healthy or completed. */
 export function expectOrder({ services }: StackSpecs, tasks: readonly TaskView[]): void {
   const of = (name: string): TaskView[] => tasks.filter(({ serviceName }) => serviceName === name);
   for (const { name, labels } of services) {

@@ -1,13 +1,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 
-/** What of a file's wishes this machine can grant to containers. */
+/** The paths and resource limits that this machine can provide to containers. */
 export interface Machine {
   readonly hasPath: (path: string) => boolean;
-  /** Highest limit that a process may have; by the kernel's name of it. */
+  /** Returns the highest allowed value of a limit, by its name in /proc/self/limits. */
   readonly limitMax: (name: string) => number;
 }
 
-/** Raises limits over those of its own: a machine that is a container itself may lack it. */
+/** Allows raising hard limits. A machine that is itself a container may lack it. */
 const CAP_SYS_RESOURCE = 24n;
 
 export function thisMachine(): Machine {

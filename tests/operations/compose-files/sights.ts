@@ -1,9 +1,9 @@
 import type { LogsPage } from '@skep/contract';
 
-/** What the stand-in of one task told of itself, by what it is about: a file's path, `arguments`, `ids`. */
+/** What one task's stub observed, keyed by a file path or by a name such as `arguments` or `ids`. */
 export type Sights = ReadonlyMap<string, string>;
 
-/** What each task of a stack told; only those that told all. */
+/** Parses the reports from a stack's logs, by task ID. Omits incomplete reports. */
 export function sightsOf({ lines }: LogsPage): ReadonlyMap<string, Sights> {
   const told = new Map<string, Map<string, string>>();
   const done = new Set<string>();

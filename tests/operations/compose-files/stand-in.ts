@@ -5,11 +5,11 @@ import type { ServiceSpec } from '@skep/model';
 import type { Machine } from './machine.ts';
 
 /**
- * What the lab runs in the place of a file's own programs: one that tells all that it sees, answers on its ports with its
- * service's name, and stays until it is stopped, or ends if others wait for that.
+ * Stub that replaces a Compose file's programs in the lab. It logs its environment and responds on its ports with its
+ * service name. It runs until it is stopped, or exits if it is a job or other services wait for its completion.
  */
 
-/** Files of the kernel and of the engine that tell what became of a service's settings. */
+/** Kernel and engine files that show the effect of a service's settings. */
 const TELLING = [
   '/proc/self/environ',
   '/proc/self/limits',
@@ -19,16 +19,16 @@ const TELLING = [
   '/etc/resolv.conf',
 ];
 
-/** What the kernel calls the limits of processes. */
+/** Names of the ulimits in /proc/self/limits. */
 export const ULIMITS: Readonly<Record<string, string>> = {
   ...{ nofile: 'Max open files', nproc: 'Max processes' },
   ...{ memlock: 'Max locked memory', core: 'Max core file size' },
 };
 
-/** Paths below these are made by the test, on file systems of the lab's hosts alone. */
+/** The test creates paths below these, on file systems that only the lab's hosts see. */
 export const HOST_FOLDERS = ['/srv', '/mnt'];
 
-/** UDP has no answer to look for, and a service with many ports shows with some of them that they are open. */
+/** TCP ports to check per service. A sample is enough, and UDP has no response to check. */
 const PORTS_MAX = 6;
 
 export const tcpPorts = (spec: ServiceSpec): number[] =>
@@ -39,7 +39,7 @@ export const tcpPorts = (spec: ServiceSpec): number[] =>
 
 export const sysctlFile = (name: string): string => `/proc/sys/${name.replaceAll('.', '/')}`;
 
-/** Where a container has the text of each of its secrets and configs. */
+/** Returns the container path of each secret and config. */
 export function payloadFiles({ task: { container } }: ServiceSpec): { path: string; payload: string }[] {
   return [
     ...(container.secrets ?? []).map(({ secretName, file }) => ({
@@ -50,7 +50,7 @@ export function payloadFiles({ task: { container } }: ServiceSpec): { path: stri
   ];
 }
 
-/** One that ends by itself: a job, or what others wait for to complete. */
+/** Reports whether a service must exit: it is a job, or another service waits for its completion. */
 export function hasToEnd({ name, mode }: ServiceSpec, { services }: StackSpecs): boolean {
   return (
     mode.type.endsWith('-job') ||
@@ -58,14 +58,14 @@ export function hasToEnd({ name, mode }: ServiceSpec, { services }: StackSpecs):
   );
 }
 
-/** Names that lead to the services on the networks of one; those that end lead nowhere. */
+/** Returns the DNS names of the long-running services on this service's networks. */
 export function namesFor(spec: ServiceSpec, stack: StackSpecs): string[] {
   const networks = new Set((spec.task.networks ?? []).map(({ target }) => target));
   const names = stack.services
     .filter((other) => !hasToEnd(other, stack))
     .flatMap(({ task }) => (task.networks ?? []).filter(({ target }) => networks.has(target)))
     .flatMap(({ aliases = [] }) => aliases);
-  // Servers of the file's own would be asked for names that are not there yet.
+  // With custom DNS servers, lookups of names that do not exist yet would be forwarded to them.
   return spec.task.container.dns === undefined ? [...new Set(names)] : [];
 }
 
@@ -99,10 +99,10 @@ function programOf(spec: ServiceSpec, stack: StackSpecs): string {
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
-/** Words that stand before those of the file's own entrypoint: the shell, its program and its name. */
+/** Number of arguments before the file's own entrypoint: the shell, `-c`, the script and its name. */
 export const STAND_IN_WORDS = 4;
 
-/** A value that takes the place of the file's own whole. */
+/** A value with the `!override` tag, which replaces the file's value instead of merging with it. */
 class Override {
   readonly value: unknown;
 
@@ -126,8 +126,8 @@ function toYaml(value: unknown): string {
 }
 
 /**
- * A document that is laid over a file's own: it replaces images, entrypoints and the commands of health checks, and
- * brings what this machine has not. All else is deployed as it is written.
+ * Returns an override document for a Compose file. It replaces images, entrypoints and health check commands, and
+ * substitutes what this machine lacks. Everything else is deployed as written.
  */
 export function standIns(stack: StackSpecs, image: string, { hasPath, limitMax }: Machine): string {
   const keyOf = (name: string): string => name.slice(stack.name.length + 1);
@@ -141,14 +141,14 @@ export function standIns(stack: StackSpecs, image: string, { hasPath, limitMax }
       entrypoint: ['/bin/sh', '-c', programOf(spec, stack), 'stand-in', ...command],
       healthcheck:
         test === undefined || test === 'NONE' ? undefined : { test: ['CMD', 'true'], timeout: '30s' },
-      // The image knows no group but root's.
+      // The image defines only the root group.
       group_add: groups && new Override(groups.map((_, index) => 2000 + index)),
       volumes:
         missing.length === 0
           ? undefined
           : missing.map(({ source = '', target }) => `${HOST_FOLDERS[0] ?? ''}${source}:${target}`),
       ulimits: container.ulimits && new Override(allowed(container.ulimits, limitMax)),
-      // No node has such a thing.
+      // No lab node has generic resources.
       deploy: spec.task.resources?.reservations?.generic && {
         resources: { reservations: { generic_resources: new Override([]) } },
       },
@@ -178,7 +178,7 @@ function allowed(limits: Limits, limitMax: Machine['limitMax']): object {
   );
 }
 
-/** What the lab's hosts have, or the test makes there. */
+/** Reports whether a path exists on the lab's hosts or is created by the test. */
 function isOnHost(path: string, hasPath: (path: string) => boolean): boolean {
   return isMade(path) || path.endsWith('/docker.sock') || hasPath(path);
 }

@@ -1,4 +1,4 @@
-/** Runs many things side by side, but none that wants what another has: a port of the cluster, say. */
+/** Concurrency limiter whose jobs also hold exclusive locks on named resources, such as published ports. */
 export class Turns {
   readonly #countMax: number;
   readonly #held = new Set<string>();
@@ -9,7 +9,7 @@ export class Turns {
     this.#countMax = countMax;
   }
 
-  /** Who asked first goes first, unless what it wants is taken. */
+  /** Runs `work` in FIFO order, except that a job can overtake one that waits for a locked resource. */
   async take<T>(wants: readonly string[], work: () => Promise<T>): Promise<T> {
     await new Promise<void>((go) => {
       this.#waiting.push({ wants, go });
