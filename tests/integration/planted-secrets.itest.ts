@@ -203,7 +203,7 @@ async function everythingTold(host: string): Promise<Map<string, string>> {
   return told;
 }
 
-test.each(HOSTS)('the Docker API of %s tells no secret', async (host) => {
+test.each(HOSTS)('the Docker API of %s exposes no secret', async (host) => {
   const told = await everythingTold(host);
   expect([...told.values()].join('\n')).toContain(MARK);
   const leaks = [...told].map(([path, answer]) => {
@@ -216,7 +216,7 @@ test.each(HOSTS)('the Docker API of %s tells no secret', async (host) => {
   expect(told.get('/swarm')?.includes(tokens[2] ?? '')).toBe(host === 'h1');
 });
 
-test.each(HOSTS)('no file or log of %s has a secret in it', async (host) => {
+test.each(HOSTS)('no file or log of %s contains a secret', async (host) => {
   const { dataRoot, runRoot, agentLog } = fixture.lab.host(host).paths;
   const filesWith = async (texts: readonly string[]): Promise<string[]> => {
     const patterns = texts.flatMap((text) => ['-e', text]);

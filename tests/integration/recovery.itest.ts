@@ -72,8 +72,8 @@ async function managersReachable(host: string, names: readonly string[]): Promis
   );
 }
 
-describe('a dead manager', () => {
-  test('makes a further demotion impossible, is advised about, and is replaced', async () => {
+describe('dead manager', () => {
+  test('blocks further demotions, triggers advice and can be replaced', async () => {
     await addConfig('h1', 'from-the-beginning');
     await fixture.lab.crash('h3');
     const advice = async (): Promise<string> => {
@@ -106,8 +106,8 @@ describe('a dead manager', () => {
   });
 });
 
-describe('a backup', () => {
-  test('is made on any manager, and refuses what would be unsafe', async () => {
+describe('backup', () => {
+  test('is created on any manager, is encrypted and does not overwrite a file', async () => {
     const file = join(folder, 'cluster.backup');
     const said = await fixture.swarmOk('h2', 'backup', file, '--passphrase-file', join(folder, 'passphrase'));
     expect(said).toMatch(/Saved the cluster state at Raft index \d+/);
@@ -119,7 +119,7 @@ describe('a backup', () => {
 });
 
 describe('auto-lock', () => {
-  test('locks managers that restart, until they are given the key', async () => {
+  test('locks a restarted manager until it gets the unlock key', async () => {
     const said = await fixture.dockerOk('h1', 'swarm', 'update', '--autolock=true');
     const key = /SWMKEY-1-\S+/.exec(said)?.[0] ?? '';
     expect(await fixture.dockerOk('h2', 'swarm', 'unlock-key', '--quiet')).toBe(key);
@@ -157,8 +157,8 @@ describe('auto-lock', () => {
   });
 });
 
-describe('a lost majority', () => {
-  test('is given up by --force-new-cluster, with everything the survivor has', async () => {
+describe('lost quorum', () => {
+  test("--force-new-cluster recovers with all of the survivor's state", async () => {
     await Promise.all(['h2', 'h3'].map((name) => fixture.lab.crash(name)));
     await waitUntil(
       'h1 has no quorum',
@@ -173,7 +173,7 @@ describe('a lost majority', () => {
     await addConfig('h1', 'after-the-loss');
   });
 
-  test('leaves no second cluster, also when the lost managers return together and go on without it', async () => {
+  test('lost managers that return and form a quorum rejoin as workers, with no split brain', async () => {
     const lost = ['h2', 'h3'];
     await fixture.lab.switch.partition(['h1'], [...lost, 'h4']);
     await Promise.all(lost.map((name) => fixture.lab.start(name)));
@@ -202,7 +202,7 @@ describe('a lost majority', () => {
 });
 
 describe('restore', () => {
-  test('begins the cluster of the backup on another host; workers come back by themselves', async () => {
+  test('restores the cluster from a backup, and workers reconnect automatically', async () => {
     const file = join(folder, 'cluster.backup');
     await Promise.all(['h2', 'h3'].map((name) => fixture.lab.crash(name)));
     await fixture.swarmOk('h1', 'leave', '--force');

@@ -88,7 +88,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('a login that comes with a service reaches every node, and is shown nowhere', async () => {
+test("a service's credentials reach every node and are never shown", async () => {
   const config = dockerConfig(PASSWORD);
   await fixture.dockerOk(
     'h1',
@@ -106,7 +106,7 @@ test('a login that comes with a service reaches every node, and is shown nowhere
   expect(shown).not.toContain(Buffer.from(`ada:${PASSWORD}`).toString('base64'));
 });
 
-test('without one the reason names the registry and the command, and that command mends it', async () => {
+test('without credentials, the error names the registry and a command that fixes it', async () => {
   await create('late');
   await waitUntil(
     'both nodes say why',
@@ -125,7 +125,7 @@ test('without one the reason names the registry and the command, and that comman
   await fixture.swarmOk('h1', 'registry', 'logout', `${host}/team/late`);
 });
 
-test("a service's login that the registry refuses is told as such, and the cluster's takes its place", async () => {
+test("reports rejected service credentials and falls back to the cluster's", async () => {
   const config = dockerConfig('outdated');
   await fixture.docker(
     'h1',
@@ -157,7 +157,7 @@ test("a service's login that the registry refuses is told as such, and the clust
   await fixture.swarmOk('h1', 'registry', 'logout', host);
 });
 
-test('a credential helper on the manager gives the login, as a user without rights', async () => {
+test('a credential helper on the manager provides the credentials and runs unprivileged', async () => {
   const answer = JSON.stringify({ ServerURL: host, Username: 'ada', Secret: PASSWORD });
   const script = `#!/bin/sh\n[ "$(id -u)" != 0 ] && [ "$(cat)" = '${host}' ] && echo '${answer}'\n`;
   writeFileSync(join(folder, 'docker-credential-lab'), script, { mode: 0o755 });

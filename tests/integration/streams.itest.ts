@@ -98,7 +98,7 @@ test('swarm exec: the processes of a command end when its client is killed', asy
   await until(async () => !(await isRunning()), 30_000);
 });
 
-test('a long line is one line in every log command', async () => {
+test('no log command splits a long line', async () => {
   const outputs = await Promise.all([
     fixture.dockerOk('h4', 'logs', '--timestamps', '--tail', '1', container),
     fixture.dockerOk('h2', 'service', 'logs', '--raw', '--timestamps', 'box'),
@@ -109,7 +109,7 @@ test('a long line is one line in every log command', async () => {
   }
 });
 
-test('uploads end on empty input', async () => {
+test('uploads terminate on empty input', async () => {
   const upload = (...args: string[]) => run([...docker(), ...args], { input: '', timeoutMs: 30_000 });
   expect(await upload('cp', '-', `${container}:/tmp`)).toMatchObject({ exitCode: 0 });
   expect(await upload('load')).toMatchObject({ exitCode: 1 });

@@ -20,7 +20,7 @@ beforeAll(async () => {
   }
 });
 
-test('a folder that the manager cannot enter is named at once, with the remedy', async () => {
+test('init fails fast on a directory that the manager cannot access, and states the remedy', async () => {
   const above = dirname(fixture.lab.host('h1').paths.dataRoot);
   chmodSync(above, 0o700);
   const started = performance.now();
@@ -32,7 +32,7 @@ test('a folder that the manager cannot enter is named at once, with the remedy',
   expect(performance.now() - started).toBeLessThan(30_000);
 });
 
-test('a strict umask keeps no manager from running, and no program of another user', async () => {
+test('the manager and non-root containers run under a strict umask', async () => {
   await fixture.swarmOk('h1', 'init', '--advertise-addr', '10.88.0.1');
   const program = [fixture.image, 'sleep', '1000'];
   const flags = ['--name', 'web', '--update-monitor', '1s', '--user', '1000'];

@@ -52,8 +52,8 @@ const stackFile = (name: string, command: string): string =>
 
 describeDeployOutcomes(fixture, file);
 
-describe.concurrent('a wait', () => {
-  test('for an update that is rolled back ends with the reason, and with exit code 6', async () => {
+describe.concurrent('waiting for convergence', () => {
+  test('reports a rolled-back update with its reason and exit code 6', async () => {
     const policy = ['--update-failure-action', 'rollback', '--update-monitor', '3s'];
     const brief = ['--rollback-monitor', '1s', '--stop-grace-period', '1s'];
     const made = await create('back', [...policy, ...brief], 'sleep 1000');
@@ -68,7 +68,7 @@ describe.concurrent('a wait', () => {
     ).toContain('sleep 1000');
   });
 
-  test('for a deploy does the same', async () => {
+  test('reports a rolled-back deploy with its reason and exit code 6', async () => {
     await swarmOk('stack', 'deploy', '-c', stackFile('good.yaml', 'sleep 1000'), 'shop');
     const bad = stackFile('bad.yaml', 'exit 9');
     expect(await swarmOk('stack', 'diff', '-c', bad, 'shop')).toMatch(/~ update service shop_web\n.*exit 9/s);
@@ -77,37 +77,34 @@ describe.concurrent('a wait', () => {
     expect(lastLine(deployed)).toMatch(/^error: service shop_web: .*rolled back\. .*exited with code 9/);
   });
 
-  test.for([0, 3])(
-    'for a program that ends again and again with %i says so',
-    async (code, { onTestFinished }) => {
-      const name = `ends-${String(code)}`;
-      onTestFinished(async () => {
-        await swarm('service', 'rm', name);
-      });
-      const made = await create(
-        name,
-        ['--restart-delay', '100ms'],
-        `echo tired of ${name}; exit ${String(code)}`,
-      );
-      expect(made, made.stderr).toMatchObject({ exitCode: 6 });
-      const loop = new RegExp(`${name}\\.1: Exited \\d+ times since .*with code ${String(code)}`);
-      expect(lastLine(made)).toMatch(loop);
-      expect(made.stderr).toContain(`  tired of ${name}\n`);
-      const [tasks, services, doctor] = await Promise.all([
-        swarmOk('service', 'ps', name),
-        swarmOk('service', 'ls'),
-        swarm('doctor'),
-      ]);
-      expect(tasks).toMatch(loop);
-      expect(tasks).toContain(`tired of ${name}`);
-      expect(services).toMatch(loop);
-      expect(doctor).toMatchObject({ exitCode: 1 });
-      expect(doctor.stdout).toMatch(loop);
-      expect(doctor.stdout).toContain(`tired of ${name}`);
-    },
-  );
+  test.for([0, 3])('reports a crash loop with exit code %i', async (code, { onTestFinished }) => {
+    const name = `ends-${String(code)}`;
+    onTestFinished(async () => {
+      await swarm('service', 'rm', name);
+    });
+    const made = await create(
+      name,
+      ['--restart-delay', '100ms'],
+      `echo tired of ${name}; exit ${String(code)}`,
+    );
+    expect(made, made.stderr).toMatchObject({ exitCode: 6 });
+    const loop = new RegExp(`${name}\\.1: Exited \\d+ times since .*with code ${String(code)}`);
+    expect(lastLine(made)).toMatch(loop);
+    expect(made.stderr).toContain(`  tired of ${name}\n`);
+    const [tasks, services, doctor] = await Promise.all([
+      swarmOk('service', 'ps', name),
+      swarmOk('service', 'ls'),
+      swarm('doctor'),
+    ]);
+    expect(tasks).toMatch(loop);
+    expect(tasks).toContain(`tired of ${name}`);
+    expect(services).toMatch(loop);
+    expect(doctor).toMatchObject({ exitCode: 1 });
+    expect(doctor.stdout).toMatch(loop);
+    expect(doctor.stdout).toContain(`tired of ${name}`);
+  });
 
-  test('ends after --timeout, with what is missing', async () => {
+  test('stops after --timeout and reports what is missing', async () => {
     const startedMs = performance.now();
     const made = await create('nowhere', ['--timeout', '2s', '--constraint', 'node.labels.a==b'], 'sleep 9');
     expect(made, made.stderr).toMatchObject({ exitCode: 9 });
@@ -118,15 +115,15 @@ describe.concurrent('a wait', () => {
     await swarmOk('service', 'rm', 'nowhere');
   });
 
-  test('for a job ends well when all its tasks have', async () => {
+  test('succeeds when all tasks of a job have completed', async () => {
     const made = await create('job', ['--mode', 'replicated-job', '--replicas', '2'], 'exit 0');
     expect(made, made.stderr).toMatchObject({ exitCode: 0 });
     expect(lastLine(made)).toContain('2/2 completed');
   });
 });
 
-describe('versions of a service', () => {
-  test('go by the short numbers and by the long ones', async () => {
+describe('service revisions', () => {
+  test('rollback accepts a revision number or a version', async () => {
     await swarmOk('service', 'update', '--env-add', 'LEVEL=2', 'back');
     let versions: string[][] = [];
     await waitUntil(
@@ -150,8 +147,8 @@ describe('versions of a service', () => {
   });
 });
 
-describe('verbs', () => {
-  test('node drain moves the tasks away, node activate gives new ones', async () => {
+describe('subcommands', () => {
+  test('node drain moves tasks away, and node activate makes the node active again', async () => {
     await swarmOk('service', 'scale', 'back=4');
     const running = (): Promise<string> =>
       swarmOk('node', 'ps', '--filter', 'desired-state=running', '--format', '{{.Name}}', 'h2');
@@ -168,7 +165,7 @@ describe('verbs', () => {
     expect(await swarmOk('ps')).toContain('back.4');
   });
 
-  test('user and token let somebody in, and no more', async () => {
+  test("creates and removes users and tokens, and enforces a token's role", async () => {
     const made = await swarmWith('correct horse battery\n', 'user', 'create', '--role', 'operator', 'ada');
     expect(made, made.stderr).toMatchObject({ exitCode: 0, stdout: 'ada\n' });
     expect(await swarmOk('user', 'ls', '--format', '{{.Name}} {{.Role}}')).toContain('ada operator');
@@ -197,7 +194,7 @@ describe('verbs', () => {
     expect(await swarmOk('user', 'ls', '--quiet')).not.toContain('ada');
   });
 
-  test('update gives deployers the right that a refusal names', async () => {
+  test('the command suggested by a permission error grants the permission to deployers', async () => {
     const token = await swarmOk('token', 'create', '--role', 'deployer', '--days', '1', 'cd');
     const ca = file('ca.pem', `${await swarmOk('ca')}\n`);
     const deploy = (): Promise<CommandResult> =>
@@ -227,7 +224,7 @@ describe('verbs', () => {
     await swarmOk('service', 'rm', '--detach', 'reader');
   });
 
-  test('volume and image', async () => {
+  test('manages volumes and images', async () => {
     expect(await swarmOk('volume', 'create', '--label', 'a=b', 'data')).toBe('data');
     expect(await swarmOk('volume', 'ls', '--quiet')).toContain('data');
     expect(await swarmOk('volume', 'inspect', '--format', '{{.Labels.a}}', 'data')).toBe('b');
@@ -248,7 +245,7 @@ describe('verbs', () => {
     expect((await swarm('image', 'pull', image.replace('pulled', 'nothing'))).exitCode).toBeGreaterThan(1);
   });
 
-  test('an image that one host made is found, brought to the other, and told from its namesake there', async () => {
+  test('lists a local-only image, copies it to another node and detects an ambiguous tag', async () => {
     const make = async (host: string, mark: string): Promise<void> => {
       const id = await fixture.dockerOk(host, 'create', '--label', `mark=${mark}`, fixture.image, 'true');
       await fixture.dockerOk(host, 'commit', id, 'made:1');
@@ -294,7 +291,7 @@ describe('verbs', () => {
   });
 });
 
-describe('what is not understood', () => {
+describe('invalid command lines', () => {
   test.each([
     [2, ['service', 'ls', '--format', 'xml']],
     [2, ['service', 'create']],
@@ -302,12 +299,12 @@ describe('what is not understood', () => {
     [3, ['service', 'ps', 'nothing']],
     [3, ['stack', 'deploy', '-c', '/nowhere/compose.yaml', 'shop']],
     [2, ['service', 'create', '--env-file', '/nowhere/env', 'nginx']],
-  ])('ends with exit code %i: %j', async (exitCode, args) => {
+  ])('exits with code %i: %j', async (exitCode, args) => {
     expect(await swarmWith('', ...args)).toMatchObject({ exitCode });
   });
 });
 
-describe('files beside a compose file', () => {
+describe('files next to a Compose file', () => {
   const beside = (name: string): string => join(folder, 'site', name);
   const text = (): string => `
 services:
@@ -332,7 +329,7 @@ configs:
   made: { external: true }
 `;
 
-  test('travel to a node that does not have them, and templates are filled in there', async () => {
+  test("are copied to the task's node, where templates are rendered", async () => {
     mkdirSync(beside('conf.d'), { recursive: true });
     writeFileSync(beside('compose.yaml'), text());
     writeFileSync(beside('nginx.conf'), 'events {}\n');
@@ -360,14 +357,14 @@ configs:
   });
 });
 
-describe('a compose file that says how its image is built', () => {
+describe('a Compose file with a build section', () => {
   const beside = (name: string): string => join(folder, 'built', name);
   const deploy = (...flags: string[]): Promise<CommandResult> =>
     swarm('stack', 'deploy', ...flags, '-c', beside('compose.yaml'), 'built');
   const image = (): Promise<string> =>
     swarmOk('service', 'inspect', '--format', '{{.Spec.Task.Container.Image}}', 'built_web');
 
-  test('is built, changes nothing while that is the same, and goes back to the image of then', async () => {
+  test('builds the image, redeploys only on changes and rolls back to the earlier image', async () => {
     mkdirSync(beside('web'), { recursive: true });
     writeFileSync(beside('web/Dockerfile'), `FROM ${fixture.image}\nCOPY page /page\nRUN test -e /page\n`);
     writeFileSync(beside('web/page'), 'one\n');
@@ -449,7 +446,7 @@ services:
 
 // h2 leaves the cluster here, so tests that need it come earlier.
 describe('trust', () => {
-  test('the fingerprint is that of openssl, and login takes it', async () => {
+  test("the CA fingerprint matches openssl's, and login verifies it", async () => {
     const ca = file('root.pem', `${await swarmOk('ca')}\n`);
     const shown = await run(['openssl', 'x509', '-in', ca, '-noout', '-fingerprint', '-sha256']);
     const fingerprint = shown.stdout.trim().split('=')[1] ?? '';
@@ -475,7 +472,7 @@ describe('trust', () => {
     }
   });
 
-  test('a damaged backup is refused as such', async () => {
+  test('rejects a corrupt backup with exit code 11', async () => {
     const passphrase = ['--passphrase-file', file('passphrase', 'open sesame, please\n')];
     const backup = join(folder, 'cluster.backup');
     await swarmOk('backup', ...passphrase, backup);
@@ -490,7 +487,7 @@ describe('trust', () => {
   });
 });
 
-describe('a compose file as people have it', () => {
+describe('a typical Compose file', () => {
   const text = (greeting: string): string => `
 services:
   web:
@@ -522,7 +519,7 @@ configs:
     return tasks[0]?.startedAtMs ?? 0;
   };
 
-  test('starts in order, has its settings, and is changed by a new text of its config', async () => {
+  test('starts services in dependency order, applies their settings and updates a changed config', async () => {
     await swarmOk('stack', 'deploy', '-c', file('people.yaml', text('hello')), 'people');
     expect(await startOf('people_web')).toBeGreaterThan(await startOf('people_db'));
     expect(await swarmOk('service', 'logs', 'people_web')).toContain('hello $HOME');
@@ -533,7 +530,7 @@ configs:
     expect(await swarmOk('exec', 'people_web', 'cat', '/greeting')).toBe('hello $HOME');
   });
 
-  test('leaves what was changed since, until it is told not to, and goes back without its file', async () => {
+  test('preserves drift until --reset, and rolls back without the file', async () => {
     await swarmOk('service', 'scale', 'people_web=2');
     const goodbye = file('people.yaml', text('goodbye'));
     const plan = await swarmOk('stack', 'plan', '-c', goodbye, 'people');
@@ -547,7 +544,7 @@ configs:
     expect(await swarmOk('exec', 'people_web', 'cat', '/greeting')).toBe('hello $HOME');
   });
 
-  test('is written out as it runs, and that text changes nothing', async () => {
+  test('exports a source whose deploy changes nothing', async () => {
     const exported = file('exported.yaml', await swarmOk('stack', 'export', 'people'));
     await swarmOk('stack', 'deploy', '-c', exported, 'people');
     expect(await swarmOk('stack', 'plan', '-c', exported, 'people')).toBe('nothing to change');
@@ -560,7 +557,7 @@ configs:
   });
 });
 
-describe('a service that reaches for its node', () => {
+describe('a service with host access and lifecycle hooks', () => {
   /** Pinned to one node, so that the volume outlives the tasks. */
   const text = (): string => `
 services:
@@ -596,7 +593,7 @@ volumes: { notes: {} }
     return stdout.trim().split('\n');
   };
 
-  test('gets what it asks for, and keeps it when Docker’s client changes something else', async () => {
+  test('gets its settings and retains them across an update by the Docker CLI', async () => {
     await swarmOk('stack', 'deploy', '--detach', '-c', file('reach.yaml', text()), 'reach');
     const failed = /post_start exited with code 3: .*: no such table/;
     await waitUntil(

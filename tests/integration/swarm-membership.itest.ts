@@ -56,7 +56,7 @@ describe('docker swarm init', () => {
   test.each([
     ['127.0.0.1', '127.0.0.1'],
     ['eth0', '10.88.0.1'],
-  ])('--advertise-addr %s makes a swarm that runs services', async (given, address) => {
+  ])('--advertise-addr %s creates a swarm that runs services', async (given, address) => {
     const said = await on('h1', 'swarm', 'init', '--advertise-addr', given);
     expect(said).toContain(` ${address}:2377`);
     await on('h1', 'network', 'create', '--driver', 'overlay', 'front');
@@ -68,7 +68,7 @@ describe('docker swarm init', () => {
     await expectClean('h1');
   });
 
-  test('applies settings that only the API has', async () => {
+  test('applies settings that only the API exposes', async () => {
     const { dockerSocket } = fixture.lab.host('h1').paths;
     const curl = [
       'curl',
@@ -108,7 +108,7 @@ describe('docker swarm init', () => {
     await on('h1', 'swarm', 'leave', '--force');
   });
 
-  test('refuses what it cannot do, and leaves no swarm behind', async () => {
+  test('rejects an unsupported flag and creates no swarm', async () => {
     const flags = ['--advertise-addr', 'eth0', '--external-ca', 'protocol=cfssl,url=https://ca.example'];
     expect(await refused('h1', 'swarm', 'init', ...flags)).toContain('omit --external-ca');
     await expectClean('h1');
@@ -142,7 +142,7 @@ services:
 
 /** The tests run in order and share state. */
 describe('a swarm over IPv6', () => {
-  test('begins on one host and is joined by the commands it prints', async () => {
+  test('initializes on one host, and the printed join commands work', async () => {
     for (const [index, host] of HOSTS.entries()) {
       const address = `fd00:88::${String(index + 1)}/64`;
       await must(fixture.lab.host(host).enter(['ip', 'address', 'add', address, 'dev', 'eth0', 'nodad']));
@@ -161,7 +161,7 @@ describe('a swarm over IPv6', () => {
     });
   });
 
-  test('its nodes are listed, labelled, promoted and demoted', async () => {
+  test('lists, labels, promotes and demotes nodes', async () => {
     const roles = async (): Promise<string[]> => {
       const format = '{{.Hostname}} {{.Status}} {{.ManagerStatus}}';
       return (await on('h1', 'node', 'ls', '--format', format)).split('\n').map((line) => line.trim());
@@ -181,7 +181,7 @@ describe('a swarm over IPv6', () => {
     expect(await refused('h1', 'node', 'rm', 'h2')).toContain("is not down and can't be removed");
   });
 
-  test('its settings are changed, and a manager that restarts is unlocked', async () => {
+  test('updates settings and unlocks a restarted manager', async () => {
     const token = await on('h1', 'swarm', 'join-token', '--quiet', 'worker');
     expect(await on('h1', 'swarm', 'join-token', '--rotate', '--quiet', 'worker')).not.toBe(token);
     expect(await on('h1', 'swarm', 'ca')).toMatch(/^-----BEGIN CERTIFICATE-----/);
@@ -207,7 +207,7 @@ describe('a swarm over IPv6', () => {
     expect((await fixture.docker('h1', 'swarm', 'unlock-key')).stderr).toContain('no unlock key is set');
   });
 
-  test('what is mounted below a directory of the host comes along as asked', async () => {
+  test('bind-recursive controls how submounts are mounted', async () => {
     const bind = (target: string, recursive: string): string[] => [
       '--mount',
       `type=bind,source=/dev,target=/${target},readonly,bind-propagation=rprivate,bind-recursive=${recursive}`,
@@ -254,7 +254,7 @@ describe('a swarm over IPv6', () => {
     await on('h1', 'stack', 'rm', 'shop');
   });
 
-  test('a client that waits for the end of a stack sees it', async () => {
+  test('stack rm --detach=false returns for tasks that stop at different times', async () => {
     writeFileSync(join(folder, 'staggered.yml'), staggeredStack(fixture.image));
     await on('h1', 'stack', 'deploy', '--quiet', '--compose-file', join(folder, 'staggered.yml'), 'late');
     await fixture.waitReplicas('h1', 'late_few', '2/2');
@@ -264,7 +264,7 @@ describe('a swarm over IPv6', () => {
     await waitUntil('its containers are gone', async () => (await left()) === '', soon);
   });
 
-  test('docker events told of its services while they lived', async () => {
+  test('docker events reported the create, update and remove of a service', async () => {
     const of = (name: string): string[] =>
       [...seen.matchAll(/ service (\w+) \w+ \((.*)\)/g)]
         .filter(([, , attributes]) => attributes?.includes(`name=${name}`))
@@ -275,7 +275,7 @@ describe('a swarm over IPv6', () => {
     expect(of('shop_app').filter((action) => action === 'remove')).toHaveLength(1);
   });
 
-  test('is left by a worker, by a manager with --force, and by the last; nothing stays', async () => {
+  test('a worker and both managers leave, and no host has leftovers', async () => {
     expect(await on('h2', 'swarm', 'leave')).toBe('Node left the swarm.');
     const down = ['node', 'inspect', '--format', '{{.Status.State}}', 'h2'];
     await waitUntil('h2 is down', async () => (await on('h1', ...down)) === 'down', soon);

@@ -22,7 +22,7 @@ const op = (input: RegisterInput, output: RegisterOutput, callMs: number, return
   return { client, input, output, callMs, returnMs };
 };
 
-describe('histories that are linearizable', () => {
+describe('linearizable histories', () => {
   test.each<[string, Op[]]>([
     ['none at all', []],
     ['one after another', [op(write('b'), wrote(2), 0, 1), op(read, saw('b', 2), 2, 3)]],
@@ -54,7 +54,7 @@ describe('histories that are linearizable', () => {
   });
 });
 
-describe('histories that must fail', () => {
+describe('non-linearizable histories', () => {
   test.each<[string, Op[]]>([
     ['a stale read', [op(write('b'), wrote(2), 0, 1), op(read, saw('a', 1), 2, 3)]],
     [
@@ -118,7 +118,7 @@ function realHistory(seed: bigint, count: number): Op[] {
   });
 }
 
-test('every history of a real register passes, and one with a read of the distant past does not', () => {
+test('accepts every history of an atomic register, and rejects it with a stale read appended', () => {
   fc.assert(
     fc.property(fc.bigInt({ min: 0n, max: 2n ** 62n }), (seed) => {
       const history = realHistory(seed, 40);

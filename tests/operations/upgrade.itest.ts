@@ -186,7 +186,7 @@ const sorted = (names: readonly string[]): readonly string[] => [...names].sort(
 const orderOf = ({ stderr }: CommandResult): readonly string[] =>
   stderr.split('\n').flatMap((line) => /^(h\d): upgraded to /.exec(line)?.[1] ?? []);
 
-test('every host gets the new version, the leader last, and no request is lost', async () => {
+test('upgrades every host, the leader last, without losing a request', async () => {
   const leader = await fixture.leader('h1');
   const told = await undisturbed(() => upgrade('--monitor', MONITOR, packageOf(NEW)));
   const order = orderOf(told);
@@ -195,7 +195,7 @@ test('every host gets the new version, the leader last, and no request is lost',
   expect(await versions()).toEqual(HOSTS.map(() => NEW));
 });
 
-test('on the way back an installation fails: nothing else is touched, and resumed it goes on', async () => {
+test('a failed installation stops a downgrade before any host changes, and resume completes it', async () => {
   const command = join(folder, 'install');
   const script = readFileSync(command, 'utf8');
   writeFileSync(command, '#!/bin/sh\necho "no room on /usr" >&2\nexit 4\n');

@@ -86,13 +86,13 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('an installation in a checkout builds nothing', () => {
+test('an install in a checkout builds nothing', () => {
   run(checkout, 'npm', 'install', '--no-audit', '--no-fund');
   run(elsewhere, 'npm', 'install', '--prefix', checkout, '--no-audit', '--no-fund');
   expect(existsSync(join(checkout, 'dist'))).toBe(false);
 });
 
-test('one from git builds, and leaves a package and not a link to a clone that is gone', () => {
+test('an install from git builds and leaves a real package, not a link to the deleted clone', () => {
   const prefix = join(folder, 'prefix');
   const install = ['install', '--global', '--prefix', prefix, '--no-audit', '--no-fund'];
   for (const _time of ['first', 'again']) {

@@ -46,7 +46,7 @@ describe.skipIf(IMAGE === undefined)('a machine', { timeout: 30 * MINUTE_MS }, (
     rmSync(home, { recursive: true, force: true });
   });
 
-  test('is made by one command, and docker and swarm use it', async () => {
+  test('is created by one command and becomes the context of docker and swarm', async () => {
     const sizes = ['--cpus', '2', '--memory', '2g', '--disk', '8g'];
     const made = await swarm('machine', 'create', '--image', IMAGE ?? '', ...sizes);
     expect(made.exitCode, made.stderr).toBe(0);
@@ -56,7 +56,7 @@ describe.skipIf(IMAGE === undefined)('a machine', { timeout: 30 * MINUTE_MS }, (
     expect((await swarm('node', 'ls', '--format', '{{.Hostname}}')).stdout).toBe('skep\n');
   });
 
-  test('gives the laptop the ports of services and containers, which read its files', async () => {
+  test("forwards the ports of services and containers, and shares the host's files", async () => {
     await docker('import', join(home, 'busybox.tar'), 'try');
     const httpd = ['try', '/bin/busybox', 'httpd', '-f', '-p', '80', '-h', '/site'];
     const mount = ['--mount', `type=bind,source=${home}/site,target=/site`];
@@ -78,7 +78,7 @@ describe.skipIf(IMAGE === undefined)('a machine', { timeout: 30 * MINUTE_MS }, (
     await answers(local, 'in a volume\n');
   });
 
-  test('lets containers write files that are there on the laptop', async () => {
+  test('lets containers write files on the host', async () => {
     const write = 'echo from a container > /home/new; /bin/busybox cat';
     const mount = ['-v', `${home}/site:/home`];
     // Half-close: the input ends before the output.
@@ -90,7 +90,7 @@ describe.skipIf(IMAGE === undefined)('a machine', { timeout: 30 * MINUTE_MS }, (
     expect(readFileSync(join(home, 'site/new'), 'utf8')).toBe('from a container\n');
   });
 
-  test('has everything again after it was off', async () => {
+  test('restores its workloads after a restart', async () => {
     expect(await swarm('machine', 'stop')).toMatchObject({ exitCode: 0, stdout: 'skep\n' });
     expect(await docker('context', 'show')).toBe('default');
     await expect(fetch(`http://localhost:${String(web)}`)).rejects.toThrow();
@@ -100,7 +100,7 @@ describe.skipIf(IMAGE === undefined)('a machine', { timeout: 30 * MINUTE_MS }, (
     expect((await swarm('machine', 'ssh', 'hostname')).stdout).toBe('skep\n');
   });
 
-  test('leaves nothing when it is removed', async () => {
+  test('leaves nothing behind when removed', async () => {
     expect(await must(['ps', '-eo', 'args'])).toContain(home);
     expect(await swarm('machine', 'rm', 'skep')).toMatchObject({ exitCode: 6 });
     expect(await swarm('machine', 'rm', '--force', 'skep')).toMatchObject({ exitCode: 0, stdout: 'skep\n' });

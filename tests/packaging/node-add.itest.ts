@@ -108,12 +108,8 @@ test('a test host inherits no temporary files, apt and man indexing or shell set
   expect(await must(['unshare', '--net', ...onNewHost('inherited.sh', folder)])).toBe('');
 });
 
-test(
-  'a host is added by ssh from another, and removed',
-  { timeout: SCENARIO_TIMEOUT_MS + 60_000 },
-  async () => {
-    await connect();
-    startTarget(onHost(TWO, 'ssh-target.sh'));
-    expect(await addAndRemove()).toMatchObject(EXPECTED);
-  },
-);
+test('adds and removes a host over SSH', { timeout: SCENARIO_TIMEOUT_MS + 60_000 }, async () => {
+  await connect();
+  startTarget(onHost(TWO, 'ssh-target.sh'));
+  expect(await addAndRemove()).toMatchObject(EXPECTED);
+});

@@ -40,7 +40,7 @@ function expectSwarm(said: ReadonlyMap<string, string>): void {
   expect(said.get('console')).toBe('<title>Skep');
 }
 
-test('the Debian package runs a swarm, is upgraded below its containers, and leaves nothing', async () => {
+test('the Debian package runs a swarm, upgrades without restarting containers and uninstalls cleanly', async () => {
   const said = await runScript('with-dpkg.sh', LOCK_DEFAULT_CGROUP);
   expectSwarm(said);
   expect(said.get('containers')).toBe('2, after an upgrade the same');
@@ -56,7 +56,7 @@ test('the Debian package runs a swarm, is upgraded below its containers, and lea
   });
 });
 
-test('the npm package runs a swarm on a host that has nothing else of Skep', async () => {
+test('the npm package runs a swarm on a clean host', async () => {
   const [archive = ''] = readdirSync(packages).filter((name) => name.endsWith('.tgz'));
   const install = ['npm', 'install', '--global', '--prefix', join(folder, 'npm'), '--no-audit', '--no-fund'];
   await must([...install, '--prefer-offline', join(packages, archive)]);

@@ -119,30 +119,27 @@ async function nodes(): Promise<readonly string[]> {
     .toSorted();
 }
 
-test.runIf(isWanted)(
-  'three hosts behind ufw become a swarm: by hand, and by ssh from the first',
-  async () => {
-    await inTurn((server) => server.must(ufw));
-    before = await Promise.all(all.map(inventory));
-    await Promise.all([one!, two!].map(install));
-    await Promise.all([one!, two!].map(allowRegistry));
-    await one!.must(`swarm init --advertise-addr ${one!.address}`);
-    // Emulated hosts need more time than real ones.
-    await one!.must('swarm update --dispatcher-heartbeat 10s');
-    const token = await one!.must('swarm join-token --quiet worker');
-    await two!.must(`swarm join --token ${token} ${one!.address}:2377`);
-    await one!.copy(servers.key, '/root/.ssh/id_ed25519');
-    await one!.must(
-      `chmod 600 .ssh/id_ed25519 && ssh -o StrictHostKeyChecking=accept-new ${three!.address} true`,
-    );
-    await one!.must(`swarm node add ssh://root@${three!.address}`, 10 * MINUTE_MS);
-    expect(await three!.must('systemctl is-active skep.socket skep.service')).toMatch(/^active\s+active\s*$/);
-    await allowRegistry(three!);
-    expect(await nodes()).toEqual(['one ready 1.0.0', 'three ready 1.0.0', 'two ready 1.0.0']);
-  },
-);
+test.runIf(isWanted)('three hosts behind ufw form a swarm, by manual join and over SSH', async () => {
+  await inTurn((server) => server.must(ufw));
+  before = await Promise.all(all.map(inventory));
+  await Promise.all([one!, two!].map(install));
+  await Promise.all([one!, two!].map(allowRegistry));
+  await one!.must(`swarm init --advertise-addr ${one!.address}`);
+  // Emulated hosts need more time than real ones.
+  await one!.must('swarm update --dispatcher-heartbeat 10s');
+  const token = await one!.must('swarm join-token --quiet worker');
+  await two!.must(`swarm join --token ${token} ${one!.address}:2377`);
+  await one!.copy(servers.key, '/root/.ssh/id_ed25519');
+  await one!.must(
+    `chmod 600 .ssh/id_ed25519 && ssh -o StrictHostKeyChecking=accept-new ${three!.address} true`,
+  );
+  await one!.must(`swarm node add ssh://root@${three!.address}`, 10 * MINUTE_MS);
+  expect(await three!.must('systemctl is-active skep.socket skep.service')).toMatch(/^active\s+active\s*$/);
+  await allowRegistry(three!);
+  expect(await nodes()).toEqual(['one ready 1.0.0', 'three ready 1.0.0', 'two ready 1.0.0']);
+});
 
-test.runIf(isWanted)('the sample stack answers at every host, and closed ports stay closed', async () => {
+test.runIf(isWanted)('the sample stack responds on every host, and closed ports stay closed', async () => {
   // Each health check starts a process, which takes seconds on an emulated CPU.
   const stack = readFileSync(join(ROOT, 'docker-dev/stacks/sample.yaml'), 'utf8')
     .replace('interval: 5s', 'interval: 30s')
@@ -172,26 +169,29 @@ const isComplete = async (): Promise<boolean> => {
   return /sample_clock .* 1\/1 /.test(stdout) && /sample_web .* 3\/3 /.test(stdout);
 };
 
-test.runIf(isWanted)('all three are rebooted at once: what ran runs, and every host answers', async () => {
-  await Promise.all(all.map((server) => server.reboot()));
-  await waitUntil('the stack is whole', isComplete, { timeoutMs: 10 * MINUTE_MS, everyMs: 2_000 });
-  await inTurn(async (server) => {
-    await waitUntil(
-      `${server.name} answers`,
-      () =>
-        answer(server).then(
-          () => true,
-          () => false,
-        ),
-      {
-        timeoutMs: 2 * MINUTE_MS,
-        everyMs: 1_000,
-      },
-    );
-  });
-});
+test.runIf(isWanted)(
+  'after a simultaneous reboot, the stack recovers and responds on every host',
+  async () => {
+    await Promise.all(all.map((server) => server.reboot()));
+    await waitUntil('the stack is whole', isComplete, { timeoutMs: 10 * MINUTE_MS, everyMs: 2_000 });
+    await inTurn(async (server) => {
+      await waitUntil(
+        `${server.name} answers`,
+        () =>
+          answer(server).then(
+            () => true,
+            () => false,
+          ),
+        {
+          timeoutMs: 2 * MINUTE_MS,
+          everyMs: 1_000,
+        },
+      );
+    });
+  },
+);
 
-test.runIf(isWanted)('the cluster is upgraded by apt, and no request is lost', async () => {
+test.runIf(isWanted)('upgrades the cluster with apt without losing a request', async () => {
   await one!.copy(packageOf(NEW), `/root/skep_${NEW}_amd64.deb`);
   const running = await containers();
   const addresses = all.map(({ address }) => address).join();
@@ -214,13 +214,13 @@ test.runIf(isWanted)('the cluster is upgraded by apt, and no request is lost', a
   expect(await nodes()).toEqual(['one ready 1.0.1', 'three ready 1.0.1', 'two ready 1.0.1']);
 });
 
-test.runIf(isWanted)('the third host is removed by ssh, with its systemd units', async () => {
+test.runIf(isWanted)('removes the third host and its systemd units over SSH', async () => {
   await one!.must(`swarm node rm --uninstall --purge three ssh://root@${three!.address}`, 10 * MINUTE_MS);
   expect(await nodes()).toEqual(['one ready 1.0.1', 'two ready 1.0.1']);
   expect((await three!.run("systemctl list-unit-files 'skep*'")).stdout).toContain('0 unit files');
 });
 
-test.runIf(isWanted)('purged, nothing is left on any of them', async () => {
+test.runIf(isWanted)('a purge leaves nothing behind on any host', async () => {
   await Promise.all([one!, two!].map((server) => server.must('apt-get purge -y skep 2>&1', 10 * MINUTE_MS)));
   // nftables was installed as a dependency, so check the tables before it is removed.
   const tables = await Promise.all(all.map((server) => server.must('nft list tables')));

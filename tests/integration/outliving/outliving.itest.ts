@@ -201,7 +201,7 @@ async function checkTraces(wanted: { readonly label: string }): Promise<void> {
 }
 
 test(
-  `what was promised outlives swarmd and its host (seed ${String(SEED)})`,
+  `acknowledged state survives crashes of swarmd and its host (seed ${String(SEED)})`,
   { timeout: 60_000 + ROUNDS * 30_000 },
   async () => {
     const prng = new Prng(SEED);

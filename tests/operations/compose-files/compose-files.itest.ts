@@ -82,7 +82,7 @@ test.each(FILES)(
   300_000,
 );
 
-test('nothing is left of them on the hosts', async () => {
+test('leaves no containers on the hosts', async () => {
   await Promise.allSettled(ends.values());
   for (const { name } of fixture.report.hosts) {
     const left = (): Promise<string> =>

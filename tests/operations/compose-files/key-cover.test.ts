@@ -5,7 +5,7 @@ import { usedKeys } from '@skep/compose/used-keys';
 import { NAMES } from '../../compose/stack-files.ts';
 import { coveringFiles, readKeysByFile } from './key-cover.ts';
 
-test('keys are found in lists and merged anchors, without the names that users choose', () => {
+test('finds keys in lists and merged anchors, and ignores user-defined names', () => {
   const text = `
 x-base: &base { restart: always }
 services:
