@@ -9,7 +9,7 @@ import { mustCall, waitUntil } from '@skep/lab';
 import { byKey, check } from '../linearizability/checker.ts';
 import { RegisterClient, type RecordedOperation } from '../linearizability/register-client.ts';
 import { registerModel, type RegisterInput } from '../linearizability/register.ts';
-import { settle } from '../linearizability/settle.ts';
+import { resolveInDoubtWrites } from '../linearizability/settle.ts';
 import { LabFixture } from './lab-fixture.ts';
 
 /** Each round injects every kind of fault once. Rounds repeat for SKEP_LINEARIZABILITY_SECONDS; SKEP_SEED repeats a run. */
@@ -183,9 +183,11 @@ test(
     );
     for (const [key, operations] of byKey(history)) {
       const model = registerModel({ value: 'initial', version: initial.get(key) });
-      expect(check(model, settle(operations)), `${key} with SKEP_SEED=${String(SEED)}`).toEqual({
-        isLinearizable: true,
-      });
+      expect(check(model, resolveInDoubtWrites(operations)), `${key} with SKEP_SEED=${String(SEED)}`).toEqual(
+        {
+          isLinearizable: true,
+        },
+      );
     }
   },
   (SECONDS + 300) * 1000,

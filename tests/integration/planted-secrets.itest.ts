@@ -11,15 +11,15 @@ import { must, mustCall, run, waitUntil } from '@skep/lab';
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 /** Every planted secret contains this marker. */
-const PLANT = 'PLANTED';
+const MARKER = 'PLANTED';
 /** The base64 encoding of the marker depends on its offset in the text. */
 const ENCODED = [0, 1, 2].map((shift) => {
-  const text = Buffer.from('x'.repeat(shift) + PLANT).toString('base64');
-  return text.slice(Math.ceil((shift * 8) / 6), Math.floor(((shift + PLANT.length) * 8) / 6));
+  const text = Buffer.from('x'.repeat(shift) + MARKER).toString('base64');
+  return text.slice(Math.ceil((shift * 8) / 6), Math.floor(((shift + MARKER.length) * 8) / 6));
 });
-const FORMS = [PLANT, ...ENCODED, 'PRIVATE KEY'];
+const FORMS = [MARKER, ...ENCODED, 'PRIVATE KEY'];
 /** A public value that serves as the positive control: a search that finds it would also find a secret. */
-const MARK = 'MARKED-for-all';
+const CONTROL_VALUE = 'MARKED-for-all';
 
 /** A manager and a worker. */
 const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
@@ -76,11 +76,11 @@ async function scheduleBackups(): Promise<void> {
     async () => (await fixture.swarmOk('h1', 'backup', 'ls', '--quiet')) !== '',
     { timeoutMs: 20_000, everyMs: 200 },
   );
-  const shown = [
+  const outputs = [
     await fixture.swarmOk('h1', 'backup', 'schedule'),
     await fixture.swarmOk('h1', 'backup', 'ls', '--format', 'json'),
   ];
-  expect(formsIn(shown.join('\n'))).toEqual([]);
+  expect(formsIn(outputs.join('\n'))).toEqual([]);
 }
 
 beforeAll(async () => {
@@ -94,12 +94,15 @@ beforeAll(async () => {
   expect((await withInput('PLANTED-word', 'secret', 'create', 'word', '-')).exitCode).toBe(0);
   const host = `unix://${fixture.lab.host('h1').paths.apiSocket}`;
   const login = ['registry', 'login', '--username', 'who', fixture.report.registry];
-  const set = await run([SWARM_CLI, '--host', host, ...login], { input: 'PLANTED-login', timeoutMs: 30_000 });
-  expect(set, set.stderr).toMatchObject({ exitCode: 0 });
+  const loginResult = await run([SWARM_CLI, '--host', host, ...login], {
+    input: 'PLANTED-login',
+    timeoutMs: 30_000,
+  });
+  expect(loginResult, loginResult.stderr).toMatchObject({ exitCode: 0 });
   await on(
     'h1',
     ...['--config', config, 'service', 'create', '--quiet', '--with-registry-auth', '--mode', 'global'],
-    ...['--name', 'web', '--update-monitor', '1s', '--secret', 'word', '--env', `MARK=${MARK}`],
+    ...['--name', 'web', '--update-monitor', '1s', '--secret', 'word', '--env', `MARK=${CONTROL_VALUE}`],
     ...[fixture.image, 'sleep', '1000'],
   );
   await on('h2', '--config', config, 'pull', '--quiet', fixture.image);
@@ -125,13 +128,13 @@ beforeAll(async () => {
     await on('h1', 'swarm', 'join-token', '--quiet', 'manager'),
   ];
 
-  const refusals = await Promise.all([
+  const rejections = await Promise.all([
     withInput('PLANTED-again', 'secret', 'create', 'word', '-'),
     withInput('PLANTED-bad', 'secret', 'create', 'no/name', '-'),
     withInput('PLANTED-key\n', 'swarm', 'unlock'),
     fixture.docker('h2', 'swarm', 'join', '--token', 'SWMTKN-1-PLANTED-token', '10.88.0.1:2377'),
   ]);
-  for (const { exitCode, stdout, stderr } of refusals) {
+  for (const { exitCode, stdout, stderr } of rejections) {
     expect(exitCode).not.toBe(0);
     expect(formsIn(stdout + stderr)).toEqual([]);
   }
@@ -149,12 +152,12 @@ afterAll(async () => {
 
 const formsIn = (text: string): string[] => FORMS.filter((form) => text.includes(form));
 
-const ask = (host: string, path: string): Promise<string> =>
+const get = (host: string, path: string): Promise<string> =>
   must(['curl', '--silent', '--max-time', '20', '--unix-socket', socketOf(host), `http://docker${path}`]);
 
 /** Returns the IDs or names in a list response, or none if the host does not serve that list. */
-function refsOf(answer: string): string[] {
-  const json = JSON.parse(answer) as { readonly Volumes?: object[] } | object[];
+function refsOf(response: string): string[] {
+  const json = JSON.parse(response) as { readonly Volumes?: object[] } | object[];
   const rows = (Array.isArray(json) ? json : (json.Volumes ?? [])) as Record<string, string>[];
   return rows.map((row) => row['ID'] ?? row['Id'] ?? row['Name'] ?? '');
 }
@@ -182,38 +185,40 @@ const OBJECTS: readonly (readonly [list: string, one: readonly string[]])[] = [
 ];
 
 /** Returns the response of every read-only endpoint of a host's Docker API, keyed by path. */
-async function everythingTold(host: string): Promise<Map<string, string>> {
+async function readEverything(host: string): Promise<Map<string, string>> {
   const until = String(Date.now() / 1000);
-  const told = new Map<string, string>();
-  const note = async (path: string): Promise<string> => {
-    const answer = await ask(host, path);
-    told.set(path, answer);
-    return answer;
+  const responses = new Map<string, string>();
+  const record = async (path: string): Promise<string> => {
+    const response = await get(host, path);
+    responses.set(path, response);
+    return response;
   };
   for (const path of ['/info', '/version', '/swarm', '/system/df', `/events?since=1&until=${until}`]) {
-    await note(path);
+    await record(path);
   }
   for (const [list, details] of OBJECTS) {
-    for (const ref of refsOf(await note(list))) {
+    for (const ref of refsOf(await record(list))) {
       for (const path of details) {
-        await note(path.replace(':id', encodeURIComponent(ref)));
+        await record(path.replace(':id', encodeURIComponent(ref)));
       }
     }
   }
-  return told;
+  return responses;
 }
 
 test.each(HOSTS)('the Docker API of %s exposes no secret', async (host) => {
-  const told = await everythingTold(host);
-  expect([...told.values()].join('\n')).toContain(MARK);
-  const leaks = [...told].map(([path, answer]) => {
+  const responses = await readEverything(host);
+  expect([...responses.values()].join('\n')).toContain(CONTROL_VALUE);
+  const leaks = [...responses].map(([path, response]) => {
     // As in Docker, access to a manager's socket grants access to the join tokens.
-    const isTokenPlace = host === 'h1' && path === '/swarm';
-    const found = [unlockKey, ...(isTokenPlace ? [] : tokens)].filter((secret) => answer.includes(secret));
-    return [path, ...formsIn(answer), ...found];
+    const mayExposeTokens = host === 'h1' && path === '/swarm';
+    const found = [unlockKey, ...(mayExposeTokens ? [] : tokens)].filter((secret) =>
+      response.includes(secret),
+    );
+    return [path, ...formsIn(response), ...found];
   });
   expect(leaks.filter(({ length }) => length > 1)).toEqual([]);
-  expect(told.get('/swarm')?.includes(tokens[2] ?? '')).toBe(host === 'h1');
+  expect(responses.get('/swarm')?.includes(tokens[2] ?? '')).toBe(host === 'h1');
 });
 
 test.each(HOSTS)('no file or log of %s contains a secret', async (host) => {
@@ -224,6 +229,6 @@ test.each(HOSTS)('no file or log of %s contains a secret', async (host) => {
     const grep = ['grep', '-rlaF', '--devices=skip', ...patterns, dataRoot, runRoot, agentLog];
     return (await run(grep, { timeoutMs: 60_000 })).stdout.split('\n').filter(Boolean);
   };
-  expect(await filesWith([MARK])).not.toEqual([]);
-  expect(await filesWith([PLANT, ...ENCODED, unlockKey, ...tokens])).toEqual([]);
+  expect(await filesWith([CONTROL_VALUE])).not.toEqual([]);
+  expect(await filesWith([MARKER, ...ENCODED, unlockKey, ...tokens])).toEqual([]);
 });

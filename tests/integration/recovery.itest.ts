@@ -22,14 +22,14 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const soon = { timeoutMs: 100_000, everyMs: 200 };
+const WAIT = { timeoutMs: 100_000, everyMs: 200 };
 
 async function addConfig(host: string, name: string): Promise<void> {
   const socket = fixture.lab.host(host).paths.dockerSocket;
-  const made = await run(['docker', '--host', `unix://${socket}`, 'config', 'create', name, '-'], {
+  const created = await run(['docker', '--host', `unix://${socket}`, 'config', 'create', name, '-'], {
     input: name,
   });
-  expect(made.exitCode, made.stderr).toBe(0);
+  expect(created.exitCode, created.stderr).toBe(0);
 }
 
 async function configs(host: string): Promise<string[]> {
@@ -58,7 +58,7 @@ async function managerStatus(host: string): Promise<Map<string, string>> {
   );
 }
 
-async function managersReachable(host: string, names: readonly string[]): Promise<void> {
+async function waitForManagers(host: string, names: readonly string[]): Promise<void> {
   await waitUntil(
     `${names.join(', ')} are the managers`,
     async () => {
@@ -68,7 +68,7 @@ async function managersReachable(host: string, names: readonly string[]): Promis
         [...status.values()].filter((text) => text !== '').length === names.length
       );
     },
-    soon,
+    WAIT,
   );
 }
 
@@ -86,22 +86,22 @@ describe('dead manager', () => {
     await waitUntil(
       'the loss is seen',
       async () => (await advice()).includes('swarm node rm --force h3'),
-      soon,
+      WAIT,
     );
-    const refused = await fixture.docker('h1', 'node', 'demote', 'h2');
-    expect(refused.stdout + refused.stderr).toMatch(/loss of quorum/);
-    expect(refused.exitCode).not.toBe(0);
+    const rejected = await fixture.docker('h1', 'node', 'demote', 'h2');
+    expect(rejected.stdout + rejected.stderr).toMatch(/loss of quorum/);
+    expect(rejected.exitCode).not.toBe(0);
 
     await fixture.swarmOk('h1', 'node', 'rm', '--force', 'h3');
-    await managersReachable('h1', ['h1', 'h2']);
+    await waitForManagers('h1', ['h1', 'h2']);
     expect(await advice()).toMatch(/two managers have no fault tolerance/);
     const token = await fixture.swarmOk('h1', 'join-token', '--quiet', 'manager');
     // The host restarts with the state of the removed member, so the cluster rejects it.
     await fixture.lab.start('h3');
     await fixture.swarm('h3', 'leave', '--force');
-    await waitUntil('h3 is outside', async () => (await swarmState('h3')) === 'inactive', soon);
+    await waitUntil('h3 is outside', async () => (await swarmState('h3')) === 'inactive', WAIT);
     await fixture.swarmOk('h3', 'join', '--token', token, '--advertise-addr', '10.88.0.3', '10.88.0.1:2377');
-    await managersReachable('h1', ['h1', 'h2', 'h3']);
+    await waitForManagers('h1', ['h1', 'h2', 'h3']);
     expect(await advice()).toBe('');
   });
 });
@@ -109,8 +109,14 @@ describe('dead manager', () => {
 describe('backup', () => {
   test('is created on any manager, is encrypted and does not overwrite a file', async () => {
     const file = join(folder, 'cluster.backup');
-    const said = await fixture.swarmOk('h2', 'backup', file, '--passphrase-file', join(folder, 'passphrase'));
-    expect(said).toMatch(/Saved the cluster state at Raft index \d+/);
+    const output = await fixture.swarmOk(
+      'h2',
+      'backup',
+      file,
+      '--passphrase-file',
+      join(folder, 'passphrase'),
+    );
+    expect(output).toMatch(/Saved the cluster state at Raft index \d+/);
     expect(readFileSync(file).includes('from-the-beginning')).toBe(false);
     const again = await fixture.swarm('h2', 'backup', file, '--passphrase-file', join(folder, 'passphrase'));
     expect(again.stderr).toMatch(/cannot write /);
@@ -120,39 +126,39 @@ describe('backup', () => {
 
 describe('auto-lock', () => {
   test('locks a restarted manager until it gets the unlock key', async () => {
-    const said = await fixture.dockerOk('h1', 'swarm', 'update', '--autolock=true');
-    const key = /SWMKEY-1-\S+/.exec(said)?.[0] ?? '';
+    const output = await fixture.dockerOk('h1', 'swarm', 'update', '--autolock=true');
+    const key = /SWMKEY-1-\S+/.exec(output)?.[0] ?? '';
     expect(await fixture.dockerOk('h2', 'swarm', 'unlock-key', '--quiet')).toBe(key);
     const keyFile = join(fixture.report.hosts[1]?.dataRoot ?? '', 'raft', 'data-key.json');
     await waitUntil(
       'the key of h2 left the disk',
       async () => readFileSync(keyFile, 'utf8').includes('"isWrapped": true'),
-      soon,
+      WAIT,
     );
 
     await fixture.lab.host('h2').killManager();
-    await waitUntil('h2 is locked', async () => (await swarmState('h2')) === 'locked', soon);
-    const refused = await fixture.docker('h2', 'node', 'ls');
-    expect(refused.stderr).toMatch(/Swarm is encrypted and needs to be unlocked/);
+    await waitUntil('h2 is locked', async () => (await swarmState('h2')) === 'locked', WAIT);
+    const rejected = await fixture.docker('h2', 'node', 'ls');
+    expect(rejected.stderr).toMatch(/Swarm is encrypted and needs to be unlocked/);
     const wrong = await unlock('h2', `${key.slice(0, -4)}AAAA`);
     expect(wrong.exitCode).not.toBe(0);
     expect(wrong.stderr).toMatch(/incorrect unlock key/);
-    const right = await unlock('h2', key);
-    expect(right.exitCode, right.stderr).toBe(0);
-    await managersReachable('h2', ['h1', 'h2', 'h3']);
+    const correct = await unlock('h2', key);
+    expect(correct.exitCode, correct.stderr).toBe(0);
+    await waitForManagers('h2', ['h1', 'h2', 'h3']);
 
     const next = await fixture.swarmOk('h1', 'unlock-key', '--rotate', '--quiet');
     expect(next).not.toBe(key);
     await waitUntil(
       'h3 knows it',
       async () => (await fixture.swarmOk('h3', 'unlock-key', '--quiet')) === next,
-      soon,
+      WAIT,
     );
     await fixture.swarmOk('h1', 'update', '--autolock', 'false');
     await waitUntil(
       'h2 is not locked',
       async () => readFileSync(keyFile, 'utf8').includes('"isWrapped": false'),
-      soon,
+      WAIT,
     );
   });
 });
@@ -163,7 +169,7 @@ describe('lost quorum', () => {
     await waitUntil(
       'h1 has no quorum',
       async () => (await fixture.docker('h1', 'config', 'rm', 'nothing')).stderr.includes('leader'),
-      soon,
+      WAIT,
     );
     await fixture.dockerOk('h1', 'swarm', 'init', '--force-new-cluster', '--advertise-addr', '10.88.0.1');
     expect(await configs('h1')).toEqual(['after-the-backup', 'from-the-beginning']);
@@ -180,7 +186,7 @@ describe('lost quorum', () => {
     await waitUntil(
       'the old cluster takes changes',
       async () => (await fixture.docker('h2', 'config', 'create', 'lost', '/etc/hostname')).exitCode === 0,
-      soon,
+      WAIT,
     );
     await fixture.lab.switch.heal();
     const format = '{{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}}';
@@ -188,16 +194,16 @@ describe('lost quorum', () => {
       await waitUntil(
         `${name} is a worker`,
         async () => (await fixture.docker(name, 'info', '--format', format)).stdout.trim() === 'active false',
-        soon,
+        WAIT,
       );
     }
-    await waitUntil('all four are Ready', async () => (await fixture.lab.readyNodes()) === 4, soon);
+    await waitUntil('all four are Ready', async () => (await fixture.lab.readyNodes()) === 4, WAIT);
     expect(await configs('h1')).toEqual(['after-the-backup', 'after-the-loss', 'from-the-beginning']);
     // The old cluster's divergent state is preserved on its former leader.
-    const kept = lost.filter((name) =>
+    const preserved = lost.filter((name) =>
       existsSync(join(fixture.lab.host(name).paths.dataRoot, 'raft.left-behind')),
     );
-    expect(kept).toHaveLength(1);
+    expect(preserved).toHaveLength(1);
   });
 });
 
@@ -211,32 +217,45 @@ describe('restore', () => {
     damaged.writeUInt8(damaged.readUInt8(middle) ^ 1, middle);
     writeFileSync(join(folder, 'damaged'), damaged);
     writeFileSync(join(folder, 'wrong'), 'some other passphrase\n');
-    const where = ['--advertise-addr', '10.88.0.1'];
+    const advertiseFlags = ['--advertise-addr', '10.88.0.1'];
     const wrong = await fixture.swarm(
       'h1',
       'restore',
       file,
       '--passphrase-file',
       join(folder, 'wrong'),
-      ...where,
+      ...advertiseFlags,
     );
     expect(wrong.stderr).toMatch(/incorrect passphrase for this backup/);
     expect(wrong.exitCode).toBe(2);
     const broken = await fixture.swarm(
       'h1',
-      ...['restore', join(folder, 'damaged'), '--passphrase-file', join(folder, 'passphrase'), ...where],
+      ...[
+        'restore',
+        join(folder, 'damaged'),
+        '--passphrase-file',
+        join(folder, 'passphrase'),
+        ...advertiseFlags,
+      ],
     );
     expect(broken.stderr).toMatch(/the backup is damaged/);
     // A distinct exit code, so that scripts do not retry.
     expect(broken.exitCode).toBe(11);
     expect(await swarmState('h1')).toBe('inactive');
-    await fixture.swarmOk('h1', 'restore', file, '--passphrase-file', join(folder, 'passphrase'), ...where);
+    await fixture.swarmOk(
+      'h1',
+      'restore',
+      file,
+      '--passphrase-file',
+      join(folder, 'passphrase'),
+      ...advertiseFlags,
+    );
     expect(await configs('h1')).toEqual(['from-the-beginning']);
     await addConfig('h1', 'after-the-restore');
     const raft = join(fixture.report.hosts[0]?.dataRoot ?? '', 'raft');
     const waiting = (): readonly string[] =>
       readdirSync(raft).filter((name) => name.startsWith('restored-history'));
-    await waitUntil('its history is in the database', () => Promise.resolve(waiting().length === 0), soon);
+    await waitUntil('its history is in the database', () => Promise.resolve(waiting().length === 0), WAIT);
     // The only worker knows this address and has a certificate from the cluster's CA.
     await waitUntil(
       'h4 is Ready',
@@ -244,7 +263,7 @@ describe('restore', () => {
         (await fixture.docker('h1', 'node', 'ls', '--format', '{{.Hostname}} {{.Status}}')).stdout.includes(
           'h4 Ready',
         ),
-      soon,
+      WAIT,
     );
   });
 });

@@ -96,14 +96,14 @@ test("a service's credentials reach every node and are never shown", async () =>
     ...['--name', 'own', '--update-monitor', '1s', imageOf('own'), 'sleep', '1000'],
   );
   await fixture.waitReplicas('h1', 'own', '2/2');
-  const shown = [
+  const output = [
     await fixture.dockerOk('h1', 'service', 'inspect', 'own'),
     await fixture.swarmOk('h1', 'service', 'inspect', 'own'),
     await fixture.swarmOk('h1', 'registry', 'ls'),
   ].join('\n');
-  expect(shown).toMatch(/ada +own/);
-  expect(shown).not.toContain(PASSWORD);
-  expect(shown).not.toContain(Buffer.from(`ada:${PASSWORD}`).toString('base64'));
+  expect(output).toMatch(/ada +own/);
+  expect(output).not.toContain(PASSWORD);
+  expect(output).not.toContain(Buffer.from(`ada:${PASSWORD}`).toString('base64'));
 });
 
 test('without credentials, the error names the registry and a command that fixes it', async () => {
@@ -119,8 +119,8 @@ test('without credentials, the error names the registry and a command that fixes
   expect(await errorsOf('late')).toContain(`swarm registry login --username NAME ${host}`);
   const wrong = await login('open barley', '--username', 'ada', host);
   expect(wrong, wrong.stderr).toMatchObject({ exitCode: 7 });
-  const right = await login(PASSWORD, '--username', 'ada', `${host}/team/late`);
-  expect(right, right.stderr).toMatchObject({ exitCode: 0 });
+  const correct = await login(PASSWORD, '--username', 'ada', `${host}/team/late`);
+  expect(correct, correct.stderr).toMatchObject({ exitCode: 0 });
   await fixture.waitReplicas('h1', 'late', '2/2');
   await fixture.swarmOk('h1', 'registry', 'logout', `${host}/team/late`);
 });
@@ -158,8 +158,8 @@ test("reports rejected service credentials and falls back to the cluster's", asy
 });
 
 test('a credential helper on the manager provides the credentials and runs unprivileged', async () => {
-  const answer = JSON.stringify({ ServerURL: host, Username: 'ada', Secret: PASSWORD });
-  const script = `#!/bin/sh\n[ "$(id -u)" != 0 ] && [ "$(cat)" = '${host}' ] && echo '${answer}'\n`;
+  const helperOutput = JSON.stringify({ ServerURL: host, Username: 'ada', Secret: PASSWORD });
+  const script = `#!/bin/sh\n[ "$(id -u)" != 0 ] && [ "$(cat)" = '${host}' ] && echo '${helperOutput}'\n`;
   writeFileSync(join(folder, 'docker-credential-lab'), script, { mode: 0o755 });
   await fixture.swarmOk('h1', 'registry', 'login', '--credential-helper', 'lab', `${host}/team/helped`);
   await create('helped');

@@ -38,14 +38,14 @@ export async function releaseLab(lab: Lab, options: UpOptions): Promise<void> {
   const first = lab.host('h1');
   await lab.waitReady(options.hosts);
   const transfer = { method: 'POST', path: '/api/v1/cluster/raft/transfer', body: { node: 'h1' } };
-  const leads = async (): Promise<boolean> =>
+  const isLeader = async (): Promise<boolean> =>
     ((await get(first.paths.apiSocket, '/api/v1/cluster/raft')) as { isLeader: boolean }).isLeader;
   // A manager that has just restarted cannot take over until it has caught up.
-  await vi.waitFor(async () => (await leads()) || mustCall(first.paths.apiSocket, transfer), {
+  await vi.waitFor(async () => (await isLeader()) || mustCall(first.paths.apiSocket, transfer), {
     timeout: WAIT.timeoutMs,
     interval: WAIT.everyMs,
   });
-  await waitUntil('h1 is the leader', leads, WAIT);
+  await waitUntil('h1 is the leader', isLeader, WAIT);
   for (const collection of COLLECTIONS) {
     await removeAll(first, collection);
   }

@@ -2,7 +2,7 @@ import { WebSocket } from 'ws';
 
 import { waitUntil } from '@skep/lab';
 
-interface Kept {
+interface Session {
   readonly id: string;
   readonly from: number;
 }
@@ -14,16 +14,16 @@ interface Kept {
 export class ShellClient {
   readonly #socket: WebSocket;
   #text = '';
-  #kept: Kept | undefined;
-  #problem = '';
+  #session: Session | undefined;
+  #lastError = '';
 
   /** @param target Such as `tasks/ID` or `nodes/NAME/containers/NAME`. */
   constructor(
     apiSocket: string,
-    place: string,
+    target: string,
     resume?: { readonly session: string; readonly seen: number },
   ) {
-    this.#socket = new WebSocket(`ws+unix://${apiSocket}:/api/v1/${place}/exec`);
+    this.#socket = new WebSocket(`ws+unix://${apiSocket}:/api/v1/${target}/exec`);
     this.#socket.on('open', () => {
       this.#socket.send(JSON.stringify({ t: 'start', keep: true, cols: 80, rows: 24, resume }));
     });
@@ -32,28 +32,28 @@ export class ShellClient {
         this.#text += data.toString('latin1');
         return;
       }
-      const frame = JSON.parse(data.toString()) as { t: string; session?: Kept; message?: string };
-      this.#kept = frame.session ?? this.#kept;
-      this.#problem = frame.message ?? this.#problem;
+      const frame = JSON.parse(data.toString()) as { t: string; session?: Session; message?: string };
+      this.#session = frame.session ?? this.#session;
+      this.#lastError = frame.message ?? this.#lastError;
     });
     this.#socket.on('error', (error) => {
-      this.#problem = error.message;
+      this.#lastError = error.message;
     });
   }
 
   /** The position from which another connection can resume the session. */
   get place(): { readonly session: string; readonly seen: number } {
-    return { session: this.#kept?.id ?? '', seen: (this.#kept?.from ?? 0) + this.#text.length };
+    return { session: this.#session?.id ?? '', seen: (this.#session?.from ?? 0) + this.#text.length };
   }
 
   /** Waits for the session to start, types a line and waits for matching output. */
-  async say(line: string, answer: RegExp): Promise<void> {
-    await waitUntil(`a shell (${this.#problem})`, () => this.#kept !== undefined, {
+  async say(line: string, expected: RegExp): Promise<void> {
+    await waitUntil(`a shell (${this.#lastError})`, () => this.#session !== undefined, {
       timeoutMs: 20_000,
       everyMs: 20,
     });
     this.#socket.send(Buffer.from(`${line}\r`));
-    await waitUntil(`the answer to ${line}`, () => answer.test(this.#text), {
+    await waitUntil(`the answer to ${line}`, () => expected.test(this.#text), {
       timeoutMs: 10_000,
       everyMs: 20,
     });

@@ -21,13 +21,13 @@ beforeAll(async () => {
 });
 
 test('init fails fast on a directory that the manager cannot access, and states the remedy', async () => {
-  const above = dirname(fixture.lab.host('h1').paths.dataRoot);
-  chmodSync(above, 0o700);
+  const parent = dirname(fixture.lab.host('h1').paths.dataRoot);
+  chmodSync(parent, 0o700);
   const started = performance.now();
   const result = await fixture.swarm('h1', 'init', '--advertise-addr', '10.88.0.1');
-  chmodSync(above, 0o755);
+  chmodSync(parent, 0o755);
   expect(result.exitCode).not.toBe(0);
-  expect(result.stderr).toContain(`cannot access ${above}; run chmod o+x ${above}`);
+  expect(result.stderr).toContain(`cannot access ${parent}; run chmod o+x ${parent}`);
   // Well below the one-minute startup timeout of a manager.
   expect(performance.now() - started).toBeLessThan(30_000);
 });

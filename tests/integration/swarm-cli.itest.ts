@@ -55,9 +55,9 @@ describeDeployOutcomes(fixture, file);
 describe.concurrent('waiting for convergence', () => {
   test('reports a rolled-back update with its reason and exit code 6', async () => {
     const policy = ['--update-failure-action', 'rollback', '--update-monitor', '3s'];
-    const brief = ['--rollback-monitor', '1s', '--stop-grace-period', '1s'];
-    const made = await create('back', [...policy, ...brief], 'sleep 1000');
-    expect(made, made.stderr).toMatchObject({ exitCode: 0 });
+    const shortTimeouts = ['--rollback-monitor', '1s', '--stop-grace-period', '1s'];
+    const created = await create('back', [...policy, ...shortTimeouts], 'sleep 1000');
+    expect(created, created.stderr).toMatchObject({ exitCode: 0 });
     const updated = await swarm('service', 'update', '--args', 'sh -c "exit 7"', 'back');
     expect(updated, updated.stderr).toMatchObject({ exitCode: 6 });
     expect(lastLine(updated)).toMatch(
@@ -82,15 +82,15 @@ describe.concurrent('waiting for convergence', () => {
     onTestFinished(async () => {
       await swarm('service', 'rm', name);
     });
-    const made = await create(
+    const created = await create(
       name,
       ['--restart-delay', '100ms'],
       `echo tired of ${name}; exit ${String(code)}`,
     );
-    expect(made, made.stderr).toMatchObject({ exitCode: 6 });
+    expect(created, created.stderr).toMatchObject({ exitCode: 6 });
     const loop = new RegExp(`${name}\\.1: Exited \\d+ times since .*with code ${String(code)}`);
-    expect(lastLine(made)).toMatch(loop);
-    expect(made.stderr).toContain(`  tired of ${name}\n`);
+    expect(lastLine(created)).toMatch(loop);
+    expect(created.stderr).toContain(`  tired of ${name}\n`);
     const [tasks, services, doctor] = await Promise.all([
       swarmOk('service', 'ps', name),
       swarmOk('service', 'ls'),
@@ -106,9 +106,13 @@ describe.concurrent('waiting for convergence', () => {
 
   test('stops after --timeout and reports what is missing', async () => {
     const startedMs = performance.now();
-    const made = await create('nowhere', ['--timeout', '2s', '--constraint', 'node.labels.a==b'], 'sleep 9');
-    expect(made, made.stderr).toMatchObject({ exitCode: 9 });
-    expect(lastLine(made)).toMatch(
+    const created = await create(
+      'nowhere',
+      ['--timeout', '2s', '--constraint', 'node.labels.a==b'],
+      'sleep 9',
+    );
+    expect(created, created.stderr).toMatchObject({ exitCode: 9 });
+    expect(lastLine(created)).toMatch(
       /^error: service nowhere: timed out after 2s: 0\/1 running .*No node satisfies the constraint node\.labels\.a==b/,
     );
     expect(performance.now() - startedMs).toBeLessThan(20_000);
@@ -116,9 +120,9 @@ describe.concurrent('waiting for convergence', () => {
   });
 
   test('succeeds when all tasks of a job have completed', async () => {
-    const made = await create('job', ['--mode', 'replicated-job', '--replicas', '2'], 'exit 0');
-    expect(made, made.stderr).toMatchObject({ exitCode: 0 });
-    expect(lastLine(made)).toContain('2/2 completed');
+    const created = await create('job', ['--mode', 'replicated-job', '--replicas', '2'], 'exit 0');
+    expect(created, created.stderr).toMatchObject({ exitCode: 0 });
+    expect(lastLine(created)).toContain('2/2 completed');
   });
 });
 
@@ -129,8 +133,8 @@ describe('service revisions', () => {
     await waitUntil(
       'the history has the update',
       async () => {
-        const form = '{{.Number}} {{.Version}} {{json .Spec.Task.Container.Env}}';
-        const list = await swarmOk('service', 'history', '--format', form, 'back');
+        const format = '{{.Number}} {{.Version}} {{json .Spec.Task.Container.Env}}';
+        const list = await swarmOk('service', 'history', '--format', format, 'back');
         versions = list.split('\n').map((line) => line.split(' '));
         return versions[0]?.[2]?.includes('LEVEL=2') === true;
       },
@@ -166,8 +170,8 @@ describe('subcommands', () => {
   });
 
   test("creates and removes users and tokens, and enforces a token's role", async () => {
-    const made = await swarmWith('correct horse battery\n', 'user', 'create', '--role', 'operator', 'ada');
-    expect(made, made.stderr).toMatchObject({ exitCode: 0, stdout: 'ada\n' });
+    const created = await swarmWith('correct horse battery\n', 'user', 'create', '--role', 'operator', 'ada');
+    expect(created, created.stderr).toMatchObject({ exitCode: 0, stdout: 'ada\n' });
     expect(await swarmOk('user', 'ls', '--format', '{{.Name}} {{.Role}}')).toContain('ada operator');
     const token = await swarmOk('token', 'create', '--role', 'viewer', '--days', '1', 'ci');
     const ca = file('ca.pem', `${await swarmOk('ca')}\n`);
@@ -182,9 +186,9 @@ describe('subcommands', () => {
         token,
         ...args,
       );
-    const seen = await remote('service', 'ls', '--format', '{{.Name}}');
-    expect(seen, seen.stderr).toMatchObject({ exitCode: 0 });
-    expect(seen.stdout).toContain('back\n');
+    const services = await remote('service', 'ls', '--format', '{{.Name}}');
+    expect(services, services.stderr).toMatchObject({ exitCode: 0 });
+    expect(services.stdout).toContain('back\n');
     expect(await remote('service', 'scale', 'back=1')).toMatchObject({ exitCode: 7 });
     const listed = await swarmOk('token', 'ls', '--format', '{{.ID}} {{.Name}}');
     const id = /^(\S+) ci$/m.exec(listed)?.[1] ?? '';
@@ -212,14 +216,14 @@ describe('subcommands', () => {
         ...[fixture.image, 'sleep', '1000'],
       );
     expect(await swarmOk('info')).toContain('host permissions of deployers: none');
-    const refused = await deploy();
-    expect(refused).toMatchObject({ exitCode: 7 });
+    const rejected = await deploy();
+    expect(rejected).toMatchObject({ exitCode: 7 });
     const [, remedy = ''] =
-      /^error: reader mounts host path \/etc, .*"swarm (.*)"$/m.exec(refused.stderr) ?? [];
-    expect(remedy, refused.stderr).toBe('update --deployer-permissions host.paths');
+      /^error: reader mounts host path \/etc, .*"swarm (.*)"$/m.exec(rejected.stderr) ?? [];
+    expect(remedy, rejected.stderr).toBe('update --deployer-permissions host.paths');
     await swarmOk(...remedy.split(' '));
-    const made = await deploy();
-    expect(made, made.stderr).toMatchObject({ exitCode: 0 });
+    const created = await deploy();
+    expect(created, created.stderr).toMatchObject({ exitCode: 0 });
     expect(await swarmOk('info', '--format', '{{.DeployerRights}}')).toContain('host.paths');
     await swarmOk('service', 'rm', '--detach', 'reader');
   });
@@ -246,24 +250,26 @@ describe('subcommands', () => {
   });
 
   test('lists a local-only image, copies it to another node and detects an ambiguous tag', async () => {
-    const make = async (host: string, mark: string): Promise<void> => {
+    const commitImage = async (host: string, mark: string): Promise<void> => {
       const id = await fixture.dockerOk(host, 'create', '--label', `mark=${mark}`, fixture.image, 'true');
       await fixture.dockerOk(host, 'commit', id, 'made:1');
       await fixture.dockerOk(host, 'rm', id);
     };
     const markOn = (host: string): Promise<string> =>
       fixture.dockerOk(host, 'image', 'inspect', '--format', '{{.Config.Labels.mark}}', 'made:1');
-    const where = (): Promise<string> =>
+    const imageLocations = (): Promise<string> =>
       swarmOk('image', 'ls', '--format', '{{.Nodes}}|{{.Registry}}|{{.Ambiguous}}', 'made');
-    await make('h2', 'second');
-    expect(await where()).toBe('h2|no|');
+    await commitImage('h2', 'second');
+    expect(await imageLocations()).toBe('h2|no|');
     expect(await swarmOk('image', 'push', '--all-nodes', 'made:1')).toBe('made:1');
     expect(await markOn('h1')).toBe('second');
-    expect(await where()).toBe('h1, h2|no|');
-    await make('h1', 'first');
-    const refused = await swarm('image', 'push', '--node', 'h2', 'made:1');
-    expect(refused).toMatchObject({ exitCode: 6 });
-    expect(refused.stderr).toMatch(/different images on different nodes: .* on h1; .* on h2\. .*--from NODE/);
+    expect(await imageLocations()).toBe('h1, h2|no|');
+    await commitImage('h1', 'first');
+    const rejected = await swarm('image', 'push', '--node', 'h2', 'made:1');
+    expect(rejected).toMatchObject({ exitCode: 6 });
+    expect(rejected.stderr).toMatch(
+      /different images on different nodes: .* on h1; .* on h2\. .*--from NODE/,
+    );
     await swarmOk('image', 'push', '--from', 'h1', '--node', 'h2', 'made:1');
     expect(await markOn('h2')).toBe('first');
     const registry = fixture.image.replace('/skep/sample:', '/skep/nothing:');
@@ -305,7 +311,7 @@ describe('invalid command lines', () => {
 });
 
 describe('files next to a Compose file', () => {
-  const beside = (name: string): string => join(folder, 'site', name);
+  const pathOf = (name: string): string => join(folder, 'site', name);
   const text = (): string => `
 services:
   web:
@@ -330,21 +336,21 @@ configs:
 `;
 
   test("are copied to the task's node, where templates are rendered", async () => {
-    mkdirSync(beside('conf.d'), { recursive: true });
-    writeFileSync(beside('compose.yaml'), text());
-    writeFileSync(beside('nginx.conf'), 'events {}\n');
-    writeFileSync(beside('conf.d/site.conf'), 'server {}\n');
-    writeFileSync(beside('start.sh'), '#!/bin/sh\ncat /etc/nginx/nginx.conf\nexec sleep 1000\n', {
+    mkdirSync(pathOf('conf.d'), { recursive: true });
+    writeFileSync(pathOf('compose.yaml'), text());
+    writeFileSync(pathOf('nginx.conf'), 'events {}\n');
+    writeFileSync(pathOf('conf.d/site.conf'), 'server {}\n');
+    writeFileSync(pathOf('start.sh'), '#!/bin/sh\ncat /etc/nginx/nginx.conf\nexec sleep 1000\n', {
       mode: 0o755,
     });
-    const made = file('made.tmpl', '{{if eq .Task.Slot "1"}}first{{end}}\n');
-    await fixture.dockerOk('h1', 'config', 'create', '--template-driver', 'golang', 'made', made);
+    const created = file('made.tmpl', '{{if eq .Task.Slot "1"}}first{{end}}\n');
+    await fixture.dockerOk('h1', 'config', 'create', '--template-driver', 'golang', 'made', created);
     const deploy = (): Promise<CommandResult> =>
-      swarm('stack', 'deploy', '-c', beside('compose.yaml'), 'site');
+      swarm('stack', 'deploy', '-c', pathOf('compose.yaml'), 'site');
     const first = await deploy();
     expect(first, first.stderr).toMatchObject({ exitCode: 0 });
     expect(first.stderr).toMatch(/compose\.yaml:8:9: warning: .*nginx\.conf is copied into the stack/);
-    writeFileSync(beside('nginx.conf'), 'events { changed }\n');
+    writeFileSync(pathOf('nginx.conf'), 'events { changed }\n');
     expect((await deploy()).stdout).toContain('replace config site_nginx.conf');
     rmSync(join(folder, 'site'), { recursive: true });
     await swarmOk('service', 'scale', 'site_web=1');
@@ -358,18 +364,18 @@ configs:
 });
 
 describe('a Compose file with a build section', () => {
-  const beside = (name: string): string => join(folder, 'built', name);
+  const pathOf = (name: string): string => join(folder, 'built', name);
   const deploy = (...flags: string[]): Promise<CommandResult> =>
-    swarm('stack', 'deploy', ...flags, '-c', beside('compose.yaml'), 'built');
+    swarm('stack', 'deploy', ...flags, '-c', pathOf('compose.yaml'), 'built');
   const image = (): Promise<string> =>
     swarmOk('service', 'inspect', '--format', '{{.Spec.Task.Container.Image}}', 'built_web');
 
   test('builds the image, redeploys only on changes and rolls back to the earlier image', async () => {
-    mkdirSync(beside('web'), { recursive: true });
-    writeFileSync(beside('web/Dockerfile'), `FROM ${fixture.image}\nCOPY page /page\nRUN test -e /page\n`);
-    writeFileSync(beside('web/page'), 'one\n');
+    mkdirSync(pathOf('web'), { recursive: true });
+    writeFileSync(pathOf('web/Dockerfile'), `FROM ${fixture.image}\nCOPY page /page\nRUN test -e /page\n`);
+    writeFileSync(pathOf('web/page'), 'one\n');
     writeFileSync(
-      beside('compose.yaml'),
+      pathOf('compose.yaml'),
       // A global service also runs on the host that did not build the image, which no registry has.
       'services:\n  web: { build: ./web, command: sleep 1000, stop_signal: SIGKILL, deploy: { mode: global } }\n',
     );
@@ -386,7 +392,7 @@ describe('a Compose file with a build section', () => {
       stderr: expect.stringContaining('up to date: all steps are cached'),
     });
 
-    writeFileSync(beside('web/page'), 'two\n');
+    writeFileSync(pathOf('web/page'), 'two\n');
     expect((await deploy()).stdout).toContain('update service built_web');
     const two = await image();
     expect(two).not.toBe(one);
@@ -399,9 +405,9 @@ describe('a Compose file with a build section', () => {
     ];
     const container = await fixture.dockerOk('h2', ...onWorker);
     expect(await fixture.dockerOk('h2', 'exec', container, 'cat', '/page')).toBe('two');
-    expect(await swarmOk('stack', 'plan', '-c', beside('compose.yaml'), 'built')).toBe('nothing to change');
+    expect(await swarmOk('stack', 'plan', '-c', pathOf('compose.yaml'), 'built')).toBe('nothing to change');
 
-    writeFileSync(beside('web/Dockerfile'), `FROM ${fixture.image}\nRUN echo no such tool; exit 3\n`);
+    writeFileSync(pathOf('web/Dockerfile'), `FROM ${fixture.image}\nRUN echo no such tool; exit 3\n`);
     const failed = await deploy();
     expect(failed).toMatchObject({ exitCode: 6, stdout: '' });
     expect(failed.stderr).toMatch(/no such tool\n.*failed to build web, so nothing was deployed: .*code: 3/s);
@@ -448,17 +454,17 @@ services:
 describe('trust', () => {
   test("the CA fingerprint matches openssl's, and login verifies it", async () => {
     const ca = file('root.pem', `${await swarmOk('ca')}\n`);
-    const shown = await run(['openssl', 'x509', '-in', ca, '-noout', '-fingerprint', '-sha256']);
-    const fingerprint = shown.stdout.trim().split('=')[1] ?? '';
+    const openssl = await run(['openssl', 'x509', '-in', ca, '-noout', '-fingerprint', '-sha256']);
+    const fingerprint = openssl.stdout.trim().split('=')[1] ?? '';
     const digits = fingerprint.replaceAll(':', '').toLowerCase();
     expect(await swarmOk('ca', '--fingerprint')).toBe(`sha256:${digits}`);
     const { user, passwordFile } = fixture.report.admin;
-    const logIn = (given: string): Promise<CommandResult> =>
+    const logIn = (expectedFingerprint: string): Promise<CommandResult> =>
       run(
         fixture.lab.client([
           SWARM_CLI,
           'login',
-          ...['--user', user, '--password-stdin', '--ca-fingerprint', given],
+          ...['--user', user, '--password-stdin', '--ca-fingerprint', expectedFingerprint],
           'https://10.88.0.1:8377',
         ]),
         { input: readFileSync(passwordFile, 'utf8'), env: { ...process.env, XDG_CONFIG_HOME: folder } },
@@ -466,9 +472,9 @@ describe('trust', () => {
     expect(await logIn(fingerprint.replace(/^./, (digit) => (digit === '0' ? '1' : '0')))).toMatchObject({
       exitCode: 7,
     });
-    for (const given of [fingerprint, `sha256:${digits}`]) {
-      const done = await logIn(given);
-      expect(done, done.stderr).toMatchObject({ exitCode: 0 });
+    for (const expectedFingerprint of [fingerprint, `sha256:${digits}`]) {
+      const result = await logIn(expectedFingerprint);
+      expect(result, result.stderr).toMatchObject({ exitCode: 0 });
     }
   });
 
@@ -588,7 +594,7 @@ volumes: { notes: {} }
     echo x > /dev/nothing && test -c /dev/nothing && echo device
     mkdir -p /hole; mount -t tmpfs none /hole && echo privileged
     cat /sys/fs/cgroup/cpu/cpu.shares /sys/fs/cgroup/cpu.weight`;
-  const look = async (): Promise<readonly string[]> => {
+  const probe = async (): Promise<readonly string[]> => {
     const { stdout } = await swarm('exec', 'reach_web', 'sh', '-c', script);
     return stdout.trim().split('\n');
   };
@@ -601,13 +607,13 @@ volumes: { notes: {} }
       async () => failed.test(await swarmOk('service', 'ps', '--no-trunc', 'reach_bad')),
       { timeoutMs: 60_000 },
     );
-    await waitUntil('the other runs', async () => (await look()).includes('privileged'), {
+    await waitUntil('the other runs', async () => (await probe()).includes('privileged'), {
       timeoutMs: 60_000,
     });
     const weight = expect.stringMatching(/^(512|[2-5]\d)$/);
-    expect(await look()).toEqual(['hello', 'device', 'privileged', weight]);
+    expect(await probe()).toEqual(['hello', 'device', 'privileged', weight]);
     await fixture.dockerOk('h1', 'service', 'update', '--env-add', 'A=1', 'reach_web');
-    expect(await look()).toEqual(['hello', 'goodbye', 'device', 'privileged', weight]);
+    expect(await probe()).toEqual(['hello', 'goodbye', 'device', 'privileged', weight]);
     await swarmOk('stack', 'rm', 'reach');
   });
 });

@@ -12,10 +12,10 @@ import { LabFixture } from './lab-fixture.ts';
 /** Tests the unmodified docker CLI from `swarm init` to `swarm leave`. */
 const fixture = new LabFixture({ hosts: 3, managers: 1, isBare: true });
 const HOSTS = ['h1', 'h2', 'h3'];
-const soon = { timeoutMs: 60_000, everyMs: 200 };
+const WAIT = { timeoutMs: 60_000, everyMs: 200 };
 const folder = mkdtempSync(join(tmpdir(), 'skep-membership-'));
 let events: ChildProcess | undefined;
-let seen = '';
+let eventOutput = '';
 
 afterAll(() => {
   events?.kill();
@@ -26,7 +26,7 @@ const on = (host: string, ...args: string[]): Promise<string> => fixture.dockerO
 const socketOf = (host: string): string => `unix://${fixture.lab.host(host).paths.dockerSocket}`;
 
 /** Runs a `docker` command that must fail and returns its stderr. */
-async function refused(host: string, ...args: string[]): Promise<string> {
+async function errorOf(host: string, ...args: string[]): Promise<string> {
   const { exitCode, stderr } = await fixture.docker(host, ...args);
   expect(exitCode, args.join(' ')).not.toBe(0);
   return stderr;
@@ -36,9 +36,9 @@ const withInput = (host: string, input: string, ...args: string[]): Promise<stri
   must(['docker', '--host', socketOf(host), ...args], { input, timeoutMs: 30_000 });
 
 /** Runs the join command that `docker swarm init` or `join-token` printed. */
-async function joinAsTold(host: string, said: string): Promise<string> {
-  const command = /^\s+docker (swarm join --token \S+ \S+)$/m.exec(said)?.[1];
-  expect(command, said).toBeDefined();
+async function runPrintedJoin(host: string, output: string): Promise<string> {
+  const command = /^\s+docker (swarm join --token \S+ \S+)$/m.exec(output)?.[1];
+  expect(command, output).toBeDefined();
   return on(host, ...(command ?? '').split(' '));
 }
 
@@ -49,21 +49,21 @@ async function expectClean(host: string): Promise<void> {
   expect(await on(host, 'ps', '--all', '--quiet')).toBe('');
   const networks = await on(host, 'network', 'ls', '--format', '{{.Name}}');
   expect(networks.split('\n').sort()).toEqual(['bridge', 'host', 'none']);
-  expect(await refused(host, 'node', 'ls')).toContain('This node is not a swarm manager.');
+  expect(await errorOf(host, 'node', 'ls')).toContain('This node is not a swarm manager.');
 }
 
 describe('docker swarm init', () => {
   test.each([
     ['127.0.0.1', '127.0.0.1'],
     ['eth0', '10.88.0.1'],
-  ])('--advertise-addr %s creates a swarm that runs services', async (given, address) => {
-    const said = await on('h1', 'swarm', 'init', '--advertise-addr', given);
-    expect(said).toContain(` ${address}:2377`);
+  ])('--advertise-addr %s creates a swarm that runs services', async (advertiseAddr, address) => {
+    const output = await on('h1', 'swarm', 'init', '--advertise-addr', advertiseAddr);
+    expect(output).toContain(` ${address}:2377`);
     await on('h1', 'network', 'create', '--driver', 'overlay', 'front');
     const flags = ['--quiet', '--update-monitor', '1s', '--network', 'front', '--name', 'web'];
     await on('h1', 'service', 'create', ...flags, fixture.image, 'sleep', '1000');
     expect(await on('h1', 'service', 'ps', '--format', '{{.CurrentState}}', 'web')).toMatch(/^Running/);
-    expect(await refused('h1', 'swarm', 'leave')).toContain('Use `--force` to ignore this message.');
+    expect(await errorOf('h1', 'swarm', 'leave')).toContain('Use `--force` to ignore this message.');
     await on('h1', 'swarm', 'leave', '--force');
     await expectClean('h1');
   });
@@ -99,7 +99,7 @@ describe('docker swarm init', () => {
     });
     const logs = async (): Promise<string> =>
       (await fixture.docker('h1', 'service', 'logs', 'confined')).stderr;
-    await waitUntil('mkdir is denied', async () => (await logs()).includes('not permitted'), soon);
+    await waitUntil('mkdir is denied', async () => (await logs()).includes('not permitted'), WAIT);
 
     await post(`/swarm/update?version=${await cluster('Version.Index')}`, { Labels: { b: '2' } });
     await on('h1', 'swarm', 'update', '--max-snapshots', '3');
@@ -110,7 +110,7 @@ describe('docker swarm init', () => {
 
   test('rejects an unsupported flag and creates no swarm', async () => {
     const flags = ['--advertise-addr', 'eth0', '--external-ca', 'protocol=cfssl,url=https://ca.example'];
-    expect(await refused('h1', 'swarm', 'init', ...flags)).toContain('omit --external-ca');
+    expect(await errorOf('h1', 'swarm', 'init', ...flags)).toContain('omit --external-ca');
     await expectClean('h1');
   });
 });
@@ -147,17 +147,17 @@ describe('a swarm over IPv6', () => {
       const address = `fd00:88::${String(index + 1)}/64`;
       await must(fixture.lab.host(host).enter(['ip', 'address', 'add', address, 'dev', 'eth0', 'nodad']));
     }
-    const said = await on('h1', 'swarm', 'init', '--advertise-addr', 'fd00:88::1');
-    expect(said).toContain('[fd00:88::1]:2377');
-    expect(await joinAsTold('h2', said)).toBe('This node joined a swarm as a worker.');
-    const manager = await joinAsTold('h3', await on('h1', 'swarm', 'join-token', 'manager'));
+    const output = await on('h1', 'swarm', 'init', '--advertise-addr', 'fd00:88::1');
+    expect(output).toContain('[fd00:88::1]:2377');
+    expect(await runPrintedJoin('h2', output)).toBe('This node joined a swarm as a worker.');
+    const manager = await runPrintedJoin('h3', await on('h1', 'swarm', 'join-token', 'manager'));
     expect(manager).toBe('This node joined a swarm as a manager.');
-    expect(await refused('h2', 'swarm', 'init')).toContain('This node is already part of a swarm.');
+    expect(await errorOf('h2', 'swarm', 'init')).toContain('This node is already part of a swarm.');
     events = spawn('docker', ['--host', socketOf('h1'), 'events', '--filter', 'type=service'], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     events.stdout?.setEncoding('utf8').on('data', (text: string) => {
-      seen += text;
+      eventOutput += text;
     });
   });
 
@@ -166,7 +166,7 @@ describe('a swarm over IPv6', () => {
       const format = '{{.Hostname}} {{.Status}} {{.ManagerStatus}}';
       return (await on('h1', 'node', 'ls', '--format', format)).split('\n').map((line) => line.trim());
     };
-    await waitUntil('three nodes', async () => (await roles()).join().split('Ready').length === 4, soon);
+    await waitUntil('three nodes', async () => (await roles()).join().split('Ready').length === 4, WAIT);
     expect(await roles()).toEqual(['h1 Ready Leader', 'h2 Ready', 'h3 Ready Reachable']);
     await on('h1', 'node', 'update', '--label-add', 'zone=a', 'h2');
     expect(await on('h1', 'node', 'inspect', '--pretty', 'h2')).toMatch(/^ - zone=a$/m);
@@ -174,33 +174,33 @@ describe('a swarm over IPv6', () => {
     await waitUntil(
       'h2 manages',
       async () => (await fixture.docker('h2', 'node', 'ls')).exitCode === 0,
-      soon,
+      WAIT,
     );
     expect(await on('h1', 'node', 'demote', 'h2')).toBe('Manager h2 demoted in the swarm.');
-    await waitUntil('h2 works', async () => (await fixture.docker('h2', 'node', 'ls')).exitCode === 1, soon);
-    expect(await refused('h1', 'node', 'rm', 'h2')).toContain("is not down and can't be removed");
+    await waitUntil('h2 works', async () => (await fixture.docker('h2', 'node', 'ls')).exitCode === 1, WAIT);
+    expect(await errorOf('h1', 'node', 'rm', 'h2')).toContain("is not down and can't be removed");
   });
 
   test('updates settings and unlocks a restarted manager', async () => {
     const token = await on('h1', 'swarm', 'join-token', '--quiet', 'worker');
     expect(await on('h1', 'swarm', 'join-token', '--rotate', '--quiet', 'worker')).not.toBe(token);
     expect(await on('h1', 'swarm', 'ca')).toMatch(/^-----BEGIN CERTIFICATE-----/);
-    expect(await refused('h1', 'swarm', 'unlock')).toContain('swarm is not locked');
+    expect(await errorOf('h1', 'swarm', 'unlock')).toContain('swarm is not locked');
 
-    const said = await on('h1', 'swarm', 'update', '--autolock', '--cert-expiry', '8760h');
+    const output = await on('h1', 'swarm', 'update', '--autolock', '--cert-expiry', '8760h');
     const key = await on('h3', 'swarm', 'unlock-key', '--quiet');
-    expect(said).toContain(key);
+    expect(output).toContain(key);
     const keyFile = join(fixture.report.hosts[2]?.dataRoot ?? '', 'raft', 'data-key.json');
     const isWrapped = (): boolean => readFileSync(keyFile, 'utf8').includes('"isWrapped": true');
-    await waitUntil('the key of h3 left the disk', isWrapped, soon);
+    await waitUntil('the key of h3 left the disk', isWrapped, WAIT);
     await fixture.lab.host('h3').killManager();
-    await waitUntil('h3 is locked', async () => (await stateOf('h3')) === 'locked', soon);
-    expect(await refused('h3', 'node', 'ls')).toContain('Swarm is encrypted and needs to be unlocked');
+    await waitUntil('h3 is locked', async () => (await stateOf('h3')) === 'locked', WAIT);
+    expect(await errorOf('h3', 'node', 'ls')).toContain('Swarm is encrypted and needs to be unlocked');
     await withInput('h3', `${key}\n`, 'swarm', 'unlock');
     await waitUntil(
       'h3 manages',
       async () => (await fixture.docker('h3', 'node', 'ls')).exitCode === 0,
-      soon,
+      WAIT,
     );
     expect(await on('h1', 'swarm', 'unlock-key', '--rotate', '--quiet')).not.toBe(key);
     await on('h1', 'swarm', 'update', '--autolock=false');
@@ -225,16 +225,16 @@ describe('a swarm over IPv6', () => {
     await waitUntil(
       'its output',
       async () => (await on('h1', 'service', 'logs', '--raw', 'bound')) !== '',
-      soon,
+      WAIT,
     );
-    const said = await on('h1', 'service', 'logs', '--raw', 'bound');
+    const output = await on('h1', 'service', 'logs', '--raw', 'bound');
     // Some machines have stacked mounts on one path.
-    const below = new Set(said.split('\n').filter((line) => !line.startsWith('/dev/')));
-    expect([...below].sort()).toEqual(['/hard/pts ro', '/soft/pts rw']);
+    const submounts = new Set(output.split('\n').filter((line) => !line.startsWith('/dev/')));
+    expect([...submounts].sort()).toEqual(['/hard/pts ro', '/soft/pts rw']);
     const options =
       '{{range .Spec.TaskTemplate.ContainerSpec.Mounts}}{{json .BindOptions}}{{println}}{{end}}';
-    const shown = await on('h1', 'service', 'inspect', '--format', options, 'bound');
-    expect(shown.split('\n').map((line): unknown => JSON.parse(line))).toEqual([
+    const inspected = await on('h1', 'service', 'inspect', '--format', options, 'bound');
+    expect(inspected.split('\n').map((line): unknown => JSON.parse(line))).toEqual([
       { Propagation: 'rprivate', ReadOnlyNonRecursive: true },
       { Propagation: 'rprivate', ReadOnlyForceRecursive: true },
       { Propagation: 'rprivate', NonRecursive: true },
@@ -260,27 +260,27 @@ describe('a swarm over IPv6', () => {
     await fixture.waitReplicas('h1', 'late_few', '2/2');
     await fixture.waitReplicas('h1', 'late_many', '10/10');
     await on('h1', 'stack', 'rm', '--detach=false', 'late');
-    const left = async (): Promise<string> => on('h1', 'ps', '--all', '--quiet');
-    await waitUntil('its containers are gone', async () => (await left()) === '', soon);
+    const remaining = async (): Promise<string> => on('h1', 'ps', '--all', '--quiet');
+    await waitUntil('its containers are gone', async () => (await remaining()) === '', WAIT);
   });
 
   test('docker events reported the create, update and remove of a service', async () => {
-    const of = (name: string): string[] =>
-      [...seen.matchAll(/ service (\w+) \w+ \((.*)\)/g)]
+    const actionsOf = (name: string): string[] =>
+      [...eventOutput.matchAll(/ service (\w+) \w+ \((.*)\)/g)]
         .filter(([, , attributes]) => attributes?.includes(`name=${name}`))
         .map(([, action]) => action ?? '');
-    await waitUntil('the last event', () => of('shop_app').at(-1) === 'remove', soon);
-    expect(of('shop_app').at(0)).toBe('create');
-    expect(of('shop_app')).toContain('update');
-    expect(of('shop_app').filter((action) => action === 'remove')).toHaveLength(1);
+    await waitUntil('the last event', () => actionsOf('shop_app').at(-1) === 'remove', WAIT);
+    expect(actionsOf('shop_app').at(0)).toBe('create');
+    expect(actionsOf('shop_app')).toContain('update');
+    expect(actionsOf('shop_app').filter((action) => action === 'remove')).toHaveLength(1);
   });
 
   test('a worker and both managers leave, and no host has leftovers', async () => {
     expect(await on('h2', 'swarm', 'leave')).toBe('Node left the swarm.');
     const down = ['node', 'inspect', '--format', '{{.Status.State}}', 'h2'];
-    await waitUntil('h2 is down', async () => (await on('h1', ...down)) === 'down', soon);
+    await waitUntil('h2 is down', async () => (await on('h1', ...down)) === 'down', WAIT);
     expect(await on('h1', 'node', 'rm', 'h2')).toBe('h2');
-    expect(await refused('h3', 'swarm', 'leave')).toContain('Use `--force` to suppress this message.');
+    expect(await errorOf('h3', 'swarm', 'leave')).toContain('Use `--force` to suppress this message.');
     await on('h3', 'swarm', 'leave', '--force');
     await on('h1', 'swarm', 'leave', '--force');
     for (const host of HOSTS) {

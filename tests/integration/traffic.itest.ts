@@ -18,20 +18,20 @@ let manager = 'h1';
 const docker = (...args: string[]) => fixture.dockerOk(manager, ...args);
 const runningTasks = (): Promise<WebTask[]> => webTasks(fixture.lab.host(manager));
 
-const soon = { timeoutMs: 120_000, everyMs: 300 };
+const WAIT = { timeoutMs: 120_000, everyMs: 300 };
 
 /** Waits until all replicas run, without the given task ids and hosts. */
-async function allRunWithout(excluded: readonly string[]): Promise<void> {
+async function waitRunningWithout(excluded: readonly string[]): Promise<void> {
   const isAllowed = ({ id, host }: WebTask): boolean => !excluded.includes(id) && !excluded.includes(host);
   await waitUntil(
     `${String(REPLICAS)} tasks run without [${excluded.join()}]`,
     async () => (await runningTasks()).filter(isAllowed).length === REPLICAS,
-    soon,
+    WAIT,
   );
 }
 
 /** Waits until all stopping tasks have exited, because their exit can disturb traffic. */
-async function stoppingTasksEnd(): Promise<void> {
+async function waitForStoppingTasks(): Promise<void> {
   const socket = fixture.lab.host(manager).paths.dockerSocket;
   const isStopping = ({ DesiredState, Status }: ListedTask): boolean =>
     DesiredState !== 'running' && Status.State === 'running';
@@ -39,7 +39,7 @@ async function stoppingTasksEnd(): Promise<void> {
     'no task is stopping',
     async () =>
       !((await mustCall(socket, { method: 'GET', path: '/tasks' })) as ListedTask[]).some(isStopping),
-    soon,
+    WAIT,
   );
 }
 
@@ -50,8 +50,8 @@ interface ListedTask {
 
 async function drain(name: string): Promise<void> {
   await docker('node', 'update', '--availability', 'drain', name);
-  await allRunWithout([name]);
-  await stoppingTasksEnd();
+  await waitRunningWithout([name]);
+  await waitForStoppingTasks();
 }
 
 /** Removes a host as an operator does, and joins it as a new node with the same role. */
@@ -60,15 +60,15 @@ async function replaceHost(name: string): Promise<void> {
   await drain(name);
   if (role === 'manager') {
     await docker('node', 'demote', name);
-    await waitUntil(`${name} is a worker`, () => isWorker(name), soon);
+    await waitUntil(`${name} is a worker`, () => isWorker(name), WAIT);
   }
   await fixture.dockerOk(name, 'swarm', 'leave');
   await docker('node', 'rm', '--force', name);
   const token = await docker('swarm', 'join-token', '--quiet', role);
   const address = (host: string): string => fixture.lab.host(host).paths.address;
-  const where = ['--advertise-addr', address(name), `${address(manager)}:2377`];
-  await fixture.dockerOk(name, 'swarm', 'join', '--token', token, ...where);
-  await waitUntil('four hosts are Ready', async () => (await fixture.lab.readyNodes()) === 4, soon);
+  const addressArgs = ['--advertise-addr', address(name), `${address(manager)}:2377`];
+  await fixture.dockerOk(name, 'swarm', 'join', '--token', token, ...addressArgs);
+  await waitUntil('four hosts are Ready', async () => (await fixture.lab.readyNodes()) === 4, WAIT);
 }
 
 async function isWorker(name: string): Promise<boolean> {
@@ -77,7 +77,7 @@ async function isWorker(name: string): Promise<boolean> {
   return (info as { Swarm: { ControlAvailable: boolean } } | undefined)?.Swarm.ControlAvailable === false;
 }
 
-function expectAnswers(traffic: Traffic): void {
+function expectResponses(traffic: Traffic): void {
   for (const tally of Object.values(traffic)) {
     expect(tally.answered, JSON.stringify(traffic)).toBeGreaterThan(50);
   }
@@ -91,12 +91,12 @@ function expectNoFailure(traffic: Traffic): void {
   expect(lost / (udp.answered + lost), JSON.stringify(udp)).toBeLessThan(0.03);
   // Gaps of over a second occur on a loaded machine.
   expect(udp.silentMs, JSON.stringify(udp)).toBeLessThan(2_000);
-  expectAnswers(traffic);
+  expectResponses(traffic);
 }
 
 async function startWeb({ isEven = false } = {}): Promise<void> {
   await createWeb(fixture.lab.host(manager), { replicas: REPLICAS, isEven });
-  await allRunWithout([]);
+  await waitRunningWithout([]);
   await untilServed(fixture.lab, HOSTS);
 }
 
@@ -110,8 +110,8 @@ describe('traffic continues', () => {
     const before = (await runningTasks()).map(({ id }) => id);
     const traffic = await trafficDuring(fixture.lab, HOSTS, async () => {
       await docker('service', 'update', '--quiet', '--detach', '--force', '--update-order', order, 'web');
-      await allRunWithout(before);
-      await stoppingTasksEnd();
+      await waitRunningWithout(before);
+      await waitForStoppingTasks();
     });
     expectNoFailure(traffic);
   });
@@ -152,16 +152,16 @@ describe('traffic continues', () => {
 
   test.each(['crashes', 'is cut off'])(
     'when a host %s: the others respond again within seconds, and no client waits forever',
-    async (what) => {
+    async (fault) => {
       // The scheduler avoids a host on which tasks of a service have just failed, so each case needs a new service.
       await docker('service', 'rm', 'web');
-      await stoppingTasksEnd();
+      await waitForStoppingTasks();
       // Every host sends connections to the tasks of every other host, so the loss affects all of them.
       await startWeb({ isEven: true });
       expect((await runningTasks()).map(({ host }) => host)).toContain('h4');
       const rest = ['h1', 'h2', 'h3'];
-      const [lose, bringBack] =
-        what === 'crashes'
+      const [injectFault, recover] =
+        fault === 'crashes'
           ? [() => fixture.lab.crash('h4'), () => fixture.lab.start('h4')]
           : [
               () => fixture.lab.switch.partition(['h4'], [...rest, 'client']),
@@ -169,20 +169,20 @@ describe('traffic continues', () => {
             ];
       try {
         const traffic = await trafficDuring(fixture.lab, rest, async () => {
-          await lose();
-          await allRunWithout(['h4']);
+          await injectFault();
+          await waitRunningWithout(['h4']);
         });
-        process.stdout.write(`a host ${what}: ${JSON.stringify(traffic)}\n`);
-        expectAnswers(traffic);
+        process.stdout.write(`a host ${fault}: ${JSON.stringify(traffic)}\n`);
+        expectResponses(traffic);
         for (const tally of Object.values(traffic)) {
           expect(tally.silentMs, JSON.stringify(traffic)).toBeLessThan(15_000);
         }
         expectNoFailure(await trafficDuring(fixture.lab, rest));
       } finally {
-        await bringBack();
+        await recover();
       }
-      await waitUntil('h4 is back', async () => (await fixture.lab.readyNodes()) === 4, soon);
-      expectNoFailure(await trafficDuring(fixture.lab, HOSTS, stoppingTasksEnd));
+      await waitUntil('h4 is back', async () => (await fixture.lab.readyNodes()) === 4, WAIT);
+      expectNoFailure(await trafficDuring(fixture.lab, HOSTS, waitForStoppingTasks));
     },
   );
 });

@@ -92,7 +92,7 @@ describe('non-linearizable histories', () => {
  * Generates a history of an atomic register: each operation takes effect at a random time between its call and its
  * return.
  */
-function realHistory(seed: bigint, count: number): Op[] {
+function atomicHistory(seed: bigint, count: number): Op[] {
   const random = new Prng(seed);
   const below = (limit: number): number => random.nextInt(limit);
   const points = Array.from({ length: count }, (_, i) => {
@@ -121,7 +121,7 @@ function realHistory(seed: bigint, count: number): Op[] {
 test('accepts every history of an atomic register, and rejects it with a stale read appended', () => {
   fc.assert(
     fc.property(fc.bigInt({ min: 0n, max: 2n ** 62n }), (seed) => {
-      const history = realHistory(seed, 40);
+      const history = atomicHistory(seed, 40);
       expect(check(model, history)).toEqual({ isLinearizable: true });
       const last = Math.max(...history.map(({ returnMs }) => (returnMs === Infinity ? 0 : returnMs)));
       const hasWritten = history.some(({ output }) => output.kind === 'written');

@@ -49,11 +49,11 @@ export function check<S, I, O>(
 ): CheckResult<I, O> {
   const history = operations.toSorted((a, b) => a.callMs - b.callMs);
   const head = linkedEvents(history);
-  const done: { readonly entry: Entry<I, O>; readonly before: S; readonly top: number }[] = [];
+  const stack: { readonly entry: Entry<I, O>; readonly before: S; readonly top: number }[] = [];
   const linearized = new Uint8Array(Math.ceil(history.length / 8));
   // The highest linearized ID.
   let top = -1;
-  const seen = new Set<string>();
+  const visited = new Set<string>();
   let state = model.initial;
   let longest: readonly Operation<I, O>[] = [];
   let stuckAt: Operation<I, O> | undefined;
@@ -63,12 +63,12 @@ export function check<S, I, O>(
       const next = model.step(state, entry.operation.input, entry.operation.output);
       if (next !== undefined) {
         flip(linearized, entry.id);
-        const lowest = firstCallBut(head, entry);
+        const lowest = firstCallExcept(head, entry);
         const highest = Math.max(top, entry.id);
         const configuration = `${configurationKey(linearized, lowest, highest)}|${model.keyOf(next)}`;
-        if (!seen.has(configuration)) {
-          seen.add(configuration);
-          done.push({ entry, before: state, top });
+        if (!visited.has(configuration)) {
+          visited.add(configuration);
+          stack.push({ entry, before: state, top });
           state = next;
           top = highest;
           lift(entry);
@@ -81,11 +81,11 @@ export function check<S, I, O>(
       continue;
     }
     // The search reached the return of an operation that is not linearized, or the end of the list: backtrack.
-    if (done.length >= longest.length && entry !== undefined) {
-      longest = done.map((item) => item.entry.operation);
+    if (stack.length >= longest.length && entry !== undefined) {
+      longest = stack.map((item) => item.entry.operation);
       stuckAt = entry.operation;
     }
-    const last = done.pop();
+    const last = stack.pop();
     if (last === undefined) {
       return { isLinearizable: false, longest, stuckAt: stuckAt ?? (history[0] as Operation<I, O>) };
     }
@@ -99,7 +99,7 @@ export function check<S, I, O>(
 }
 
 /** Returns the ID of the earliest remaining call other than `entry`. All lower IDs are linearized. */
-function firstCallBut<I, O>(head: Entry<I, O>, entry: Entry<I, O>): number {
+function firstCallExcept<I, O>(head: Entry<I, O>, entry: Entry<I, O>): number {
   for (let item = head.next; item !== undefined; item = item.next) {
     if (item.match !== undefined && item !== entry) {
       return item.id;
@@ -126,11 +126,11 @@ function flip(bits: Uint8Array, id: number): void {
 function linkedEvents<I, O>(history: readonly Operation<I, O>[]): Entry<I, O> {
   const events = history.flatMap((operation, id) => {
     const blank = { operation, id, previous: undefined, next: undefined };
-    const answer: Entry<I, O> = { ...blank, match: undefined };
-    const call: Entry<I, O> = { ...blank, match: answer };
+    const returnEntry: Entry<I, O> = { ...blank, match: undefined };
+    const call: Entry<I, O> = { ...blank, match: returnEntry };
     return [
       { atMs: operation.callMs, order: 0, entry: call },
-      { atMs: operation.returnMs, order: 1, entry: answer },
+      { atMs: operation.returnMs, order: 1, entry: returnEntry },
     ];
   });
   // On a tie the call comes first, because the operations may have overlapped.

@@ -9,7 +9,7 @@ export interface RecordedOperation extends Operation<RegisterInput, RegisterOutp
   readonly key: string;
 }
 
-interface Answer {
+interface ApiResponse {
   readonly status: number;
   readonly body: {
     readonly rev?: number;
@@ -33,14 +33,14 @@ export class RegisterClient {
    */
   async run(socketPath: string, key: string, input: RegisterInput): Promise<RecordedOperation | undefined> {
     const callMs = performance.now();
-    const answer = await call(socketPath, key, input).catch((error: unknown) => {
+    const response = await call(socketPath, key, input).catch((error: unknown) => {
       return isRefused(error) ? ('refused' as const) : undefined;
     });
-    if (answer === 'refused') {
+    if (response === 'refused') {
       return undefined;
     }
     const returnMs = performance.now();
-    const output = answer === undefined ? ({ kind: 'unknown' } as const) : outputOf(input, answer);
+    const output = response === undefined ? ({ kind: 'unknown' } as const) : outputOf(input, response);
     if (input.op === 'read' && output.kind !== 'value') {
       return undefined;
     }
@@ -55,7 +55,7 @@ function isRefused(error: unknown): boolean {
   return code === 'ECONNREFUSED' || code === 'ENOENT';
 }
 
-function outputOf(input: RegisterInput, { status, body }: Answer): RegisterOutput {
+function outputOf(input: RegisterInput, { status, body }: ApiResponse): RegisterOutput {
   if (status === 200 && input.op === 'read') {
     return { kind: 'value', value: body.spec?.labels?.['v'] ?? '', version: body.version ?? 0 };
   }
@@ -65,7 +65,7 @@ function outputOf(input: RegisterInput, { status, body }: Answer): RegisterOutpu
   return body.code === 'version_conflict' && input.op === 'cas' ? { kind: 'conflict' } : { kind: 'unknown' };
 }
 
-function call(socketPath: string, key: string, input: RegisterInput): Promise<Answer> {
+function call(socketPath: string, key: string, input: RegisterInput): Promise<ApiResponse> {
   const query = input.op === 'cas' ? `?version=${String(input.version)}` : '';
   const body = input.op === 'read' ? undefined : JSON.stringify({ labels: { v: input.value } });
   return new Promise((resolve, reject) => {
@@ -87,7 +87,7 @@ function call(socketPath: string, key: string, input: RegisterInput): Promise<An
         incoming.on('end', () => {
           try {
             const text = Buffer.concat(chunks).toString();
-            resolve({ status: incoming.statusCode ?? 0, body: JSON.parse(text) as Answer['body'] });
+            resolve({ status: incoming.statusCode ?? 0, body: JSON.parse(text) as ApiResponse['body'] });
           } catch (error) {
             reject(error instanceof Error ? error : new Error(String(error)));
           }

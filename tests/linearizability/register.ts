@@ -25,14 +25,15 @@ export function registerModel(initial: RegisterState): Model<RegisterState, Regi
     initial,
     keyOf: ({ value, version }) => `${value}@${String(version)}`,
     step: (state, input, output) => {
-      const mayBe = (version: number): boolean => state.version === undefined || state.version === version;
+      const mayHaveVersion = (version: number): boolean =>
+        state.version === undefined || state.version === version;
       switch (output.kind) {
         case 'value':
-          return input.op === 'read' && state.value === output.value && mayBe(output.version)
+          return input.op === 'read' && state.value === output.value && mayHaveVersion(output.version)
             ? { value: state.value, version: output.version }
             : undefined;
         case 'written': {
-          if (input.op === 'read' || (input.op === 'cas' && !mayBe(input.version))) {
+          if (input.op === 'read' || (input.op === 'cas' && !mayHaveVersion(input.version))) {
             return undefined;
           }
           const grows = state.version === undefined || output.version > state.version;
@@ -45,7 +46,7 @@ export function registerModel(initial: RegisterState): Model<RegisterState, Regi
             return state;
           }
           // A compare-and-set with a stale version has no effect.
-          return input.op === 'cas' && !mayBe(input.version)
+          return input.op === 'cas' && !mayHaveVersion(input.version)
             ? state
             : { value: input.value, version: undefined };
       }

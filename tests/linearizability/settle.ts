@@ -5,7 +5,7 @@ import type { RecordedOperation } from './register-client.ts';
  * Every value is written once, so an in-doubt write must have completed before the first read of its value returned. An
  * in-doubt write that no read observed is dropped. It could only have caused conflicts, so those are dropped too.
  */
-export function settle(history: readonly RecordedOperation[]): RecordedOperation[] {
+export function resolveInDoubtWrites(history: readonly RecordedOperation[]): RecordedOperation[] {
   const firstSeenMs = new Map<string, number>();
   for (const { output, returnMs } of history) {
     if (output.kind === 'value') {

@@ -29,15 +29,15 @@ const MONITOR = testSize({ gate: '200ms', soak: '2s' });
 const folder = mkdtempSync(join(tmpdir(), 'skep-upgrade-'));
 const packageOf = (version: string): string => join(folder, `${version}.tar.gz`);
 
-function makePackage(version: string): void {
+function createPackage(version: string): void {
   const name = `skep-${version}-linux-${process.arch}`;
   mkdirSync(join(folder, name));
-  const made = spawnSync('tar', ['-czf', packageOf(version), '-C', folder, name], { encoding: 'utf8' });
-  expect(made.status, made.stderr).toBe(0);
+  const tar = spawnSync('tar', ['-czf', packageOf(version), '-C', folder, name], { encoding: 'utf8' });
+  expect(tar.status, tar.stderr).toBe(0);
 }
 
-const quoted = (words: readonly string[]): string =>
-  words.map((word) => `'${word.replaceAll("'", String.raw`'\''`)}'`).join(' ');
+const quoted = (argv: readonly string[]): string =>
+  argv.map((word) => `'${word.replaceAll("'", String.raw`'\''`)}'`).join(' ');
 
 /**
  * Writes install and start scripts for hosts without systemd. The installer stops swarmd and starts the package's
@@ -121,7 +121,7 @@ async function containers(): Promise<string[]> {
 
 beforeAll(async () => {
   chmodSync(folder, 0o755);
-  [OLD, NEW].forEach(makePackage);
+  [OLD, NEW].forEach(createPackage);
   writeCommands();
   await Promise.all(HOSTS.map(restart));
   // A dry run starts the CLI, so this cheaper check comes first.
@@ -131,13 +131,13 @@ beforeAll(async () => {
       (await versions().catch(() => [])).filter((version) => version === OLD).length === HOSTS.length,
     { timeoutMs: 120_000, everyMs: 300 },
   );
-  let told = '';
+  let output = '';
   await waitUntil(
     'four hosts can be upgraded',
     async () => {
       const { exitCode, stdout, stderr } = await upgrade('--dry-run', packageOf(NEW));
-      told = stdout + stderr;
-      return exitCode === 0 && !told.includes('not upgraded') && !told.includes('cannot start');
+      output = stdout + stderr;
+      return exitCode === 0 && !output.includes('not upgraded') && !output.includes('cannot start');
     },
     // All four hosts start at once, and another lab may be running.
     { timeoutMs: 180_000, everyMs: 2_000 },
@@ -146,7 +146,7 @@ beforeAll(async () => {
       (name) => `== ${name}\n${readFileSync(`${folder}/${name}.log`, 'utf8').slice(-2000)}`,
     );
     process.stderr.write(`${logs.join('\n')}\n`);
-    throw new Error(`${errorMessage(error)}:\n${told}`, { cause: error });
+    throw new Error(`${errorMessage(error)}:\n${output}`, { cause: error });
   });
   const manager = fixture.lab.host('h1');
   await createWeb(manager);
@@ -162,14 +162,14 @@ afterAll(() => {
 });
 
 /** Runs an upgrade under traffic and asserts that no request fails and no container is replaced. */
-async function undisturbed(work: () => Promise<CommandResult>): Promise<CommandResult> {
+async function expectNoDowntime(work: () => Promise<CommandResult>): Promise<CommandResult> {
   const before = await containers();
   expect(before).toHaveLength(HOSTS.length);
-  let told: CommandResult | undefined;
+  let result: CommandResult | undefined;
   const { http, kept, tcp, udp } = await trafficDuring(fixture.lab, HOSTS, async () => {
-    told = await work();
+    result = await work();
   });
-  expect(told, told?.stderr).toMatchObject({ exitCode: 0 });
+  expect(result, result?.stderr).toMatchObject({ exitCode: 0 });
   expect({ http: http.failed, kept: kept.failed, tcp: tcp.failed, udp: udp.failed }).toEqual({
     http: {},
     kept: {},
@@ -178,7 +178,7 @@ async function undisturbed(work: () => Promise<CommandResult>): Promise<CommandR
   });
   expect(http.answered).toBeGreaterThan(50);
   expect(await containers()).toEqual(before);
-  return told ?? { exitCode: 0, stdout: '', stderr: '' };
+  return result ?? { exitCode: 0, stdout: '', stderr: '' };
 }
 
 const sorted = (names: readonly string[]): readonly string[] => [...names].sort();
@@ -188,8 +188,8 @@ const orderOf = ({ stderr }: CommandResult): readonly string[] =>
 
 test('upgrades every host, the leader last, without losing a request', async () => {
   const leader = await fixture.leader('h1');
-  const told = await undisturbed(() => upgrade('--monitor', MONITOR, packageOf(NEW)));
-  const order = orderOf(told);
+  const output = await expectNoDowntime(() => upgrade('--monitor', MONITOR, packageOf(NEW)));
+  const order = orderOf(output);
   expect(sorted(order)).toEqual(HOSTS);
   expect([order[0], order[3]]).toEqual(['h4', leader]);
   expect(await versions()).toEqual(HOSTS.map(() => NEW));
@@ -204,6 +204,6 @@ test('a failed installation stops a downgrade before any host changes, and resum
   expect(stopped.stderr).toMatch(/stopped at h4: the installer exited with code 4: no room on \/usr/);
   expect(await versions()).toEqual(HOSTS.map(() => NEW));
   writeFileSync(command, script);
-  await undisturbed(() => upgrade('resume'));
+  await expectNoDowntime(() => upgrade('resume'));
   expect(await versions()).toEqual(HOSTS.map(() => OLD));
 });

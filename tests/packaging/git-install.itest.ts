@@ -33,7 +33,7 @@ const run = (cwd: string, program: string, ...args: readonly string[]): string =
   });
 
 /** Packs a runtime dependency that has an install script. */
-function packNeeded(): string {
+function packDependency(): string {
   const source = join(folder, 'needed');
   mkdirSync(source);
   const manifest = { name: 'needed', version: '1.0.0', scripts: { install: 'exit 0' } };
@@ -68,7 +68,7 @@ beforeAll(() => {
     files: ['dist', 'start.sh'],
     bin: { swarm: 'start.sh', swarmd: 'start.sh' },
     scripts: { prepare: 'node tools/prepare-install.mjs', build: 'exit 1' },
-    dependencies: { needed: `file:${packNeeded()}` },
+    dependencies: { needed: `file:${packDependency()}` },
     bundleDependencies,
   };
   writeFileSync(join(checkout, 'package.json'), JSON.stringify(manifest));

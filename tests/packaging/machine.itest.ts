@@ -22,10 +22,10 @@ describe.skipIf(IMAGE === undefined)('a machine', { timeout: 30 * MINUTE_MS }, (
     PATH: process.env['PATH'],
     HOME: home,
   };
-  const swarm = (...words: readonly string[]): Promise<CommandResult> =>
-    run([process.execPath, SWARM, ...words], { env });
-  const docker = async (...words: readonly string[]): Promise<string> => {
-    const { exitCode, stdout, stderr } = await run(['docker', ...words], { env });
+  const swarm = (...args: readonly string[]): Promise<CommandResult> =>
+    run([process.execPath, SWARM, ...args], { env });
+  const docker = async (...args: readonly string[]): Promise<string> => {
+    const { exitCode, stdout, stderr } = await run(['docker', ...args], { env });
     expect(exitCode, stderr).toBe(0);
     return stdout.trim();
   };
@@ -48,9 +48,9 @@ describe.skipIf(IMAGE === undefined)('a machine', { timeout: 30 * MINUTE_MS }, (
 
   test('is created by one command and becomes the context of docker and swarm', async () => {
     const sizes = ['--cpus', '2', '--memory', '2g', '--disk', '8g'];
-    const made = await swarm('machine', 'create', '--image', IMAGE ?? '', ...sizes);
-    expect(made.exitCode, made.stderr).toBe(0);
-    expect(made.stdout).toMatch(/Console: https:\/\/localhost:\d+\/setup#token=/);
+    const created = await swarm('machine', 'create', '--image', IMAGE ?? '', ...sizes);
+    expect(created.exitCode, created.stderr).toBe(0);
+    expect(created.stdout).toMatch(/Console: https:\/\/localhost:\d+\/setup#token=/);
     expect(await docker('ps', '--quiet')).toBe('');
     expect(await docker('node', 'ls', '--format', '{{.Hostname}} {{.Status}}')).toBe('skep Ready');
     expect((await swarm('node', 'ls', '--format', '{{.Hostname}}')).stdout).toBe('skep\n');
@@ -71,22 +71,22 @@ describe.skipIf(IMAGE === undefined)('a machine', { timeout: 30 * MINUTE_MS }, (
       ...mount,
       ...httpd,
     );
-    await answers(web, 'from the laptop\n');
+    await expectBody(web, 'from the laptop\n');
     const volume = ['-v', 'kept:/site', '-p', `127.0.0.1:${String(local)}:80`];
     await docker('run', '-d', '--name', 'local', '--restart', 'always', ...volume, ...httpd);
     await docker('exec', 'local', '/bin/busybox', 'sh', '-c', 'echo in a volume > /site/index.html');
-    await answers(local, 'in a volume\n');
+    await expectBody(local, 'in a volume\n');
   });
 
   test('lets containers write files on the host', async () => {
     const write = 'echo from a container > /home/new; /bin/busybox cat';
     const mount = ['-v', `${home}/site:/home`];
     // Half-close: the input ends before the output.
-    const said = await must(
+    const output = await must(
       ['docker', 'run', '--rm', '-i', ...mount, 'try', '/bin/busybox', 'sh', '-c', write],
       { env, input: 'and back\n' },
     );
-    expect(said).toBe('and back\n');
+    expect(output).toBe('and back\n');
     expect(readFileSync(join(home, 'site/new'), 'utf8')).toBe('from a container\n');
   });
 
@@ -95,8 +95,8 @@ describe.skipIf(IMAGE === undefined)('a machine', { timeout: 30 * MINUTE_MS }, (
     expect(await docker('context', 'show')).toBe('default');
     await expect(fetch(`http://localhost:${String(web)}`)).rejects.toThrow();
     expect(await swarm('machine', 'start')).toMatchObject({ exitCode: 0 });
-    await answers(web, 'from the laptop\n');
-    await answers(local, 'in a volume\n');
+    await expectBody(web, 'from the laptop\n');
+    await expectBody(local, 'in a volume\n');
     expect((await swarm('machine', 'ssh', 'hostname')).stdout).toBe('skep\n');
   });
 
@@ -112,15 +112,17 @@ describe.skipIf(IMAGE === undefined)('a machine', { timeout: 30 * MINUTE_MS }, (
 });
 
 /** Waits until a web server on localhost returns the expected body. */
-async function answers(port: number, words: string): Promise<void> {
-  let said = '';
-  const ask = async (): Promise<boolean> => {
-    said = await fetch(`http://localhost:${String(port)}/`, { signal: AbortSignal.timeout(20_000) }).then(
-      (answer) => answer.text(),
+async function expectBody(port: number, expected: string): Promise<void> {
+  let output = '';
+  const hasBody = async (): Promise<boolean> => {
+    output = await fetch(`http://localhost:${String(port)}/`, { signal: AbortSignal.timeout(20_000) }).then(
+      (response) => response.text(),
       (error: unknown) => String(error),
     );
-    return said === words;
+    return output === expected;
   };
-  await waitUntil(`port ${String(port)} answers`, ask, { timeoutMs: 3 * MINUTE_MS }).catch(() => undefined);
-  expect(said).toBe(words);
+  await waitUntil(`port ${String(port)} answers`, hasBody, { timeoutMs: 3 * MINUTE_MS }).catch(
+    () => undefined,
+  );
+  expect(output).toBe(expected);
 }

@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vi
 
 import { must, run } from '@skep/lab';
 
-import { PACKAGES_TIMEOUT_MS, VERSION, placePackages } from './made-packages.ts';
+import { PACKAGES_TIMEOUT_MS, VERSION, copyPackages } from './made-packages.ts';
 import { LOCK_DEFAULT_CGROUP, SCENARIO_TIMEOUT_MS, onNewHost, removeCgroups } from './test-host.ts';
 
 // servers.itest.ts runs the same commands against hosts with systemd.
@@ -18,7 +18,7 @@ const folder = mkdtempSync(join(tmpdir(), 'skep-node-add-'));
 let target: ChildProcess | undefined;
 
 beforeAll(async () => {
-  await placePackages(join(folder, 'packages'));
+  await copyPackages(join(folder, 'packages'));
   for (const name of ['key', 'host-key']) {
     await must(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-C', 'test', '-f', join(folder, name)]);
   }
@@ -67,11 +67,11 @@ function startTarget(argv: readonly string[]): void {
 
 /** Runs the scenario on the first host and parses its `name: value` output lines. */
 async function addAndRemove(): Promise<Record<string, string>> {
-  const said = await must([...LOCK_DEFAULT_CGROUP, ...onHost(ONE, 'ssh-manager.sh')], {
+  const output = await must([...LOCK_DEFAULT_CGROUP, ...onHost(ONE, 'ssh-manager.sh')], {
     timeoutMs: SCENARIO_TIMEOUT_MS,
   });
   return Object.fromEntries(
-    said.split('\n').flatMap((line) => {
+    output.split('\n').flatMap((line) => {
       const [, name, value = ''] = /^(\w+): ?(.*)$/.exec(line) ?? [];
       return name === undefined ? [] : [[name, value]];
     }),

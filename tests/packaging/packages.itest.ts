@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 
 import { must } from '@skep/lab';
 
-import { PACKAGES_TIMEOUT_MS, VERSION, placePackages } from './made-packages.ts';
+import { PACKAGES_TIMEOUT_MS, VERSION, copyPackages } from './made-packages.ts';
 import { LOCK_DEFAULT_CGROUP, SCENARIO_TIMEOUT_MS, onNewHost, removeCgroups } from './test-host.ts';
 
 vi.setConfig({ testTimeout: SCENARIO_TIMEOUT_MS });
@@ -15,7 +15,7 @@ vi.setConfig({ testTimeout: SCENARIO_TIMEOUT_MS });
 const folder = mkdtempSync(join(tmpdir(), 'skep-packages-'));
 const packages = join(folder, 'packages');
 
-beforeAll(() => placePackages(packages), PACKAGES_TIMEOUT_MS);
+beforeAll(() => copyPackages(packages), PACKAGES_TIMEOUT_MS);
 
 afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
@@ -23,28 +23,28 @@ afterAll(() => {
 
 /** Runs a script on a throwaway host and parses its `name: value` output lines. */
 async function runScript(script: string, prefix: readonly string[] = []): Promise<Map<string, string>> {
-  const said = await must([...prefix, 'unshare', '--net', ...onNewHost(script, folder)], {
+  const output = await must([...prefix, 'unshare', '--net', ...onNewHost(script, folder)], {
     timeoutMs: SCENARIO_TIMEOUT_MS,
   });
-  const lines = said.split('\n').map((line) => /^(\w+): (.*)$/.exec(line) ?? ['', 'more', line]);
+  const lines = output.split('\n').map((line) => /^(\w+): (.*)$/.exec(line) ?? ['', 'more', line]);
   return new Map(lines.map(([, name = '', value = '']) => [name, value]));
 }
 
-function expectSwarm(said: ReadonlyMap<string, string>): void {
-  expect(said.get('swarm')).toBe(VERSION);
-  expect(said.get('swarmd')).toBe(`swarmd ${VERSION}`);
-  expect(said.get('service')).toMatch(/ 2\/2 /);
-  expect(said.get('init')).toContain(`/agent/dist/tini-${process.arch} `);
-  expect(said.get('health')).toContain(`"build":"${VERSION}"`);
-  expect(said.get('health')).toContain('"db":"ok"');
-  expect(said.get('console')).toBe('<title>Skep');
+function expectSwarm(output: ReadonlyMap<string, string>): void {
+  expect(output.get('swarm')).toBe(VERSION);
+  expect(output.get('swarmd')).toBe(`swarmd ${VERSION}`);
+  expect(output.get('service')).toMatch(/ 2\/2 /);
+  expect(output.get('init')).toContain(`/agent/dist/tini-${process.arch} `);
+  expect(output.get('health')).toContain(`"build":"${VERSION}"`);
+  expect(output.get('health')).toContain('"db":"ok"');
+  expect(output.get('console')).toBe('<title>Skep');
 }
 
 test('the Debian package runs a swarm, upgrades without restarting containers and uninstalls cleanly', async () => {
-  const said = await runScript('with-dpkg.sh', LOCK_DEFAULT_CGROUP);
-  expectSwarm(said);
-  expect(said.get('containers')).toBe('2, after an upgrade the same');
-  expect(Object.fromEntries(said)).toMatchObject({
+  const output = await runScript('with-dpkg.sh', LOCK_DEFAULT_CGROUP);
+  expectSwarm(output);
+  expect(output.get('containers')).toBe('2, after an upgrade the same');
+  expect(Object.fromEntries(output)).toMatchObject({
     running: '0',
     links: '0',
     tables: '0',

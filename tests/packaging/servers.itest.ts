@@ -14,7 +14,7 @@ import { GATEWAY_ADDRESS, Servers, outside, type Server } from '@skep/lab/server
  * Tests the operator lifecycle on three fresh Debian 12 and 13 virtual machines. It takes half an hour in emulation, so
  * it runs only with SKEP_SERVERS=1. The tests run in order and share state.
  */
-const isWanted = process.env['SKEP_SERVERS'] === '1';
+const isEnabled = process.env['SKEP_SERVERS'] === '1';
 const MINUTE_MS = 60_000;
 vi.setConfig({ testTimeout: 30 * MINUTE_MS, hookTimeout: 30 * MINUTE_MS });
 
@@ -31,7 +31,7 @@ let all: readonly Server[] = [];
 let registry = '';
 let before: readonly string[] = [];
 
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
+const log = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** Lists the files, accounts and kernel state that a package could leave behind. */
 const inventory = async (server: Server): Promise<string> =>
@@ -48,11 +48,11 @@ const inventory = async (server: Server): Promise<string> =>
   );
 
 beforeAll(async () => {
-  if (!isWanted) {
+  if (!isEnabled) {
     return;
   }
   folder = mkdtempSync(join(tmpdir(), 'skep-servers-'));
-  servers = new Servers({ deb: packageOf(OLD), say });
+  servers = new Servers({ deb: packageOf(OLD), say: log });
   for (const version of [OLD, NEW]) {
     const options = ['--no-build', '--quick', '--only', 'deb', '--version', version, '--out', folder];
     await must([...NODE, join(ROOT, 'tools/package.mjs'), ...options]);
@@ -68,14 +68,14 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  if (!isWanted) {
+  if (!isEnabled) {
     return;
   }
   await servers.end();
   rmSync(folder, { recursive: true, force: true });
 });
 
-const inTurn = async (work: (server: Server) => Promise<unknown>): Promise<void> => {
+const forEachServer = async (work: (server: Server) => Promise<unknown>): Promise<void> => {
   for (const server of all) {
     await work(server);
   }
@@ -100,7 +100,7 @@ const allowRegistry = (server: Server): Promise<string> =>
     `printf 'insecure-registry:\\n  - ${registry}\\n' >>/etc/skep/swarmd.yaml && swarmd --check-config >/dev/null && systemctl restart skep`,
   );
 
-const answer = (server: Server, port = 8080): Promise<string> =>
+const fetchPage = (server: Server, port = 8080): Promise<string> =>
   must(
     outside(['curl', '--silent', '--fail', '--max-time', '10', `http://${server.address}:${String(port)}/`]),
   );
@@ -119,8 +119,8 @@ async function nodes(): Promise<readonly string[]> {
     .toSorted();
 }
 
-test.runIf(isWanted)('three hosts behind ufw form a swarm, by manual join and over SSH', async () => {
-  await inTurn((server) => server.must(ufw));
+test.runIf(isEnabled)('three hosts behind ufw form a swarm, by manual join and over SSH', async () => {
+  await forEachServer((server) => server.must(ufw));
   before = await Promise.all(all.map(inventory));
   await Promise.all([one!, two!].map(install));
   await Promise.all([one!, two!].map(allowRegistry));
@@ -139,7 +139,7 @@ test.runIf(isWanted)('three hosts behind ufw form a swarm, by manual join and ov
   expect(await nodes()).toEqual(['one ready 1.0.0', 'three ready 1.0.0', 'two ready 1.0.0']);
 });
 
-test.runIf(isWanted)('the sample stack responds on every host, and closed ports stay closed', async () => {
+test.runIf(isEnabled)('the sample stack responds on every host, and closed ports stay closed', async () => {
   // Each health check starts a process, which takes seconds on an emulated CPU.
   const stack = readFileSync(join(ROOT, 'docker-dev/stacks/sample.yaml'), 'utf8')
     .replace('interval: 5s', 'interval: 30s')
@@ -148,20 +148,20 @@ test.runIf(isWanted)('the sample stack responds on every host, and closed ports 
   await one!.copy(join(folder, 'sample.yaml'), '/root/sample.yaml');
   const images = `WEB_IMAGE=${registry}/skep/web:latest SAMPLE_IMAGE=${registry}/skep/sample:latest`;
   await one!.must(`${images} swarm stack deploy -c sample.yaml sample`, 10 * MINUTE_MS);
-  await inTurn(async (server) => {
-    expect(JSON.parse(await answer(server))).toMatchObject({ client: GATEWAY_ADDRESS });
+  await forEachServer(async (server) => {
+    expect(JSON.parse(await fetchPage(server))).toMatchObject({ client: GATEWAY_ADDRESS });
     await server.must('systemd-run --quiet --unit=closed python3 -m http.server 9000 && sleep 3');
-    await expect(answer(server, 9000)).rejects.toThrow(/curl/);
+    await expect(fetchPage(server, 9000)).rejects.toThrow(/curl/);
     await server.must('systemctl stop closed');
   });
 });
 
 /** Lists container processes with their start times, which an upgrade must not change. */
 const containers = async (): Promise<string> => {
-  const said = await Promise.all(
+  const outputs = await Promise.all(
     all.map((server) => server.must('pgrep -x conmon | xargs -n1 pgrep -P | xargs ps -o lstart=,args= -p')),
   );
-  return said.join('\n');
+  return outputs.join('\n');
 };
 
 const isComplete = async (): Promise<boolean> => {
@@ -169,16 +169,16 @@ const isComplete = async (): Promise<boolean> => {
   return /sample_clock .* 1\/1 /.test(stdout) && /sample_web .* 3\/3 /.test(stdout);
 };
 
-test.runIf(isWanted)(
+test.runIf(isEnabled)(
   'after a simultaneous reboot, the stack recovers and responds on every host',
   async () => {
     await Promise.all(all.map((server) => server.reboot()));
     await waitUntil('the stack is whole', isComplete, { timeoutMs: 10 * MINUTE_MS, everyMs: 2_000 });
-    await inTurn(async (server) => {
+    await forEachServer(async (server) => {
       await waitUntil(
         `${server.name} answers`,
         () =>
-          answer(server).then(
+          fetchPage(server).then(
             () => true,
             () => false,
           ),
@@ -191,15 +191,15 @@ test.runIf(isWanted)(
   },
 );
 
-test.runIf(isWanted)('upgrades the cluster with apt without losing a request', async () => {
+test.runIf(isEnabled)('upgrades the cluster with apt without losing a request', async () => {
   await one!.copy(packageOf(NEW), `/root/skep_${NEW}_amd64.deb`);
   const running = await containers();
   const addresses = all.map(({ address }) => address).join();
   const client = fileURLToPath(new URL('steady-client.ts', import.meta.url));
   const [program = '', ...args] = outside([...NODE, client, addresses, String(PER_SECOND)]);
   const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] });
-  let told = '';
-  child.stdout.on('data', (chunk: Buffer) => (told += chunk.toString()));
+  let output = '';
+  child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
   const closed = once(child, 'close');
   try {
     await one!.must(`swarm upgrade --timeout 15m skep_${NEW}_amd64.deb`, 25 * MINUTE_MS);
@@ -207,20 +207,20 @@ test.runIf(isWanted)('upgrades the cluster with apt without losing a request', a
     child.stdin.end();
     await closed;
   }
-  say(told);
-  const { asked, answered, failed } = JSON.parse(told) as Record<string, unknown>;
-  expect({ answered, failed }).toEqual({ answered: asked, failed: {} });
+  log(output);
+  const { asked: sent, answered, failed } = JSON.parse(output) as Record<string, unknown>;
+  expect({ answered, failed }).toEqual({ answered: sent, failed: {} });
   expect(await containers()).toBe(running);
   expect(await nodes()).toEqual(['one ready 1.0.1', 'three ready 1.0.1', 'two ready 1.0.1']);
 });
 
-test.runIf(isWanted)('removes the third host and its systemd units over SSH', async () => {
+test.runIf(isEnabled)('removes the third host and its systemd units over SSH', async () => {
   await one!.must(`swarm node rm --uninstall --purge three ssh://root@${three!.address}`, 10 * MINUTE_MS);
   expect(await nodes()).toEqual(['one ready 1.0.1', 'two ready 1.0.1']);
   expect((await three!.run("systemctl list-unit-files 'skep*'")).stdout).toContain('0 unit files');
 });
 
-test.runIf(isWanted)('a purge leaves nothing behind on any host', async () => {
+test.runIf(isEnabled)('a purge leaves nothing behind on any host', async () => {
   await Promise.all([one!, two!].map((server) => server.must('apt-get purge -y skep 2>&1', 10 * MINUTE_MS)));
   // nftables was installed as a dependency, so check the tables before it is removed.
   const tables = await Promise.all(all.map((server) => server.must('nft list tables')));

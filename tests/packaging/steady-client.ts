@@ -1,6 +1,6 @@
 import { Agent } from 'node:http';
 
-import { askWeb, causeOf } from '../integration/traffic/ask.ts';
+import { requestWeb, causeOf } from '../integration/traffic/ask.ts';
 
 /**
  * Open-loop load generator: sends requests to the hosts round-robin at a fixed rate, regardless of latency. Every tenth
@@ -9,17 +9,17 @@ import { askWeb, causeOf } from '../integration/traffic/ask.ts';
  */
 const [hosts = '', perSecond = ''] = process.argv.slice(2);
 const addresses = hosts.split(',');
-const PATIENCE_MS = 30_000;
-const kept = new Agent({ keepAlive: true, maxSockets: 2 });
+const TIMEOUT_MS = 30_000;
+const keepAliveAgent = new Agent({ keepAlive: true, maxSockets: 2 });
 
 const failed: Record<string, number> = {};
-let [asked, answered, slowestMs] = [0, 0, 0];
-let isLast = false;
+let [sent, answered, slowestMs] = [0, 0, 0];
+let isInputClosed = false;
 
-async function ask(host: string, agent: Agent | false): Promise<void> {
+async function send(host: string, agent: Agent | false): Promise<void> {
   const startedMs = performance.now();
   try {
-    await askWeb(host, agent, PATIENCE_MS);
+    await requestWeb(host, agent, TIMEOUT_MS);
     answered += 1;
   } catch (error) {
     const cause = `${causeOf(error)} by ${host}`;
@@ -29,27 +29,27 @@ async function ask(host: string, agent: Agent | false): Promise<void> {
   finish();
 }
 
-const beganMs = performance.now();
+const startMs = performance.now();
 // Catches up on the requests that a stall delayed.
 const timer = setInterval(() => {
-  while (asked < ((performance.now() - beganMs) / 1000) * Number(perSecond)) {
-    const host = addresses[asked % addresses.length] ?? '';
-    void ask(host, asked % 10 === 0 ? false : kept);
-    asked += 1;
+  while (sent < ((performance.now() - startMs) / 1000) * Number(perSecond)) {
+    const host = addresses[sent % addresses.length] ?? '';
+    void send(host, sent % 10 === 0 ? false : keepAliveAgent);
+    sent += 1;
   }
 }, 10);
 
 process.stdin.resume();
 process.stdin.on('end', () => {
   clearInterval(timer);
-  isLast = true;
+  isInputClosed = true;
   finish();
 });
 
 function finish(): void {
   const lost = Object.values(failed).reduce((sum, count) => sum + count, 0);
-  if (isLast && answered + lost === asked) {
-    process.stdout.write(JSON.stringify({ asked, answered, failed, slowestMs }));
+  if (isInputClosed && answered + lost === sent) {
+    process.stdout.write(JSON.stringify({ asked: sent, answered, failed, slowestMs }));
     process.exit();
   }
 }

@@ -1,8 +1,8 @@
 import { defined } from '@skep/kernel';
 import type { Prng } from '@skep/kernel';
 
-import { CutOff, type EngineClient } from './engine-client.ts';
-import type { Expected, Inspected, Outcome, Role } from './expectations.ts';
+import { InterruptedError, type EngineClient } from './engine-client.ts';
+import type { ExpectedContainer, InspectedContainer, Outcome, Role } from './expectations.ts';
 
 const ROLES: readonly Role[] = ['sleeper', 'sleeper', 'ender', 'keeper', 'finisher'];
 const SCRIPTS: Record<Role, (code: number) => string> = {
@@ -12,7 +12,7 @@ const SCRIPTS: Record<Role, (code: number) => string> = {
   finisher: () => 'echo begin; sleep 0.2; echo end',
 };
 
-export interface ActorParts {
+export interface ActorOptions {
   readonly engine: EngineClient;
   readonly prng: Prng;
   readonly images: readonly string[];
@@ -33,46 +33,46 @@ export interface ActorParts {
 
 /** Client that sends random requests until the engine is killed, and tracks the acknowledged state. */
 export class Actor {
-  readonly containers: Expected[] = [];
+  readonly containers: ExpectedContainer[] = [];
   readonly #name: string;
-  readonly #parts: ActorParts;
+  readonly #options: ActorOptions;
   #count = 0;
   /** Number of completed steps. */
   stepCount = 0;
 
-  constructor(name: string, parts: ActorParts) {
+  constructor(name: string, options: ActorOptions) {
     this.#name = name;
-    this.#parts = parts;
+    this.#options = options;
   }
 
   /** Runs until the engine is killed. Throws on any other failure. */
   async work(): Promise<void> {
     try {
-      while (!this.#parts.wasKilled()) {
+      while (!this.#options.wasKilled()) {
         await this.#step();
         this.stepCount += 1;
       }
     } catch (error: unknown) {
-      if (!(error instanceof CutOff)) {
+      if (!(error instanceof InterruptedError)) {
         throw error;
       }
     }
   }
 
   async #step(): Promise<void> {
-    const { prng } = this.#parts;
-    const there = this.containers.filter(({ created, removed }) => created === 'yes' && removed !== 'yes');
-    const container = there.length === 0 ? undefined : prng.pick(there);
-    const dice = prng.nextInt(10);
-    if (dice === 0) {
+    const { prng } = this.#options;
+    const existing = this.containers.filter(({ created, removed }) => created === 'yes' && removed !== 'yes');
+    const container = existing.length === 0 ? undefined : prng.pick(existing);
+    const roll = prng.nextInt(10);
+    if (roll === 0) {
       await this.#pull();
-    } else if (container === undefined || (dice < 4 && there.length < 6)) {
+    } else if (container === undefined || (roll < 4 && existing.length < 6)) {
       await this.#create();
     } else if (container.started !== 'yes') {
       await this.#start(container);
-    } else if (dice < 7) {
+    } else if (roll < 7) {
       await this.#exec(container);
-    } else if (dice < 8) {
+    } else if (roll < 8) {
       await this.#stop(container);
     } else {
       await this.#remove(container);
@@ -80,12 +80,12 @@ export class Actor {
   }
 
   async #create(): Promise<void> {
-    const { prng, baseImage } = this.#parts;
+    const { prng, baseImage } = this.#options;
     this.#count += 1;
     const role = prng.pick(ROLES);
     const exitCode = role === 'ender' ? 1 + prng.nextInt(9) : 0;
     const name = `${this.#name}-${String(this.#count)}`;
-    const container: Expected = {
+    const container: ExpectedContainer = {
       ...{ name, role, exitCode, pid: 0, isEndUnknown: false },
       ...{ created: 'no', started: 'no', stopped: 'no', removed: 'no' },
     };
@@ -108,37 +108,37 @@ export class Actor {
     });
   }
 
-  async #start(container: Expected): Promise<void> {
+  async #start(container: ExpectedContainer): Promise<void> {
     await this.#attempt(container, 'started', { path: `/containers/${container.name}/start` });
     const found = await this.#inspect(container);
     container.pid = container.role === 'sleeper' ? (found?.State.Pid ?? 0) : 0;
   }
 
-  async #stop(container: Expected): Promise<void> {
+  async #stop(container: ExpectedContainer): Promise<void> {
     await this.#attempt(container, 'stopped', { path: `/containers/${container.name}/stop?t=0` });
   }
 
-  async #remove(container: Expected): Promise<void> {
+  async #remove(container: ExpectedContainer): Promise<void> {
     const path = `/containers/${container.name}?force=1&v=1`;
     await this.#attempt(container, 'removed', { method: 'DELETE', path });
   }
 
-  async #exec(container: Expected): Promise<void> {
-    const { engine } = this.#parts;
-    const made = await engine.call({
+  async #exec(container: ExpectedContainer): Promise<void> {
+    const { engine } = this.#options;
+    const created = await engine.call({
       method: 'POST',
       path: `/containers/${container.name}/exec`,
       body: { Cmd: ['sh', '-c', 'echo hello; sleep 0.05'], AttachStdout: true },
     });
     // The status is 409 if the container has exited.
-    if (made.status === 201) {
-      const { Id: id } = JSON.parse(made.text) as { Id: string };
+    if (created.status === 201) {
+      const { Id: id } = JSON.parse(created.text) as { Id: string };
       await engine.call({ method: 'POST', path: `/exec/${id}/start`, body: { Detach: false, Tty: false } });
     }
   }
 
   async #pull(): Promise<void> {
-    const { engine, prng, images, onPulled, onForgotten, hasPower } = this.#parts;
+    const { engine, prng, images, onPulled, onForgotten, hasPower } = this.#options;
     const image = prng.pick(images);
     if (prng.chance(0.6)) {
       onForgotten(image);
@@ -146,25 +146,25 @@ export class Actor {
     }
     const colon = image.lastIndexOf(':');
     const query = `fromImage=${image.slice(0, colon)}&tag=${image.slice(colon + 1)}`;
-    const answer = await engine.call({ method: 'POST', path: `/images/create?${query}` });
-    if (answer.status !== 200 || answer.text.includes('"error"')) {
+    const response = await engine.call({ method: 'POST', path: `/images/create?${query}` });
+    if (response.status !== 200 || response.text.includes('"error"')) {
       if (!hasPower()) {
-        throw new CutOff(`pulling ${image} while the power went`);
+        throw new InterruptedError(`pulling ${image} while the power went`);
       }
-      throw new Error(`pulling ${image}: ${String(answer.status)} ${answer.text.slice(-300)}`);
+      throw new Error(`pulling ${image}: ${String(response.status)} ${response.text.slice(-300)}`);
     }
     // Another client may be removing the image concurrently.
     onPulled(image);
   }
 
   async #attempt(
-    container: Expected,
-    what: 'created' | 'started' | 'stopped' | 'removed',
+    container: ExpectedContainer,
+    operation: 'created' | 'started' | 'stopped' | 'removed',
     { method = 'POST', path, body }: { method?: string; path: string; body?: unknown },
   ): Promise<void> {
-    const before: Outcome = container[what];
-    container[what] = 'maybe';
-    const { status, text } = await this.#parts.engine.call(
+    const before: Outcome = container[operation];
+    container[operation] = 'maybe';
+    const { status, text } = await this.#options.engine.call(
       defined({
         method,
         path,
@@ -172,20 +172,22 @@ export class Actor {
       }),
     );
     if (status >= 400) {
-      container[what] = before;
+      container[operation] = before;
       throw new Error(`${method} ${path}: ${String(status)} ${text.slice(0, 300)}`);
     }
-    container[what] = 'yes';
+    container[operation] = 'yes';
   }
 
-  async #inspect({ name }: Expected): Promise<Inspected | undefined> {
-    const answer = await this.#parts.engine.call({ method: 'GET', path: `/containers/${name}/json` });
-    return answer.status === 404 ? undefined : (JSON.parse(answer.text) as Inspected);
+  async #inspect({ name }: ExpectedContainer): Promise<InspectedContainer | undefined> {
+    const response = await this.#options.engine.call({ method: 'GET', path: `/containers/${name}/json` });
+    return response.status === 404 ? undefined : (JSON.parse(response.text) as InspectedContainer);
   }
 
   /** Drops the containers that are known to be gone. */
   tidy(): void {
-    const left = this.containers.filter(({ created, removed }) => created === 'yes' && removed !== 'yes');
-    this.containers.splice(0, this.containers.length, ...left);
+    const remaining = this.containers.filter(
+      ({ created, removed }) => created === 'yes' && removed !== 'yes',
+    );
+    this.containers.splice(0, this.containers.length, ...remaining);
   }
 }

@@ -1,13 +1,13 @@
 import { request } from 'node:http';
 
 /** Engine API response with its complete body. */
-export interface EngineAnswer {
+export interface EngineResponse {
   readonly status: number;
   readonly text: string;
 }
 
 /** The daemon was killed before it responded, so the request is in doubt. */
-export class CutOff extends Error {}
+export class InterruptedError extends Error {}
 
 export interface EngineRequest {
   readonly method: string;
@@ -25,12 +25,12 @@ export class EngineClient {
   }
 
   /** @throws InterruptedError if the connection breaks before the response is complete. */
-  call({ method, path, body, raw }: EngineRequest): Promise<EngineAnswer> {
+  call({ method, path, body, raw }: EngineRequest): Promise<EngineResponse> {
     const payload =
       raw?.content ?? (body === undefined ? Buffer.alloc(0) : Buffer.from(JSON.stringify(body)));
     return new Promise((resolve, reject) => {
       const fail = (cause: Error): void => {
-        reject(new CutOff(`${method} ${path} was cut off`, { cause }));
+        reject(new InterruptedError(`${method} ${path} was cut off`, { cause }));
       };
       const outgoing = request(
         {
@@ -63,13 +63,13 @@ export class EngineClient {
   }
 
   /** Returns the JSON body of a response, and throws on an error status. */
-  async json(wanted: EngineRequest): Promise<unknown> {
-    const answer = await this.call(wanted);
-    if (answer.status >= 400) {
+  async json(engineRequest: EngineRequest): Promise<unknown> {
+    const response = await this.call(engineRequest);
+    if (response.status >= 400) {
       throw new Error(
-        `${wanted.method} ${wanted.path}: ${String(answer.status)} ${answer.text.slice(0, 300)}`,
+        `${engineRequest.method} ${engineRequest.path}: ${String(response.status)} ${response.text.slice(0, 300)}`,
       );
     }
-    return answer.text === '' ? null : JSON.parse(answer.text);
+    return response.text === '' ? null : JSON.parse(response.text);
   }
 }

@@ -8,7 +8,7 @@ export type Outcome = 'no' | 'maybe' | 'yes';
 export type Role = 'sleeper' | 'ender' | 'keeper' | 'finisher';
 
 /** The state that a client expects of one of its containers. */
-export interface Expected {
+export interface ExpectedContainer {
   readonly name: string;
   readonly role: Role;
   /** Exit code of an `ender`. A `finisher` exits with 0 and must not restart. */
@@ -26,7 +26,7 @@ export interface Expected {
 }
 
 /** The fields of `GET /containers/<name>/json` that the test checks. */
-export interface Inspected {
+export interface InspectedContainer {
   readonly Id: string;
   readonly RestartCount: number;
   readonly State: {
@@ -37,44 +37,50 @@ export interface Inspected {
 }
 
 /** Describes how a container violates its expected state, or returns null if it matches or still can. */
-export function judge(wanted: Expected, found: Inspected | undefined): string | null {
+export function findViolation(
+  expected: ExpectedContainer,
+  found: InspectedContainer | undefined,
+): string | null {
   if (found === undefined) {
-    const mustBeThere = wanted.created === 'yes' && wanted.removed === 'no';
-    return mustBeThere ? 'is lost' : null;
+    const mustExist = expected.created === 'yes' && expected.removed === 'no';
+    return mustExist ? 'is lost' : null;
   }
-  if (wanted.created === 'no') {
+  if (expected.created === 'no') {
     return 'was never asked for';
   }
-  if (wanted.removed === 'yes') {
+  if (expected.removed === 'yes') {
     return 'is there although it was removed';
   }
-  if (wanted.started === 'no' && found.State.Status !== 'created') {
+  if (expected.started === 'no' && found.State.Status !== 'created') {
     return `is ${found.State.Status} although nobody started it`;
   }
-  return judgeRun(wanted, found);
+  return findRunViolation(expected, found);
 }
 
-function judgeRun(wanted: Expected, { State: state, RestartCount }: Inspected): string | null {
-  if (wanted.started !== 'yes' || wanted.stopped === 'maybe' || wanted.removed === 'maybe') {
+function findRunViolation(
+  expected: ExpectedContainer,
+  { State: state, RestartCount }: InspectedContainer,
+): string | null {
+  if (expected.started !== 'yes' || expected.stopped === 'maybe' || expected.removed === 'maybe') {
     return null;
   }
   const isUp = state.Status === 'running' || state.Status === 'restarting';
   const ended = `${state.Status} with code ${String(state.ExitCode)}`;
-  if (wanted.role === 'keeper') {
+  if (expected.role === 'keeper') {
     // With the policy `always`, even a stopped container restarts with the engine.
-    return isUp || wanted.stopped === 'yes' ? null : `must be kept up and is ${ended}`;
+    return isUp || expected.stopped === 'yes' ? null : `must be kept up and is ${ended}`;
   }
-  if (wanted.stopped === 'yes') {
+  if (expected.stopped === 'yes') {
     return state.Status === 'exited' ? null : `was stopped and is ${state.Status}`;
   }
-  if (wanted.isEndUnknown) {
+  if (expected.isEndUnknown) {
     return null;
   }
-  if (wanted.role === 'sleeper') {
-    const isSame = wanted.pid === 0 || wanted.pid === state.Pid;
+  if (expected.role === 'sleeper') {
+    const isSame = expected.pid === 0 || expected.pid === state.Pid;
     return state.Status === 'running' && isSame
       ? null
-      : `must run on as ${String(wanted.pid)} and is ${ended}`;
+      : `must run on as ${String(expected.pid)} and is ${ended}`;
   }
   if (state.Status === 'running') {
     return null;
@@ -82,11 +88,11 @@ function judgeRun(wanted: Expected, { State: state, RestartCount }: Inspected): 
   if (RestartCount > 0) {
     return `was started again ${String(RestartCount)} times`;
   }
-  return state.Status === 'exited' && state.ExitCode === wanted.exitCode ? null : `ended as ${ended}`;
+  return state.Status === 'exited' && state.ExitCode === expected.exitCode ? null : `ended as ${ended}`;
 }
 
 /** Reports whether a container has to exit before its final state can be checked. */
-export function isUnderWay(wanted: Expected, found: Inspected | undefined): boolean {
-  const ends = wanted.role === 'ender' || wanted.role === 'finisher';
-  return ends && found !== undefined && found.State.Status === 'running';
+export function isAwaitingExit(expected: ExpectedContainer, found: InspectedContainer | undefined): boolean {
+  const exits = expected.role === 'ender' || expected.role === 'finisher';
+  return exits && found !== undefined && found.State.Status === 'running';
 }

@@ -11,8 +11,13 @@ import { Lab, REGISTRY, SAMPLE_IMAGE, waitUntil, type Host } from '@skep/lab';
 import { LAB_NAME } from '../lab-fixture.ts';
 import { Actor } from './actor.ts';
 import { EngineClient } from './engine-client.ts';
-import { isUnderWay, judge, type Expected, type Inspected } from './expectations.ts';
-import { observeTraces, type Traces } from './traces.ts';
+import {
+  isAwaitingExit,
+  findViolation,
+  type ExpectedContainer,
+  type InspectedContainer,
+} from './expectations.ts';
+import { listContainerResources, type ContainerResources } from './traces.ts';
 
 /**
  * Checks that acknowledged state survives a kill of swarmd and a power loss of its host.
@@ -49,7 +54,7 @@ beforeAll(async () => {
   host = lab.host('h1');
   engine = new EngineClient(host.paths.dockerSocket);
   await post(`/images/create?fromImage=${SAMPLE_IMAGE}`);
-  await makeImages();
+  await buildImages();
 }, 180_000);
 
 afterAll(async () => {
@@ -58,13 +63,13 @@ afterAll(async () => {
 }, 120_000);
 
 async function post(path: string, body?: unknown): Promise<Record<string, unknown>> {
-  const answer = await engine.call(defined({ method: 'POST', path, body }));
-  expect(answer.status, `POST ${path}: ${answer.text.slice(0, 300)}`).toBeLessThan(400);
-  return answer.text.startsWith('{"Id"') ? (JSON.parse(answer.text) as Record<string, unknown>) : {};
+  const response = await engine.call(defined({ method: 'POST', path, body }));
+  expect(response.status, `POST ${path}: ${response.text.slice(0, 300)}`).toBeLessThan(400);
+  return response.text.startsWith('{"Id"') ? (JSON.parse(response.text) as Record<string, unknown>) : {};
 }
 
 /** Builds three-layer images with one shared layer and pushes them to the registry. */
-async function makeImages(): Promise<void> {
+async function buildImages(): Promise<void> {
   let base = SAMPLE_IMAGE;
   for (const image of ['base', ...images]) {
     for (let layer = 0; layer < (image === 'base' ? 1 : 2); layer += 1) {
@@ -91,22 +96,29 @@ async function makeImages(): Promise<void> {
   }
 }
 
-async function inspectAll(): Promise<Map<string, Inspected>> {
+async function inspectAll(): Promise<Map<string, InspectedContainer>> {
   const list = (await engine.json({ method: 'GET', path: '/containers/json?all=1' })) as {
     Id: string;
     Names: string[];
   }[];
-  const found = new Map<string, Inspected>();
+  const found = new Map<string, InspectedContainer>();
   for (const { Id: id, Names: names } of list) {
     const name = names[0]?.slice(1) ?? '';
     expect(found.has(name), `two containers are called ${name}`).toBe(false);
-    found.set(name, (await engine.json({ method: 'GET', path: `/containers/${id}/json` })) as Inspected);
+    found.set(
+      name,
+      (await engine.json({ method: 'GET', path: `/containers/${id}/json` })) as InspectedContainer,
+    );
   }
   return found;
 }
 
 /** Kills swarmd or crashes the host, depending on the round, and restarts it. */
-async function interrupt(round: number, prng: Prng, containers: () => readonly Expected[]): Promise<string> {
+async function interrupt(
+  round: number,
+  prng: Prng,
+  containers: () => readonly ExpectedContainer[],
+): Promise<string> {
   const kind = INTERRUPTIONS[round % INTERRUPTIONS.length];
   if (kind === 'power loss') {
     hasPower = false;
@@ -137,30 +149,30 @@ async function interrupt(round: number, prng: Prng, containers: () => readonly E
 }
 
 /** Waits until all containers match their expected state, and returns the remaining violations. */
-async function settle(containers: readonly Expected[]): Promise<string[]> {
-  let complaints: string[] = [];
+async function settle(containers: readonly ExpectedContainer[]): Promise<string[]> {
+  let violations: string[] = [];
   const isSettled = async (): Promise<boolean> => {
     const found = await inspectAll();
-    const known = new Set(containers.map(({ name }) => name));
-    const strangers = [...found.keys()].filter((name) => !known.has(name));
-    complaints = [
-      ...strangers.map((name) => `${name} is there although nobody made it`),
+    const expectedNames = new Set(containers.map(({ name }) => name));
+    const unexpected = [...found.keys()].filter((name) => !expectedNames.has(name));
+    violations = [
+      ...unexpected.map((name) => `${name} is there although nobody made it`),
       ...containers.flatMap((each) => {
-        const verdict = judge(each, found.get(each.name));
-        const isOpen = isUnderWay(each, found.get(each.name));
-        return verdict === null && !isOpen
+        const violation = findViolation(each, found.get(each.name));
+        const isPending = isAwaitingExit(each, found.get(each.name));
+        return violation === null && !isPending
           ? []
-          : [`${each.name} (${each.role}) ${verdict ?? 'does not end'}`];
+          : [`${each.name} (${each.role}) ${violation ?? 'does not end'}`];
       }),
     ];
-    return complaints.length === 0;
+    return violations.length === 0;
   };
   await waitUntil('all is as promised', isSettled, SETTLE).catch(() => undefined);
-  return complaints;
+  return violations;
 }
 
 /** Checks that each container that exited on its own logged its complete output exactly once. */
-async function checkLogs(containers: readonly Expected[]): Promise<void> {
+async function checkLogs(containers: readonly ExpectedContainer[]): Promise<void> {
   for (const {
     name,
     role,
@@ -171,9 +183,9 @@ async function checkLogs(containers: readonly Expected[]): Promise<void> {
     isEndUnknown,
     mayHaveRunUnrecorded,
   } of containers) {
-    const isSure =
+    const isCertain =
       created === 'yes' && started === 'yes' && stopped === 'no' && removed === 'no' && !isEndUnknown;
-    if (isSure && mayHaveRunUnrecorded !== true && (role === 'ender' || role === 'finisher')) {
+    if (isCertain && mayHaveRunUnrecorded !== true && (role === 'ender' || role === 'finisher')) {
       const { text } = await engine.call({ method: 'GET', path: `/containers/${name}/logs?stdout=1` });
       expect(text.replace(/[^a-z]+/g, ' ').trim(), `log of ${name}`).toBe('begin end');
     }
@@ -181,22 +193,25 @@ async function checkLogs(containers: readonly Expected[]): Promise<void> {
 }
 
 /** Checks that stopped containers leak nothing in the kernel or on disk. */
-async function checkTraces(wanted: { readonly label: string }): Promise<void> {
-  let odd: readonly string[] = [];
+async function checkLeaks(options: { readonly label: string }): Promise<void> {
+  let leaks: readonly string[] = [];
   const isClean = async (): Promise<boolean> => {
-    const traces = await observeTraces(host);
+    const resources = await listContainerResources(host);
     // A restarting container may or may not have a process and mounts.
     const busy = [...(await inspectAll()).values()].filter(({ State: { Status: status } }) =>
       ['running', 'restarting'].includes(status),
     );
     const isOfBusy = (line: string): boolean => busy.some(({ Id: id }) => line.includes(id));
-    const conmons = traces.processes.filter((line) => line.startsWith('conmon'));
-    const ingest = traces.files.filter((path) => path.includes('/ingest/'));
-    odd = [...[...traces.mounts, ...traces.cgroups, ...conmons].filter((line) => !isOfBusy(line)), ...ingest];
-    return odd.length === 0;
+    const conmons = resources.processes.filter((line) => line.startsWith('conmon'));
+    const ingest = resources.files.filter((path) => path.includes('/ingest/'));
+    leaks = [
+      ...[...resources.mounts, ...resources.cgroups, ...conmons].filter((line) => !isOfBusy(line)),
+      ...ingest,
+    ];
+    return leaks.length === 0;
   };
   await waitUntil('no leftovers', isClean, { timeoutMs: 8000, everyMs: 20 }).catch(() => {
-    throw new Error(`${wanted.label}: left over: ${odd.join('\n')}`);
+    throw new Error(`${options.label}: left over: ${leaks.join('\n')}`);
   });
 }
 
@@ -206,7 +221,7 @@ test(
   async () => {
     const prng = new Prng(SEED);
     const pulled = new Set<string>();
-    const base = await observeTraces(host);
+    const base = await listContainerResources(host);
     const actors = Array.from(
       { length: CLIENTS },
       (_, index) =>
@@ -227,41 +242,43 @@ test(
     for (let round = 0; round < ROUNDS; round += 1) {
       wasKilled = false;
       const before = steps();
-      const wanted = before + prng.nextInt(KILL_WITHIN_STEPS);
+      const killAtStep = before + prng.nextInt(KILL_WITHIN_STEPS);
       const working = Promise.all(actors.map((actor) => actor.work()));
       working.catch(() => undefined);
-      const isDue = (): boolean => steps() >= wanted;
+      const isDue = (): boolean => steps() >= killAtStep;
       await Promise.race([working, waitUntil('work is done', isDue, { timeoutMs: 20_000, everyMs: 5 })]);
       await delay(prng.nextInt(KILL_WITHIN_MS));
-      const containers = (): Expected[] => actors.flatMap((actor) => actor.containers);
-      const how = await interrupt(round, prng, containers);
-      const label = `seed ${String(SEED)} round ${String(round)}, ${how}`;
+      const containers = (): ExpectedContainer[] => actors.flatMap((actor) => actor.containers);
+      const interruption = await interrupt(round, prng, containers);
+      const label = `seed ${String(SEED)} round ${String(round)}, ${interruption}`;
       await working;
-      const now = containers();
-      expect(await settle(now), label).toEqual([]);
-      await checkLogs(now);
+      const current = containers();
+      expect(await settle(current), label).toEqual([]);
+      await checkLogs(current);
       for (const image of pulled) {
         const { status } = await engine.call({ method: 'GET', path: `/images/${image}/json` });
         expect(status, `${label}: ${image} was pulled`).toBe(200);
       }
-      await checkTraces({ label });
-      await settleOutcomes(now);
+      await checkLeaks({ label });
+      await resolveOutcomes(current);
       actors.forEach((actor) => {
         actor.tidy();
       });
     }
     await removeAll();
-    await waitUntil('no trace is left', async () => isSameAs(base, await observeTraces(host)), SETTLE).catch(
-      async () => {
-        expect(await observeTraces(host), `seed ${String(SEED)}`).toEqual(base);
-      },
-    );
+    await waitUntil(
+      'no trace is left',
+      async () => isSameAs(base, await listContainerResources(host)),
+      SETTLE,
+    ).catch(async () => {
+      expect(await listContainerResources(host), `seed ${String(SEED)}`).toEqual(base);
+    });
     await verifyStore();
   },
 );
 
 /** Resolves each `maybe` outcome by inspecting the container. */
-async function settleOutcomes(containers: readonly Expected[]): Promise<void> {
+async function resolveOutcomes(containers: readonly ExpectedContainer[]): Promise<void> {
   const found = await inspectAll();
   for (const container of containers) {
     const inspected = found.get(container.name);
@@ -289,15 +306,15 @@ async function removeAll(): Promise<void> {
   }
 }
 
-function isSameAs(base: Traces, found: Traces): boolean {
+function isSameAs(base: ContainerResources, found: ContainerResources): boolean {
   return JSON.stringify(base) === JSON.stringify(found);
 }
 
 /** Verifies the content store by pulling and running every image, and checks that swarmd logged no fatal error. */
 async function verifyStore(): Promise<void> {
   for (const image of images) {
-    const answer = await engine.call({ method: 'POST', path: `/images/create?fromImage=${image}` });
-    expect(answer.text).not.toContain('"error"');
+    const response = await engine.call({ method: 'POST', path: `/images/create?fromImage=${image}` });
+    expect(response.text).not.toContain('"error"');
     await post('/containers/create?name=last', { Image: image, Cmd: ['sh', '-c', 'cat /blob-* | wc -c'] });
     await post('/containers/last/start');
     await post('/containers/last/wait');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { must, type Host } from '@skep/lab';
 
 /** Kernel and disk resources of one host's containers, by kind. */
-export interface Traces {
+export interface ContainerResources {
   readonly mounts: readonly string[];
   readonly processes: readonly string[];
   readonly links: readonly string[];
@@ -17,7 +17,7 @@ const CONTAINER_ID = /^[0-9a-f]{64}$/;
 const listing = (path: string): string[] => (existsSync(path) ? readdirSync(path) : []);
 
 /** Lists all resources that belong to a host's containers. */
-export async function observeTraces(host: Host): Promise<Traces> {
+export async function listContainerResources(host: Host): Promise<ContainerResources> {
   const { dataRoot, runRoot, cgroup } = host.paths;
   const init = host.init?.pid ?? 0;
   const mounts = readFileSync(`/proc/${String(init)}/mountinfo`, 'utf8')

@@ -3,7 +3,7 @@ import { Agent } from 'node:http';
 import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { askWeb, causeOf } from './ask.ts';
+import { requestWeb, causeOf } from './ask.ts';
 
 /**
  * Load generator. Arguments: comma-separated host addresses, pause between requests in milliseconds, number of closing requests.
@@ -69,7 +69,7 @@ class Tally {
 async function callHttp(host: string, tally: Tally, agent: Agent | false): Promise<void> {
   while (!tally.isOver) {
     try {
-      await askWeb(host, agent, TIMEOUT_MS);
+      await requestWeb(host, agent, TIMEOUT_MS);
       tally.answer();
     } catch (error) {
       tally.fail(`${causeOf(error)} by ${host}`);
@@ -84,17 +84,17 @@ async function callTcp(host: string, tally: Tally): Promise<void> {
   while (!tally.isOver) {
     await new Promise<void>((resolve) => {
       const socket = connect({ host, port: 8081 });
-      let heardMs = performance.now();
+      let lastResponseMs = performance.now();
       // The socket's own timeout counts writes as activity.
       const ticker = setInterval(() => {
-        if (performance.now() - heardMs > TIMEOUT_MS) {
+        if (performance.now() - lastResponseMs > TIMEOUT_MS) {
           socket.destroy(Object.assign(new Error(), { code: 'NO_ANSWER' }));
         } else if (!socket.writableEnded) {
           socket.write('x');
         }
       }, 50);
       socket.on('data', () => {
-        heardMs = performance.now();
+        lastResponseMs = performance.now();
         tally.answer();
         if (tally.isOver) {
           socket.end();
@@ -136,17 +136,17 @@ async function callUdp(host: string, tally: Tally): Promise<void> {
   socket.close();
 }
 
-const ways = {
+const modes = {
   http: (host: string, tally: Tally) => callHttp(host, tally, false),
   kept: (host: string, tally: Tally) => callHttp(host, tally, new Agent({ keepAlive: true, maxSockets: 1 })),
   tcp: callTcp,
   udp: callUdp,
 };
 
-const callers = Object.entries(ways).flatMap(([way, call]) =>
+const callers = Object.entries(modes).flatMap(([mode, call]) =>
   hosts.split(',').map((host) => {
     const tally = new Tally();
-    return { way, tally, done: call(host, tally) };
+    return { way: mode, tally, done: call(host, tally) };
   }),
 );
 const watchdog = setInterval(() => {
@@ -159,9 +159,9 @@ await Promise.all(callers.map(({ tally }) => tally.started.promise));
 process.stdout.write('started\n');
 await Promise.all(callers.map(({ done }) => done));
 clearInterval(watchdog);
-const totals = Object.keys(ways).map((way) => [
-  way,
-  sumOf(callers.filter((caller) => caller.way === way).map(({ tally }) => tally)),
+const totals = Object.keys(modes).map((mode) => [
+  mode,
+  sumOf(callers.filter((caller) => caller.way === mode).map(({ tally }) => tally)),
 ]);
 process.stdout.write(`${JSON.stringify(Object.fromEntries(totals))}\n`);
 process.exit();

@@ -10,7 +10,7 @@ import { Deployment, type Cluster } from './deployment.ts';
 import { coveringFiles, readKeysByFile } from './key-cover.ts';
 import { thisMachine } from './machine.ts';
 import { HOST_FOLDERS } from './stand-in.ts';
-import { Turns } from './turns.ts';
+import { ResourceLimiter } from './turns.ts';
 
 /**
  * Deploys compose files modelled on popular programs to a real cluster, and checks each setting from inside the containers.
@@ -18,17 +18,17 @@ import { Turns } from './turns.ts';
  * files by name.
  */
 const fixture = new LabFixture({ hosts: 3, managers: 1, readsHistory: false });
-const wanted = process.env['SKEP_COMPOSE_FILES']?.split(',').map((name) => `${name}.yaml`);
-const FILES = wanted ?? testSize({ gate: coveringFiles(readKeysByFile()), soak: NAMES });
+const selected = process.env['SKEP_COMPOSE_FILES']?.split(',').map((name) => `${name}.yaml`);
+const FILES = selected ?? testSize({ gate: coveringFiles(readKeysByFile()), soak: NAMES });
 const STACKS_MAX = testSize({ gate: 8, soak: 20 });
-const ends = new Map<string, Promise<void>>();
+const runs = new Map<string, Promise<void>>();
 
 /** Returns an API client for a host's socket, which authenticates as an administrator. */
 function clientOf(socket: string): Client {
   return createClient(async ({ method, path, body }) => {
     const request = { method, path, ...(body === undefined ? {} : { body: JSON.parse(body) as unknown }) };
-    const answer = await callSocket(socket, request);
-    return { status: answer.status, body: JSON.stringify(answer.body) };
+    const response = await callSocket(socket, request);
+    return { status: response.status, body: JSON.stringify(response.body) };
   });
 }
 
@@ -37,19 +37,19 @@ async function clusterOf(client: Client): Promise<Cluster> {
   const hosts = fixture.report.hosts;
   return {
     client,
-    parser: new Turns(1),
+    parser: new ResourceLimiter(1),
     image: fixture.image,
     machine: thisMachine(),
-    ask: async (ports, place) => {
-      const name = nodes.find(({ id }) => id === place?.nodeId)?.description?.hostname;
+    ask: async (ports, location) => {
+      const name = nodes.find(({ id }) => id === location?.nodeId)?.description?.hostname;
       const host = hosts.find((one) => one.name === name) ?? hosts.at(-1)!;
       const script = 'ip=$1; shift; for port in "$@"; do busybox nc -w 5 $ip $port </dev/null || echo; done';
-      const argv = ['sh', '-c', script, 'ask', place?.address ?? host.ip, ...ports.map(String)];
+      const argv = ['sh', '-c', script, 'ask', location?.address ?? host.ip, ...ports.map(String)];
       const { lab } = fixture;
-      const said = await run(
-        place?.address === undefined ? lab.client(argv) : lab.host(host.name).enter(argv),
+      const result = await run(
+        location?.address === undefined ? lab.client(argv) : lab.host(host.name).enter(argv),
       );
-      return said.stdout.split('\n').slice(0, -1);
+      return result.stdout.split('\n').slice(0, -1);
     },
   };
 }
@@ -65,28 +65,28 @@ beforeAll(async () => {
       await fixture.dockerOk(name, 'volume', 'create', volume);
     }
   }
-  const turns = new Turns(STACKS_MAX);
+  const limiter = new ResourceLimiter(STACKS_MAX);
   for (const { file, deployment } of deployments) {
-    const end = turns.take(deployment.wants, () => deployment.run());
+    const deploymentRun = limiter.take(deployment.wants, () => deployment.run());
     // The test of this file awaits the promise and reports its failure.
-    end.catch(() => undefined);
-    ends.set(file, end);
+    deploymentRun.catch(() => undefined);
+    runs.set(file, deploymentRun);
   }
 });
 
 test.each(FILES)(
   '%s',
   async (file) => {
-    await ends.get(file);
+    await runs.get(file);
   },
   300_000,
 );
 
 test('leaves no containers on the hosts', async () => {
-  await Promise.allSettled(ends.values());
+  await Promise.allSettled(runs.values());
   for (const { name } of fixture.report.hosts) {
-    const left = (): Promise<string> =>
+    const remaining = (): Promise<string> =>
       fixture.dockerOk(name, 'ps', '--all', '--format', '{{.Names}} {{.Status}}');
-    await expect.poll(left, { timeout: 20_000, interval: 500 }).toBe('');
+    await expect.poll(remaining, { timeout: 20_000, interval: 500 }).toBe('');
   }
 });

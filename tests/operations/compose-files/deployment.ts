@@ -5,18 +5,18 @@ import type { Client, Plan, ServiceView, TaskView } from '@skep/contract';
 import { waitUntil } from '@skep/lab';
 
 import { FOLDER, VARIABLES, readStack, textOf } from '../../compose/stack-files.ts';
-import { expectOrder, expectSights } from './expectations.ts';
+import { expectOrder, expectReport } from './expectations.ts';
 import type { Machine } from './machine.ts';
-import { sightsOf, type Sights } from './sights.ts';
-import { hasToEnd, isMade, standIns, tcpPorts } from './stand-in.ts';
-import type { Turns } from './turns.ts';
+import { parseReports, type TaskReport } from './sights.ts';
+import { mustExit, isCreatedByTest, stubOverrides, tcpPorts } from './stand-in.ts';
+import type { ResourceLimiter } from './turns.ts';
 
 /** Content of the secrets and configs that a file declares as external. */
-const GIVEN = 'made before the stack';
+const EXTERNAL_CONTENT = 'made before the stack';
 const MESH = { timeout: 30_000, interval: 500 };
 const STACK_LABEL = 'com.docker.stack.namespace';
 
-export interface PlaceOfPorts {
+export interface PortLocation {
   readonly nodeId: string | undefined;
   /** Host IP that the port is bound to. The request is then sent from that node. */
   readonly address: string | undefined;
@@ -28,11 +28,11 @@ export interface Cluster {
    * Serializes the requests that need the manager's compose parser. It handles one request at a time at low priority, and
    * returns 429 for a request that waits 15 s (docs/reference/compose.md). On a busy machine a few queued requests reach that limit.
    */
-  readonly parser: Turns;
+  readonly parser: ResourceLimiter;
   readonly image: string;
   readonly machine: Machine;
   /** Reads a line from each port, through any node or, with a location, through a task's node. */
-  readonly ask: (ports: readonly number[], place: PlaceOfPorts | undefined) => Promise<string[]>;
+  readonly ask: (ports: readonly number[], location: PortLocation | undefined) => Promise<string[]>;
 }
 
 const base64 = (data: Uint8Array | string): string => Buffer.from(data).toString('base64');
@@ -49,11 +49,11 @@ export class Deployment {
     this.#cluster = cluster;
     this.#name = file.replace(/\.yaml$/, '');
     const text = textOf(file);
-    const reader = { name: this.#name, bringsMounted: true };
-    const own = readStack(text, reader);
-    expect(own.errors).toEqual([]);
-    this.#source = `${text}\n---\n${standIns(own.stack!, cluster.image, cluster.machine)}\n`;
-    const { stack, errors, files } = readStack(this.#source, reader);
+    const options = { name: this.#name, bringsMounted: true };
+    const serviceTasks = readStack(text, options);
+    expect(serviceTasks.errors).toEqual([]);
+    this.#source = `${text}\n---\n${stubOverrides(serviceTasks.stack!, cluster.image, cluster.machine)}\n`;
+    const { stack, errors, files } = readStack(this.#source, options);
     expect(errors).toEqual([]);
     this.#stack = stack!;
     this.#files = Object.fromEntries(Object.entries(files).map(([path, data]) => [path, base64(data)]));
@@ -72,7 +72,7 @@ export class Deployment {
   get hostFolders(): string[] {
     return this.#stack.services
       .flatMap(({ task }) => task.container.mounts ?? [])
-      .flatMap(({ type, source = '' }) => (type === 'bind' && isMade(source) ? [source] : []));
+      .flatMap(({ type, source = '' }) => (type === 'bind' && isCreatedByTest(source) ? [source] : []));
   }
 
   /** Names of the volumes that must exist before the deploy. */
@@ -86,7 +86,7 @@ export class Deployment {
 
   /** Deploys and checks the stack, and removes it even if a check fails. */
   async run(): Promise<void> {
-    await this.#makeExternal();
+    await this.#createExternal();
     try {
       await this.#check();
     } finally {
@@ -96,21 +96,21 @@ export class Deployment {
 
   async #check(): Promise<void> {
     await this.#deploy(this.#source);
-    const { services, tasks, sights } = await this.#settled();
+    const { services, tasks, sights: reports } = await this.#waitForConvergence();
     for (const spec of this.#stack.services) {
-      const own = tasks.filter(({ serviceName }) => serviceName === spec.name);
-      own.forEach(({ id }) => expectSights(spec, sights.get(id)!, (name) => this.#textOf(name)));
+      const serviceTasks = tasks.filter(({ serviceName }) => serviceName === spec.name);
+      serviceTasks.forEach(({ id }) => expectReport(spec, reports.get(id)!, (name) => this.#textOf(name)));
     }
     expectOrder(this.#stack, tasks);
-    await this.#expectAnswers(services, tasks);
+    await this.#expectResponses(services, tasks);
     expect(changesOf(await this.#deploy(this.#source)), 'the same text again').toEqual([]);
     const { client, parser } = this.#cluster;
     const { source } = await parser.take([], () =>
       client.call('exportStack', { params: { stack: this.#name } }),
     );
     expect(changesOf(await this.#deploy(source)), source).toEqual([]);
-    const still = await this.#tasks();
-    expect(still.map(({ id }) => id).sort()).toEqual(tasks.map(({ id }) => id).sort());
+    const tasksAfter = await this.#tasks();
+    expect(tasksAfter.map(({ id }) => id).sort()).toEqual(tasks.map(({ id }) => id).sort());
   }
 
   async #deploy(source: string): Promise<Plan> {
@@ -128,85 +128,86 @@ export class Deployment {
   }
 
   /** Waits until every service is running or has completed as expected, and every task has logged its report. */
-  async #settled(): Promise<{
+  async #waitForConvergence(): Promise<{
     services: ServiceView[];
     tasks: TaskView[];
-    sights: ReadonlyMap<string, Sights>;
+    sights: ReadonlyMap<string, TaskReport>;
   }> {
     const { client } = this.#cluster;
     let services: ServiceView[] = [];
     let tasks: TaskView[] = [];
-    let sights: ReadonlyMap<string, Sights> = new Map();
-    const isThere = async (): Promise<boolean> => {
+    let reports: ReadonlyMap<string, TaskReport> = new Map();
+    const isConverged = async (): Promise<boolean> => {
       // List services first, so that their task counts are not newer than the task list.
       services = (await client.call('listServices', { query: { stack: this.#name } })).items;
       tasks = await this.#tasks();
-      const lost = tasks.find(({ status }) => ['failed', 'rejected'].includes(status.state));
-      expect(lost?.status.err, `a task of ${lost?.serviceName ?? ''}`).toBeUndefined();
-      if (!services.every((service) => this.#isThere(service, tasks))) {
+      const failed = tasks.find(({ status }) => ['failed', 'rejected'].includes(status.state));
+      expect(failed?.status.err, `a task of ${failed?.serviceName ?? ''}`).toBeUndefined();
+      if (!services.every((service) => this.#isConverged(service, tasks))) {
         return false;
       }
       const query = { stack: [this.#name], previous: true, tail: 10_000 };
-      sights = sightsOf(await client.call('getLogs', { query }));
-      return tasks.every(({ id }) => sights.has(id));
+      reports = parseReports(await client.call('getLogs', { query }));
+      return tasks.every(({ id }) => reports.has(id));
     };
-    await waitUntil(this.#name, isThere, { timeoutMs: 100_000, everyMs: 500 }).catch((error: unknown) => {
-      const said = tasks.map(
+    await waitUntil(this.#name, isConverged, { timeoutMs: 100_000, everyMs: 500 }).catch((error: unknown) => {
+      const states = tasks.map(
         ({ id, serviceName, status: { state, err, message } }) =>
-          `${serviceName} ${state} ${err ?? message}${sights.has(id) ? '' : ', has not told all'}`,
+          `${serviceName} ${state} ${err ?? message}${reports.has(id) ? '' : ', has not told all'}`,
       );
-      throw new Error(`the stack ${this.#name} is not there:\n${said.join('\n')}`, { cause: error });
+      throw new Error(`the stack ${this.#name} is not there:\n${states.join('\n')}`, { cause: error });
     });
-    return { services, tasks, sights };
+    return { services, tasks, sights: reports };
   }
 
-  #isThere({ spec, tasks: { desired, running } }: ServiceView, tasks: readonly TaskView[]): boolean {
-    const own = tasks.filter(({ serviceName }) => serviceName === spec.name);
-    return hasToEnd(spec, this.#stack)
-      ? own.length > 0 && own.every(({ status }) => status.state === 'complete')
+  #isConverged({ spec, tasks: { desired, running } }: ServiceView, tasks: readonly TaskView[]): boolean {
+    const serviceTasks = tasks.filter(({ serviceName }) => serviceName === spec.name);
+    return mustExit(spec, this.#stack)
+      ? serviceTasks.length > 0 && serviceTasks.every(({ status }) => status.state === 'complete')
       : desired > 0 && running === desired;
   }
 
   /** Returns the content of a secret or config. */
   #textOf(name: string): string {
     const payload = [...this.#stack.secrets, ...this.#stack.configs].find((one) => one.name === name);
-    return payload?.data === undefined ? GIVEN : Buffer.from(payload.data).toString();
+    return payload?.data === undefined ? EXTERNAL_CONTENT : Buffer.from(payload.data).toString();
   }
 
-  async #expectAnswers(services: readonly ServiceView[], tasks: readonly TaskView[]): Promise<void> {
+  async #expectResponses(services: readonly ServiceView[], tasks: readonly TaskView[]): Promise<void> {
     for (const { spec, endpoint } of services) {
-      const wanted = new Set(tcpPorts(spec));
+      const targetPorts = new Set(tcpPorts(spec));
       const ports = (endpoint?.ports ?? []).filter(
-        ({ targetPort, protocol }) => protocol === 'tcp' && wanted.has(targetPort),
+        ({ targetPort, protocol }) => protocol === 'tcp' && targetPorts.has(targetPort),
       );
       const published = ports.flatMap(({ publishedPort }) => publishedPort ?? []);
       const onNode = ports.find(({ publishMode }) => publishMode === 'host');
-      const place = onNode && {
+      const location = onNode && {
         nodeId: tasks.find(({ serviceName }) => serviceName === spec.name)?.nodeId,
         address: onNode.hostIp,
       };
       const key = spec.name.slice(this.#name.length + 1);
-      expect(published).toHaveLength(wanted.size);
+      expect(published).toHaveLength(targetPorts.size);
       // Other hosts learn of a running task shortly after its own host.
-      const answers = (): Promise<string[]> => this.#cluster.ask(published, place);
-      await expect.poll(answers, { message: spec.name, ...MESH }).toEqual(published.map(() => key));
+      const responses = (): Promise<string[]> => this.#cluster.ask(published, location);
+      await expect.poll(responses, { message: spec.name, ...MESH }).toEqual(published.map(() => key));
     }
   }
 
   /** Creates the external networks, secrets and configs that the file references. */
-  async #makeExternal(): Promise<void> {
+  async #createExternal(): Promise<void> {
     const { client } = this.#cluster;
-    const isGiven = ({ data, isKept }: PayloadSpec): boolean => data === undefined && isKept === undefined;
+    const isExternalPayload = ({ data, isKept }: PayloadSpec): boolean =>
+      data === undefined && isKept === undefined;
     for (const { isExternal, spec } of this.#stack.networks) {
       if (isExternal) {
         await client.call('createNetwork', { body: { name: spec.name, driver: 'overlay' } });
       }
     }
-    for (const { name } of this.#stack.secrets.filter(isGiven)) {
-      await client.call('createSecret', { body: { name, data: base64(GIVEN) } });
+    for (const { name } of this.#stack.secrets.filter(isExternalPayload)) {
+      await client.call('createSecret', { body: { name, data: base64(EXTERNAL_CONTENT) } });
     }
-    for (const { name } of this.#stack.configs.filter(isGiven)) {
-      await client.call('createConfig', { body: { name, data: base64(GIVEN) } });
+    for (const { name } of this.#stack.configs.filter(isExternalPayload)) {
+      await client.call('createConfig', { body: { name, data: base64(EXTERNAL_CONTENT) } });
     }
   }
 
@@ -218,12 +219,12 @@ export class Deployment {
       (await client.call('listServices', { query })).items.length === 0;
     await waitUntil(`${this.#name} is gone`, isGone, { timeoutMs: 60_000, everyMs: 500 });
     const labelled = { query: { label: [`${STACK_LABEL}=${this.#name}`] } };
-    const left = await Promise.all([
+    const remaining = await Promise.all([
       client.call('listNetworks', labelled),
       client.call('listSecrets', labelled),
       client.call('listConfigs', labelled),
     ]);
-    expect(left.flatMap(({ items }) => items.map(({ spec }) => spec.name))).toEqual([]);
+    expect(remaining.flatMap(({ items }) => items.map(({ spec }) => spec.name))).toEqual([]);
   }
 }
 

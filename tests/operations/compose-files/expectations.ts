@@ -4,8 +4,8 @@ import type { StackSpecs } from '@skep/compose';
 import type { TaskView } from '@skep/contract';
 import { startAfterOf, type ServiceSpec } from '@skep/model';
 
-import type { Sights } from './sights.ts';
-import { STAND_IN_WORDS, ULIMITS, payloadFiles, sysctlFile } from './stand-in.ts';
+import type { TaskReport } from './sights.ts';
+import { STUB_ARG_COUNT, ULIMITS, payloadFiles, sysctlFile } from './stand-in.ts';
 
 const CAPABILITIES: Readonly<Record<string, number>> = {
   ...{ CHOWN: 0, SETGID: 6, SETUID: 7, NET_ADMIN: 12, IPC_LOCK: 14, SYS_MODULE: 16, SYS_PTRACE: 19 },
@@ -13,16 +13,20 @@ const CAPABILITIES: Readonly<Record<string, number>> = {
 };
 
 /** Asserts that a task's report matches its service's spec. */
-export function expectSights(spec: ServiceSpec, sights: Sights, textOf: (payload: string) => string): void {
+export function expectReport(
+  spec: ServiceSpec,
+  report: TaskReport,
+  textOf: (payload: string) => string,
+): void {
   const { container } = spec.task;
-  const seen = (about: string): string => sights.get(about) ?? '';
-  const lines = (about: string): string[] => seen(about).trim().split('\n');
-  const environment = seen('/proc/self/environ').split('\0');
+  const reported = (key: string): string => report.get(key) ?? '';
+  const lines = (key: string): string[] => reported(key).trim().split('\n');
+  const environment = reported('/proc/self/environ').split('\0');
   const [user = 'root', group] = (container.user ?? 'root').replace('root', '0').split(':');
-  const wanted = {
+  const expected = {
     // A template expands to a different value in each task.
     environment: (container.env ?? []).filter((line) => !line.includes('{{')),
-    arguments: [...(container.command ?? []).slice(STAND_IN_WORDS), ...(container.args ?? [])],
+    arguments: [...(container.command ?? []).slice(STUB_ARG_COUNT), ...(container.args ?? [])],
     ids: [user, group ?? expect.any(String)],
     folder: container.dir ?? '/',
     hostname: container.hostname ?? expect.any(String),
@@ -30,26 +34,26 @@ export function expectSights(spec: ServiceSpec, sights: Sights, textOf: (payload
     sysctls: Object.entries(container.sysctls ?? {}),
   };
   expect({
-    environment: wanted.environment.filter((line) => environment.includes(line)),
-    arguments: seen('arguments').split('\0').slice(0, -1),
-    ids: seen('ids').split(':').slice(0, 2),
-    folder: seen('folder').trim(),
-    hostname: seen('hostname').trim(),
-    payloads: payloadFiles(spec).map(({ path }) => [path, seen(path)]),
-    sysctls: wanted.sysctls.map(([name]) => [name, seen(sysctlFile(name)).trim()]),
-  }).toEqual(wanted);
+    environment: expected.environment.filter((line) => environment.includes(line)),
+    arguments: reported('arguments').split('\0').slice(0, -1),
+    ids: reported('ids').split(':').slice(0, 2),
+    folder: reported('folder').trim(),
+    hostname: reported('hostname').trim(),
+    payloads: payloadFiles(spec).map(({ path }) => [path, reported(path)]),
+    sysctls: expected.sysctls.map(([name]) => [name, reported(sysctlFile(name)).trim()]),
+  }).toEqual(expected);
   expect(environment.join('\n')).not.toContain('{{');
   expectMounts(container, lines('/proc/self/mounts'));
   expectLimits(container, lines('/proc/self/limits'));
   expectPrivileges(container, lines('/proc/self/status'));
   for (const line of container.hosts ?? []) {
     const [address = '', name = ''] = line.split(' ');
-    const isNumber = /^[\d.:a-f]+$/.test(address);
+    const isIpAddress = /^[\d.:a-f]+$/.test(address);
     const entry = lines('/etc/hosts').find((one) => one.split(/\s+/).includes(name));
-    expect(entry, `${line} in /etc/hosts`).toMatch(isNumber ? new RegExp(`^${address}\\s`) : /^\d/);
+    expect(entry, `${line} in /etc/hosts`).toMatch(isIpAddress ? new RegExp(`^${address}\\s`) : /^\d/);
   }
   for (const domain of container.dns?.search ?? []) {
-    expect(seen('/etc/resolv.conf')).toMatch(new RegExp(`^search .*${domain}`, 'm'));
+    expect(reported('/etc/resolv.conf')).toMatch(new RegExp(`^search .*${domain}`, 'm'));
   }
 }
 
@@ -58,10 +62,10 @@ type Container = ServiceSpec['task']['container'];
 function expectMounts({ mounts = [], readOnly }: Container, lines: readonly string[]): void {
   const mounted = lines.map((line) => line.split(' '));
   const root = readOnly === true ? [{ target: '/', readOnly, tmpfs: undefined }] : [];
-  for (const { target, readOnly: isFixed, tmpfs } of [...mounts, ...root]) {
+  for (const { target, readOnly: isReadOnly, tmpfs } of [...mounts, ...root]) {
     const path = target.replace(/(?<=.)\/$/, '');
     const options = mounted.findLast(([, at]) => at === path)?.[3]?.split(',');
-    expect(options, `${target} is mounted`).toContain(isFixed === true ? 'ro' : 'rw');
+    expect(options, `${target} is mounted`).toContain(isReadOnly === true ? 'ro' : 'rw');
     if (tmpfs?.sizeBytes !== undefined) {
       const pages = Math.ceil(tmpfs.sizeBytes / 4096) * 4;
       expect(options, target).toContain(`size=${String(pages)}k`);
@@ -97,13 +101,13 @@ function startOf({ startedAtMs, endedAtMs }: TaskView): number {
 
 /** Asserts that tasks start after their dependencies have started, become healthy or completed. */
 export function expectOrder({ services }: StackSpecs, tasks: readonly TaskView[]): void {
-  const of = (name: string): TaskView[] => tasks.filter(({ serviceName }) => serviceName === name);
+  const tasksOf = (name: string): TaskView[] => tasks.filter(({ serviceName }) => serviceName === name);
   for (const { name, labels } of services) {
     for (const { service, condition } of startAfterOf(labels)) {
-      const times = of(service).map((task) =>
+      const times = tasksOf(service).map((task) =>
         condition === 'completed' ? (task.endedAtMs ?? 0) : startOf(task),
       );
-      const started = of(name).map(startOf);
+      const started = tasksOf(name).map(startOf);
       expect(Math.min(...started), `${name} starts after ${service}`).toBeGreaterThanOrEqual(
         Math.min(...times),
       );

@@ -10,7 +10,7 @@ import type { Machine } from './machine.ts';
  */
 
 /** Kernel and engine files that show the effect of a service's settings. */
-const TELLING = [
+const REPORTED_FILES = [
   '/proc/self/environ',
   '/proc/self/limits',
   '/proc/self/mounts',
@@ -51,7 +51,7 @@ export function payloadFiles({ task: { container } }: ServiceSpec): { path: stri
 }
 
 /** Reports whether a service must exit: it is a job, or another service waits for its completion. */
-export function hasToEnd({ name, mode }: ServiceSpec, { services }: StackSpecs): boolean {
+export function mustExit({ name, mode }: ServiceSpec, { services }: StackSpecs): boolean {
   return (
     mode.type.endsWith('-job') ||
     services.some(({ labels }) => (labels?.['skep.after'] ?? '').split(',').includes(`${name}:completed`))
@@ -59,19 +59,19 @@ export function hasToEnd({ name, mode }: ServiceSpec, { services }: StackSpecs):
 }
 
 /** Returns the DNS names of the long-running services on this service's networks. */
-export function namesFor(spec: ServiceSpec, stack: StackSpecs): string[] {
+export function peerNames(spec: ServiceSpec, stack: StackSpecs): string[] {
   const networks = new Set((spec.task.networks ?? []).map(({ target }) => target));
   const names = stack.services
-    .filter((other) => !hasToEnd(other, stack))
+    .filter((other) => !mustExit(other, stack))
     .flatMap(({ task }) => (task.networks ?? []).filter(({ target }) => networks.has(target)))
     .flatMap(({ aliases = [] }) => aliases);
   // With custom DNS servers, lookups of names that do not exist yet would be forwarded to them.
   return spec.task.container.dns === undefined ? [...new Set(names)] : [];
 }
 
-function programOf(spec: ServiceSpec, stack: StackSpecs): string {
+function stubScript(spec: ServiceSpec, stack: StackSpecs): string {
   const files = [
-    ...TELLING,
+    ...REPORTED_FILES,
     ...payloadFiles(spec).map(({ path }) => path),
     ...Object.keys(spec.task.container.sysctls ?? {}).map(sysctlFile),
   ];
@@ -85,11 +85,11 @@ function programOf(spec: ServiceSpec, stack: StackSpecs): string {
     `  tell "$file" <"$file"; stat -L -c %a:%u:%g "$file" | tell "mode:$file"`,
     `done`,
     ...(isOnHost ? [] : tcpPorts(spec).map((port) => `nc -ll -p ${String(port)} -e echo ${key} &`)),
-    ...(hasToEnd(spec, stack)
+    ...(mustExit(spec, stack)
       ? ['echo sees-all']
       : [
           `trap 'exit 0' TERM QUIT INT`,
-          `for name in ${namesFor(spec, stack).map(quoted).join(' ')}; do`,
+          `for name in ${peerNames(spec, stack).map(quoted).join(' ')}; do`,
           `  until nslookup -type=a "$name." | grep -q ^Name:; do sleep 0.5; done`,
           `done`,
           'echo sees-all; sleep 2147483 & wait',
@@ -100,7 +100,7 @@ function programOf(spec: ServiceSpec, stack: StackSpecs): string {
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
 /** Number of arguments before the file's own entrypoint: the shell, `-c`, the script and its name. */
-export const STAND_IN_WORDS = 4;
+export const STUB_ARG_COUNT = 4;
 
 /** A value with the `!override` tag, which replaces the file's value instead of merging with it. */
 class Override {
@@ -129,7 +129,7 @@ function toYaml(value: unknown): string {
  * Returns an override document for a Compose file. It replaces images, entrypoints and health check commands, and
  * substitutes what this machine lacks. Everything else is deployed as written.
  */
-export function standIns(stack: StackSpecs, image: string, { hasPath, limitMax }: Machine): string {
+export function stubOverrides(stack: StackSpecs, image: string, { hasPath, limitMax }: Machine): string {
   const keyOf = (name: string): string => name.slice(stack.name.length + 1);
   const services = stack.services.map((spec) => {
     const { container } = spec.task;
@@ -138,7 +138,7 @@ export function standIns(stack: StackSpecs, image: string, { hasPath, limitMax }
     const missing = mounts.filter(({ type, source = '' }) => type === 'bind' && !isOnHost(source, hasPath));
     const overlay = defined({
       image,
-      entrypoint: ['/bin/sh', '-c', programOf(spec, stack), 'stand-in', ...command],
+      entrypoint: ['/bin/sh', '-c', stubScript(spec, stack), 'stand-in', ...command],
       healthcheck:
         test === undefined || test === 'NONE' ? undefined : { test: ['CMD', 'true'], timeout: '30s' },
       // The image defines only the root group.
@@ -147,7 +147,7 @@ export function standIns(stack: StackSpecs, image: string, { hasPath, limitMax }
         missing.length === 0
           ? undefined
           : missing.map(({ source = '', target }) => `${HOST_FOLDERS[0] ?? ''}${source}:${target}`),
-      ulimits: container.ulimits && new Override(allowed(container.ulimits, limitMax)),
+      ulimits: container.ulimits && new Override(clampUlimits(container.ulimits, limitMax)),
       // No lab node has generic resources.
       deploy: spec.task.resources?.reservations?.generic && {
         resources: { reservations: { generic_resources: new Override([]) } },
@@ -167,20 +167,21 @@ export function standIns(stack: StackSpecs, image: string, { hasPath, limitMax }
 
 type Limits = NonNullable<ServiceSpec['task']['container']['ulimits']>;
 
-function allowed(limits: Limits, limitMax: Machine['limitMax']): object {
+function clampUlimits(limits: Limits, limitMax: Machine['limitMax']): object {
   return Object.fromEntries(
     limits.map(({ name, soft, hard }) => {
-      const most = limitMax(ULIMITS[name] ?? '');
-      const lower = (limit: number): number =>
-        Number.isFinite(most) ? Math.min(limit === -1 ? most : limit, most) : limit;
-      return [name, { soft: lower(soft), hard: lower(hard) }];
+      const max = limitMax(ULIMITS[name] ?? '');
+      const clamp = (limit: number): number =>
+        Number.isFinite(max) ? Math.min(limit === -1 ? max : limit, max) : limit;
+      return [name, { soft: clamp(soft), hard: clamp(hard) }];
     }),
   );
 }
 
 /** Reports whether a path exists on the lab's hosts or is created by the test. */
 function isOnHost(path: string, hasPath: (path: string) => boolean): boolean {
-  return isMade(path) || path.endsWith('/docker.sock') || hasPath(path);
+  return isCreatedByTest(path) || path.endsWith('/docker.sock') || hasPath(path);
 }
 
-export const isMade = (path: string): boolean => HOST_FOLDERS.some((folder) => path.startsWith(`${folder}/`));
+export const isCreatedByTest = (path: string): boolean =>
+  HOST_FOLDERS.some((folder) => path.startsWith(`${folder}/`));

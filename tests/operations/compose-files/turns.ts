@@ -1,5 +1,5 @@
 /** Concurrency limiter whose jobs also hold exclusive locks on named resources, such as published ports. */
-export class Turns {
+export class ResourceLimiter {
   readonly #countMax: number;
   readonly #held = new Set<string>();
   readonly #waiting: { readonly wants: readonly string[]; readonly go: () => void }[] = [];
@@ -10,27 +10,27 @@ export class Turns {
   }
 
   /** Runs `work` in FIFO order, except that a job can overtake one that waits for a locked resource. */
-  async take<T>(wants: readonly string[], work: () => Promise<T>): Promise<T> {
+  async take<T>(resources: readonly string[], work: () => Promise<T>): Promise<T> {
     await new Promise<void>((go) => {
-      this.#waiting.push({ wants, go });
-      this.#next();
+      this.#waiting.push({ wants: resources, go });
+      this.#dispatch();
     });
     try {
       return await work();
     } finally {
       this.#count -= 1;
-      wants.forEach((want) => this.#held.delete(want));
-      this.#next();
+      resources.forEach((resource) => this.#held.delete(resource));
+      this.#dispatch();
     }
   }
 
-  #next(): void {
-    for (const turn of this.#waiting.slice()) {
-      if (this.#count < this.#countMax && !turn.wants.some((want) => this.#held.has(want))) {
-        this.#waiting.splice(this.#waiting.indexOf(turn), 1);
+  #dispatch(): void {
+    for (const waiter of this.#waiting.slice()) {
+      if (this.#count < this.#countMax && !waiter.wants.some((resource) => this.#held.has(resource))) {
+        this.#waiting.splice(this.#waiting.indexOf(waiter), 1);
         this.#count += 1;
-        turn.wants.forEach((want) => this.#held.add(want));
-        turn.go();
+        waiter.wants.forEach((resource) => this.#held.add(resource));
+        waiter.go();
       }
     }
   }
