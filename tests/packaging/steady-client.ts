@@ -1,6 +1,6 @@
 import { Agent } from 'node:http';
 
-import { requestWeb, causeOf } from '../integration/traffic/ask.ts';
+import { requestWeb, causeOf } from '../integration/traffic/web-request.ts';
 
 /**
  * Open-loop load generator: sends requests to the hosts round-robin at a fixed rate, regardless of latency. Every tenth

@@ -17,7 +17,7 @@ import {
   type ExpectedContainer,
   type InspectedContainer,
 } from './expectations.ts';
-import { listContainerResources, type ContainerResources } from './traces.ts';
+import { listContainerResources, type ContainerResources } from './container-resources.ts';
 
 /**
  * Checks that acknowledged state survives a kill of swarmd and a power loss of its host.

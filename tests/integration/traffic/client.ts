@@ -3,7 +3,7 @@ import { Agent } from 'node:http';
 import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { requestWeb, causeOf } from './ask.ts';
+import { requestWeb, causeOf } from './web-request.ts';
 
 /**
  * Load generator. Arguments: comma-separated host addresses, pause between requests in milliseconds, number of closing requests.

@@ -4,8 +4,8 @@ import type { StackSpecs } from '@skep/compose';
 import type { TaskView } from '@skep/contract';
 import { startAfterOf, type ServiceSpec } from '@skep/model';
 
-import type { TaskReport } from './sights.ts';
-import { STUB_ARG_COUNT, ULIMITS, payloadFiles, sysctlFile } from './stand-in.ts';
+import type { TaskReport } from './task-report.ts';
+import { STUB_ARG_COUNT, ULIMITS, payloadFiles, sysctlFile } from './stub.ts';
 
 const CAPABILITIES: Readonly<Record<string, number>> = {
   ...{ CHOWN: 0, SETGID: 6, SETUID: 7, NET_ADMIN: 12, IPC_LOCK: 14, SYS_MODULE: 16, SYS_PTRACE: 19 },
