@@ -94,7 +94,10 @@ class Fixture {
       withRepository: (_source, _signal, work) => work(repository),
       callerFor: () => CALLER,
       addressCheck: () => undefined,
-      audit: { credentialsUsed: () => Promise.resolve(), credentialsUsedAgain: () => Promise.resolve() },
+      audit: {
+        recordCredentialUse: () => Promise.resolve(),
+        recordRepeatedCredentialUse: () => Promise.resolve(),
+      },
     };
   }
 }

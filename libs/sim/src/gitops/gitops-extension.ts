@@ -95,7 +95,10 @@ export class GitOpsExtension implements ControllersExtension {
       },
       callerFor: () => CALLER,
       addressCheck: () => undefined,
-      audit: { credentialsUsed: () => Promise.resolve(), credentialsUsedAgain: () => Promise.resolve() },
+      audit: {
+        recordCredentialUse: () => Promise.resolve(),
+        recordRepeatedCredentialUse: () => Promise.resolve(),
+      },
     };
     const loop = new ControllerLoop(ports, (term) => {
       this.#onTermStart(manager);
