@@ -47,7 +47,7 @@ export function mergeSettings(flags: RawSettings, file: RawSettings): Settings {
     values: problems.length === 0 ? checked.data : undefined,
     problems,
     origins: new Map(
-      merged.map(({ name, locations: places }) => [name, (places[0] ?? name).replace(/: [\w-]+$/, '')]),
+      merged.map(({ name, locations }) => [name, (locations[0] ?? name).replace(/: [\w-]+$/, '')]),
     ),
   };
 }

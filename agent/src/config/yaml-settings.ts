@@ -69,8 +69,8 @@ function readPair(source: Source, { key, value }: Pair): RawSetting | string | u
   }
   const values = texts.filter((each) => typeof each === 'object');
   if (isList) {
-    const places = values.map((each) => `${path}:${String(each.line)}: ${name}`);
-    return { name, value: values.map((each) => each.text), locations: places };
+    const locations = values.map((each) => `${path}:${String(each.line)}: ${name}`);
+    return { name, value: values.map((each) => each.text), locations };
   }
   return values[0] === undefined ? undefined : parseScalar(name, values[0].text, location);
 }

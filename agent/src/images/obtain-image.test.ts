@@ -27,14 +27,14 @@ interface Scenario {
 
 /** Returns the steps taken and the outcome. */
 async function run({
-  responses: answers,
+  responses,
   broken = [],
   registry,
   disk,
   image = 'app',
 }: Scenario): Promise<readonly string[]> {
   const steps: string[] = [];
-  const remaining = [...answers];
+  const remaining = [...responses];
   const outcome = await obtainImage(image, {
     locate: (request: RpcRequest<'findImage'>) => {
       const failed = [...request.failedNodes, ...(request.hasRegistryFailed ? ['registry'] : [])];

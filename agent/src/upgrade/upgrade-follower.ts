@@ -66,7 +66,7 @@ export class UpgradeFollower {
   }
 
   async #run(): Promise<void> {
-    const { connect, log, pollMs: askAgainMs = POLL_MS } = this.#ports;
+    const { connect, log, pollMs = POLL_MS } = this.#ports;
     const { signal } = this.#stopped;
     const leader = connect();
     const nextOrder = async (): Promise<UpgradeOrder> =>
@@ -75,7 +75,7 @@ export class UpgradeFollower {
       let order = await nextOrder();
       while (!signal.aborted && order.do !== 'end') {
         await this.#execute(order, leader);
-        await delay(askAgainMs, undefined, { signal });
+        await delay(pollMs, undefined, { signal });
         order = await nextOrder();
       }
       if (order.do === 'end') {

@@ -33,9 +33,9 @@ export function addedHostRequirements(
   after: ServiceSpec,
 ): HostRequirement[] {
   const granted = new Set(
-    before === undefined ? [] : hostRequirementsOf(before).flatMap(({ grants: opens }) => opens),
+    before === undefined ? [] : hostRequirementsOf(before).flatMap(({ grants }) => grants),
   );
   const isGranted = (grant: string): boolean =>
     granted.has(grant) || granted.has(`${grant.slice(0, grant.indexOf(':'))}:*`);
-  return hostRequirementsOf(after).filter(({ grants: opens }) => !opens.every(isGranted));
+  return hostRequirementsOf(after).filter(({ grants }) => !grants.every(isGranted));
 }

@@ -51,19 +51,19 @@ function securityRequirements({
   appArmor,
   seLinux = {},
 }: NonNullable<ContainerSpec['privileges']>): HostRequirement[] {
-  const requirement = (field: string, what: string, opens: string): HostRequirement => ({
+  const requirement = (field: string, what: string, grants: string): HostRequirement => ({
     right: 'host.privileges',
     what,
     path: `task.container.privileges.${field}`,
-    grants: [opens],
+    grants: [grants],
   });
   const requirements: HostRequirement[] = [];
   if (seccomp?.mode === 'unconfined') {
     requirements.push(requirement('seccomp', 'runs without a seccomp profile', 'seccomp:*'));
   }
   if (seccomp?.mode === 'custom') {
-    const opens = `seccomp:${seccomp.profile ?? ''}`;
-    requirements.push(requirement('seccomp', 'uses a custom seccomp profile', opens));
+    const grants = `seccomp:${seccomp.profile ?? ''}`;
+    requirements.push(requirement('seccomp', 'uses a custom seccomp profile', grants));
   }
   if (appArmor?.mode === 'disabled') {
     requirements.push(requirement('appArmor', 'runs without AppArmor', 'apparmor:*'));
@@ -154,6 +154,6 @@ function hostAccessRequirements(access: HostAccess): HostRequirement[] {
   ];
 }
 
-function newRequirement(field: string, what: string, opens: readonly string[]): HostRequirement {
-  return { right: 'host.privileges', what, path: `task.container.${field}`, grants: opens, isNew: true };
+function newRequirement(field: string, what: string, grants: readonly string[]): HostRequirement {
+  return { right: 'host.privileges', what, path: `task.container.${field}`, grants, isNew: true };
 }

@@ -74,8 +74,8 @@ export class AppArmor {
    * Returns a container's profile, given the value of `--security-opt apparmor=`. Undefined if AppArmor is disabled or
    * the default profile is unavailable.
    */
-  nameOf({ requested: wanted, isPrivileged }: ProfileRequest): string | undefined {
-    const name = wanted ?? (isPrivileged ? UNCONFINED : '');
+  nameOf({ requested, isPrivileged }: ProfileRequest): string | undefined {
+    const name = requested ?? (isPrivileged ? UNCONFINED : '');
     if (!this.isEnabled || !DEFAULT_NAMES.includes(name)) {
       return this.isEnabled ? name : undefined;
     }
@@ -87,15 +87,18 @@ export class AppArmor {
   }
 
   /** @throws SwarmError `invalid_argument` if the requested profile is unavailable. */
-  requireProfile({ requested: wanted }: ProfileRequest): void {
-    if (wanted === undefined || wanted === UNCONFINED || DEFAULT_NAMES.includes(wanted)) {
+  requireProfile({ requested }: ProfileRequest): void {
+    if (requested === undefined || requested === UNCONFINED || DEFAULT_NAMES.includes(requested)) {
       return;
     }
     const reason = this.isEnabled
       ? 'profile not found on this host; load it with apparmor_parser --replace'
       : 'AppArmor is not enabled on this host';
-    if (!this.isEnabled || !this.#isLoaded(wanted)) {
-      throw new SwarmError('invalid_argument', `--security-opt apparmor=${wanted.slice(0, 100)}: ${reason}`);
+    if (!this.isEnabled || !this.#isLoaded(requested)) {
+      throw new SwarmError(
+        'invalid_argument',
+        `--security-opt apparmor=${requested.slice(0, 100)}: ${reason}`,
+      );
     }
   }
 

@@ -43,8 +43,8 @@ const PACKAGES: Readonly<Record<ProgramName, string>> = {
 };
 
 /** Extracts `1.8.1` from `crun version 1.8.1`. Returns the first line if it has no version number. */
-export function versionText({ versionOutput: said }: InstalledProgram): string {
-  const line = said.split('\n')[0] ?? '';
+export function versionText({ versionOutput }: InstalledProgram): string {
+  const line = versionOutput.split('\n')[0] ?? '';
   return /(\d+\.\S+)/.exec(line)?.[1] ?? line;
 }
 

@@ -43,13 +43,13 @@ export function staleBetween(before: FlowTargets, after: FlowTargets): Stale {
 
 /** Whether a flow is bound to a task that has stopped serving it. */
 export function isStale(
-  { protocol, source, destination, replySource: answerer }: Flow,
+  { protocol, source, destination, replySource }: Flow,
   { left, gone }: Stale,
 ): boolean {
   return (
-    gone.has(answerer) ||
+    gone.has(replySource) ||
     gone.has(source) ||
     // DNAT chose this task for a VIP or published port and would keep sending there.
-    (protocol === UDP && answerer !== destination && left.has(answerer))
+    (protocol === UDP && replySource !== destination && left.has(replySource))
   );
 }

@@ -14,13 +14,18 @@ const services = SAMPLE_CLUSTER.services.map((service) => ({ ...service, ingress
 const portsOf = (change: Partial<PlanInput> = {}): UdpPorts =>
   planNetworks({ ...SAMPLE_INPUT, cluster: { ...SAMPLE_CLUSTER, services }, ...change }).udpPorts;
 
-const inbound = (destination: string, port: number, answerer = destination, answererPort = port): Flow => ({
+const inbound = (
+  destination: string,
+  port: number,
+  replySource = destination,
+  replySourcePort = port,
+): Flow => ({
   protocol: 17,
   source: CLIENT,
   destination,
   destinationPort: port,
-  replySource: answerer,
-  replySourcePort: answererPort,
+  replySource,
+  replySourcePort,
   replyDestination: CLIENT,
   replyDestinationPort: 40_000,
   identity: Buffer.alloc(0),

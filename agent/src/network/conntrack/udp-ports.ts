@@ -94,13 +94,13 @@ export function isMisrouted(flow: Flow, { ports, isChanged, isHostAddress }: Udp
 }
 
 function isInboundMisrouted(flow: Flow, ports: UdpPorts): boolean {
-  const { destination, destinationPort, replySource: answerer, replySourcePort: answererPort } = flow;
+  const { destination, destinationPort, replySource, replySourcePort } = flow;
   const binding = bindingOf(ports, destination, destinationPort);
   if (binding !== undefined) {
-    return !binding.targets.includes(answerer) || binding.targetPort !== answererPort;
+    return !binding.targets.includes(replySource) || binding.targetPort !== replySourcePort;
   }
   // The port is no longer published, and the next container may get the address of its former target.
-  const address = answerer === destination ? undefined : parseIp(answerer);
+  const address = replySource === destination ? undefined : parseIp(replySource);
   return (
     address !== undefined &&
     ports.subnets.map(parsePrefix).some((prefix) => prefix !== undefined && containsIp(prefix, address))

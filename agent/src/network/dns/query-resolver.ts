@@ -20,13 +20,9 @@ export interface QueryOptions {
 export type QueryResolver = (message: Buffer, server: string, options: QueryOptions) => Promise<Buffer>;
 
 /** {@link QueryResolver} over UDP or TCP. */
-export const queryResolver: QueryResolver = (
-  message,
-  server,
-  { transport, timeoutMs, openSocketFor: socketToward },
-) => {
+export const queryResolver: QueryResolver = (message, server, { transport, timeoutMs, openSocketFor }) => {
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
-  const fd = socketToward?.(server);
+  const fd = openSocketFor?.(server);
   const close =
     transport === 'udp' || fd !== undefined
       ? queryUdp(message, server, { resolve, reject, fd })

@@ -238,8 +238,8 @@ function readPacket(from: number, to: number, bytes: number): Line[] {
   ];
 }
 
-function readClock({ hasCoarseClock: hasCheapClock }: KernelFeatures): Line {
-  return call(hasCheapClock ? HELPER.nowByTick : HELPER.now);
+function readClock({ hasCoarseClock }: KernelFeatures): Line {
+  return call(hasCoarseClock ? HELPER.nowByTick : HELPER.now);
 }
 
 /** Loads a map and the key on the stack as the first two arguments. */

@@ -60,32 +60,32 @@ interface LinkChanges {
 }
 
 function classifyLinks(desired: KernelState, actual: KernelState): LinkChanges {
-  const gone = new Set<string>();
-  const renewed = new Map<string, KernelObject>();
+  const removed = new Set<string>();
+  const recreated = new Map<string, KernelObject>();
   for (const [key, object] of actual) {
     if (object.kind !== 'link') {
       continue;
     }
     const next = desired.get(key);
     if (next === undefined) {
-      gone.add(object.name);
+      removed.add(object.name);
     } else if (!canChange(object, next)) {
-      renewed.set(object.name, object);
+      recreated.set(object.name, object);
     }
   }
-  return { removed: gone, recreated: renewed };
+  return { removed, recreated };
 }
 
 function planAdditions(
   desired: KernelState,
   actual: KernelState,
-  renewed: ReadonlyMap<string, KernelObject>,
+  recreated: ReadonlyMap<string, KernelObject>,
 ): { readonly additions: KernelOp[]; readonly lostVeths: string[] } {
   const additions: KernelOp[] = [];
   const lostVeths: string[] = [];
   for (const [key, object] of desired) {
     const device = deviceOf(object);
-    const existing = device !== undefined && renewed.has(device) ? undefined : actual.get(key);
+    const existing = device !== undefined && recreated.has(device) ? undefined : actual.get(key);
     if (existing !== undefined) {
       if (!isSameObject(existing, object)) {
         additions.push({ type: 'change', object });

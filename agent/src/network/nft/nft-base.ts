@@ -175,13 +175,13 @@ function onIngress({ ingressGroup }: BaseParameters, rule: string): readonly str
  * Marks untranslated packets within an overlay network for the fast path. The first packet of a flow is skipped,
  * because it may still be translated. A flow is learned only if all of the host's firewalls accept the packet.
  */
-function fastPathRules({ fastPathPriority: shortcutPriority, ...base }: BaseParameters): readonly string[] {
-  return shortcutPriority === undefined
+function fastPathRules({ fastPathPriority, ...base }: BaseParameters): readonly string[] {
+  return fastPathPriority === undefined
     ? []
     : [
         `meta oifgroup and ${base.bridgeGroupMask} == ${base.group} meta iifgroup . meta oifgroup @same_network ` +
           'ct status and (confirmed | snat | dnat) == confirmed meta oifgroup != @ingress_groups ' +
-          `meta priority set ${shortcutPriority}`,
+          `meta priority set ${fastPathPriority}`,
       ];
 }
 

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 
 import { Watchdog, type LivenessProbe } from './watchdog.ts';
 
-function watch(parts: readonly LivenessProbe[], watchdogMs = 60_000): { dog: Watchdog; told: string[] } {
+function watch(probes: readonly LivenessProbe[], watchdogMs = 60_000): { dog: Watchdog; told: string[] } {
   const events: string[] = [];
   const watchdog = new Watchdog({
     service: { watchdogMs, alive: () => events.push('alive'), status: (text) => events.push(text) },
-    probes: parts,
+    probes,
     describe: () => Promise.resolve('Runs 2 containers'),
     log: { error: () => events.push('error'), info: () => events.push('info') },
   });

@@ -62,8 +62,8 @@ export class Watchdog {
 
   /** Runs all probes once and reports the result. */
   async check(): Promise<void> {
-    const { service, probes: parts, log, describe } = this.#options;
-    const failures = (await Promise.all(parts.map((part) => this.#failureOf(part)))).filter(
+    const { service, probes, log, describe } = this.#options;
+    const failures = (await Promise.all(probes.map((part) => this.#failureOf(part)))).filter(
       (each) => each !== undefined,
     );
     if (this.#stopped.signal.aborted) {

@@ -57,15 +57,15 @@ export class ExecSessions {
 
   /** Starts or resumes a session, and serves it until the stream ends. */
   async serve(stream: OpenStream, request: SessionRequest): Promise<void> {
-    const { open, options: wish } = request;
-    const session = wish.resume === undefined ? await this.#start(request) : this.#find(request);
-    if (wish.resume === undefined && stream.abort.signal.aborted) {
+    const { open, options } = request;
+    const session = options.resume === undefined ? await this.#start(request) : this.#find(request);
+    if (options.resume === undefined && stream.abort.signal.aborted) {
       // The client never received the session ID, so it cannot resume.
       session.end('left');
     }
     this.#cancelGracePeriod(session.id);
     const { cols, rows } = open;
-    const outcome = await session.attach(stream, defined({ seen: wish.resume?.seen ?? 0, cols, rows }));
+    const outcome = await session.attach(stream, defined({ seen: options.resume?.seen ?? 0, cols, rows }));
     if (outcome === 'taken') {
       return;
     }
@@ -112,9 +112,9 @@ export class ExecSessions {
   }
 
   async #start(request: SessionRequest): Promise<ExecSession> {
-    const { options: wish } = request;
+    const { options } = request;
     const containerId = request.containerId();
-    const admission = admitSession([...this.#sessions.values(), ...this.#starting], wish.owner);
+    const admission = admitSession([...this.#sessions.values(), ...this.#starting], options.owner);
     if (admission.type === 'full') {
       throw new SwarmError('resource_exhausted', admission.reason);
     }
@@ -124,7 +124,7 @@ export class ExecSessions {
     const pending = {
       id: '',
       placement: placementOf(request.open),
-      owner: wish.owner,
+      owner: options.owner,
       detachOrder: undefined,
     };
     this.#starting.add(pending);
@@ -135,14 +135,14 @@ export class ExecSessions {
     }
   }
 
-  async #launch(containerId: string, { open, options: wish }: SessionRequest): Promise<ExecSession> {
+  async #launch(containerId: string, { open, options }: SessionRequest): Promise<ExecSession> {
     const { execs, log } = this.#ports;
     const { execId, started } = await startExec(execs, { containerId, open });
     const session = new ExecSession({
       execs,
       log,
       placement: placementOf(open),
-      request: wish,
+      request: options,
       execId,
       started,
     });

@@ -8,10 +8,10 @@ import {
   type ExecSessionInfo,
 } from './session-policy.ts';
 
-const shell = (id: string, owner: string, leftAs?: number): ExecSessionInfo => ({
+const shell = (id: string, owner: string, detachOrder?: number): ExecSessionInfo => ({
   id,
   owner,
-  detachOrder: leftAs,
+  detachOrder,
   placement: { taskId: 't1' },
 });
 const many = (count: number, owner: (index: number) => string): ExecSessionInfo[] =>

@@ -32,7 +32,7 @@ export function admitSession(sessions: readonly ExecSessionInfo[], owner: string
     return { type: 'free' };
   }
   const [oldest] = (isAtUserLimit ? owned : sessions)
-    .filter(({ detachOrder: leftAs }) => leftAs !== undefined)
+    .filter(({ detachOrder }) => detachOrder !== undefined)
     .sort((a, b) => (a.detachOrder ?? 0) - (b.detachOrder ?? 0));
   if (oldest !== undefined) {
     return { type: 'after', ends: oldest.id };

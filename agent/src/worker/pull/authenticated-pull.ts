@@ -31,7 +31,7 @@ type CredentialsResult = { readonly login: PullCredentials | undefined } | { rea
  * @throws SwarmError from the pull. An authentication error includes the command that fixes it.
  */
 export async function pullAuthenticated(
-  { pull, getCredentials: askLogin }: AuthenticatedPullPorts,
+  { pull, getCredentials }: AuthenticatedPullPorts,
   image: NeededImage,
   isLocal: boolean,
 ): Promise<PullResult> {
@@ -52,7 +52,7 @@ export async function pullAuthenticated(
   };
   const nextCredentials = async (): Promise<CredentialsResult> => {
     try {
-      return { login: await askLogin({ taskId, image: reference, refused }) };
+      return { login: await getCredentials({ taskId, image: reference, refused }) };
     } catch (failure) {
       return { failure };
     }

@@ -42,9 +42,9 @@ describe('searchLeader', () => {
   });
 
   test('returns the manager list without a leader, and undefined without any response', async () => {
-    const ask = (addr: string): Promise<LeaderResponse> =>
+    const query = (addr: string): Promise<LeaderResponse> =>
       addr === 'h2' ? Promise.resolve({ managers }) : Promise.reject(new Error('refused'));
-    const search = { query: ask, isConclusive: () => false, signal: new AbortController().signal };
+    const search = { query, isConclusive: () => false, signal: new AbortController().signal };
     expect(await searchLeader({ ...search, addrs: ['h1', 'h2'] })).toEqual({ managers });
     expect(await searchLeader({ ...search, addrs: ['h1', 'h3'] })).toBeUndefined();
     expect(await searchLeader({ ...search, addrs: [] })).toBeUndefined();

@@ -43,16 +43,16 @@ export function fallbackAddresses(
  */
 export async function searchLeader({
   addrs,
-  query: ask,
-  isConclusive: isEnough,
+  query,
+  isConclusive,
   signal,
 }: LeaderSearch): Promise<LeaderResponse | undefined> {
   const others = new AbortController();
   const combined = AbortSignal.any([signal, others.signal]);
   let best: LeaderResponse | undefined;
   const requests = addrs.map(async (addr) => {
-    const response = await ask(addr, combined);
-    if (isEnough(response)) {
+    const response = await query(addr, combined);
+    if (isConclusive(response)) {
       return response;
     }
     best ??= response;

@@ -142,15 +142,15 @@ function exitFailure(
 
 /** Returns the next step of a task that is being shut down or removed. */
 function stepDown(snapshot: TaskSnapshot): TaskStep {
-  const { container, isStopping, isAssigned: isWanted, status } = snapshot;
+  const { container, isStopping, isAssigned, status } = snapshot;
   if (container.kind === 'running') {
     return isStopping ? WAIT : { kind: 'stop' };
   }
-  if (!isTerminalState(status.state) && isWanted) {
+  if (!isTerminalState(status.state) && isAssigned) {
     const { preStopFailure: err } = snapshot;
     return report(snapshot, defined({ state: 'shutdown' as const, message: 'shutdown', err }));
   }
-  if (isWanted) {
+  if (isAssigned) {
     return WAIT;
   }
   return container.kind === 'none' ? { kind: 'forget' } : { kind: 'remove' };
@@ -258,8 +258,8 @@ function mayConflictWithPredecessor({ endpointPorts = [], spec }: Task): boolean
  * Swarm's order and never regress.
  */
 export function nextStep(snapshot: TaskSnapshot): TaskStep {
-  const { task, status, container, isAssigned: isWanted } = snapshot;
-  if (!isWanted || compareTaskStates(task.desiredState, 'running') > 0) {
+  const { task, status, container, isAssigned } = snapshot;
+  if (!isAssigned || compareTaskStates(task.desiredState, 'running') > 0) {
     return stepDown(snapshot);
   }
   if (isTerminalState(status.state)) {

@@ -28,7 +28,7 @@ interface StopRequest {
  */
 export async function waitForTasksToStop(
   connection: Connection,
-  { subject: what, tasks, isRemoval = false }: StopRequest,
+  { subject, tasks, isRemoval = false }: StopRequest,
   flags: WaitFlags,
 ): Promise<void> {
   if (flags.detach === true) {
@@ -41,11 +41,11 @@ export async function waitForTasksToStop(
       (task) => !isTerminalState(task.status.state) && !isWaitingForVolume(task),
     );
     if (remaining.length === 0) {
-      line.end(`${what}: all tasks stopped`);
+      line.end(`${subject}: all tasks stopped`);
       return;
     }
     const text = `waiting for ${String(remaining.length)} ${remaining.length === 1 ? 'task' : 'tasks'} to stop`;
-    line.show(`${what}: ${text}`);
+    line.show(`${subject}: ${text}`);
     const down = await downNodeNames(connection, remaining);
     const areAllDown = remaining.every(({ nodeId }) => nodeId !== undefined && down.has(nodeId));
     const expiry = deadline.check(text, { hasReason: false }, performance.now());
@@ -54,14 +54,14 @@ export async function waitForTasksToStop(
       const hosts = [...new Set(remaining.map(({ nodeId }) => down.get(nodeId ?? '') ?? nodeId ?? ''))].join(
         ', ',
       );
-      const reason = `${what}: ${text} on ${hosts} (down); tasks stop when their node reconnects`;
+      const reason = `${subject}: ${text} on ${hosts} (down); tasks stop when their node reconnects`;
       if (areAllDown && isRemoval) {
         note(reason);
         return;
       }
       throw areAllDown
         ? new SwarmError('unavailable', reason)
-        : new SwarmError('deadline_exceeded', `${what}: ${expiry ?? ''}: ${text}`);
+        : new SwarmError('deadline_exceeded', `${subject}: ${expiry ?? ''}: ${text}`);
     }
     await delay(POLL_MS);
   }

@@ -15,7 +15,7 @@ interface ChangeLineProps {
 }
 
 /** Shows the old and new value of one field. For unordered lists, it shows only the entries that differ. */
-export function ChangeLine({ path, before, after, isUserDefined: isOwnName = false }: ChangeLineProps) {
+export function ChangeLine({ path, before, after, isUserDefined = false }: ChangeLineProps) {
   const t = useTranslations('plan');
   const items = diffSet(path, before, after);
   const asText = (value: unknown) => valueText(path, value);
@@ -25,7 +25,7 @@ export function ChangeLine({ path, before, after, isUserDefined: isOwnName = fal
   return (
     <li className="grid grid-cols-[minmax(96px,30%)_1fr] gap-x-3 py-0.5">
       <span className="min-w-0 break-words text-muted" title={path}>
-        {isOwnName ? <span className="mono">{path}</span> : <FieldName path={path} />}
+        {isUserDefined ? <span className="mono">{path}</span> : <FieldName path={path} />}
       </span>
       <span className="mono min-w-0 break-words">
         {from === '' ? null : (

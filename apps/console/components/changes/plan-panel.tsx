@@ -37,10 +37,10 @@ interface ActionLineProps {
   readonly isOnlyService: boolean;
 }
 
-function ActionLine({ action, isOnlyService: isAlone }: ActionLineProps) {
+function ActionLine({ action, isOnlyService }: ActionLineProps) {
   const t = useTranslations('plan');
   const impactOf = useImpact();
-  const impact = isAlone ? '' : impactOf(action);
+  const impact = isOnlyService ? '' : impactOf(action);
   const { sign, tone } = SIGNS[action.op];
   return (
     <li className="border-b border-line/60 py-2 last:border-b-0">

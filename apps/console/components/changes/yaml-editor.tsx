@@ -30,7 +30,7 @@ interface YamlEditorProps {
 export function YamlEditor({
   text,
   label,
-  diagnostics: remarks = [],
+  diagnostics = [],
   names = NO_NAMES,
   onChange,
   onSubmit,
@@ -89,9 +89,9 @@ export function YamlEditor({
   }, [text]);
   useEffect(() => {
     if (isReady) {
-      editor.current?.setDiagnostics(remarks);
+      editor.current?.setDiagnostics(diagnostics);
     }
-  }, [remarks, isReady]);
+  }, [diagnostics, isReady]);
   useImperativeHandle(
     ref,
     () => ({

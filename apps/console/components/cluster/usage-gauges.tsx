@@ -32,15 +32,15 @@ interface CapacityGaugeProps {
 /** Shows usage and reservations as a share of node capacity. */
 export function CapacityGauge({
   kind,
-  allocation: fill,
+  allocation,
   used,
-  isSettled: isAsked,
+  isSettled,
   size = 'small',
   trend,
 }: CapacityGaugeProps) {
   const t = useTranslations('usage');
   const format = useFormatter();
-  const { capacity, reserved } = fill;
+  const { capacity, reserved } = allocation;
   const shareOf = (value: number) => (capacity === 0 ? 0 : value / capacity);
   const percent = (value: number) =>
     format.number(shareOf(value), { style: 'percent', maximumFractionDigits: 0 });
@@ -48,7 +48,7 @@ export function CapacityGauge({
     reserved: () => <Amount kind={kind} value={reserved} />,
     capacity: () => <Amount kind={kind} value={capacity} />,
   };
-  if (used === undefined && isAsked) {
+  if (used === undefined && isSettled) {
     return (
       <Gauge
         size={size}
@@ -157,7 +157,7 @@ interface ContainerGaugesProps {
 }
 
 /** Shows container usage against reservations and limits. */
-export function ContainerGauges({ usage: use, resources, tasks = 1 }: ContainerGaugesProps) {
+export function ContainerGauges({ usage, resources, tasks = 1 }: ContainerGaugesProps) {
   const t = useTranslations('usage');
   const times = (value: number | undefined) => (value === undefined ? undefined : value * tasks);
   const { reservations, limits } = resources ?? {};
@@ -165,28 +165,28 @@ export function ContainerGauges({ usage: use, resources, tasks = 1 }: ContainerG
     <Gauges>
       <ContainerGauge
         kind="cpu"
-        used={use?.cpusUsed === undefined ? undefined : use.cpusUsed * 1e9}
+        used={usage?.cpusUsed === undefined ? undefined : usage.cpusUsed * 1e9}
         reserved={times(reservations?.nanoCpus)}
         limit={times(limits?.nanoCpus)}
       />
       <ContainerGauge
         kind="memory"
-        used={use?.memoryUsedBytes}
+        used={usage?.memoryUsedBytes}
         reserved={times(reservations?.memoryBytes)}
         limit={times(limits?.memoryBytes)}
       />
       <ThroughputGauge
         name={t('network')}
         flows={[
-          { name: t('received'), bytesPerSecond: use?.receivedBytesPerSecond },
-          { name: t('sent'), bytesPerSecond: use?.sentBytesPerSecond },
+          { name: t('received'), bytesPerSecond: usage?.receivedBytesPerSecond },
+          { name: t('sent'), bytesPerSecond: usage?.sentBytesPerSecond },
         ]}
       />
       <ThroughputGauge
         name={t('diskTraffic')}
         flows={[
-          { name: t('read'), bytesPerSecond: use?.readBytesPerSecond },
-          { name: t('written'), bytesPerSecond: use?.writtenBytesPerSecond },
+          { name: t('read'), bytesPerSecond: usage?.readBytesPerSecond },
+          { name: t('written'), bytesPerSecond: usage?.writtenBytesPerSecond },
         ]}
       />
     </Gauges>
@@ -218,18 +218,18 @@ export function ShareCell({ name, used, capacity }: ShareCellProps) {
 }
 
 /** Shows CPU usage in a table cell. */
-export function UsedCpus({ use }: { readonly use: ServiceUsage['usage'] }) {
-  return use?.cpusUsed === undefined ? (
+export function UsedCpus({ use: usage }: { readonly use: ServiceUsage['usage'] }) {
+  return usage?.cpusUsed === undefined ? (
     <span className="text-muted">–</span>
   ) : (
-    <Cpus nanos={use.cpusUsed * 1e9} />
+    <Cpus nanos={usage.cpusUsed * 1e9} />
   );
 }
 
-export function UsedMemory({ use }: { readonly use: ServiceUsage['usage'] }) {
-  return use?.memoryUsedBytes === undefined ? (
+export function UsedMemory({ use: usage }: { readonly use: ServiceUsage['usage'] }) {
+  return usage?.memoryUsedBytes === undefined ? (
     <span className="text-muted">–</span>
   ) : (
-    <Bytes value={use.memoryUsedBytes} />
+    <Bytes value={usage.memoryUsedBytes} />
   );
 }

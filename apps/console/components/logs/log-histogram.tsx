@@ -28,21 +28,21 @@ const SIDES = [0, 1] as const;
 interface LogHistogramProps {
   readonly histogram: Histogram;
   readonly selection: TimeRange | undefined;
-  readonly onSelect: (cut: TimeRange | undefined) => void;
+  readonly onSelect: (selection: TimeRange | undefined) => void;
 }
 
 /**
  * Shows lines per level over time. The user selects a time range by dragging, or by moving its edges with the arrow
  * keys.
  */
-export function LogHistogram({ histogram, selection: cut, onSelect: onCut }: LogHistogramProps) {
+export function LogHistogram({ histogram, selection, onSelect }: LogHistogramProps) {
   const t = useTranslations('logs');
   const format = useFormatter();
   const box = useRef<HTMLDivElement>(null);
   const [dragged, setDragged] = useState<Edges>();
   const { bars, fromMs, stepMs } = histogram;
   const count = bars.length;
-  const edges = edgesOf(histogram, cut);
+  const edges = edgesOf(histogram, selection);
   // The selection includes the bar where the drag started, in either direction.
   const shown: Edges =
     dragged === undefined ? edges : [Math.min(...dragged), Math.min(count, Math.max(...dragged) + 1)];
@@ -56,7 +56,7 @@ export function LogHistogram({ histogram, selection: cut, onSelect: onCut }: Log
     const moved = moveEdge(edges, side, event.key, count);
     if (moved !== undefined) {
       event.preventDefault();
-      onCut(timeRangeOf(histogram, moved));
+      onSelect(timeRangeOf(histogram, moved));
     }
   };
   const timeAt = (edge: number) =>
@@ -81,7 +81,7 @@ export function LogHistogram({ histogram, selection: cut, onSelect: onCut }: Log
         onPointerUp={() => {
           if (dragged !== undefined) {
             setDragged(undefined);
-            onCut(timeRangeOf(histogram, shown));
+            onSelect(timeRangeOf(histogram, shown));
           }
         }}
         onPointerCancel={() => {
@@ -138,16 +138,16 @@ export function LogHistogram({ histogram, selection: cut, onSelect: onCut }: Log
       </div>
       <div className="flex h-6 items-center justify-between text-2xs text-muted">
         <Clock atMs={fromMs} />
-        {cut === undefined ? null : (
+        {selection === undefined ? null : (
           <span className="inline-flex items-center gap-2 text-xs text-text">
             <span>
-              <Clock atMs={cut.fromMs} /> – <Clock atMs={cut.toMs} />
+              <Clock atMs={selection.fromMs} /> – <Clock atMs={selection.toMs} />
             </span>
             <Button
               tone="ghost"
               className="h-6!"
               onClick={() => {
-                onCut(undefined);
+                onSelect(undefined);
               }}
             >
               {t('wholeTime')}

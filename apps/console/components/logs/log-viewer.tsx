@@ -56,7 +56,7 @@ function Viewer(props: LogViewerProps) {
     emptyHint,
     range = LAST_LINES,
     first = DEFAULT_LOG_SETTINGS,
-    onSettingsChange: onChoice,
+    onSettingsChange,
   } = props;
   const { isCurrentOnly = false, isPinned = false, path, chosen } = props;
   const t = useTranslations('logs');
@@ -89,9 +89,9 @@ function Viewer(props: LogViewerProps) {
     (part: Partial<LogSettings>) => {
       const next = { ...choice, ...part };
       setChoice(next);
-      onChoice?.(next);
+      onSettingsChange?.(next);
     },
-    [choice, onChoice],
+    [choice, onSettingsChange],
   );
   // A pinned viewer stays mounted on every page, even when hidden, so only the page's viewer handles shortcuts.
   useShortcuts(isPinned ? NO_KEYS : { f: () => setFollowing(true), w: () => setWrap(!isWrapped) });

@@ -62,8 +62,8 @@ function findMark(node: unknown, path: YamlPath, above: readonly Visit[]): Marke
   }
   const keys = node.items.map(({ key }) => textOf(key) ?? '');
   if (keys.includes(MARK)) {
-    const beside = keys.filter((key) => key !== MARK);
-    return { path, kind: 'key', siblings: beside, isFlow: node.flow === true, ancestry };
+    const siblings = keys.filter((key) => key !== MARK);
+    return { path, kind: 'key', siblings, isFlow: node.flow === true, ancestry };
   }
   return firstOf(node.items, ({ value }, index) => findMark(value, [...path, keys[index] ?? ''], ancestry));
 }
@@ -128,12 +128,12 @@ export function cursorContextAt(text: string, offset: number): CursorContext | u
     if (found === undefined) {
       return undefined;
     }
-    const { kind, siblings: beside, isFlow } = found;
-    const isAlone = kind === 'key' && beside.length === 0 && !hasColon;
+    const { kind, siblings, isFlow } = found;
+    const isAlone = kind === 'key' && siblings.length === 0 && !hasColon;
     return {
       path: resolvedPath(found, root),
       kind,
-      siblings: beside,
+      siblings,
       isFlow,
       isAlone,
       from,

@@ -16,10 +16,10 @@ interface HostPermissionsDialogProps {
 }
 
 /** Dialog that grants or revokes the host permissions of deployers. */
-export function HostPermissionsDialog({ granted: rights, onClose }: HostPermissionsDialogProps) {
+export function HostPermissionsDialog({ granted, onClose }: HostPermissionsDialogProps) {
   const t = useTranslations('roles');
   const settled = useWaitForRevision();
-  const [selected, setSelected] = useState(grantedHostPermissions(rights));
+  const [selected, setSelected] = useState(grantedHostPermissions(granted));
   const action = useMutation(async () => {
     const { rev } = await call('patchCluster', { body: { deployerPermissions: selected } });
     await settled(rev);

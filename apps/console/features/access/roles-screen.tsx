@@ -121,7 +121,7 @@ function PermissionRow({
 }
 
 /** Panel that lists the host permissions of deployers. */
-function HostPermissions({ granted: rights }: { readonly granted: AccessRules['deployerPermissions'] }) {
+function HostPermissions({ granted }: { readonly granted: AccessRules['deployerPermissions'] }) {
   const t = useTranslations('roles');
   const blocked = useBlocked('cluster.write');
   const [isChanging, setChanging] = useState(false);
@@ -136,10 +136,10 @@ function HostPermissions({ granted: rights }: { readonly granted: AccessRules['d
     >
       <div className="space-y-3">
         <p className="text-muted">{t('rightsText')}</p>
-        {rights === undefined ? <Banner tone="warn">{t('rightsOpen')}</Banner> : null}
+        {granted === undefined ? <Banner tone="warn">{t('rightsOpen')}</Banner> : null}
         <ul className="space-y-2">
           {HOST_PERMISSIONS.map((permission) => {
-            const isGranted = grantedHostPermissions(rights).includes(permission);
+            const isGranted = grantedHostPermissions(granted).includes(permission);
             return (
               <li key={permission} className="flex items-start gap-2">
                 <StateGlyph
@@ -160,7 +160,7 @@ function HostPermissions({ granted: rights }: { readonly granted: AccessRules['d
       </div>
       {isChanging ? (
         <Suspense>
-          <HostPermissionsDialog granted={rights} onClose={() => setChanging(false)} />
+          <HostPermissionsDialog granted={granted} onClose={() => setChanging(false)} />
         </Suspense>
       ) : null}
     </Panel>

@@ -156,7 +156,7 @@ interface PrimaryActionProps {
 }
 
 /** Starts a backup, or opens the schedule dialog if no schedule defines a destination yet. */
-function PrimaryAction({ hasSchedule, blocked, isBusy, onSet, onBackup: onMake }: PrimaryActionProps) {
+function PrimaryAction({ hasSchedule, blocked, isBusy, onSet, onBackup }: PrimaryActionProps) {
   const t = useTranslations('backups');
   const Icon = hasSchedule ? Archive : CalendarClock;
   return (
@@ -165,7 +165,7 @@ function PrimaryAction({ hasSchedule, blocked, isBusy, onSet, onBackup: onMake }
       icon={<Icon size={16} strokeWidth={1.75} />}
       blocked={blocked}
       busy={isBusy}
-      onClick={hasSchedule ? onMake : onSet}
+      onClick={hasSchedule ? onBackup : onSet}
     >
       {isBusy ? t('making') : t(hasSchedule ? 'make' : 'setSchedule')}
     </Button>

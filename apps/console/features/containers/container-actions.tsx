@@ -104,7 +104,7 @@ export function useContainerShell(): {
 /** Shows a start or stop button and a menu with the other container actions. */
 export function ContainerMenu({ container }: { readonly container: ContainerView }) {
   const t = useTranslations('containers');
-  const { confirm: ask, start } = useContainerActions();
+  const { confirm, start } = useContainerActions();
   const blocked = useContainerBlocked()(container);
   const shell = useContainerShell();
   const { name } = container;
@@ -114,7 +114,7 @@ export function ContainerMenu({ container }: { readonly container: ContainerView
       <IconButton
         label={isRunning ? t('stopOf', { name }) : t('startOf', { name })}
         blocked={blocked}
-        onClick={() => (isRunning ? ask('stop', container) : start(container))}
+        onClick={() => (isRunning ? confirm('stop', container) : start(container))}
       >
         {isRunning ? <Square size={12} fill="currentColor" /> : <Play size={14} />}
       </IconButton>
@@ -139,7 +139,7 @@ export function ContainerMenu({ container }: { readonly container: ContainerView
             icon: <RotateCw size={14} />,
             shortcut: 'r',
             blocked,
-            onSelect: () => ask('restart', container),
+            onSelect: () => confirm('restart', container),
           },
           'line',
           {
@@ -148,7 +148,7 @@ export function ContainerMenu({ container }: { readonly container: ContainerView
             icon: <Trash2 size={14} />,
             tone: 'danger',
             blocked,
-            onSelect: () => ask('remove', container),
+            onSelect: () => confirm('remove', container),
           },
         ]}
       />

@@ -57,7 +57,7 @@ function Containers({ query }: { readonly query: PollingResult<ResponseOf<'listC
   const t = useTranslations('containers');
   const label = useStateLabel();
   const router = useRouter();
-  const { confirm: ask } = useContainerActions();
+  const { confirm } = useContainerActions();
   const blockedOf = useContainerBlocked();
   const shell = useContainerShell();
   const containers = query.data?.items ?? NONE;
@@ -113,7 +113,7 @@ function Containers({ query }: { readonly query: PollingResult<ResponseOf<'listC
           },
           r: (container) => {
             if (blockedOf(container) === undefined) {
-              ask('restart', container);
+              confirm('restart', container);
             }
           },
         }}

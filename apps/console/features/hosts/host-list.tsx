@@ -65,11 +65,11 @@ interface HostListProps extends Omit<ComponentProps<typeof ListScreen>, 'isLoade
 }
 
 /** Shows a list of host resources, and names the nodes that did not respond. */
-export function HostList({ query, errorTitle: failed, ...screen }: HostListProps) {
+export function HostList({ query, errorTitle, ...screen }: HostListProps) {
   const t = useTranslations('hosts');
   const { data, error } = query;
   if (data === undefined) {
-    return <Pending query={query} errorTitle={failed} />;
+    return <Pending query={query} errorTitle={errorTitle} />;
   }
   return (
     <>

@@ -29,7 +29,7 @@ interface ImageNoteProps {
   readonly isExpanded?: boolean;
 }
 
-export function ImageNote({ image, isExpanded: isWhole = false }: ImageNoteProps) {
+export function ImageNote({ image, isExpanded = false }: ImageNoteProps) {
   const t = useTranslations('images');
   const text = imageNotes(image)
     .map((note) =>
@@ -43,7 +43,7 @@ export function ImageNote({ image, isExpanded: isWhole = false }: ImageNoteProps
   return (
     <span className="flex gap-1.5 text-muted">
       <span aria-hidden="true">└</span>
-      <span className={isWhole ? 'min-w-0 break-words' : 'truncate'}>{text}</span>
+      <span className={isExpanded ? 'min-w-0 break-words' : 'truncate'}>{text}</span>
     </span>
   );
 }

@@ -9,13 +9,13 @@ import { Checkbox } from '../../ui/controls/field.tsx';
 interface NodePickerProps {
   readonly nodes: readonly NodeRow[];
   readonly selected: ReadonlySet<string>;
-  readonly onChange: (chosen: ReadonlySet<string>) => void;
+  readonly onChange: (selected: ReadonlySet<string>) => void;
 }
 
 /** Checkbox list for selecting nodes. */
-export function NodePicker({ nodes, selected: chosen, onChange }: NodePickerProps) {
+export function NodePicker({ nodes, selected, onChange }: NodePickerProps) {
   const t = useTranslations('hosts');
-  const areAllSelected = nodes.every(({ id }) => chosen.has(id));
+  const areAllSelected = nodes.every(({ id }) => selected.has(id));
   return (
     <fieldset>
       <legend className="mb-1 flex w-full items-center justify-between font-medium">
@@ -32,9 +32,9 @@ export function NodePicker({ nodes, selected: chosen, onChange }: NodePickerProp
           <Checkbox
             key={node.id}
             label={nodeName(node)}
-            checked={chosen.has(node.id)}
+            checked={selected.has(node.id)}
             onChange={(isSelected) => {
-              const next = new Set(chosen);
+              const next = new Set(selected);
               if (isSelected) {
                 next.add(node.id);
               } else {

@@ -22,16 +22,16 @@ interface SourcePickerProps {
 }
 
 /** Shows the selected services, stacks and nodes, and a combobox that adds more. */
-export function SourcePicker({ selected: chosen, available: known, onChange }: SourcePickerProps) {
+export function SourcePicker({ selected, available, onChange }: SourcePickerProps) {
   const t = useTranslations('logs');
   const field = useRef<HTMLInputElement>(null);
-  const picked = KINDS.flatMap((kind) => chosen[kind].map((name): Option => ({ kind, name })));
+  const picked = KINDS.flatMap((kind) => selected[kind].map((name): Option => ({ kind, name })));
   return (
     <div className="flex min-w-0 flex-wrap items-center gap-1.5">
       {picked.length === 0 ? null : (
         <ul aria-label={t('chosen')} className="contents">
           {picked.map(({ kind, name }) => {
-            const isGone = name !== ALL && !known[kind].includes(name);
+            const isGone = name !== ALL && !available[kind].includes(name);
             const shown = name === ALL ? t('allServices') : name;
             return (
               <li
@@ -50,7 +50,7 @@ export function SourcePicker({ selected: chosen, available: known, onChange }: S
                   onClick={({ detail }) => {
                     onChange(
                       kind,
-                      chosen[kind].filter((each) => each !== name),
+                      selected[kind].filter((each) => each !== name),
                     );
                     // Keyboard activation: move the focus before the button unmounts.
                     if (detail === 0) {
@@ -69,10 +69,12 @@ export function SourcePicker({ selected: chosen, available: known, onChange }: S
       <SourceCombobox
         field={field}
         options={KINDS.flatMap((kind) =>
-          known[kind].filter((name) => !chosen[kind].includes(name)).map((name): Option => ({ kind, name })),
+          available[kind]
+            .filter((name) => !selected[kind].includes(name))
+            .map((name): Option => ({ kind, name })),
         )}
         onAdd={({ kind, name }) => {
-          const names = chosen[kind].filter((each) => each !== ALL);
+          const names = selected[kind].filter((each) => each !== ALL);
           onChange(kind, [...names, name].slice(-NAMES_MAX));
         }}
       />

@@ -142,13 +142,13 @@ function memoizedFilter(view: MapView): (task: TaskRow, node: NodeRow | undefine
 }
 
 /** Shows the task and node counts, updated at most once per second. */
-function TaskCount({ view: lens, nodes }: { readonly view: MapView; readonly nodes: number }) {
+function TaskCount({ view, nodes }: { readonly view: MapView; readonly nodes: number }) {
   const t = useTranslations('map');
   const c = useTranslations('common');
   const { store } = useLive();
   const tasks = useThrottledTasks().filter((task) => occupiesNode(task));
-  const isShown = useMemo(() => memoizedFilter(lens), [lens]);
-  if (lens.terms.length === 0) {
+  const isShown = useMemo(() => memoizedFilter(view), [view]);
+  if (view.terms.length === 0) {
     const active = tasks.filter((task) => isActive(task)).length;
     const stopping = tasks.length - active;
     return (

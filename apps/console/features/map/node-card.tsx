@@ -32,12 +32,12 @@ interface NodeCardProps {
 }
 
 /** Card that shows a node and its tasks. It subscribes to this node's tasks only, so a change re-renders one card. */
-export const NodeCard = memo(function NodeCard({ node, usage: use, view: lens }: NodeCardProps) {
+export const NodeCard = memo(function NodeCard({ node, usage, view }: NodeCardProps) {
   const t = useTranslations('map');
   const { store } = useLive();
   const tasks = useTasksOf('node', node.id);
   const { ref, isNear, width } = useNearViewport<HTMLLIElement>(useIsLargeCluster());
-  const all = useMemo(() => (isNear ? tilesOf(tasks, node, lens) : []), [isNear, tasks, node, lens]);
+  const all = useMemo(() => (isNear ? tilesOf(tasks, node, view) : []), [isNear, tasks, node, view]);
   const ready = { ...node, status: { ...node.status, state: 'ready' as const } };
   const fill = clusterAllocation([ready], tasks, (task) => {
     const service = store.get('services', task.serviceId) as unknown as ServiceRow | undefined;
@@ -76,10 +76,10 @@ export const NodeCard = memo(function NodeCard({ node, usage: use, view: lens }:
             <div className="mt-1.5 grid grid-cols-2 gap-3">
               <NodeBar
                 kind="cpu"
-                used={use?.cpusUsed === undefined ? undefined : use.cpusUsed * 1e9}
+                used={usage?.cpusUsed === undefined ? undefined : usage.cpusUsed * 1e9}
                 fill={fill.cpu}
               />
-              <NodeBar kind="memory" used={use?.memoryUsedBytes} fill={fill.memory} />
+              <NodeBar kind="memory" used={usage?.memoryUsedBytes} fill={fill.memory} />
             </div>
           </>
         )}

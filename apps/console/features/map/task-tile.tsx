@@ -37,14 +37,14 @@ interface TaskTileProps {
  * It has no listeners, because a map can have thousands of tiles. `TileInteractions` handles its events.
  */
 export const TaskTile = memo(
-  function TaskTile({ tile, isTabStop: isStop }: TaskTileProps) {
+  function TaskTile({ tile, isTabStop }: TaskTileProps) {
     return (
       <a
         href={routes.task({ id: tile.id })}
         data-task={tile.id}
         data-service={tile.serviceId}
         data-dim={tile.isDim || undefined}
-        tabIndex={isStop ? 0 : -1}
+        tabIndex={isTabStop ? 0 : -1}
         aria-label={`${tile.name}, ${tile.stateLabel}`}
         className="grid size-6 place-items-center rounded-sm focus-visible:outline-offset-[-1px] data-dim:opacity-25"
       >

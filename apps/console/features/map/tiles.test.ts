@@ -63,9 +63,9 @@ test('the glyph shows the state, and the color of a healthy task follows the col
     family: 'bad',
     series: undefined,
   });
-  const useOf = () => ({ atMs: 1, intervalMs: 10_000, cpusUsed: 0.3, memoryUsedBytes: 2 ** 33 });
-  expect(tileOf(running, { by: 'cpu', usageOf: useOf })?.step).toBe(2);
-  expect(tileOf(running, { by: 'memory', usageOf: useOf })?.step).toBe(4);
+  const usageOf = () => ({ atMs: 1, intervalMs: 10_000, cpusUsed: 0.3, memoryUsedBytes: 2 ** 33 });
+  expect(tileOf(running, { by: 'cpu', usageOf })?.step).toBe(2);
+  expect(tileOf(running, { by: 'memory', usageOf })?.step).toBe(4);
   expect(tileOf(running, { by: 'cpu', usageOf: () => undefined })?.step).toBeUndefined();
   const service = { specVersion: 3, previousSpecVersion: 2, updateStatus: { state: 'updating' } };
   const serviceOf = new Map([['s-web', service as unknown as ServiceRow]]);

@@ -129,12 +129,12 @@ function compareTasks(a: TaskRow, b: TaskRow): number {
 export function matchesView(
   task: TaskRow,
   node: NodeRow | undefined,
-  { terms, names, stateLabel: word }: MapView,
+  { terms, names, stateLabel }: MapView,
   state: ViewState,
 ): boolean {
   return (
     terms.length === 0 ||
-    matchesFilter(terms, taskFilterFields(task, node, { state, word: word(state) }), names)
+    matchesFilter(terms, taskFilterFields(task, node, { state, word: stateLabel(state) }), names)
   );
 }
 

@@ -34,7 +34,7 @@ function useUnplaced(): readonly TaskRow[] {
 }
 
 /** Shows the unscheduled tasks, grouped by reason. */
-export function UnplacedTray({ view: lens }: { readonly view: MapView }) {
+export function UnplacedTray({ view }: { readonly view: MapView }) {
   const t = useTranslations('map');
   const reasonOf = useTaskHeadline();
   const groups = groupUnplaced(useUnplaced(), reasonOf);
@@ -52,7 +52,7 @@ export function UnplacedTray({ view: lens }: { readonly view: MapView }) {
           <li key={reason}>
             <TileGrid
               label={reason}
-              tiles={tilesOf(tasks, undefined, lens).slice(0, TILES_MAX)}
+              tiles={tilesOf(tasks, undefined, view).slice(0, TILES_MAX)}
               head={() => <p>{t('unplacedBy', { count: tasks.length, reason })}</p>}
             />
           </li>

@@ -16,7 +16,7 @@ import type { ColourBy, MapView } from './tiles.ts';
  * card.
  */
 export function useMapView(by: ColourBy, filter: string): MapView {
-  const word = useStateLabel();
+  const stateLabel = useStateLabel();
   const services = useRows('services');
   const nowMs = useCrashLoopClock();
   const isMeasured = by === 'cpu' || by === 'memory';
@@ -36,7 +36,7 @@ export function useMapView(by: ColourBy, filter: string): MapView {
     () => (versioned === undefined ? undefined : new Map(versioned.map((service) => [service.id, service]))),
     [versioned],
   );
-  const useOf = useMemo(
+  const usageOf = useMemo(
     () => (isMeasured ? (id: string) => usage.of(id)?.usage : undefined),
     [isMeasured, usage],
   );
@@ -54,7 +54,7 @@ export function useMapView(by: ColourBy, filter: string): MapView {
   );
   const terms = useMemo(() => parseFilter(filter), [filter]);
   return useMemo(
-    () => ({ by, terms, names, stateLabel: word, nowMs, orderOf, serviceOf, usageOf: useOf }),
-    [by, terms, names, word, nowMs, orderOf, serviceOf, useOf],
+    () => ({ by, terms, names, stateLabel, nowMs, orderOf, serviceOf, usageOf }),
+    [by, terms, names, stateLabel, nowMs, orderOf, serviceOf, usageOf],
   );
 }

@@ -46,7 +46,7 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
         hideBelow: 'lg',
         // Truncated to one line. The other network's page has the full list.
         cell: (member) => <OtherNetworks member={member} />,
-        sort: ({ otherNetworks: beyond }) => beyond.length,
+        sort: ({ otherNetworks }) => otherNetworks.length,
       },
     ],
     [t],
@@ -81,13 +81,10 @@ interface OtherNetworksProps {
   readonly isExpanded?: boolean;
 }
 
-function OtherNetworks({
-  member: { otherNetworks: beyond },
-  isExpanded: isWhole = false,
-}: OtherNetworksProps) {
+function OtherNetworks({ member: { otherNetworks }, isExpanded = false }: OtherNetworksProps) {
   return (
-    <span className={isWhole ? 'flex flex-wrap gap-x-3' : 'flex gap-3 overflow-hidden whitespace-nowrap'}>
-      {beyond.map(({ network, services }) => (
+    <span className={isExpanded ? 'flex flex-wrap gap-x-3' : 'flex gap-3 overflow-hidden whitespace-nowrap'}>
+      {otherNetworks.map(({ network, services }) => (
         <span key={network.id}>
           <EntityLink href={routes.network({ name: network.spec.name })} className="font-normal! text-muted">
             {network.spec.name}

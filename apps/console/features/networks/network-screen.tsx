@@ -161,7 +161,7 @@ function Ports({ ports }: { readonly ports: readonly PublishedPort[] }) {
         <p className="text-muted">{t('noPorts')}</p>
       ) : (
         <ul className="space-y-1">
-          {ports.map(({ port, service, conflicts: rivals }) => (
+          {ports.map(({ port, service, conflicts }) => (
             <li
               key={`${service.id} ${String(port.publishedPort)} ${port.protocol} ${String(port.targetPort)}`}
             >
@@ -174,9 +174,9 @@ function Ports({ ports }: { readonly ports: readonly PublishedPort[] }) {
               <span className="text-muted">
                 {port.publishMode === 'ingress' ? t('onEveryNode') : t('onItsNodes')}
               </span>
-              {rivals.length === 0 ? null : (
+              {conflicts.length === 0 ? null : (
                 <p className="text-warn">
-                  {t('rivals', { names: rivals.map(({ spec }) => spec.name).join(', ') })}
+                  {t('rivals', { names: conflicts.map(({ spec }) => spec.name).join(', ') })}
                 </p>
               )}
             </li>

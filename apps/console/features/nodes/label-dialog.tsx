@@ -25,7 +25,7 @@ export function LabelDialog({ node, change, action, onClose }: LabelDialogProps)
   const nodes = useRows('nodes');
   const services = useRows('services');
   const tasks = useRows('tasks');
-  const { admitted: begins, evicted: ceases } = useMemo(
+  const { admitted, evicted } = useMemo(
     () => labelEffect(initialNode, change, { nodes, services, tasks }),
     [initialNode, change, nodes, services, tasks],
   );
@@ -39,17 +39,17 @@ export function LabelDialog({ node, change, action, onClose }: LabelDialogProps)
       title={t('title', { name: nodeName(node) })}
       description={t('text')}
       confirm={t('apply')}
-      tone={ceases.some(({ tasks: count }) => count > 0) ? 'danger' : 'primary'}
+      tone={evicted.some(({ tasks: count }) => count > 0) ? 'danger' : 'primary'}
       action={{ ...action, run: apply }}
       command={labelCommand(nodeRef(node, nodes), change)}
       onClose={onClose}
     >
       <Services
         title={t('ceases')}
-        services={ceases}
+        services={evicted}
         outcomeOf={({ isGlobal, hasOthers }) => (isGlobal ? 'stops' : hasOthers ? 'moves' : 'strands')}
       />
-      <Services title={t('begins')} services={begins} outcomeOf={() => 'starts'} />
+      <Services title={t('begins')} services={admitted} outcomeOf={() => 'starts'} />
     </ActionDialog>
   );
 }
@@ -60,7 +60,7 @@ interface ServicesProps {
   readonly outcomeOf: (service: AffectedService) => 'starts' | 'moves' | 'stops' | 'strands';
 }
 
-function Services({ title, services, outcomeOf: fateOf }: ServicesProps) {
+function Services({ title, services, outcomeOf }: ServicesProps) {
   const t = useTranslations('nodes.effect');
   if (services.length === 0) {
     return null;
@@ -70,7 +70,7 @@ function Services({ title, services, outcomeOf: fateOf }: ServicesProps) {
       <h3 className="font-medium">{title}</h3>
       <ul className="max-h-64 divide-y divide-line/60 overflow-y-auto rounded-sm border border-line bg-bg">
         {services.map((service) => {
-          const outcome = fateOf(service);
+          const outcome = outcomeOf(service);
           return (
             <li
               key={service.name}

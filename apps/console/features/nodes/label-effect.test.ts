@@ -63,8 +63,8 @@ test('removing a label evicts the services that require it', () => {
 
 test('starts no tasks on a drained node', () => {
   const drained = { ...target, spec: { ...target.spec, availability: 'drain' as const } };
-  const { admitted: begins } = labelEffect(drained, { zone: 'west' }, cluster);
-  expect(begins.map(({ tasks }) => tasks)).toEqual([0, 0]);
+  const { admitted } = labelEffect(drained, { zone: 'west' }, cluster);
+  expect(admitted.map(({ tasks }) => tasks)).toEqual([0, 0]);
 });
 
 test('a label that no constraint uses has no effect', () => {

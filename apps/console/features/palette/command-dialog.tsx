@@ -16,13 +16,13 @@ interface CommandDialogProps {
   readonly onClose: () => void;
 }
 
-export function CommandDialog({ command: wish, onClose }: CommandDialogProps) {
-  if (wish === 'keys') {
+export function CommandDialog({ command, onClose }: CommandDialogProps) {
+  if (command === 'keys') {
     return <ShortcutsDialog onClose={onClose} />;
   }
-  return 'service' in wish ? (
-    <ServiceDialog {...wish} onClose={onClose} />
+  return 'service' in command ? (
+    <ServiceDialog {...command} onClose={onClose} />
   ) : (
-    <NodeDialog {...wish} onClose={onClose} />
+    <NodeDialog {...command} onClose={onClose} />
   );
 }

@@ -57,8 +57,8 @@ function usePages(): readonly PaletteItem[] {
   return useMemo(
     () =>
       visiblePages(permissions ?? []).map(({ name, label, path, section, shortcut }) => {
-        const sort = section === 'settings' || name === 'me' ? 'setting' : 'page';
-        return open({ key: name, label: t(label), category: sort, shortcut }, path);
+        const category = section === 'settings' || name === 'me' ? 'setting' : 'page';
+        return open({ key: name, label: t(label), category, shortcut }, path);
       }),
     [t, open, permissions],
   );

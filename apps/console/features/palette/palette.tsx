@@ -25,15 +25,15 @@ interface PaletteProps {
 }
 
 /** Command palette that finds pages, resources and actions by fuzzy search. */
-export function Palette({ initialQuery: first, onClose, onCommand: onWish }: PaletteProps) {
+export function Palette({ initialQuery, onClose, onCommand }: PaletteProps) {
   const t = useTranslations('palette');
   const id = useId();
-  const items = usePaletteItems(onWish);
-  const [query, setQuery] = useState(first);
+  const items = usePaletteItems(onCommand);
+  const [query, setQuery] = useState(initialQuery);
   const [active, setActive] = useState(0);
   const matches = useMemo(() => {
-    const { text, category: sort } = parseQuery(query);
-    const candidates = sort === undefined ? items : items.filter((item) => item.category === sort);
+    const { text, category } = parseQuery(query);
+    const candidates = category === undefined ? items : items.filter((item) => item.category === category);
     return fuzzyBest(text, candidates, { textOf: ({ label }) => label, limit: SHOWN_MAX });
   }, [query, items]);
   const returnFocus = useReturnFocus();
@@ -143,9 +143,9 @@ export function Palette({ initialQuery: first, onClose, onCommand: onWish }: Pal
           </ul>
           {matches.length === 0 ? <p className="px-4 pb-4 text-muted">{t('nothing')}</p> : null}
           <p className="flex flex-wrap gap-x-4 gap-y-1 border-t border-line px-4 py-2 text-xs text-muted max-sm:hidden">
-            {Object.entries(PREFIXES).map(([prefix, sort]) => (
+            {Object.entries(PREFIXES).map(([prefix, category]) => (
               <span key={prefix}>
-                <Kbd>{prefix}</Kbd> {t(sort)}
+                <Kbd>{prefix}</Kbd> {t(category)}
               </span>
             ))}
           </p>

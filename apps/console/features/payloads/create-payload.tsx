@@ -23,7 +23,7 @@ export function CreatePayload({ kind, onClose }: CreatePayloadProps) {
   const settled = useWaitForRevision();
   const [name, setName] = useState('');
   const value = usePayloadValue(kind);
-  const { bytes, isDirty: isFilled } = value;
+  const { bytes, isDirty } = value;
   const action = useMutation(async () => {
     const body = { name: name.trim(), data: toBase64(bytes) };
     const { rev } =
@@ -38,7 +38,7 @@ export function CreatePayload({ kind, onClose }: CreatePayloadProps) {
     <ActionDialog
       title={t(`create.${kind}`)}
       description={t(`createText.${kind}`)}
-      isModal={isFilled}
+      isModal={isDirty}
       confirm={c('create')}
       blocked={unnamed ?? empty}
       action={action}

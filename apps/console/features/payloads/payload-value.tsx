@@ -31,9 +31,9 @@ export function usePayloadValue(kind: 'secret' | 'config', initial = ''): Payloa
   const bytes =
     file?.bytes ??
     new TextEncoder().encode(isTrimmed && kind === 'secret' ? text.replace(/\r?\n$/, '') : text);
-  const isFilled = text !== initial || file !== undefined;
-  useLeaveGuard(isFilled);
-  return { bytes, isDirty: isFilled, text, setText, file, setFile, isTrimmed, setTrimmed };
+  const isDirty = text !== initial || file !== undefined;
+  useLeaveGuard(isDirty);
+  return { bytes, isDirty, text, setText, file, setFile, isTrimmed, setTrimmed };
 }
 
 interface PayloadValueFieldsProps {

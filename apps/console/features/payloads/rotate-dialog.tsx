@@ -48,14 +48,14 @@ interface RotateFormProps extends RotateDialogProps {
   readonly error: unknown;
 }
 
-function RotateForm({ kind, line, onClose, currentData: present, error }: RotateFormProps) {
+function RotateForm({ kind, line, onClose, currentData, error }: RotateFormProps) {
   const t = useTranslations('payloads');
   const { name, labels } = line.payload.spec;
   // Snapshot, because the entry's users change with the first update.
   const [users] = useState(() => allUsers(line));
   const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set());
   const [newestId, setNewestId] = useState<string>();
-  const text = present === undefined ? undefined : textOfBase64(present);
+  const text = currentData === undefined ? undefined : textOfBase64(currentData);
   const initial = text ?? '';
   const value = usePayloadValue(kind, initial);
   const settled = useWaitForRevision();
@@ -85,7 +85,7 @@ function RotateForm({ kind, line, onClose, currentData: present, error }: Rotate
       <RotationProgress kind={kind} name={name} newestId={newestId} services={services} onClose={onClose} />
     );
   }
-  const isSame = present !== undefined && (!value.isDirty || isSameData(value.bytes, present));
+  const isSame = currentData !== undefined && (!value.isDirty || isSameData(value.bytes, currentData));
   return (
     <ActionDialog
       isModal={value.isDirty}
@@ -99,7 +99,7 @@ function RotateForm({ kind, line, onClose, currentData: present, error }: Rotate
     >
       {kind === 'config' && text === undefined ? (
         <p>
-          {present === undefined ? t('unread') : t('binary')} {t('replacesAll')}
+          {currentData === undefined ? t('unread') : t('binary')} {t('replacesAll')}
         </p>
       ) : null}
       <InlineProblem error={error} />

@@ -16,7 +16,7 @@ interface VersionSelectProps {
 }
 
 /** Selects a version of a secret or config, newest first. */
-export function VersionSelect({ label, line, value, onChange, extraOptions: more }: VersionSelectProps) {
+export function VersionSelect({ label, line, value, onChange, extraOptions }: VersionSelectProps) {
   return (
     <Field label={label} className="min-w-40 flex-1">
       {(control) => (
@@ -27,7 +27,7 @@ export function VersionSelect({ label, line, value, onChange, extraOptions: more
             onChange(event.target.value);
           }}
         >
-          {more}
+          {extraOptions}
           {[line, ...line.former].map(({ payload }) => (
             <option key={payload.id} value={payload.id}>
               {payload.spec.name}

@@ -25,7 +25,7 @@ interface CredentialsDialogProps {
 /** Dialog that sets or replaces the cluster's credentials for a registry. */
 export function CredentialsDialog({
   place,
-  isAddressFixed: isPlaceFixed,
+  isAddressFixed,
   username,
   helper,
   onClose,
@@ -75,7 +75,7 @@ export function CredentialsDialog({
         mono
         autoFocus={place === ''}
         example="registry.example.com"
-        readOnly={isPlaceFixed}
+        readOnly={isAddressFixed}
         value={address}
         onChange={setAddress}
       />

@@ -120,14 +120,7 @@ interface VersionLineProps {
   readonly onCompare: (() => void) | undefined;
 }
 
-function VersionLine({
-  revision,
-  before,
-  isFirst,
-  isCurrent,
-  onRollback: onBack,
-  onCompare,
-}: VersionLineProps) {
+function VersionLine({ revision, before, isFirst, isCurrent, onRollback, onCompare }: VersionLineProps) {
   const t = useTranslations('versions');
   const operate = useBlocked('service.operate');
   const changes = before === undefined ? [] : specChanges(before.spec, revision.spec);
@@ -185,7 +178,7 @@ function VersionLine({
             aria-label={t('backTo', { version: revisionNumber(revision) })}
             icon={<History size={14} strokeWidth={1.75} />}
             blocked={operate}
-            onClick={onBack}
+            onClick={onRollback}
           >
             {t('back')}
           </Button>

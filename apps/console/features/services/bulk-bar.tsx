@@ -19,11 +19,11 @@ interface BulkBarProps {
 /**
  * Toolbar with actions for the selected services. It is below the rows, so that it does not shift them when it appears.
  */
-export function BulkBar({ selected: chosen, onAction: onAsk, onClear }: BulkBarProps) {
+export function BulkBar({ selected, onAction, onClear }: BulkBarProps) {
   const t = useTranslations('services');
   const operate = useBlocked('service.operate');
   const write = useBlocked('service.write');
-  const isScalable = chosen.every(({ service }) => service.spec.mode.type === 'replicated');
+  const isScalable = selected.every(({ service }) => service.spec.mode.type === 'replicated');
   return (
     <div
       role="toolbar"
@@ -31,19 +31,19 @@ export function BulkBar({ selected: chosen, onAction: onAsk, onClear }: BulkBarP
       className="sticky bottom-0 z-20 flex flex-wrap items-center gap-2 border-y border-accent/50 bg-raised px-4 py-2 sm:px-6"
     >
       <span role="status" className="mr-2 font-medium figures">
-        {t('selected', { count: chosen.length })}
+        {t('selected', { count: selected.length })}
       </span>
-      <Button icon={<RotateCw size={14} />} blocked={operate} onClick={() => onAsk('restart')}>
+      <Button icon={<RotateCw size={14} />} blocked={operate} onClick={() => onAction('restart')}>
         {t('restart')}
       </Button>
       <Button
         icon={<Scaling size={14} />}
         blocked={isScalable ? operate : t('bulkScaleNot')}
-        onClick={() => onAsk('scale')}
+        onClick={() => onAction('scale')}
       >
         {t('scale')}
       </Button>
-      <Button tone="danger" icon={<Trash2 size={14} />} blocked={write} onClick={() => onAsk('remove')}>
+      <Button tone="danger" icon={<Trash2 size={14} />} blocked={write} onClick={() => onAction('remove')}>
         {t('remove')}
       </Button>
       <IconButton label={t('clearSelection')} onClick={onClear}>

@@ -46,7 +46,7 @@ interface PlanSectionProps {
 }
 
 /** Shows the plan of a service change, if there is one. A stale plan is dimmed. */
-export function PlanSection({ planned: { query }, isRollback: isBack = false }: PlanSectionProps) {
+export function PlanSection({ planned: { query }, isRollback = false }: PlanSectionProps) {
   const t = useTranslations('plan');
   if (query === undefined) {
     return null;
@@ -64,7 +64,7 @@ export function PlanSection({ planned: { query }, isRollback: isBack = false }: 
       {query.data === undefined ? null : (
         <div className={query.isLoading ? 'opacity-60' : ''}>
           <PlanPanel plan={query.data} />
-          {isBack ? null : <PlanDuration plan={query.data} />}
+          {isRollback ? null : <PlanDuration plan={query.data} />}
         </div>
       )}
     </section>

@@ -26,7 +26,7 @@ export function ScaleNote({ service }: { readonly service: ServiceRow }) {
   if (scaling?.phase !== 'asking' && scaling?.phase !== 'refused') {
     return null;
   }
-  const { target: wanted, phase, error } = scaling;
+  const { target, phase, error } = scaling;
   const close = () => {
     focusRow(id);
     steps.drop(id);
@@ -45,7 +45,7 @@ export function ScaleNote({ service }: { readonly service: ServiceRow }) {
       ) : (
         <ScaleConfirmation
           service={service}
-          target={wanted}
+          target={target}
           onConfirm={() => {
             focusRow(id);
             steps.confirm(id);
@@ -64,30 +64,25 @@ interface ScaleConfirmationProps {
   readonly onClose: () => void;
 }
 
-function ScaleConfirmation({
-  service: { id, spec },
-  target: wanted,
-  onConfirm: onAgree,
-  onClose,
-}: ScaleConfirmationProps) {
+function ScaleConfirmation({ service: { id, spec }, target, onConfirm, onClose }: ScaleConfirmationProps) {
   const t = useTranslations('services');
   const c = useTranslations('common');
   const blocked = useBlocked('service.operate');
-  const planned = usePlan({ kind: 'scale', service: id, replicas: wanted });
+  const planned = usePlan({ kind: 'scale', service: id, replicas: target });
   return (
     <>
       <PlanSection planned={planned} />
       <div className="flex flex-wrap gap-2">
         <Button
-          tone={wanted === 0 ? 'danger' : 'primary'}
+          tone={target === 0 ? 'danger' : 'primary'}
           blocked={blocked ?? planned.pendingReason}
-          onClick={onAgree}
+          onClick={onConfirm}
         >
-          {t('scaleTo', { replicas: wanted })}
+          {t('scaleTo', { replicas: target })}
         </Button>
         <Button onClick={onClose}>{c('cancel')}</Button>
       </div>
-      <CliEquivalent command={`swarm service scale ${spec.name}=${String(wanted)}`} />
+      <CliEquivalent command={`swarm service scale ${spec.name}=${String(target)}`} />
     </>
   );
 }

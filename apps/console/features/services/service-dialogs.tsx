@@ -44,9 +44,9 @@ interface ServiceActionDialogProps {
 
 /** Shared frame of the service dialogs: description, plan, equivalent CLI command and confirm button. */
 function ServiceActionDialog(props: ServiceActionDialogProps) {
-  const { permission: needs, act, onDone, onClose, ...dialog } = props;
+  const { permission, act, onDone, onClose, ...dialog } = props;
   const settled = useWaitForRevision();
-  const blocked = useBlocked(needs) ?? props.blocked;
+  const blocked = useBlocked(permission) ?? props.blocked;
   const action = useMutation(async () => {
     const { rev } = await act();
     await settled(rev);

@@ -83,7 +83,7 @@ function usePreloadPopups(): void {
 
 /** Layout of all pages that need a session. It redirects users who are not signed in. */
 export function Frame({ children }: { readonly children: ReactNode }) {
-  const { state, isSignInOpen: isAsking } = useSession();
+  const { state, isSignInOpen } = useSession();
   const router = useRouter();
   const pathname = usePathname();
   const t = useTranslations('shell');
@@ -147,7 +147,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
         <LazyDock />
       </div>
       <BottomBar />
-      {isAsking ? (
+      {isSignInOpen ? (
         <Suspense>
           <SignInDialog open />
         </Suspense>

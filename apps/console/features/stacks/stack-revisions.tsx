@@ -121,7 +121,7 @@ interface HistoryUnavailableProps {
 }
 
 /** Shown without the history database. It still offers a rollback, because the managers store the latest revisions. */
-function HistoryUnavailable({ error, isOff, onRetry, before, onRollback: onBack }: HistoryUnavailableProps) {
+function HistoryUnavailable({ error, isOff, onRetry, before, onRollback }: HistoryUnavailableProps) {
   const t = useTranslations('revisions');
   const blocked = useBlocked('stack.write');
   const problem = toProblem(error);
@@ -131,7 +131,7 @@ function HistoryUnavailable({ error, isOff, onRetry, before, onRollback: onBack 
         icon={<History size={14} strokeWidth={1.75} />}
         blocked={blocked}
         onClick={() => {
-          onBack(before);
+          onRollback(before);
         }}
       >
         {t('backTo', { revision: before })}
@@ -173,7 +173,7 @@ interface RevisionLineProps {
   readonly onRollback: () => void;
 }
 
-function RevisionLine({ revision: view, current, isOpen, onOpen, onRollback: onBack }: RevisionLineProps) {
+function RevisionLine({ revision: view, current, isOpen, onOpen, onRollback }: RevisionLineProps) {
   const t = useTranslations('revisions');
   const { name, revision, message, deployedBy, deployedAtMs } = view;
   const blocked = useBlocked('stack.write');
@@ -218,7 +218,7 @@ function RevisionLine({ revision: view, current, isOpen, onOpen, onRollback: onB
               aria-label={t('backTo', { revision })}
               icon={<History size={14} strokeWidth={1.75} />}
               blocked={blocked}
-              onClick={onBack}
+              onClick={onRollback}
             >
               {t('back')}
             </Button>

@@ -81,7 +81,7 @@ interface TaskFactsProps {
   readonly isExitShown: boolean;
 }
 
-function TaskFacts({ task, isExitShown: isExitTold }: TaskFactsProps) {
+function TaskFacts({ task, isExitShown }: TaskFactsProps) {
   const t = useTranslations('task');
   const exitNotes = useExitNotes();
   const node = useRow('nodes', task.nodeId);
@@ -109,7 +109,7 @@ function TaskFacts({ task, isExitShown: isExitTold }: TaskFactsProps) {
           <CopyButton text={container.containerId} className="-my-1.5" />
         </Fact>
       )}
-      {container?.exitCode === undefined || isExitTold ? null : (
+      {container?.exitCode === undefined || isExitShown ? null : (
         <Fact name={t('exit')}>{[container.exitCode, ...exitNotes(task)].join(' · ')}</Fact>
       )}
       {container?.health === undefined || container.health === 'none' ? null : (

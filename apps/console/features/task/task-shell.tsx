@@ -51,7 +51,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
   const restartButton = useRef<HTMLButtonElement>(null);
   const [command, setCommand] = useState('');
   const [pasted, setPasted] = useState<string>();
-  const { state, hasNoShell, start, type, resize, end, detach: leave } = useShell({ target, dock, terminal });
+  const { state, hasNoShell, start, type, resize, end, detach } = useShell({ target, dock, terminal });
   const { glyph, family } = PHASES[state.phase];
   const isOver = isShellOver(state);
   const needsCommand = isShellMissing(state);
@@ -76,7 +76,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
   );
   const moveToDock = () => {
     // A full dock rejects the request, so do not detach the session, or it would end.
-    const id = isFull(parseDockState(sessionStorage.getItem(DOCK_KEY))) ? undefined : leave();
+    const id = isFull(parseDockState(sessionStorage.getItem(DOCK_KEY))) ? undefined : detach();
     sendDockRequest({ kind: 'shell', ...target, name, ...(id === undefined ? {} : { session: id }) });
   };
   return (

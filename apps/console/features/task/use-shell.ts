@@ -35,7 +35,7 @@ export function isShellMissing(state: ShellState): boolean {
   return state.phase === 'refused' && state.code === 'no_shell';
 }
 
-function after(delayMs: number, run: () => void): () => void {
+function setTimer(delayMs: number, run: () => void): () => void {
   const timer = setTimeout(run, delayMs);
   return () => {
     clearTimeout(timer);
@@ -90,7 +90,7 @@ export function useShell({ target, dock, terminal }: ShellOptions): Shell {
       const current = new ExecSession({
         connect: (handlers) => connectExec(latest.current.target, handlers),
         resume,
-        setTimer: after,
+        setTimer,
         command: args,
         size: view.size(),
         render: (bytes, done) => {

@@ -133,7 +133,7 @@ function useDescribeChange(): (offer: UndoOffer) => string {
   const t = useTranslations('undo');
   const texts: {
     readonly [K in AppliedChange['kind']]: (
-      done: Extract<AppliedChange, { readonly kind: K }>,
+      change: Extract<AppliedChange, { readonly kind: K }>,
       name: string,
     ) => string;
   } = {
@@ -142,8 +142,8 @@ function useDescribeChange(): (offer: UndoOffer) => string {
     labels: (_done, name) => t('labels', { name }),
     rollout: ({ verb }, name) => t(`rollout.${verb}`, { name }),
   };
-  return ({ change: done, name }) => {
-    const text = texts[done.kind] as (done: AppliedChange, name: string) => string;
-    return text(done, name);
+  return ({ change, name }) => {
+    const text = texts[change.kind] as (change: AppliedChange, name: string) => string;
+    return text(change, name);
   };
 }

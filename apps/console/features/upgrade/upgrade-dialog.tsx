@@ -34,7 +34,7 @@ interface UpgradeDialogProps {
 }
 
 /** Dialog that uploads packages to the leader, shows the plan and starts the upgrade. */
-export function UpgradeDialog({ onClose, onStarted: onBegun }: UpgradeDialogProps) {
+export function UpgradeDialog({ onClose, onStarted }: UpgradeDialogProps) {
   const t = useTranslations('upgrade');
   const [uploads, setUploads] = useState<readonly Upload[]>([]);
   const [plan, setPlan] = useState<UpgradePlanView>();
@@ -75,7 +75,7 @@ export function UpgradeDialog({ onClose, onStarted: onBegun }: UpgradeDialogProp
         skipMissing: options.skipMissing,
       },
     });
-    onBegun();
+    onStarted();
   });
   const count = plan?.nodes.filter((node) => node.package !== undefined).length ?? 0;
   const blocked =

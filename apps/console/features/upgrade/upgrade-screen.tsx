@@ -165,11 +165,11 @@ function Versions({ upgrade }: { readonly upgrade: UpgradeView | undefined }) {
   );
 }
 
-function VersionCell({ line: { version, targetVersion: wanted } }: { readonly line: NodeLine }) {
+function VersionCell({ line: { version, targetVersion } }: { readonly line: NodeLine }) {
   return (
     <code>
-      <span className={wanted === undefined ? undefined : 'text-muted'}>{version}</span>
-      {wanted === undefined ? null : ` → ${wanted}`}
+      <span className={targetVersion === undefined ? undefined : 'text-muted'}>{version}</span>
+      {targetVersion === undefined ? null : ` → ${targetVersion}`}
     </code>
   );
 }

@@ -33,10 +33,10 @@ test("lists the upgrade's nodes in order with their steps, then the skipped node
     skipped: [{ nodeId: 'a', name: 'a', reason: 'it is down' }],
   });
   expect(
-    nodeLines(nodes, running).map(({ id, version, targetVersion: wanted, state, reason }) => [
+    nodeLines(nodes, running).map(({ id, version, targetVersion, state, reason }) => [
       id,
       version,
-      wanted,
+      targetVersion,
       state.label,
       reason,
     ]),

@@ -13,10 +13,7 @@ interface VolumeSizeProps {
 }
 
 /** Shows the last measured size. It is not live, because measuring walks every directory. */
-export function VolumeSize({
-  volume: { sizeBytes, measuredAtMs },
-  isExpanded: isWhole = false,
-}: VolumeSizeProps) {
+export function VolumeSize({ volume: { sizeBytes, measuredAtMs }, isExpanded = false }: VolumeSizeProps) {
   const t = useTranslations('volumes');
   if (sizeBytes === undefined) {
     return <span className="text-muted">{t('unmeasured')}</span>;
@@ -24,7 +21,7 @@ export function VolumeSize({
   return (
     <span>
       <Bytes value={sizeBytes} />
-      {isWhole && measuredAtMs !== undefined ? (
+      {isExpanded && measuredAtMs !== undefined ? (
         <span className="text-muted">
           {' '}
           ({t('measured')} <RelTime atMs={measuredAtMs} />)

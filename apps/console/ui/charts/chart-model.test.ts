@@ -46,7 +46,7 @@ test('finds isolated values between gaps', () => {
 
 test('groups nearby marks and omits marks outside the range', () => {
   const placed = placeMarks([mark(52), mark(50), mark(90), mark(-1)], { fromMs: 0, untilMs: 100 }, 0.05);
-  expect(placed.map(({ position: place, marks }) => [place, marks.map(({ atMs }) => atMs)])).toEqual([
+  expect(placed.map(({ position, marks }) => [position, marks.map(({ atMs }) => atMs)])).toEqual([
     [0.5, [50, 52]],
     [0.9, [90]],
   ]);

@@ -162,7 +162,7 @@ function Marks({ data, marks, untilMs }: Pick<ChartProps, 'data' | 'marks'> & { 
   return placed.length === 0 ? null : (
     // The margin matches the width of the y-axis labels.
     <div className="relative ml-16 h-6">
-      {placed.map(({ position: place, marks: group }) => {
+      {placed.map(({ position, marks: group }) => {
         const text = formatMarks(group, timeText);
         const worst =
           group.find(({ tone }) => tone === 'bad') ?? group.find(({ tone }) => tone === 'warn') ?? group[0];
@@ -172,10 +172,10 @@ function Marks({ data, marks, untilMs }: Pick<ChartProps, 'data' | 'marks'> & { 
             'absolute inline-flex size-6 -translate-x-1/2 items-center justify-center rounded-sm text-xs',
             MARK_TONES[worst?.tone ?? 'go'],
           ),
-          style: { left: `${String(place * 100)}%` },
+          style: { left: `${String(position * 100)}%` },
         };
         return (
-          <Tooltip key={place} text={text}>
+          <Tooltip key={position} text={text}>
             {worst?.href === undefined ? (
               <span role="img" tabIndex={0} {...attributes}>
                 {worst?.glyph}

@@ -75,7 +75,7 @@ interface CopyFieldProps {
 }
 
 /** Shows a command or value with a copy button. */
-export function CopyField({ label, text, shown, hasVisibleLabel: isNamed = false }: CopyFieldProps) {
+export function CopyField({ label, text, shown, hasVisibleLabel = false }: CopyFieldProps) {
   const field = (
     <div className="flex items-start gap-1 rounded-sm border border-line bg-bg py-1 pr-1 pl-3">
       <code
@@ -90,7 +90,7 @@ export function CopyField({ label, text, shown, hasVisibleLabel: isNamed = false
       <CopyButton text={text} label={label} />
     </div>
   );
-  return isNamed ? (
+  return hasVisibleLabel ? (
     <div>
       <p className="mb-1 text-xs text-muted">{label}</p>
       {field}

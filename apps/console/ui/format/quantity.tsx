@@ -107,12 +107,12 @@ interface ClockProps {
   readonly isTimeOnly?: boolean;
 }
 
-export function Clock({ atMs, isTimeOnly: isHourOnly = false }: ClockProps) {
+export function Clock({ atMs, isTimeOnly = false }: ClockProps) {
   const format = useFormatter();
   const clock = useClock();
   return (
     <time dateTime={new Date(atMs).toISOString()} className="whitespace-nowrap figures">
-      {isHourOnly ? format.dateTime(atMs, CLOCK) : clock(atMs)}
+      {isTimeOnly ? format.dateTime(atMs, CLOCK) : clock(atMs)}
     </time>
   );
 }

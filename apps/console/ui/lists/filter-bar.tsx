@@ -16,11 +16,11 @@ export interface FilterBarProps {
 
 /** Shows a list's filter field, match count and chips. */
 export function FilterBar({ list, label, example }: FilterBarProps) {
-  const { total, shown, filter, setFilter, chips, fields: facts } = list;
+  const { total, shown, filter, setFilter, chips, fields } = list;
   const t = useTranslations('common');
   return (
     <Toolbar>
-      <FilterBox value={filter} onChange={setFilter} label={label} example={example} fields={facts} />
+      <FilterBox value={filter} onChange={setFilter} label={label} example={example} fields={fields} />
       <span className="text-muted figures">{t('shownOf', { shown: shown.length, total })}</span>
       {chips === undefined ? null : <FilterChips chips={chips} onFilter={setFilter} />}
     </Toolbar>

@@ -33,14 +33,14 @@ interface FilterBoxProps {
 
 /** Shows a filter field. `/` focuses it, Escape clears it, and the down arrow opens the suggestions. */
 export function FilterBox(props: FilterBoxProps) {
-  const { value, onChange, label, placeholder, example, fields: facts, isInDock: isAside = false } = props;
+  const { value, onChange, label, placeholder, example, fields, isInDock = false } = props;
   const t = useTranslations('common');
   const input = useRef<HTMLInputElement>(null);
   /** The input element, while suggestions are open. */
   const [anchor, setAnchor] = useState<HTMLInputElement>();
   // A layout effect makes the shortcut work as soon as the field is visible.
   useLayoutEffect(() => {
-    if (isAside) {
+    if (isInDock) {
       return undefined;
     }
     const onKey = (event: KeyboardEvent) => {
@@ -53,7 +53,7 @@ export function FilterBox(props: FilterBoxProps) {
     return () => {
       window.removeEventListener('keydown', onKey);
     };
-  }, [isAside]);
+  }, [isInDock]);
   return (
     <div className="relative w-full sm:w-80">
       <Search
@@ -65,7 +65,7 @@ export function FilterBox(props: FilterBoxProps) {
         ref={input}
         type="text"
         role="searchbox"
-        aria-autocomplete={facts === undefined ? undefined : 'list'}
+        aria-autocomplete={fields === undefined ? undefined : 'list'}
         aria-label={label}
         placeholder={example === undefined ? (placeholder ?? label) : t('example', { value: example })}
         value={value}
@@ -85,19 +85,19 @@ export function FilterBox(props: FilterBoxProps) {
           if (event.key === 'Escape') {
             onChange('');
             setAnchor(undefined);
-          } else if (event.key === 'ArrowDown' && facts !== undefined) {
+          } else if (event.key === 'ArrowDown' && fields !== undefined) {
             event.preventDefault();
             setAnchor(event.currentTarget);
           }
         }}
         className="h-7 w-full rounded-sm border border-control/70 bg-bg pr-8 pl-7 text-sm hover:border-control focus-visible:border-accent focus-visible:outline-offset-0 comfortable:h-8"
       />
-      {anchor === undefined || facts === undefined ? null : (
+      {anchor === undefined || fields === undefined ? null : (
         <Suspense>
           <FilterSuggestions
             field={anchor}
             text={value}
-            fields={facts}
+            fields={fields}
             onPick={(next) => {
               onChange(next);
               // After a key, keep the suggestions open for its value.
@@ -111,7 +111,7 @@ export function FilterBox(props: FilterBoxProps) {
       )}
       <span className="absolute top-1/2 right-1 -translate-y-1/2">
         {value === '' ? (
-          isAside ? null : (
+          isInDock ? null : (
             <span className="pr-1 max-sm:hidden">
               <Kbd>/</Kbd>
             </span>

@@ -23,11 +23,11 @@ const STEPS: Readonly<Record<string, number>> = { ArrowDown: 1, ArrowUp: -1 };
  * Shows completions below the filter field. Nothing is active until an arrow key is pressed, so Enter and Tab keep
  * their usual behaviour.
  */
-export function FilterSuggestions({ field, text, fields: facts, onPick, onClose }: FilterSuggestionsProps) {
+export function FilterSuggestions({ field, text, fields, onPick, onClose }: FilterSuggestionsProps) {
   const t = useTranslations('filters');
   const id = useId();
   const nameOf = useValueLabel();
-  const suggestions = useMemo(() => suggest(text, facts), [text, facts]);
+  const suggestions = useMemo(() => suggest(text, fields), [text, fields]);
   const [active, setActive] = useState<{ readonly text: string; readonly next: string | undefined }>();
   // Track the active suggestion by value, because indexes shift as rows change.
   const at = active?.text === text ? suggestions.findIndex(({ next }) => next === active.next) : -1;

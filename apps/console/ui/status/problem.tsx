@@ -47,7 +47,7 @@ interface InlineProblemProps {
 }
 
 /** Shows a request's error next to the control that sent it. */
-export function InlineProblem({ error, messages: sentences = {} }: InlineProblemProps) {
+export function InlineProblem({ error, messages = {} }: InlineProblemProps) {
   const text = useProblemText();
   if (error === undefined) {
     return null;
@@ -58,7 +58,7 @@ export function InlineProblem({ error, messages: sentences = {} }: InlineProblem
     <div role="alert" className="tinted tone-bad flex gap-2 rounded-sm border px-3 py-2">
       <StateGlyph glyph="failed" family="bad" className="mt-1" />
       <div className="min-w-0 break-words">
-        <p>{sentences[problem.code] ?? text(problem)}</p>
+        <p>{messages[problem.code] ?? text(problem)}</p>
         {fields.length === 0 ? null : (
           <ul className="mt-1 space-y-0.5 text-xs">
             {fields.map((field) => (

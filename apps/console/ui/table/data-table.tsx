@@ -151,20 +151,8 @@ function NoteRow({ span, children }: { readonly span: number; readonly children:
 const SELECT_BOX = { type: 'checkbox', className: 'size-4 align-middle accent-accent' } as const;
 
 function Grid<T>(props: GridProps<T>) {
-  const {
-    label,
-    columns,
-    rows,
-    rowKey,
-    rowHref,
-    note,
-    actions: verbs,
-    keys,
-    sort,
-    onSort,
-    isDim,
-    selection,
-  } = props;
+  const { label, columns, rows, rowKey, rowHref, note, actions, keys, sort, onSort, isDim, selection } =
+    props;
   const router = useRouter();
   const t = useTranslations('common');
   const body = useRef<HTMLTableElement>(null);
@@ -172,7 +160,7 @@ function Grid<T>(props: GridProps<T>) {
   const notes = useMemo(() => rows.map((row) => note?.(row) ?? null), [rows, note]);
   const heights = useMemo(() => notes.map((each) => (each === null ? ROW_PX : ROW_PX + NOTE_PX)), [notes]);
   const visible = useRowWindow(body, heights);
-  const span = columns.length + (verbs === undefined ? 0 : 1) + (selection === undefined ? 0 : 1);
+  const span = columns.length + (actions === undefined ? 0 : 1) + (selection === undefined ? 0 : 1);
   const anchor = useRef<string>(undefined);
   const firstKey = rows[0] === undefined ? undefined : rowKey(rows[0]);
   const activeKey = rows.some((row) => rowKey(row) === active) ? active : firstKey;
@@ -256,7 +244,7 @@ function Grid<T>(props: GridProps<T>) {
             {columns.map((column) => (
               <HeaderCell key={column.key} column={column} sort={sort} onSort={onSort} />
             ))}
-            {verbs === undefined ? null : (
+            {actions === undefined ? null : (
               <th scope="col" className="w-px">
                 <span className="sr-only">{t('actions')}</span>
               </th>
@@ -303,9 +291,9 @@ function Grid<T>(props: GridProps<T>) {
                     </td>
                   )}
                   <Cells row={row} columns={columns} isFirst={selection === undefined} />
-                  {verbs === undefined ? null : (
+                  {actions === undefined ? null : (
                     <td className={clsx('py-0', END)}>
-                      <div className="flex items-center justify-end gap-0.5">{verbs(row)}</div>
+                      <div className="flex items-center justify-end gap-0.5">{actions(row)}</div>
                     </td>
                   )}
                 </tr>

@@ -63,8 +63,8 @@ export class TreeBuilder {
     const mark = this.#markOf(node);
     const common = { place: this.#locate(node), ...(mark === undefined ? {} : { mark }) };
     if (isMap(node)) {
-      const { entries, pieces } = this.#entries(node);
-      return { tree: { kind: 'map', entries, ...common }, nodeCount: pieces };
+      const { entries, pieces: nodeCount } = this.#entries(node);
+      return { tree: { kind: 'map', entries, ...common }, nodeCount };
     }
     if (isSeq(node)) {
       const items = node.items.map((item) => this.#build(isPair(item) ? item.value : item));
@@ -152,5 +152,4 @@ function textOf({ value, source }: Scalar): string {
 
 const leaf = (tree: ScalarTree): Built => ({ tree, nodeCount: 1 });
 
-const sizeOf = (built: readonly Built[]): number =>
-  built.reduce((sum, { nodeCount: pieces }) => sum + pieces, 1);
+const sizeOf = (built: readonly Built[]): number => built.reduce((sum, { nodeCount }) => sum + nodeCount, 1);

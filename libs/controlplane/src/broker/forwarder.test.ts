@@ -17,7 +17,7 @@ function newForwarder(): {
   readonly sent: ForwardedRequest[];
   readonly waits: Map<number, () => void>;
 } {
-  const fates = new RequestOutcomes();
+  const outcomes = new RequestOutcomes();
   const sent: ForwardedRequest[] = [];
   const waits = new Map<number, () => void>();
   const link = {
@@ -34,8 +34,8 @@ function newForwarder(): {
       };
     },
   };
-  const forwarder = new Forwarder({ link, outcomes: fates, term: () => 4, newId: () => 'made-up' }, timers);
-  return { forwarder, fates, sent, waits };
+  const forwarder = new Forwarder({ link, outcomes, term: () => 4, newId: () => 'made-up' }, timers);
+  return { forwarder, fates: outcomes, sent, waits };
 }
 
 const REQUEST: ForwardedRequest = { method: 'POST', path: '/api/v1/configs', headers: { a: 'b' } };
@@ -44,27 +44,27 @@ const REQUEST: ForwardedRequest = { method: 'POST', path: '/api/v1/configs', hea
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 test('generates a request ID if the caller has none, and sends it to the leader', async () => {
-  const { forwarder, fates, sent, waits } = newForwarder();
+  const { forwarder, fates: outcomes, sent, waits } = newForwarder();
   const outcome = expect(forwarder.forward(REQUEST)).rejects.toMatchObject({
     message:
       'lost the connection to the leader before it responded; the change was applied at least in part, so check the current state before retrying',
   });
   await settled();
   const requestId = sent[0]?.headers['x-request-id'] ?? 'none was sent';
-  fates.applied({ requestId });
-  fates.reachedTerm(5);
+  outcomes.applied({ requestId });
+  outcomes.reachedTerm(5);
   await outcome;
   expect(sent).toEqual([{ ...REQUEST, headers: { a: 'b', 'x-request-id': 'made-up' } }]);
   expect(waits.size).toBe(0);
 });
 
 test("preserves the caller's request ID", async () => {
-  const { forwarder, fates, sent } = newForwarder();
+  const { forwarder, fates: outcomes, sent } = newForwarder();
   const outcome = expect(
     forwarder.forward({ ...REQUEST, headers: { 'x-request-id': 'r1' } }),
   ).rejects.toMatchObject({ details: { isSent: false } });
   await settled();
-  fates.reachedTerm(5);
+  outcomes.reachedTerm(5);
   await outcome;
   expect(sent[0]?.headers).toEqual({ 'x-request-id': 'r1' });
 });

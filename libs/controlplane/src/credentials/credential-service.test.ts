@@ -80,11 +80,11 @@ test('returns the next credentials after a rejection, until none are left', asyn
 
 test('shares one helper result between concurrent requests', async () => {
   let calls = 0;
-  const askHelper = (name: string, registry: string): Promise<typeof credentials> => {
+  const getHelperCredentials = (name: string, registry: string): Promise<typeof credentials> => {
     calls += 1;
     return Promise.resolve({ username: `${name}@${registry}`, password: 'pw' });
   };
-  const { ask } = newCluster([{ helper: 'ecr-login' }], { getHelperCredentials: askHelper });
+  const { ask } = newCluster([{ helper: 'ecr-login' }], { getHelperCredentials });
   const [first] = await Promise.all([ask(), ask()]);
   expect(first).toMatchObject({ login: { credentials: { username: 'ecr-login@registry.example.com' } } });
   expect(calls).toBe(1);

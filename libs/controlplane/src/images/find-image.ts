@@ -57,21 +57,21 @@ export function findImage(search: Search): PullDecision {
 }
 
 /** Returns a predicate for the copies that match the image that the lease holder pulled. */
-function isFresh({ lease: turn, copies }: Search): (copy: Copy) => boolean {
-  const pulled = turn?.state === 'got' ? copies.find(({ nodeId }) => nodeId === turn.nodeId) : undefined;
+function isFresh({ lease, copies }: Search): (copy: Copy) => boolean {
+  const pulled = lease?.state === 'got' ? copies.find(({ nodeId }) => nodeId === lease.nodeId) : undefined;
   return ({ image }) => image.manifest === pulled?.image.manifest;
 }
 
 /** Returns undefined if no node can serve the image. */
-function fromNodes({ uploads: givers, random }: Search, copies: readonly Copy[]): PullDecision | undefined {
-  const servable = copies.filter(({ nodeId }) => givers.has(nodeId));
+function fromNodes({ uploads, random }: Search, copies: readonly Copy[]): PullDecision | undefined {
+  const servable = copies.filter(({ nodeId }) => uploads.has(nodeId));
   const manifest = mostCommonManifest(servable);
   if (manifest === undefined) {
     return undefined;
   }
   const holders = servable.filter(({ image }) => image.manifest === manifest).map(({ nodeId }) => nodeId);
   const start = Math.floor(random * holders.length);
-  const load = (nodeId: string): number => givers.get(nodeId) ?? 0;
+  const load = (nodeId: string): number => uploads.get(nodeId) ?? 0;
   const nodeIds = [...holders.slice(start), ...holders.slice(0, start)]
     .filter((nodeId) => load(nodeId) < UPLOADS_MAX)
     .toSorted((a, b) => load(a) - load(b))
@@ -80,14 +80,14 @@ function fromNodes({ uploads: givers, random }: Search, copies: readonly Copy[])
 }
 
 function fromRegistry({
-  lease: turn,
-  connectionId: lineId,
+  lease,
+  connectionId,
   copies,
   isComplete,
   hasRegistryFailed,
   name,
 }: Search): PullDecision {
-  const isLeasedByOther = turn?.state === 'asking' && turn.connectionId !== lineId;
+  const isLeasedByOther = lease?.state === 'asking' && lease.connectionId !== connectionId;
   const isReportPending = !isComplete && (hasRegistryFailed || name.digest !== undefined);
   if (isLeasedByOther || isReportPending) {
     return { do: 'wait' };
@@ -96,5 +96,5 @@ function fromRegistry({
     // A local or unservable copy exists, so the image is not gone. The registry's error is the result to report.
     return copies.length === 0 ? { do: 'giveUp' } : { do: 'askRegistry', isForAll: false };
   }
-  return { do: 'askRegistry', isForAll: turn?.state !== 'failed' };
+  return { do: 'askRegistry', isForAll: lease?.state !== 'failed' };
 }

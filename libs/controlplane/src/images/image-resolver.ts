@@ -30,14 +30,14 @@ export class ImageResolver {
 
   /** Waits briefly while a pending image report could change how one of the names resolves. */
   async settle(images: readonly string[]): Promise<void> {
-    const { index: book, clock } = this.#ports;
+    const { index, clock } = this.#ports;
     const names = images.map(parseImageName).filter(({ digest }) => digest === undefined);
     const mayChange = (tx: ReadTx): boolean =>
-      names.some((name) => resolveTag(name, readyCopies(tx, book, name)).is !== 'registry');
+      names.some((name) => resolveTag(name, readyCopies(tx, index, name)).is !== 'registry');
     const endMs = clock.monotonicMs() + SETTLE_MS;
     while (
       clock.monotonicMs() < endMs &&
-      !book.isComplete(clock.monotonicMs()) &&
+      !index.isComplete(clock.monotonicMs()) &&
       this.#ports.view(mayChange)
     ) {
       await sleep(POLL_MS);
@@ -76,9 +76,9 @@ export class ImageResolver {
     if (name.digest === undefined || name.tag === undefined) {
       return undefined;
     }
-    const { index: book } = this.#ports;
+    const { index } = this.#ports;
     const tag = parseImageName(image.slice(0, image.indexOf('@')));
-    const copies = newerBuild(tag, book.copiesOf(name), readyCopies(tx, book, tag));
+    const copies = newerBuild(tag, index.copiesOf(name), readyCopies(tx, index, tag));
     const [first] = copies;
     return first === undefined
       ? undefined

@@ -206,12 +206,12 @@ export class ImageService {
   }
 
   #resolve(tx: ReadTx, image: string): RpcResponse<'resolveImage'> {
-    const { index: book } = this.#ports;
+    const { index } = this.#ports;
     const name = parseImageName(image);
-    if (name.digest === undefined && !book.isComplete(this.#nowMs())) {
+    if (name.digest === undefined && !index.isComplete(this.#nowMs())) {
       return { t: 'wait', afterMs: WAIT_MS };
     }
-    const manifest = manifestToPin(name, readyCopies(tx, book, name), (id) => nodeTitle(tx, id));
+    const manifest = manifestToPin(name, readyCopies(tx, index, name), (id) => nodeTitle(tx, id));
     return { t: 'named', manifest };
   }
 
@@ -220,14 +220,14 @@ export class ImageService {
     node: Node,
     { images, isRequested }: RpcRequest<'spareImages'>,
   ): RpcResponse<'spareImages'> {
-    const { index: book } = this.#ports;
+    const { index } = this.#ports;
     const requested = new Set(images);
     const needs = neededImages(tx, (packed) => this.#ports.readCopy(packed));
-    const candidates = book
+    const candidates = index
       .imagesOf(node.id)
       .filter(({ id }) => requested.has(id))
       .map((image) => {
-        const holders = book.copiesBy(image.manifest).map(({ nodeId }) => nodeId);
+        const holders = index.copiesBy(image.manifest).map(({ nodeId }) => nodeId);
         return {
           image,
           holders: holders.filter((nodeId) => isReady(tx, nodeId)),

@@ -185,7 +185,7 @@ function dampenedMs(baseMs: number, { times = 0 }: Pick<SentAlert, 'times'> = {}
 type AlertRecords = ReadonlyMap<string, SentAlert>;
 
 function observe(
-  { conditions, indeterminate: unsure }: Evaluation,
+  { conditions, indeterminate }: Evaluation,
   { things: records, before }: { readonly things: AlertRecords; readonly before: Observations },
   nowMs: number,
 ): Observations {
@@ -204,7 +204,7 @@ function observe(
     const severity = records.get(key)?.severity ?? 'warning';
     const last: Observation = before.get(key) ?? { severity, sinceMs: nowMs, gravelyMs: nowMs };
     const { goneMs: clearSinceMs, ...previous } = last;
-    if (unsure.has(key)) {
+    if (indeterminate.has(key)) {
       observations.set(key, previous);
       continue;
     }

@@ -40,7 +40,7 @@ export class ApplyQueue {
   }
 
   #run(): void {
-    const { clock, timers, onSliceApplied: onStretch, onError } = this.#ports;
+    const { clock, timers, onSliceApplied, onError } = this.#ports;
     const endMs = clock.monotonicMs() + TIME_SLICE_MS;
     let term: number | undefined;
     try {
@@ -59,7 +59,7 @@ export class ApplyQueue {
         this.#run();
       });
     }
-    onStretch(term);
+    onSliceApplied(term);
   }
 
   /** Applies the next entry, preceded by the snapshot of its batch. Returns the entry's term. */

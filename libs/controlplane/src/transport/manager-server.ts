@@ -36,11 +36,11 @@ export interface ServerPath {
 
 export function serverPath(endpoint: RpcEndpoint, accept: ServerPath['accept']): ServerPath {
   const { roles, frameBytesMax, clientCertificate } = endpoint;
-  const isOpenToAll = clientCertificate === 'optional';
+  const allowsAnonymous = clientCertificate === 'optional';
   return {
     roles,
     frameBytesMax,
-    allowsAnonymous: isOpenToAll,
+    allowsAnonymous,
     acceptsExpired: () => clientCertificate === 'mayBeExpired',
     accept,
   };

@@ -40,8 +40,8 @@ export interface FramePosition {
 
 /** Encrypts `plain` and prepends the frame header. */
 export function encodeFrame(keys: Sealer, position: FramePosition, plain: Uint8Array): Buffer {
-  const { file, sequence, allocate: room } = position;
-  const frame = keys.seal(plain, label(file, sequence), EMPTY_HEADER, room);
+  const { file, sequence, allocate } = position;
+  const frame = keys.seal(plain, label(file, sequence), EMPTY_HEADER, allocate);
   MAGIC.copy(frame, 0);
   frame.writeUInt32LE(frame.length - FRAME_HEADER_BYTES, 4);
   frame.writeBigUInt64LE(BigInt(sequence), 8);

@@ -147,8 +147,8 @@ export class Wal {
 
   #encode(records: readonly WalRecord[]): Buffer {
     const plain = encodeRecords(records, this.#writer);
-    const room = (sizeBytes: number): Buffer => this.#allocate(sizeBytes);
-    return encodeFrame(this.#keys, { file: 'wal', sequence: this.#sequence, allocate: room }, plain);
+    const allocate = (sizeBytes: number): Buffer => this.#allocate(sizeBytes);
+    return encodeFrame(this.#keys, { file: 'wal', sequence: this.#sequence, allocate }, plain);
   }
 
   /** Reuses one buffer, because the previous frame is on disk before the next is encoded. */

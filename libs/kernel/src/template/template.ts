@@ -29,10 +29,10 @@ const STEPS_MAX = 1_000_000;
  */
 export function compileTemplate(text: string, options: TemplateOptions): Template {
   const { functions = {}, fields = null } = options;
-  const withErrorContext = <T>(work: (progress: Position) => T): T => {
-    const progress = { line: 1 };
+  const withErrorContext = <T>(work: (position: Position) => T): T => {
+    const position = { line: 1 };
     try {
-      return work(progress);
+      return work(position);
     } catch (error) {
       const problem =
         error instanceof RangeError
@@ -41,16 +41,16 @@ export function compileTemplate(text: string, options: TemplateOptions): Templat
       if (problem === false) {
         throw error;
       }
-      const location = text.includes('\n') ? `, line ${String(progress.line)}` : '';
+      const location = text.includes('\n') ? `, line ${String(position.line)}` : '';
       throw new SwarmError('invalid_argument', `${options.what}${location}: ${problem}`, { cause: error });
     }
   };
-  const nodes = withErrorContext((progress) => {
-    const parsed = parseTemplate(text, progress);
-    checkNodes(parsed, { functions, position: progress, root: fields, dot: fields });
+  const nodes = withErrorContext((position) => {
+    const parsed = parseTemplate(text, position);
+    checkNodes(parsed, { functions, position, root: fields, dot: fields });
     return parsed;
   });
-  return (data) => withErrorContext((progress) => new Execution(options, progress).execute(nodes, data));
+  return (data) => withErrorContext((position) => new Execution(options, position).execute(nodes, data));
 }
 
 interface Scope {
@@ -104,9 +104,9 @@ class Execution {
   #length = 0;
   #steps = 0;
 
-  constructor(options: TemplateOptions, progress: Position) {
+  constructor(options: TemplateOptions, position: Position) {
     this.#options = options;
-    this.#progress = progress;
+    this.#progress = position;
   }
 
   execute(nodes: readonly Node[], data: unknown): string {

@@ -22,15 +22,10 @@ function protectsSubmounts(kernelRelease: string): boolean {
 /** Returns the OCI mount options of a volume or bind mount. */
 export function bindOptions(
   mount: Pick<ResolvedMount, 'destination' | 'isReadOnly' | 'isRecursive' | 'propagation' | 'submounts'>,
-  {
-    sourceFlags: sourceWords,
-    isDirectory: isFolder,
-    kernelRelease,
-    runtimeProtectsSubmounts,
-  }: MountEnvironment,
+  { sourceFlags, isDirectory, kernelRelease, runtimeProtectsSubmounts }: MountEnvironment,
 ): Result<readonly string[]> {
   const { isReadOnly, isRecursive = true, submounts } = mount;
-  const mayHaveSubmounts = isRecursive && isFolder;
+  const mayHaveSubmounts = isRecursive && isDirectory;
   const hasKernelSupport = protectsSubmounts(kernelRelease);
   const canProtect = hasKernelSupport && runtimeProtectsSubmounts;
   if (isReadOnly && mayHaveSubmounts && submounts === 'readonly' && !canProtect) {
@@ -44,8 +39,8 @@ export function bindOptions(
   }
   const isRecursivelyReadOnly = mayHaveSubmounts && canProtect && submounts !== 'writable';
   const access = isReadOnly
-    ? [isRecursivelyReadOnly ? 'rro' : 'ro', ...sourceWords.filter((flag) => flag !== 'ro')]
-    : sourceWords;
+    ? [isRecursivelyReadOnly ? 'rro' : 'ro', ...sourceFlags.filter((flag) => flag !== 'ro')]
+    : sourceFlags;
   const propagation = mount.propagation === '' ? 'rprivate' : mount.propagation;
   // With a recursive propagation mode, crun would also mount the submounts.
   return ok([

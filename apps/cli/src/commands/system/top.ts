@@ -128,8 +128,8 @@ export async function loadUsage(
       return toUsageTable(sortByColumn(items, SERVICE_COLUMNS, sort ?? 'cpu'), SERVICE_COLUMNS);
     }
     case 'tasks': {
-      const { metric: figure } = findColumn(TASK_COLUMNS, sort ?? 'cpu');
-      const largest = figure === undefined ? {} : { sort: figure, limit: TASKS_MAX };
+      const { metric } = findColumn(TASK_COLUMNS, sort ?? 'cpu');
+      const largest = metric === undefined ? {} : { sort: metric, limit: TASKS_MAX };
       const { items } = await client.call('listTaskUsage', { query: { ...query, ...largest } });
       return toUsageTable(sortByColumn(items, TASK_COLUMNS, sort ?? 'cpu'), TASK_COLUMNS);
     }

@@ -70,7 +70,7 @@ export function RolloutFailureBanner({ report, culprit }: RolloutNoteProps) {
 /** Banner that reports an automatic rollback and its cause. */
 export function AutoRollbackBanner({
   service,
-  report: { isAutomatic, isFinished: isOver, cause },
+  report: { isAutomatic, isFinished, cause },
   culprit,
 }: RolloutNoteProps & { readonly service: ServiceRow }) {
   const t = useTranslations('service');
@@ -83,7 +83,7 @@ export function AutoRollbackBanner({
         </LinkButton>
       }
     >
-      <p className="font-semibold">{isOver ? t('wentBack') : t('goesBack')}</p>
+      <p className="font-semibold">{isFinished ? t('wentBack') : t('goesBack')}</p>
       {cause === undefined ? null : <FirstFailure failure={cause} culprit={culprit} />}
     </Banner>
   );

@@ -98,16 +98,12 @@ function Lane({ title, tasks, isOld }: LaneProps) {
 }
 
 /** Shows the old and the new tasks side by side, in slot order. */
-export function RolloutLanes({
-  report: { isRollback: isBack, old, fresh },
-}: {
-  readonly report: RolloutReport;
-}) {
+export function RolloutLanes({ report: { isRollback, old, fresh } }: { readonly report: RolloutReport }) {
   const t = useTranslations('service');
   return (
     <div className="flex flex-wrap gap-4">
-      <Lane title={isBack ? t('failedVersion') : t('oldVersion')} tasks={old} isOld />
-      <Lane title={isBack ? t('formerVersion') : t('newVersion')} tasks={fresh} isOld={false} />
+      <Lane title={isRollback ? t('failedVersion') : t('oldVersion')} tasks={old} isOld />
+      <Lane title={isRollback ? t('formerVersion') : t('newVersion')} tasks={fresh} isOld={false} />
     </div>
   );
 }

@@ -105,17 +105,17 @@ export function rolloutReport(input: RolloutInput): RolloutReport | undefined {
     return undefined;
   }
   const { state } = updateStatus;
-  const isBack = state.startsWith('rollback');
-  const isOver = state === 'completed' || state === 'rollback_completed';
-  const isAutomatic = isBack && service.previousSpec === undefined;
-  const policy = effectiveUpdateConfig(isBack ? spec.rollback : spec.update);
+  const isRollback = state.startsWith('rollback');
+  const isFinished = state === 'completed' || state === 'rollback_completed';
+  const isAutomatic = isRollback && service.previousSpec === undefined;
+  const policy = effectiveUpdateConfig(isRollback ? spec.rollback : spec.update);
   const slots = slotsOf(tasks).map((slot) => slotStateOf(slot, input, policy));
-  const wait = isOver ? undefined : waitOf(slots, input, policy);
+  const wait = isFinished ? undefined : waitOf(slots, input, policy);
   const fresh = slots.flatMap((slot) => slot.fresh ?? []);
   return {
-    isRollback: isBack,
+    isRollback,
     isAutomatic,
-    isFinished: isOver,
+    isFinished,
     policy,
     fresh,
     old: slots.flatMap(({ old }) => old),
@@ -124,14 +124,14 @@ export function rolloutReport(input: RolloutInput): RolloutReport | undefined {
         hasSucceeded(service, task) ||
         (isActive(task) && taskStateAt(task, undefined, input.nowMs).family === 'ok'),
     ).length,
-    batch: isOver ? undefined : batchOf(slots, policy),
+    batch: isFinished ? undefined : batchOf(slots, policy),
     wait,
     minRemainingMs: wait === undefined ? undefined : minRemainingOf(slots, wait, policy),
-    failure: isOver && failedSlots(service) === 0 ? undefined : failureOf(slots),
+    failure: isFinished && failedSlots(service) === 0 ? undefined : failureOf(slots),
     allowed: Math.floor((policy.maxFailurePerMille * input.desired) / 1000),
     // Without a spec to roll back to, the managers pause.
     onFailure:
-      policy.failureAction === 'rollback' && (isBack || service.previousSpec === undefined)
+      policy.failureAction === 'rollback' && (isRollback || service.previousSpec === undefined)
         ? 'pause'
         : policy.failureAction,
     cause: isAutomatic ? causeOf(input) : undefined,

@@ -48,16 +48,16 @@ export function RolloutStatus({
   const t = useTranslations('service');
   const duration = useDuration();
   const formatWait = useWaitText();
-  const { batch, wait, minRemainingMs: leastLeftMs, policy } = report;
+  const { batch, wait, minRemainingMs, policy } = report;
   return (
     <div>
       {wait === undefined ? null : (
         <p className="figures">
           {batch === undefined ? null : `${t('rolloutBatch', batch)} `}
           {formatWait(wait)}
-          {leastLeftMs === undefined
+          {minRemainingMs === undefined
             ? null
-            : ` ${t('rolloutLeast', { left: duration(ceilToSeconds(leastLeftMs)) })}`}
+            : ` ${t('rolloutLeast', { left: duration(ceilToSeconds(minRemainingMs)) })}`}
         </p>
       )}
       <p className="text-xs text-muted">

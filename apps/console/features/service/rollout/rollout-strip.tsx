@@ -22,8 +22,8 @@ import { RolloutStatus } from './rollout-status.tsx';
 const LINGER_MS = 60_000;
 
 /** Returns the final state of an update. Only an update without failures is a success. */
-function endState({ isRollback: isBack, isAutomatic, failure }: RolloutReport): ViewState {
-  if (isBack) {
+function endState({ isRollback, isAutomatic, failure }: RolloutReport): ViewState {
+  if (isRollback) {
     return {
       family: 'warn',
       glyph: 'rolled-back',
@@ -73,26 +73,26 @@ function Rollout({ service, summary, report, nowMs }: RolloutProps) {
   const t = useTranslations('service');
   const duration = useDuration();
   const stateOf = useTaskState();
-  const { isRollback: isBack, isAutomatic, isFinished: isOver, done, fresh, failure } = report;
+  const { isRollback, isAutomatic, isFinished, done, fresh, failure } = report;
   const { startedAtMs = 0, completedAtMs = nowMs } = service.updateStatus ?? {};
   const counts = { done, total: summary.desired };
-  const progress = t(isBack ? 'rollbackProgress' : 'rolloutProgress', {
+  const progress = t(isRollback ? 'rollbackProgress' : 'rolloutProgress', {
     ...counts,
-    elapsed: duration((isOver ? completedAtMs : nowMs) - startedAtMs),
+    elapsed: duration((isFinished ? completedAtMs : nowMs) - startedAtMs),
   });
   const announcements = [
-    t('rolloutSaid', { way: isBack ? 'rollback' : 'update', ...counts }),
-    ...(isAutomatic ? [isOver ? t('wentBack') : t('goesBack')] : []),
+    t('rolloutSaid', { way: isRollback ? 'rollback' : 'update', ...counts }),
+    ...(isAutomatic ? [isFinished ? t('wentBack') : t('goesBack')] : []),
     ...(failure === undefined ? [] : [t('rolloutFailed', { count: failure.count })]),
   ];
   return (
     <section aria-label={t('rollout')} className="rounded-md border border-line bg-surface">
       <header className="flex flex-wrap items-center gap-x-4 gap-y-2 border-b border-line px-4 py-2">
         <h2 className="font-semibold">{t('rollout')}</h2>
-        <StateBadge state={isOver ? endState(report) : summary.state} />
+        <StateBadge state={isFinished ? endState(report) : summary.state} />
         <span className="text-muted figures">{progress}</span>
         <span className="flex-1" />
-        {isOver && isBack ? null : <RolloutControls service={service} isRunning={!isOver} />}
+        {isFinished && isRollback ? null : <RolloutControls service={service} isRunning={!isFinished} />}
       </header>
       <div className="space-y-3 px-4 py-3">
         <SlotBar

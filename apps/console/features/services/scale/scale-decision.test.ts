@@ -15,8 +15,8 @@ test.each([
   { what: 'doubled', before: 1, wanted: 2, decision: { act: 'ask' } },
   { what: 'from zero', before: 0, wanted: 1, decision: { act: 'ask' } },
   { what: 'unchanged', before: 4, wanted: 4, decision: { act: 'nothing' } },
-])('decides on scaling from $before to $wanted ($what)', ({ before, wanted, decision }) => {
-  expect(decide({ before, target: wanted }, web(before), false)).toEqual(decision);
+])('decides on scaling from $before to $wanted ($what)', ({ before, wanted: target, decision }) => {
+  expect(decide({ before, target }, web(before), false)).toEqual(decision);
 });
 
 test('sends a large change after confirmation', () => {

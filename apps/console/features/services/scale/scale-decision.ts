@@ -22,12 +22,12 @@ type Decision =
   | { readonly act: 'nothing' | 'ask' | 'refuse' }
   | { readonly act: 'send'; readonly name: string; readonly version: number };
 
-export function applyStep({ before, target: wanted }: Steps, by: number): Steps {
-  return { before, target: Math.min(REPLICAS_MAX, Math.max(0, wanted + by)) };
+export function applyStep({ before, target }: Steps, by: number): Steps {
+  return { before, target: Math.min(REPLICAS_MAX, Math.max(0, target + by)) };
 }
 
-function isLarge({ before, target: wanted }: Steps): boolean {
-  return wanted === 0 || Math.abs(wanted - before) > before * CONFIRM_THRESHOLD;
+function isLarge({ before, target }: Steps): boolean {
+  return target === 0 || Math.abs(target - before) > before * CONFIRM_THRESHOLD;
 }
 
 /**
@@ -36,8 +36,8 @@ function isLarge({ before, target: wanted }: Steps): boolean {
  * Conflicts are detected by comparing the replica count with the one that the user saw.
  */
 export function decide(steps: Steps, current: ScaleState | undefined, isConfirmed: boolean): Decision {
-  const { before, target: wanted } = steps;
-  if (current === undefined || wanted === before || wanted === current.replicas) {
+  const { before, target } = steps;
+  if (current === undefined || target === before || target === current.replicas) {
     return { act: 'nothing' };
   }
   if (current.replicas !== before) {

@@ -112,22 +112,22 @@ export class ScaleSteps {
     if (scaling === undefined) {
       return;
     }
-    const { before, target: wanted } = scaling;
+    const { before, target } = scaling;
     const decision = decide(scaling, this.#options.stateOf(id), isConfirmed);
     switch (decision.act) {
       case 'nothing':
         this.#set(id, undefined);
         break;
       case 'ask':
-        this.#set(id, { before, target: wanted, phase: 'asking' });
+        this.#set(id, { before, target, phase: 'asking' });
         break;
       case 'refuse':
         this.#fail(id, new ApiError({ title: 'Conflict', status: 409, code: 'version_conflict' }));
         break;
       case 'send': {
         const { name, version } = decision;
-        this.#set(id, { before, target: wanted, phase: 'sending' });
-        void this.#send({ id, name, before, after: wanted, version });
+        this.#set(id, { before, target, phase: 'sending' });
+        void this.#send({ id, name, before, after: target, version });
       }
     }
   }
@@ -140,19 +140,19 @@ export class ScaleSteps {
       this.#fail(id, error);
       return;
     }
-    const wanted = this.of(id)?.target ?? after;
-    if (wanted === after) {
+    const target = this.of(id)?.target ?? after;
+    if (target === after) {
       this.#set(id, undefined);
     } else {
       // Steps made during the request become the next change.
-      this.#set(id, { before: after, target: wanted, phase: 'collecting' });
+      this.#set(id, { before: after, target, phase: 'collecting' });
       this.#debounce(id);
     }
   }
 
   #fail(id: string, error: unknown): void {
-    const { before, target: wanted } = this.of(id) ?? { before: 0, target: 0 };
-    this.#set(id, { before, target: wanted, phase: 'refused', error });
+    const { before, target } = this.of(id) ?? { before: 0, target: 0 };
+    this.#set(id, { before, target, phase: 'refused', error });
   }
 
   #set(id: string, scaling: Scaling | undefined): void {

@@ -221,30 +221,30 @@ interface PlanResultProps {
 /** Shows the plan or its blockers. */
 function PlanResult({ plan, hasName, waitsFor, onGo }: PlanResultProps) {
   const t = useTranslations('stackEditor');
-  const { query: planned, blockers, isTooLarge } = plan;
+  const { query, blockers, isTooLarge } = plan;
   const isClear = blockers.length === 0;
   return (
     <div
       aria-live="polite"
-      aria-busy={planned.isLoading}
-      className={planned.isLoading ? 'space-y-3 opacity-60' : 'space-y-3'}
+      aria-busy={query.isLoading}
+      className={query.isLoading ? 'space-y-3 opacity-60' : 'space-y-3'}
     >
       {hasName ? null : <p className="text-muted">{t('planNeedsName')}</p>}
       {waitsFor === undefined ? null : <p className="text-muted">{waitsFor.text}</p>}
       {isTooLarge ? <p className="font-medium text-bad">{t('tooLarge')}</p> : null}
-      {planned.data !== undefined && hasName && waitsFor === undefined && isClear ? (
+      {query.data !== undefined && hasName && waitsFor === undefined && isClear ? (
         <div>
-          <PlanPanel plan={planned.data} onGo={onGo} />
-          <PlanDuration plan={planned.data} />
+          <PlanPanel plan={query.data} onGo={onGo} />
+          <PlanDuration plan={query.data} />
         </div>
       ) : null}
       {isClear ? (
-        <InlineProblem error={planned.error} />
+        <InlineProblem error={query.error} />
       ) : (
         <>
           <p className="font-semibold text-bad">{t('errors', { count: blockers.length })}</p>
           <Diagnostics remarks={blockers} family="bad" onGo={onGo} />
-          <Diagnostics remarks={planned.data?.warnings ?? []} family="warn" onGo={onGo} />
+          <Diagnostics remarks={query.data?.warnings ?? []} family="warn" onGo={onGo} />
         </>
       )}
     </div>

@@ -20,9 +20,9 @@ interface StackFilesPanelProps {
 /** Panel that lists the files that the Compose file references, attached or missing. */
 export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
   const t = useTranslations('stackEditor');
-  const { sent, rejected: refused, warnings } = files;
+  const { sent, rejected, warnings } = files;
   const unresolved = missingPaths(missing, Object.keys(sent));
-  if (Object.keys(sent).length + unresolved.length + refused.length + warnings.length === 0) {
+  if (Object.keys(sent).length + unresolved.length + rejected.length + warnings.length === 0) {
     return null;
   }
   return (
@@ -70,7 +70,7 @@ export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
             <span className="min-w-0 break-words">{message}</span>
           </li>
         ))}
-        {refused.map(({ name, why }) => (
+        {rejected.map(({ name, why }) => (
           <li key={name} className="flex gap-2">
             <StateGlyph glyph="failed" family="bad" className="mt-1" />
             <span className="min-w-0 break-words">

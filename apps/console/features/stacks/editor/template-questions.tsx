@@ -22,11 +22,11 @@ interface TemplateQuestionsProps {
 
 /** Panel with a template's parameters. Generated secrets are not shown. */
 export function TemplateQuestions(props: TemplateQuestionsProps) {
-  const { questions, values, exists: isThere, tries, onAnswer } = props;
+  const { questions, values, exists, tries, onAnswer } = props;
   const t = useTranslations('templates');
   const locale = useLocale();
   const visible = questions.filter(
-    (question) => question.kind !== 'secret' && !(isThere && isGenerated(question)),
+    (question) => question.kind !== 'secret' && !(exists && isGenerated(question)),
   );
   const hosts = useRows('nodes').flatMap(({ description }) => description?.hostname ?? []);
   const list = useRef<HTMLDivElement>(null);

@@ -17,7 +17,7 @@ interface GitFieldsProps {
 }
 
 /** Form fields for the repository, credentials, Compose files and poll interval. */
-export function GitFields({ form, onChange, errors, storedVariables: kept }: GitFieldsProps) {
+export function GitFields({ form, onChange, errors, storedVariables }: GitFieldsProps) {
   const t = useTranslations('stackGit');
   const duration = useDuration();
   const secrets = useRows('secrets');
@@ -82,7 +82,11 @@ export function GitFields({ form, onChange, errors, storedVariables: kept }: Git
       </Field>
       <Field
         label={t('variables')}
-        hint={kept.length === 0 ? t('variablesHint') : t('variablesKept', { names: kept.join(', ') })}
+        hint={
+          storedVariables.length === 0
+            ? t('variablesHint')
+            : t('variablesKept', { names: storedVariables.join(', ') })
+        }
         error={errors['variables']}
       >
         {(control) => (

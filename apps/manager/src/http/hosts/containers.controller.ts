@@ -24,8 +24,8 @@ export class ContainersController {
 
   @Handles('listContainers')
   async list(@Input() { query }: RequestOf<'listContainers'>): Promise<ResponseOf<'listContainers'>> {
-    const { responses: answers, missing } = await this.hosts.queryAll(query.node, { ask: 'containers' });
-    const containers = answers
+    const { responses, missing } = await this.hosts.queryAll(query.node, { ask: 'containers' });
+    const containers = responses
       .flatMap(({ at, answer }) => answer.map((container) => toContainerView(at, container)))
       .filter(
         (container) =>

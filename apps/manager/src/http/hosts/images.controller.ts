@@ -19,9 +19,9 @@ export class ImagesController {
 
   @Handles('listImages')
   async list(@Input() { query }: RequestOf<'listImages'>): Promise<ResponseOf<'listImages'>> {
-    const { responses: answers, missing } = await this.hosts.queryAll(query.node, { ask: 'images' });
+    const { responses, missing } = await this.hosts.queryAll(query.node, { ask: 'images' });
     return this.hosts.view((tx) => {
-      const images = toImageViews(tx, answers).filter(
+      const images = toImageViews(tx, responses).filter(
         ({ isUnused }) => query.unused === undefined || query.unused === isUnused,
       );
       const page = toPage(images, query, ({ id, tags, digests, labels }) => ({
@@ -95,9 +95,9 @@ export class ImagesController {
   /** The error for each node on which a removal could delete the last copy of an image that is needed. */
   async #lastCopies(ref: string, places: readonly NodeRef[]): Promise<ReadonlyMap<string, SwarmError>> {
     const targets = places.map(({ nodeId }) => nodeId);
-    const { responses: answers, missing } = await this.hosts.queryAll(targets, { ask: 'images' });
+    const { responses, missing } = await this.hosts.queryAll(targets, { ask: 'images' });
     const needOf = this.hosts.view(imageNeeds);
-    const needed = answers.flatMap(({ at, answer }) =>
+    const needed = responses.flatMap(({ at, answer }) =>
       answer.flatMap((image) => {
         const need = isDeletedBy(image, ref) ? needOf(image) : undefined;
         return need === undefined ? [] : [{ nodeId: at.nodeId, id: image.id, need }];
@@ -123,17 +123,14 @@ export class ImagesController {
 
   /** What others are to ask for to get the image of a node, or of any. @throws SwarmError as `exactImage` does. */
   async #imageOf(from: string, image: string): Promise<ExactImage> {
-    const { responses: answers, missing } = await this.hosts.queryAll(
-      from === ANY_NODE ? undefined : [from],
-      {
-        ask: 'images',
-      },
-    );
+    const { responses, missing } = await this.hosts.queryAll(from === ANY_NODE ? undefined : [from], {
+      ask: 'images',
+    });
     const [silent] = missing;
     if (from !== ANY_NODE && silent !== undefined) {
       throw new SwarmError('unavailable', `${silent.node} cannot provide ${image}: ${silent.reason}`);
     }
-    return exactImage(image, answers);
+    return exactImage(image, responses);
   }
 
   /** @throws SwarmError `failed_precondition` for a node that gets images from registries alone. */

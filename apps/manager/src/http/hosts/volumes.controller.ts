@@ -23,14 +23,14 @@ export class VolumesController {
   @Handles('listVolumes')
   async list(@Input() { query }: RequestOf<'listVolumes'>): Promise<ResponseOf<'listVolumes'>> {
     const { measure = false } = query;
-    const { responses: answers, missing } = await this.hosts.queryAll(
+    const { responses, missing } = await this.hosts.queryAll(
       query.node,
       { ask: 'volumes', measure },
       // Every folder is read.
       measure ? HOST_WORK_MS : undefined,
     );
     return this.hosts.view((tx) => {
-      const volumes = answers
+      const volumes = responses
         .flatMap(({ at, answer }) => answer.map((volume) => toVolumeView(tx, at, volume)))
         .filter(({ isUnused }) => query.unused === undefined || query.unused === isUnused);
       const page = toPage(volumes, query, ({ name, node, nodeId, labels }) => ({

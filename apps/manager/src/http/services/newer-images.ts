@@ -92,9 +92,9 @@ export class NewerImages {
     if (image.includes('@') || runningTasks.length === 0) {
       return image.endsWith(`@${digest}`);
     }
-    const { responses: answers } = await this.hosts.queryAll(taskNodes, { ask: 'images' });
+    const { responses } = await this.hosts.queryAll(taskNodes, { ask: 'images' });
     return isRunByAll(
-      answers.flatMap(({ answer }) => answer),
+      responses.flatMap(({ answer }) => answer),
       digest,
       runningTasks,
     );

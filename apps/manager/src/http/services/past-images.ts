@@ -57,9 +57,9 @@ export class PastImages {
 
   async #digestThatRan(tasks: readonly PastTask[]): Promise<string | undefined> {
     const nodes = [...new Set(tasks.map(({ nodeId }) => nodeId))];
-    const { responses: answers } = await this.hosts.queryAll(nodes, { ask: 'images' }, ASK_MS);
+    const { responses } = await this.hosts.queryAll(nodes, { ask: 'images' }, ASK_MS);
     return digestOf(
-      answers.flatMap(({ answer }) => answer),
+      responses.flatMap(({ answer }) => answer),
       tasks.map(({ id }) => id),
     );
   }

@@ -34,13 +34,13 @@ export interface LoadRun {
  * A closed-loop load generator: each client waits for a response before its next request. The first 500 ms are warm-up.
  */
 export async function runLoad(target: LoadTarget, run: LoadRun): Promise<LoadResult> {
-  const { senders: askers, close } = await target.open(Math.min(run.clients, CONNECTIONS_MAX));
+  const { senders, close } = await target.open(Math.min(run.clients, CONNECTIONS_MAX));
   const latencies: number[] = [];
   let errors = 0;
   const startMs = performance.now() + 500;
   const endMs = startMs + run.seconds * 1000;
   const client = async (number: number): Promise<void> => {
-    const send = askers[number % askers.length] as Send;
+    const send = senders[number % senders.length] as Send;
     for (let key = number; performance.now() < endMs; key += run.clients) {
       const sentMs = performance.now();
       try {

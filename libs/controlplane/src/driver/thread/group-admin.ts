@@ -135,11 +135,11 @@ export class GroupAdmin {
       }
       return status.applied >= logIndex && !isJoint(status.membership);
     };
-    const late = [
+    const timeoutError = [
       'deadline_exceeded',
       'timed out waiting for the membership change to be committed',
     ] as const;
-    loop.requests.add(MEMBERSHIP_TICKS, { isDone, done, timeoutError: late });
+    loop.requests.add(MEMBERSHIP_TICKS, { isDone, done, timeoutError });
     loop.schedule();
   }
 
@@ -204,7 +204,7 @@ export class GroupAdmin {
 
   /** Reports this member's address to the leader if it differs from the committed one. */
   #checkAddress(): void {
-    const { node, logger, reportAddress: tellAddress } = this.#options;
+    const { node, logger, reportAddress } = this.#options;
     const self = this.#options.self();
     const committed = node.membership.members.find((member) => member.raftId === self.raftId);
     const leader = node.membership.members.find((member) => member.raftId === node.leaderId);
@@ -220,7 +220,7 @@ export class GroupAdmin {
     const { nodeId, addr } = self;
     const update = this.#isLeader
       ? this.#change({ kind: 'updateAddress', nodeId, addr })
-      : tellAddress(leader, self);
+      : reportAddress(leader, self);
     update
       .then(
         () => {

@@ -114,8 +114,8 @@ export class PeerLink {
   }
 
   #connect(): void {
-    const { to, linkClass, clusterId, tls, acceptsExpired: takesExpired } = this.#options;
-    const tlsOptions = takesExpired() ? clientOptionsAllowingExpired : clientOptions;
+    const { to, linkClass, clusterId, tls, acceptsExpired } = this.#options;
+    const tlsOptions = acceptsExpired() ? clientOptionsAllowingExpired : clientOptions;
     const from = this.#options.from();
     const begunMs = this.#options.begunMs();
     const query = new URLSearchParams({

@@ -46,7 +46,7 @@ interface PeerOptions {
 async function startPeer(
   authority: TestAuthority,
   raftId: number,
-  { reads: hears = true, port: requestedPort = 0, hasOwnHosts = false }: PeerOptions = {},
+  { reads = true, port: requestedPort = 0, hasOwnHosts = false }: PeerOptions = {},
 ): Promise<TestPeer> {
   const nodeId = `n${String(raftId)}`;
   const tls = await authority.issue(nodeId, 'manager');
@@ -67,7 +67,7 @@ async function startPeer(
             acceptsExpired: () => false,
             frameBytesMax: RAFT_FRAME_BYTES_MAX,
             accept: (accepted) => {
-              if (hears) {
+              if (reads) {
                 const remoteAddress = hasOwnHosts ? (accepted.query['addr'] ?? '') : accepted.remoteAddress;
                 late.transport?.accept({ ...accepted, remoteAddress });
               } else {

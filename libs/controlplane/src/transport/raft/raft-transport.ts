@@ -112,14 +112,7 @@ export class RaftTransport {
   }
 
   #dial(member: Member, linkClass: LinkClass): PeerLink {
-    const {
-      clusterId,
-      self,
-      epochMs: begunMs,
-      acceptsExpired: takesExpired,
-      logger,
-      onRemoved,
-    } = this.#options;
+    const { clusterId, self, epochMs: begunMs, acceptsExpired, logger, onRemoved } = this.#options;
     return new PeerLink({
       clusterId,
       from: self,
@@ -127,7 +120,7 @@ export class RaftTransport {
       to: member,
       linkClass,
       tls: () => this.#tls,
-      acceptsExpired: takesExpired,
+      acceptsExpired,
       logger,
       onRemoved,
     });

@@ -56,10 +56,10 @@ interface RateLimitedRequest {
  * @throws SwarmError `resource_exhausted` while a long rate limit is active.
  */
 export async function retryOnRateLimit(request: RateLimitedRequest): Promise<RegistryResponse> {
-  const { registry, key, signal, rateLimits: pauses, waitMaxMs: pauseMaxMs } = request;
+  const { registry, key, signal, rateLimits, waitMaxMs } = request;
   for (let attempt = 1; ; attempt += 1) {
-    const remainingMs = pauses.remainingMs(key, Date.now());
-    if (remainingMs > pauseMaxMs) {
+    const remainingMs = rateLimits.remainingMs(key, Date.now());
+    if (remainingMs > waitMaxMs) {
       throw rateLimitError(`the rate limit of the registry ${registry} was exceeded`, remainingMs);
     }
     if (remainingMs > 0) {
@@ -72,12 +72,12 @@ export async function retryOnRateLimit(request: RateLimitedRequest): Promise<Reg
     }
     const retryAfterMs = parseRetryAfter(headerOf(response, 'retry-after'), Date.now());
     if (isLimit && retryAfterMs !== undefined) {
-      pauses.record(key, Date.now() + Math.min(retryAfterMs, LIMIT_TTL_MAX_MS));
+      rateLimits.record(key, Date.now() + Math.min(retryAfterMs, LIMIT_TTL_MAX_MS));
     }
     const waitMs =
       retryAfterMs ??
       (isLimit ? backoffMs(attempt - 1, { baseMs: BACKOFF_BASE_MS }) : Number.POSITIVE_INFINITY);
-    if (attempt === ATTEMPTS_MAX || waitMs > pauseMaxMs) {
+    if (attempt === ATTEMPTS_MAX || waitMs > waitMaxMs) {
       return response;
     }
     await discard(response);

@@ -196,11 +196,11 @@ async function fetchLayers(
 ): Promise<void> {
   const { store, signal } = request;
   const report = request.onProgress ?? (() => undefined);
-  const { first, concurrency: atOnce } = request.client.layerOrder ?? {
+  const { first, concurrency } = request.client.layerOrder ?? {
     first: 0,
     concurrency: DOWNLOADS_MAX,
   };
-  const limit = limitConcurrency(atOnce);
+  const limit = limitConcurrency(concurrency);
   const chains = chainIds(diffIds);
   const isUnpacked = chains.map((chainId) => store.layers.get(chainId) !== undefined);
   // A sibling's failure stops the other transfers.
