@@ -64,7 +64,7 @@ function installRenderHook(): void {
       },
     },
     takeRenders: (): Renders => {
-      const taken = { commits, places: [...places] };
+      const taken: Renders = { commits, places: [...places] };
       commits = 0;
       places.clear();
       return taken;
