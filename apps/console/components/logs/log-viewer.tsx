@@ -39,7 +39,7 @@ interface LogViewerProps {
   readonly isCurrentOnly?: boolean;
   /** The initial filter settings. */
   readonly first?: LogSettings;
-  readonly onSettingsChange?: (choice: LogSettings) => void;
+  readonly onSettingsChange?: (settings: LogSettings) => void;
   /** The viewer is in the dock. */
   readonly isPinned?: boolean;
 }
@@ -63,7 +63,7 @@ function Viewer(props: LogViewerProps) {
   const c = useTranslations('common');
   const logs = useLogs(select, range, path);
   const isPhone = useIsPhone();
-  const [choice, setChoice] = useState(first);
+  const [settings, setSettings] = useState(first);
   const [wrapChoice, setWrap] = useState<boolean>();
   const [isFollowing, setFollowing] = useState(true);
   const isWrapped = wrapChoice ?? isPhone;
@@ -79,7 +79,7 @@ function Viewer(props: LogViewerProps) {
       })
     : [];
   // Serialized, so that new tasks retrigger the effect only if the filter really changes.
-  const filter = JSON.stringify(toLogFilter(choice, names, new Set(ended)));
+  const filter = JSON.stringify(toLogFilter(settings, names, new Set(ended)));
   const { setFilter } = logs;
   useEffect(() => {
     setFilter(JSON.parse(filter) as ReturnType<typeof toLogFilter>);
@@ -87,11 +87,11 @@ function Viewer(props: LogViewerProps) {
 
   const change = useCallback(
     (part: Partial<LogSettings>) => {
-      const next = { ...choice, ...part };
-      setChoice(next);
+      const next = { ...settings, ...part };
+      setSettings(next);
       onSettingsChange?.(next);
     },
-    [choice, onSettingsChange],
+    [settings, onSettingsChange],
   );
   // A pinned viewer stays mounted on every page, even when hidden, so only the page's viewer handles shortcuts.
   useShortcuts(isPinned ? NO_KEYS : { f: () => setFollowing(true), w: () => setWrap(!isWrapped) });
@@ -104,7 +104,7 @@ function Viewer(props: LogViewerProps) {
     const view = {
       range,
       isCurrentOnly,
-      first: choice,
+      first: settings,
       ...(path === undefined ? {} : { path }),
       ...(chosen === undefined ? {} : { chosen }),
     };
@@ -115,22 +115,22 @@ function Viewer(props: LogViewerProps) {
       <div className="flex flex-wrap items-center gap-2 border-b border-line px-4 py-2 sm:px-6">
         <FilterBox
           isInDock={isPinned}
-          value={choice.pattern}
+          value={settings.pattern}
           onChange={(pattern) => change({ pattern })}
           label={t('filter')}
-          placeholder={choice.isRegex ? t('filterRegex') : t('filter')}
+          placeholder={settings.isRegex ? t('filterRegex') : t('filter')}
         />
         <Toggle
           label={t('regex')}
-          isOn={choice.isRegex}
-          onToggle={() => change({ isRegex: !choice.isRegex })}
+          isOn={settings.isRegex}
+          onToggle={() => change({ isRegex: !settings.isRegex })}
         >
           <Regex size={14} />
         </Toggle>
         <Toggle
           label={t('case')}
-          isOn={choice.isCaseSensitive}
-          onToggle={() => change({ isCaseSensitive: !choice.isCaseSensitive })}
+          isOn={settings.isCaseSensitive}
+          onToggle={() => change({ isCaseSensitive: !settings.isCaseSensitive })}
         >
           <CaseSensitive size={16} />
         </Toggle>
@@ -141,16 +141,16 @@ function Viewer(props: LogViewerProps) {
         ) : null}
         <LevelToggles
           counts={logs.counts}
-          hidden={choice.hiddenLevels}
+          hidden={settings.hiddenLevels}
           onChange={(hiddenLevels) => change({ hiddenLevels })}
         />
         <TaskToggles
           names={slotNames}
-          hidden={choice.hiddenNames}
+          hidden={settings.hiddenNames}
           onChange={(hiddenNames) => change({ hiddenNames })}
         />
         <span className="flex flex-1 items-center justify-end gap-1">
-          <SocketState state={logs.socket} isFollowing={isFollowing && choice.cut === undefined} />
+          <SocketState state={logs.socket} isFollowing={isFollowing && settings.cut === undefined} />
           <Toggle label={t('wrap')} isOn={isWrapped} onToggle={() => setWrap(!isWrapped)}>
             <WrapText size={14} />
           </Toggle>
@@ -168,7 +168,11 @@ function Viewer(props: LogViewerProps) {
         </span>
       </div>
       {logs.histogram === undefined ? null : (
-        <LogHistogram histogram={logs.histogram} selection={choice.cut} onSelect={(cut) => change({ cut })} />
+        <LogHistogram
+          histogram={logs.histogram}
+          selection={settings.cut}
+          onSelect={(cut) => change({ cut })}
+        />
       )}
       <Notices logs={logs} names={names} />
       {logs.shown === 0 && (logs.refused === undefined || logs.total > 0) ? (
