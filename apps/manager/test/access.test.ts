@@ -14,15 +14,15 @@ const PASSWORD = 'correct horse battery';
 const CONSOLE = { 'x-requested-with': 'console' };
 
 let cluster: FakeCluster;
-let edge: TestApiServer;
+let server: TestApiServer;
 
 beforeEach(async () => {
   cluster = new FakeCluster();
-  edge = await TestApiServer.start(cluster.first);
+  server = await TestApiServer.start(cluster.first);
 });
 
 afterEach(async () => {
-  await edge.stop();
+  await server.stop();
 });
 
 function cookieOf(headers: Headers): string {
@@ -30,8 +30,8 @@ function cookieOf(headers: Headers): string {
 }
 
 async function setUp(): Promise<string> {
-  const { token } = await edge.local().call('createSetupToken');
-  const response = await edge.ask('POST', '/api/v1/bootstrap/setup', {
+  const { token } = await server.local().call('createSetupToken');
+  const response = await server.ask('POST', '/api/v1/bootstrap/setup', {
     body: { token, username: 'admin', password: PASSWORD },
   });
   expect(response.status).toBe(201);
@@ -40,33 +40,33 @@ async function setUp(): Promise<string> {
 
 describe('setup link', () => {
   test('creates the first administrator once and signs them in', async () => {
-    expect((await edge.ask('GET', '/api/v1/bootstrap')).json).toMatchObject({ state: 'setup' });
-    const { token, url } = await edge.local().call('createSetupToken');
+    expect((await server.ask('GET', '/api/v1/bootstrap')).json).toMatchObject({ state: 'setup' });
+    const { token, url } = await server.local().call('createSetupToken');
     expect(url).toContain(`/setup#token=${token}`);
     const body = { token, username: 'admin', password: PASSWORD };
-    const first = await edge.ask('POST', '/api/v1/bootstrap/setup', { body });
+    const first = await server.ask('POST', '/api/v1/bootstrap/setup', { body });
     expect(first.status).toBe(201);
     expect(first.headers.get('set-cookie')).toMatch(/^sid=\S+; Path=\/; HttpOnly; SameSite=Strict/);
-    const again = await edge.ask('POST', '/api/v1/bootstrap/setup', { body: { ...body, username: 'two' } });
-    expect([again.status, edge.problem(again).code]).toEqual([401, 'unauthenticated']);
-    expect((await edge.ask('GET', '/api/v1/bootstrap')).json).toMatchObject({ state: 'ready' });
-    const me = await edge.ask('GET', '/api/v1/me', { headers: { cookie: cookieOf(first.headers) } });
+    const again = await server.ask('POST', '/api/v1/bootstrap/setup', { body: { ...body, username: 'two' } });
+    expect([again.status, server.problem(again).code]).toEqual([401, 'unauthenticated']);
+    expect((await server.ask('GET', '/api/v1/bootstrap')).json).toMatchObject({ state: 'ready' });
+    const me = await server.ask('GET', '/api/v1/me', { headers: { cookie: cookieOf(first.headers) } });
     expect(me.json).toMatchObject({ principal: 'user:admin', role: 'admin', via: 'session' });
   });
 
   test('can be created only on a manager host', async () => {
-    const response = await edge.ask('POST', '/api/v1/bootstrap/setup-token', {
-      headers: await edge.bearer(),
+    const response = await server.ask('POST', '/api/v1/bootstrap/setup-token', {
+      headers: await server.bearer(),
     });
     expect(response.status).toBe(403);
   });
 
   test('rejects a short password and names the field', async () => {
-    const { token } = await edge.local().call('createSetupToken');
-    const response = await edge.ask('POST', '/api/v1/bootstrap/setup', {
+    const { token } = await server.local().call('createSetupToken');
+    const response = await server.ask('POST', '/api/v1/bootstrap/setup', {
       body: { token, username: 'admin', password: 'short' },
     });
-    expect(edge.problem(response).errors).toMatchObject([{ path: 'password' }]);
+    expect(server.problem(response).errors).toMatchObject([{ path: 'password' }]);
     expect(response.text).not.toContain('short"');
   });
 });
@@ -74,32 +74,35 @@ describe('setup link', () => {
 describe('sessions', () => {
   test('signing out invalidates the session on the server', async () => {
     const cookie = await setUp();
-    const signOut = await edge.ask('DELETE', '/api/v1/session', { headers: { cookie, ...CONSOLE } });
+    const signOut = await server.ask('DELETE', '/api/v1/session', { headers: { cookie, ...CONSOLE } });
     expect(signOut.status).toBe(204);
     expect(signOut.headers.get('set-cookie')).toContain('Max-Age=0');
-    expect((await edge.ask('GET', '/api/v1/me', { headers: { cookie } })).status).toBe(401);
+    expect((await server.ask('GET', '/api/v1/me', { headers: { cookie } })).status).toBe(401);
   });
 
   test('rejects cross-site writes', async () => {
     const cookie = await setUp();
     const path = '/api/v1/cluster';
     const body = { name: 'mine' };
-    const bare = await edge.ask('PATCH', path, { body, headers: { cookie } });
-    const foreign = await edge.ask('PATCH', path, {
+    const bare = await server.ask('PATCH', path, { body, headers: { cookie } });
+    const foreign = await server.ask('PATCH', path, {
       body,
       headers: { cookie, ...CONSOLE, origin: 'https://evil.example' },
     });
-    const own = await edge.ask('PATCH', path, { body, headers: { cookie, ...CONSOLE, origin: edge.origin } });
+    const own = await server.ask('PATCH', path, {
+      body,
+      headers: { cookie, ...CONSOLE, origin: server.origin },
+    });
     expect([bare.status, foreign.status, own.status]).toEqual([403, 403, 200]);
   });
 
   test('a password change requires the current password and revokes other sessions', async () => {
     const cookie = await setUp();
-    const other = await edge.ask('POST', '/api/v1/session', {
+    const other = await server.ask('POST', '/api/v1/session', {
       body: { username: 'admin', password: PASSWORD },
     });
     const change = (current: string): Promise<{ status: number }> =>
-      edge.ask('PATCH', '/api/v1/me', {
+      server.ask('PATCH', '/api/v1/me', {
         headers: { cookie, ...CONSOLE },
         body: { password: { current, new: 'another long password' } },
       });
@@ -107,7 +110,7 @@ describe('sessions', () => {
     expect((await change(PASSWORD)).status).toBe(200);
     const after = await Promise.all(
       [cookie, cookieOf(other.headers)].map((one) =>
-        edge.ask('GET', '/api/v1/me', { headers: { cookie: one } }),
+        server.ask('GET', '/api/v1/me', { headers: { cookie: one } }),
       ),
     );
     expect(after.map(({ status }) => status)).toEqual([200, 401]);
@@ -119,7 +122,7 @@ describe('sessions', () => {
       cluster.first.view((tx) => tx.list('session')[0]!);
     const before = session().expiresAtMs - 120_000;
     cluster.commit((tx) => tx.patch('session', session().id, { expiresAtMs: before }));
-    await edge.ask('GET', '/api/v1/me', { headers: { cookie } });
+    await server.ask('GET', '/api/v1/me', { headers: { cookie } });
     await until('the session is extended', () => session().expiresAtMs > before);
   });
 
@@ -127,7 +130,7 @@ describe('sessions', () => {
     await setUp();
     const statuses: number[] = [];
     for (let index = 0; index < 8; index += 1) {
-      const response = await edge.ask('POST', '/api/v1/session', {
+      const response = await server.ask('POST', '/api/v1/session', {
         body: { username: 'admin', password: `wrong ${String(index)}` },
       });
       statuses.push(response.status);
@@ -143,7 +146,7 @@ describe('sessions', () => {
     const cookie = await setUp();
     const statuses: number[] = [];
     for (let index = 0; index < 7; index += 1) {
-      const response = await edge.ask('PATCH', '/api/v1/me', {
+      const response = await server.ask('PATCH', '/api/v1/me', {
         headers: { cookie, ...CONSOLE },
         body: { password: { current: `wrong ${String(index)}`, new: 'another long password' } },
       });
@@ -157,35 +160,35 @@ describe('sessions', () => {
     await setUp();
     const [unknown, wrong] = await Promise.all(
       ['nobody', 'admin'].map((username) =>
-        edge.ask('POST', '/api/v1/session', { body: { username, password: 'not the password' } }),
+        server.ask('POST', '/api/v1/session', { body: { username, password: 'not the password' } }),
       ),
     );
-    expect(edge.problem(unknown!).detail).toBe(edge.problem(wrong!).detail);
+    expect(server.problem(unknown!).detail).toBe(server.problem(wrong!).detail);
   });
 });
 
 describe('users', () => {
   const NEW_PASSWORD = 'a password of their own';
-  const user = (name: string) => edge.local().call('getUser', { params: { user: name } });
+  const user = (name: string) => server.local().call('getUser', { params: { user: name } });
   const setPassword = (token: string, password = NEW_PASSWORD) =>
-    edge.ask('POST', '/api/v1/session/password-link', { body: { token, password } });
+    server.ask('POST', '/api/v1/session/password-link', { body: { token, password } });
   const signIn = (username: string, password: string) =>
-    edge.ask('POST', '/api/v1/session', { body: { username, password } });
+    server.ask('POST', '/api/v1/session', { body: { username, password } });
 
   test('reports the last sign-in and the number of open sessions', async () => {
-    await edge.local().call('createUser', { body: { name: 'ada', role: 'viewer', password: PASSWORD } });
+    await server.local().call('createUser', { body: { name: 'ada', role: 'viewer', password: PASSWORD } });
     const before = await user('ada');
     expect([before.sessions, before.signedInAtMs]).toEqual([0, undefined]);
     await signIn('ada', PASSWORD);
     await signIn('ada', PASSWORD);
-    const { items } = await edge.local().call('listUsers');
+    const { items } = await server.local().call('listUsers');
     expect(items).toMatchObject([{ name: 'ada', sessions: 2 }]);
     expect(Date.now() - (items[0]?.signedInAtMs ?? 0)).toBeLessThan(60_000);
   });
 
   test('a password link works once', async () => {
     await setUp();
-    const client = edge.local();
+    const client = server.local();
     await client.call('createUser', { body: { name: 'ada', role: 'operator' } });
     expect((await signIn('ada', '')).status).toBe(400);
     expect((await signIn('ada', PASSWORD)).status).toBe(401);
@@ -208,7 +211,7 @@ describe('users', () => {
     ['a new password', { password: PASSWORD }],
     ['disabling', { disabled: true }],
   ])('%s invalidates the password link', async (_, body) => {
-    const client = edge.local();
+    const client = server.local();
     await client.call('createUser', { body: { name: 'ada', role: 'viewer' } });
     const { token } = await client.call('createPasswordLink', { params: { user: 'ada' } });
     await client.call('patchUser', { params: { user: 'ada' }, body });
@@ -216,7 +219,7 @@ describe('users', () => {
   });
 
   test('rejects an expired link and creates no link for a disabled user', async () => {
-    const client = edge.local();
+    const client = server.local();
     await client.call('createUser', { body: { name: 'ada', role: 'viewer' } });
     const { token } = await client.call('createPasswordLink', { params: { user: 'ada' } });
     cluster.commit((tx) => {
@@ -236,23 +239,23 @@ describe('users', () => {
     await signIn('admin', PASSWORD);
     await signIn('admin', PASSWORD);
     const own = { headers: { cookie, ...CONSOLE } };
-    const response = await edge.ask('DELETE', '/api/v1/users/admin/sessions', own);
+    const response = await server.ask('DELETE', '/api/v1/users/admin/sessions', own);
     expect([response.status, response.json]).toMatchObject([200, { item: { name: 'admin', sessions: 1 } }]);
-    expect((await edge.ask('GET', '/api/v1/me', own)).status).toBe(200);
-    const { item } = await edge.local().call('endUserSessions', { params: { user: 'admin' } });
+    expect((await server.ask('GET', '/api/v1/me', own)).status).toBe(200);
+    const { item } = await server.local().call('endUserSessions', { params: { user: 'admin' } });
     expect(item.sessions).toBe(0);
-    expect((await edge.ask('GET', '/api/v1/me', own)).status).toBe(401);
+    expect((await server.ask('GET', '/api/v1/me', own)).status).toBe(401);
   });
 });
 
 test('lists the roles with their permissions', async () => {
-  const { items } = await edge.client(await edge.bearer('viewer')).call('listRoles');
+  const { items } = await server.client(await server.bearer('viewer')).call('listRoles');
   expect(items).toEqual(Role.options.map((role) => ({ role, permissions: ROLE_PERMISSIONS[role] })));
 });
 
 describe('roles', () => {
   test.each(Role.options)('%s can call exactly the endpoints that its permissions allow', async (role) => {
-    const headers = await edge.bearer(role);
+    const headers = await server.bearer(role);
     const granted: readonly string[] = ROLE_PERMISSIONS[role];
     for (const [operation, endpoint] of Object.entries<Endpoint>(ENDPOINTS)) {
       if (endpoint.access === 'public' || operation === 'createSetupToken') {
@@ -260,7 +263,7 @@ describe('roles', () => {
       }
       const path = `/api/v1${endpoint.path.replace(/:\w+/g, 'none')}`;
       const body = endpoint.method === 'GET' ? {} : { raw: '"no"' };
-      const response = await edge.ask(endpoint.method, path, { headers, ...body });
+      const response = await server.ask(endpoint.method, path, { headers, ...body });
       const isAllowed = endpoint.access === 'signed-in' || granted.includes(endpoint.access);
       expect([operation, response.status === 403]).toEqual([operation, !isAllowed]);
     }
@@ -269,7 +272,7 @@ describe('roles', () => {
   test('every non-public endpoint requires authentication', async () => {
     for (const endpoint of Object.values<Endpoint>(ENDPOINTS)) {
       if (endpoint.access !== 'public') {
-        const response = await edge.ask(endpoint.method, `/api/v1${endpoint.path.replace(/:\w+/g, 'x')}`);
+        const response = await server.ask(endpoint.method, `/api/v1${endpoint.path.replace(/:\w+/g, 'x')}`);
         expect([endpoint.path, response.status]).toEqual([endpoint.path, 401]);
       }
     }
@@ -277,7 +280,7 @@ describe('roles', () => {
 
   test('the last administrator cannot be demoted or removed', async () => {
     await setUp();
-    const client = edge.local();
+    const client = server.local();
     await expect(
       client.call('patchUser', { params: { user: 'admin' }, body: { role: 'viewer' } }),
     ).rejects.toMatchObject({ code: 'failed_precondition' });
@@ -289,24 +292,26 @@ describe('roles', () => {
 
 describe('API tokens', () => {
   test("cannot exceed their owner's role and stop working when removed", async () => {
-    const deployer = await edge.bearer('deployer');
-    const more = await edge.ask('POST', '/api/v1/tokens', {
+    const deployer = await server.bearer('deployer');
+    const more = await server.ask('POST', '/api/v1/tokens', {
       headers: deployer,
       body: { name: 'up', role: 'admin', days: 1 },
     });
     expect(more.status).toBe(403);
-    const client = edge.local();
+    const client = server.local();
     const { token, item } = await client.call('createToken', {
       body: { name: 'ci', role: 'viewer', days: 1 },
     });
     const headers = { authorization: `Bearer ${token}` };
-    expect((await edge.ask('GET', '/api/v1/me', { headers })).json).toMatchObject({ principal: 'token:ci' });
+    expect((await server.ask('GET', '/api/v1/me', { headers })).json).toMatchObject({
+      principal: 'token:ci',
+    });
     await client.call('removeToken', { params: { token: item.id } });
-    expect((await edge.ask('GET', '/api/v1/me', { headers })).status).toBe(401);
+    expect((await server.ask('GET', '/api/v1/me', { headers })).status).toBe(401);
   });
 
   test('cannot create tokens or remove other tokens', async () => {
-    const client = edge.local();
+    const client = server.local();
     const createToken = async (name: string, role: 'admin' | 'viewer') => {
       const { token, item } = await client.call('createToken', { body: { name, role, days: 1 } });
       return { headers: { authorization: `Bearer ${token}` }, path: `/api/v1/tokens/${item.id}`, item };
@@ -319,17 +324,17 @@ describe('API tokens', () => {
     expect(new Set([admin, viewer, other].map(({ item }) => item.ownerId)).size).toBe(3);
     expect(viewer.item.ownerName).toBe('local');
     await expect(createToken('V', 'viewer')).rejects.toMatchObject({ code: 'name_conflict' });
-    const created = await edge.ask('POST', '/api/v1/tokens', {
+    const created = await server.ask('POST', '/api/v1/tokens', {
       headers: admin.headers,
       body: { name: 'more', role: 'viewer', days: 1 },
     });
-    expect([created.status, edge.problem(created).code]).toEqual([403, 'permission_denied']);
-    const listed = await edge.ask('GET', '/api/v1/tokens', { headers: viewer.headers });
+    expect([created.status, server.problem(created).code]).toEqual([403, 'permission_denied']);
+    const listed = await server.ask('GET', '/api/v1/tokens', { headers: viewer.headers });
     expect(listed.json).toMatchObject({ items: [{ name: 'v' }] });
     const removed = [
-      await edge.ask('DELETE', admin.path, { headers: viewer.headers }),
-      await edge.ask('DELETE', viewer.path, { headers: admin.headers }),
-      await edge.ask('DELETE', viewer.path, { headers: viewer.headers }),
+      await server.ask('DELETE', admin.path, { headers: viewer.headers }),
+      await server.ask('DELETE', viewer.path, { headers: admin.headers }),
+      await server.ask('DELETE', viewer.path, { headers: viewer.headers }),
     ];
     expect(removed.map(({ status }) => status)).toEqual([404, 403, 200]);
   });
@@ -351,30 +356,30 @@ describe('API tokens', () => {
       }
     });
     const headers = { authorization: 'Bearer old-viewer' };
-    expect((await edge.ask('DELETE', '/api/v1/tokens/old-admin', { headers })).status).toBe(404);
-    expect((await edge.ask('GET', '/api/v1/tokens', { headers })).json).toMatchObject({
+    expect((await server.ask('DELETE', '/api/v1/tokens/old-admin', { headers })).status).toBe(404);
+    expect((await server.ask('GET', '/api/v1/tokens', { headers })).json).toMatchObject({
       items: [{ id: 'old-viewer' }],
     });
   });
 
   test('are rejected with a specific message when expired or malformed', async () => {
-    const { token, item } = await edge
+    const { token, item } = await server
       .local()
       .call('createToken', { body: { name: 'old', role: 'viewer', days: 1 } });
     cluster.commit((tx) => tx.patch('apiToken', item.id, { expiresAtMs: 1 }));
-    const expired = await edge.ask('GET', '/api/v1/me', { headers: { authorization: `Bearer ${token}` } });
-    const malformed = await edge.ask('GET', '/api/v1/me', { headers: { authorization: 'Basic eDp5' } });
-    expect(edge.problem(expired).detail).toContain('has expired');
-    expect(edge.problem(malformed).detail).toContain('Bearer');
+    const expired = await server.ask('GET', '/api/v1/me', { headers: { authorization: `Bearer ${token}` } });
+    const malformed = await server.ask('GET', '/api/v1/me', { headers: { authorization: 'Basic eDp5' } });
+    expect(server.problem(expired).detail).toContain('has expired');
+    expect(server.problem(malformed).detail).toContain('Bearer');
   });
 });
 
 test('sets nosniff and rejects an unknown Host header', async () => {
-  const response = await edge.ask('GET', '/api/v1/bootstrap');
+  const response = await server.ask('GET', '/api/v1/bootstrap');
   expect(response.headers.get('x-content-type-options')).toBe('nosniff');
   expect(response.headers.get('strict-transport-security')).toBeNull();
   const status = await new Promise((resolve) => {
-    get(`${edge.origin}/api/v1/bootstrap`, { headers: { host: 'rebound.example' } }, (response) => {
+    get(`${server.origin}/api/v1/bootstrap`, { headers: { host: 'rebound.example' } }, (response) => {
       response.resume();
       resolve(response.statusCode);
     });
@@ -383,8 +388,8 @@ test('sets nosniff and rejects an unknown Host header', async () => {
 });
 
 test('audits denied writes', async () => {
-  const headers = await edge.bearer('viewer');
-  await edge.ask('DELETE', '/api/v1/services/web', { headers });
+  const headers = await server.bearer('viewer');
+  await server.ask('DELETE', '/api/v1/services/web', { headers });
   const records = () => cluster.first.historyAfter(0).map(({ record }) => record);
   await until('the refusal is recorded', () =>
     records().some((record) => record.type === 'audit' && record.outcome === 'denied'),

@@ -24,17 +24,17 @@ const WEB = {
 };
 
 let cluster: FakeCluster;
-let edge: TestApiServer;
+let server: TestApiServer;
 let admin: Record<string, string>;
 
 beforeAll(async () => {
   cluster = new FakeCluster();
-  edge = await TestApiServer.start(cluster.first);
-  admin = await edge.bearer('admin');
+  server = await TestApiServer.start(cluster.first);
+  admin = await server.bearer('admin');
 });
 
 afterAll(async () => {
-  await edge.stop();
+  await server.stop();
 });
 
 /** Returns the methods of the controllers that a module declares itself. */
@@ -102,7 +102,7 @@ describe('invalid input', () => {
     for (const [index, ref] of refs.slice(0, endpoint.path.includes(':') ? refs.length : 1).entries()) {
       const path = `/api/v1${endpoint.path.replace(/:\w+/g, encodeURI(ref))}`;
       for (const raw of endpoint.method === 'GET' || index > 0 ? [undefined] : invalidBodies) {
-        const response = await edge.ask(
+        const response = await server.ask(
           endpoint.method,
           `${path}?limit=zz&nope=1`,
           defined({
@@ -120,29 +120,29 @@ describe('invalid input', () => {
   });
 
   test('reports the line and column of malformed JSON', async () => {
-    const response = await edge.ask('POST', '/api/v1/services', {
+    const response = await server.ask('POST', '/api/v1/services', {
       raw: '{"name": "web",\n  oops}',
       headers: admin,
     });
     expect(response.status).toBe(400);
-    expect(edge.problem(response).detail).toMatch(/not valid JSON: line 2, column 3/);
+    expect(server.problem(response).detail).toMatch(/not valid JSON: line 2, column 3/);
   });
 
   test('rejects a body over 4 MiB', async () => {
-    const response = await edge.ask('POST', '/api/v1/services', {
+    const response = await server.ask('POST', '/api/v1/services', {
       raw: `"${'x'.repeat(10_000_000)}"`,
       headers: admin,
     });
-    expect([response.status, edge.problem(response).code]).toEqual([413, 'too_large']);
+    expect([response.status, server.problem(response).code]).toEqual([413, 'too_large']);
   });
 
   test('names each invalid field, including unknown keys', async () => {
-    const response = await edge.ask('POST', '/api/v1/services', {
+    const response = await server.ask('POST', '/api/v1/services', {
       headers: admin,
       body: { ...WEB, name: 'no spaces', replica: 1, mode: { type: 'replicated', replicas: -1 } },
     });
     expect(response.status).toBe(400);
-    expect(edge.problem(response).errors?.map(({ path, code }) => [path, code])).toEqual([
+    expect(server.problem(response).errors?.map(({ path, code }) => [path, code])).toEqual([
       ['name', 'invalid_format'],
       ['mode.replicas', 'too_small'],
       ['replica', 'unknown_key'],
@@ -150,14 +150,14 @@ describe('invalid input', () => {
   });
 
   test('returns 404 for an unknown path', async () => {
-    const response = await edge.ask('GET', '/api/v1/nothing', { headers: admin });
-    expect([response.status, edge.problem(response).code]).toEqual([404, 'not_found']);
+    const response = await server.ask('GET', '/api/v1/nothing', { headers: admin });
+    expect([response.status, server.problem(response).code]).toEqual([404, 'not_found']);
   });
 });
 
 describe('services', () => {
   test('are created, read, scaled, patched, rolled back and removed', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const created = await client.call('createService', { body: WEB });
     expect(created.item.tasks).toEqual({ running: 0, desired: 3 });
     expect(created.rev).toBe(created.item.version);
@@ -183,7 +183,7 @@ describe('services', () => {
   });
 
   test('pauses and resumes an update, and records who paused it', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     await client.call('createService', { body: { ...WEB, name: 'paused' } });
     const params = { service: 'paused' };
     await expect(client.call('pauseRollout', { params })).rejects.toMatchObject({
@@ -202,7 +202,7 @@ describe('services', () => {
   });
 
   test('tasks that a rollback does not change count as up to date', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const { item } = await client.call('createService', { body: { ...WEB, name: 'kept' } });
     cluster.commit((tx) => {
       const service = tx.get('service', item.id);
@@ -233,7 +233,7 @@ describe('services', () => {
   });
 
   test('does not count tasks on a down node as running', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const { item } = await client.call('createService', { body: { ...WEB, name: 'lost' } });
     const setState = (state: 'ready' | 'down') =>
       cluster.commit((tx) => {
@@ -263,11 +263,11 @@ describe('services', () => {
   });
 
   test('exports a service as a Compose file and applies edits of that file', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const params = { service: 'told' };
     const withEnv = (...env: string[]) => ({ container: { image: 'nginx:1.27', env } });
     await client.call('createService', { body: { ...WEB, name: 'told', task: withEnv('A=1', 'B=2') } });
-    const viewer = edge.client(await edge.bearer('viewer'));
+    const viewer = server.client(await server.bearer('viewer'));
     const { source: from } = await viewer.call('exportService', { params });
     const same = await client.call('planService', { params, body: { source: from } });
     expect([same.blockers, same.actions.map(({ op }) => op)]).toEqual([[], ['keep']]);
@@ -292,7 +292,7 @@ describe('services', () => {
   });
 
   test('reports name, version and port conflicts', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const port = { protocol: 'tcp', targetPort: 80, publishedPort: 8080, publishMode: 'ingress' } as const;
     const { item } = await client.call('createService', {
       body: { ...WEB, name: 'one', endpoint: { ports: [port] } },
@@ -301,22 +301,22 @@ describe('services', () => {
       code: 'name_conflict',
     });
     await client.call('scaleService', { params: { service: 'one' }, body: { replicas: 4 } });
-    const stale = await edge.ask('PUT', '/api/v1/services/one', {
+    const stale = await server.ask('PUT', '/api/v1/services/one', {
       headers: { ...admin, 'if-match': `"${String(item.version)}"` },
       body: { ...WEB, name: 'one' },
     });
-    expect([stale.status, edge.problem(stale).code]).toEqual([409, 'version_conflict']);
-    const clash = await edge.ask('POST', '/api/v1/services', {
+    expect([stale.status, server.problem(stale).code]).toEqual([409, 'version_conflict']);
+    const clash = await server.ask('POST', '/api/v1/services', {
       headers: admin,
       body: { ...WEB, name: 'two', endpoint: { ports: [port] } },
     });
     expect(clash.status).toBeGreaterThanOrEqual(400);
-    expect(edge.problem(clash).detail).toMatch(/8080/);
+    expect(server.problem(clash).detail).toMatch(/8080/);
     expect((await client.call('listServices', { query: { name: '=two' } })).items).toEqual([]);
   });
 
   test('a plan lists the changes without applying them', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     await client.call('createService', { body: { ...WEB, name: 'planned' } });
     const rev = cluster.logIndex;
     const plan = await client.call('createPlan', {
@@ -347,7 +347,7 @@ networks:
 `;
 
   test('are deployed, exported, updated through a plan and removed', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const plan = await client.call('planStack', { params: { stack: 'shop' }, body: { source } });
     expect(plan.blockers).toEqual([]);
     const deployed = await client.call('deployStack', {
@@ -401,7 +401,7 @@ networks:
   });
 
   test('changed config content creates a new version and restarts the tasks that use it', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const params = { stack: 'site' };
     const withText = (text: string): { source: string } => ({
       source: `services: {web: {image: a, configs: [page]}}\nconfigs: {page: {content: ${text}}}\n`,
@@ -428,7 +428,7 @@ networks:
         source: text,
         files: Object.fromEntries(Object.entries(files).map(([path, one]) => [path, btoa(one)])),
       };
-      const plan = await edge.client(admin).call('planStack', { params: { stack: 'site' }, body });
+      const plan = await server.client(admin).call('planStack', { params: { stack: 'site' }, body });
       return { missing: plan.missingFiles, blockers: plan.blockers };
     };
     expect((await planned({})).missing).toEqual(['.env', 'db.yaml', './web.env']);
@@ -441,7 +441,7 @@ networks:
   });
 
   test('a deploy preserves and reports drift, and a reset reverts it', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const params = { stack: 'scaled' };
     const body = { source: 'services: {web: {image: a, deploy: {replicas: 2}}}' };
     await client.call('deployStack', { params, body });
@@ -477,7 +477,7 @@ networks:
   });
 
   test('rotates a secret for the selected services and lists the others', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const data = (text: string): string => Buffer.from(text).toString('base64');
     await client.call('createSecret', { body: { name: 'turned', data: data('1') } });
     const file = { name: 'turned', uid: '0', gid: '0', mode: 0o444 };
@@ -506,7 +506,7 @@ networks:
   });
 
   test("a plan ID stays valid when a secret's content changes", async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const params = { stack: 'vault' };
     const withText = (text: string): { source: string } => ({
       source: `services: {web: {image: a, secrets: [key]}}\nsecrets: {key: {content: ${text}}}\n`,
@@ -530,7 +530,7 @@ networks:
   });
 
   test('compares a secret with a value and rate-limits comparisons', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const data = (text: string): string => Buffer.from(text).toString('base64');
     await client.call('createSecret', { body: { name: 'guessed', data: data('right') } });
     await client.call('createSecret', { body: { name: 'guessed_too', data: data('right') } });
@@ -551,7 +551,7 @@ networks:
   });
 
   test('runs a built image by digest and restores it on rollback', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const params = { stack: 'built' };
     const source = 'services: {web: {build: {args: {TOKEN: "$TOKEN"}}}}\n';
     const digest = (digit: string): string => `built-web@sha256:${digit.repeat(64)}`;
@@ -580,7 +580,7 @@ networks:
   });
 
   test("rolls back without the revision's files and restores its secret while that is stored", async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const params = { stack: 'past' };
     const text = (image: string): string => `# revision ${image}
 services:
@@ -648,7 +648,7 @@ secrets: {key: {file: key.txt}}
   });
 
   test('an unused config version after scaling does not appear in the plan', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const params = { stack: 'tidy' };
     const withText = (content: string) => ({
       source: `{services: {web: {image: web, configs: [page]}}, configs: {page: {content: ${content}}}}`,
@@ -671,49 +671,49 @@ secrets: {key: {file: key.txt}}
   test('reports source errors with line and column and deploys nothing', async () => {
     const bad = 'services:\n  web:\n    image: nginx\n    build: .\n   x: 1\n';
     const rev = cluster.logIndex;
-    const response = await edge.ask('PUT', '/api/v1/stacks/bad', { headers: admin, body: { source: bad } });
+    const response = await server.ask('PUT', '/api/v1/stacks/bad', { headers: admin, body: { source: bad } });
     expect(response.status).toBe(400);
-    const { errors } = edge.problem(response);
+    const { errors } = server.problem(response);
     expect(errors?.[0]?.line).toBeGreaterThan(0);
     expect(errors?.[0]?.column).toBeGreaterThan(0);
-    const rejected = await edge.ask('PUT', '/api/v1/stacks/bad', {
+    const rejected = await server.ask('PUT', '/api/v1/stacks/bad', {
       headers: admin,
       body: { source: 'services:\n  web:\n    image: nginx\n    nonsense: 1\n' },
     });
-    expect(edge.problem(rejected).errors).toMatchObject([{ line: 4, column: 5 }]);
-    expect(edge.problem(rejected).detail).toMatch(/line 4, column 5/);
+    expect(server.problem(rejected).errors).toMatchObject([{ line: 4, column: 5 }]);
+    expect(server.problem(rejected).detail).toMatch(/line 4, column 5/);
     expect(cluster.first.view((tx) => tx.byName('stack', 'bad'))).toBeUndefined();
     // The only writes are the audit records of the two rejections.
     expect(cluster.logIndex - rev).toBeLessThanOrEqual(2);
   });
 
   test('rejects a source of 2 MiB', async () => {
-    const response = await edge.ask('PUT', '/api/v1/stacks/big', {
+    const response = await server.ask('PUT', '/api/v1/stacks/big', {
       headers: admin,
       body: { source: `# ${'x'.repeat(2 * 1024 * 1024)}` },
     });
-    expect([response.status, edge.problem(response).code]).toEqual([413, 'too_large']);
+    expect([response.status, server.problem(response).code]).toEqual([413, 'too_large']);
   });
 });
 
 describe('sensitive data', () => {
   test('no response or log line contains secrets, keys or password hashes', async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const canary = 'CANARY-secret-value';
     const password = 'CANARY-password-1';
     await client.call('createSecret', {
       body: { name: 'db', data: Buffer.from(canary).toString('base64') },
     });
     await client.call('createUser', { body: { name: 'grace', role: 'viewer', password } });
-    await edge.ask('POST', '/api/v1/session', { body: { username: 'grace', password } });
+    await server.ask('POST', '/api/v1/session', { body: { username: 'grace', password } });
     const reported: string[] = [];
     for (const [operation, endpoint] of Object.entries<Endpoint>(ENDPOINTS)) {
       if (endpoint.method === 'GET' && operation !== 'getLogs') {
         const path = endpoint.path.replace(':secret', 'db').replace(':user', 'grace').replace(/:\w+/, 'self');
-        reported.push((await edge.ask('GET', `/api/v1${path}`, { headers: admin })).text);
+        reported.push((await server.ask('GET', `/api/v1${path}`, { headers: admin })).text);
       }
     }
-    const all = [...reported, ...edge.logLines].join('\n');
+    const all = [...reported, ...server.logLines].join('\n');
     expect(all).toContain('"name":"grace"');
     expect(all).not.toContain('CANARY');
     expect(all).not.toContain(Buffer.from(canary).toString('base64'));
@@ -723,7 +723,7 @@ describe('sensitive data', () => {
 
 describe('typed client', () => {
   test("throws the manager's error", async () => {
-    const failure: unknown = await edge
+    const failure: unknown = await server
       .client(admin)
       .call('getNode', { params: { node: 'nowhere' } })
       .catch((error: unknown) => error);
@@ -731,13 +731,13 @@ describe('typed client', () => {
   });
 
   test("authenticates as the host's root on the local socket", async () => {
-    const me = await edge.local().call('getMe');
+    const me = await server.local().call('getMe');
     expect(me).toMatchObject({ principal: 'local:root@manager-1', role: 'admin', via: 'local' });
   });
 });
 
 test('patches node labels, drains a node and rejects demoting the last manager', async () => {
-  const client = edge.client(admin);
+  const client = server.client(admin);
   await client.call('patchNode', { params: { node: 'self' }, body: { labels: { zone: 'a', disk: 'ssd' } } });
   const { item } = await client.call('patchNode', {
     params: { node: 'manager-1' },
@@ -753,17 +753,17 @@ test('patches node labels, drains a node and rejects demoting the last manager',
 });
 
 test('serves health checks, metrics and the OpenAPI document', async () => {
-  expect((await edge.ask('GET', '/healthz')).text).toBe('ok\n');
-  expect((await edge.ask('GET', '/readyz')).status).toBe(200);
-  expect((await edge.ask('GET', '/metrics')).status).toBe(401);
-  expect((await edge.ask('GET', '/metrics', { headers: admin })).text).toContain(
+  expect((await server.ask('GET', '/healthz')).text).toBe('ok\n');
+  expect((await server.ask('GET', '/readyz')).status).toBe(200);
+  expect((await server.ask('GET', '/metrics')).status).toBe(401);
+  expect((await server.ask('GET', '/metrics', { headers: admin })).text).toContain(
     'skep_store_objects{kind="node"} 1',
   );
-  expect((await edge.ask('GET', '/api/v1/openapi.json')).json).toMatchObject({ openapi: '3.1.0' });
+  expect((await server.ask('GET', '/api/v1/openapi.json')).json).toMatchObject({ openapi: '3.1.0' });
 });
 
 test('paginates lists with a cursor', async () => {
-  const client = edge.client(admin);
+  const client = server.client(admin);
   for (const name of ['p1', 'p2', 'p3']) {
     await client.call('createConfig', { body: { name, data: 'eA==' } });
   }

@@ -20,19 +20,19 @@ const PASSPHRASE = 'a long passphrase for backups';
 const HOUR = 3_600_000;
 
 let cluster: FakeCluster;
-let edge: TestApiServer;
+let server: TestApiServer;
 let admin: Client;
 let dir: string;
 
 beforeEach(async () => {
   dir = mkdtempSync(join(tmpdir(), 'skep-backups-'));
   cluster = new FakeCluster(2);
-  edge = await TestApiServer.start(cluster.first);
-  admin = edge.client(await edge.bearer('admin'));
+  server = await TestApiServer.start(cluster.first);
+  admin = server.client(await server.bearer('admin'));
 });
 
 afterEach(async () => {
-  await edge.stop();
+  await server.stop();
   rmSync(dir, { recursive: true, force: true });
 });
 
@@ -61,11 +61,11 @@ test('a new schedule creates a readable backup immediately and never exposes the
   expect(backup?.contents).toMatchObject({ cluster: 1, node: 2 });
   const { header } = await openBackup(readFileSync(join(dir, backup!.name)), PASSPHRASE);
   expect(header).toMatchObject({ clusterId: cluster.clusterId, logIndex: backup?.rev });
-  const viewer = edge.client(await edge.bearer('viewer'));
+  const viewer = server.client(await server.bearer('viewer'));
   const seen = [await viewer.call('getBackupSchedule', {}), await viewer.call('listBackups', {})];
   expect(JSON.stringify([item, seen, cluster.first.historyAfter(0)])).not.toContain(PASSPHRASE);
   await expect(viewer.call('makeBackup', {})).rejects.toMatchObject({ code: 'permission_denied' });
-  const { text } = await edge.ask('GET', '/metrics', { headers: await edge.bearer('viewer') });
+  const { text } = await server.ask('GET', '/metrics', { headers: await server.bearer('viewer') });
   expect(text).toMatch(/^skep_backup_last_success_timestamp_seconds \d{10}/m);
   expect(text).toMatch(/^skep_backup_failures 0$/m);
   await admin.call('removeBackupSchedule', {});
@@ -111,9 +111,9 @@ test('backs up without history while the database is unavailable, and reports it
     ...{ mode: 'external', url, dataDir: '', runDir: '' },
     logger: pino({ enabled: false }),
   });
-  await edge.stop();
-  edge = await TestApiServer.start(cluster.first, { database });
-  admin = edge.client(await edge.bearer('admin'));
+  await server.stop();
+  server = await TestApiServer.start(cluster.first, { database });
+  admin = server.client(await server.bearer('admin'));
   const { history } = await admin.call('backupCluster', { body: { passphrase: PASSPHRASE } });
   expect(history).toEqual({ records: 0, error: reason });
   await admin.call('putBackupSchedule', { body: schedule() });

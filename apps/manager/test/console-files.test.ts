@@ -20,37 +20,37 @@ const FILES: Readonly<Record<string, string>> = {
   'secret.txt': 'CANARY',
 };
 
-let edge: TestApiServer;
+let server: TestApiServer;
 
 beforeAll(async () => {
   for (const [name, text] of Object.entries(FILES)) {
     mkdirSync(dirname(join(root, name)), { recursive: true });
     writeFileSync(join(root, name), text);
   }
-  edge = await TestApiServer.start(new FakeCluster().first, {
+  server = await TestApiServer.start(new FakeCluster().first, {
     config: { consoleDir: join(root, 'out'), consolePrevDir: join(root, 'prev') },
   });
 });
 
 afterAll(async () => {
-  await edge.stop();
+  await server.stop();
   rmSync(root, { recursive: true, force: true });
 });
 
 test('serves pages at clean URLs with a CSP and ETag revalidation', async () => {
-  const page = await edge.ask('GET', '/services', { headers: { 'accept-encoding': 'identity' } });
+  const page = await server.ask('GET', '/services', { headers: { 'accept-encoding': 'identity' } });
   expect([page.status, page.text]).toEqual([200, FILES['out/services.html']]);
   expect(page.headers.get('cache-control')).toBe('no-cache');
   expect(page.headers.get('content-security-policy')).toContain("script-src 'self' 'sha256-abc='; ");
   expect(page.headers.get('x-content-type-options')).toBe('nosniff');
   const etag = page.headers.get('etag') ?? '';
-  const again = await edge.ask('GET', '/services', { headers: { 'if-none-match': etag } });
+  const again = await server.ask('GET', '/services', { headers: { 'if-none-match': etag } });
   expect(again.status).toBe(304);
-  expect((await edge.ask('GET', '/')).text).toBe(FILES['out/index.html']);
+  expect((await server.ask('GET', '/')).text).toBe(FILES['out/index.html']);
 });
 
 test('serves 404.html with status 404 for an unknown path', async () => {
-  const missing = await edge.ask('GET', '/nowhere');
+  const missing = await server.ask('GET', '/nowhere');
   expect([missing.status, missing.text]).toEqual([404, FILES['out/404.html']]);
 });
 
@@ -62,7 +62,7 @@ test.each([
 ])('Accept-Encoding %s selects the encoding %s', async (accepted, encoding) => {
   const { request } = await import('node:http');
   const got = await new Promise<string | undefined>((resolve) => {
-    request(`${edge.origin}/services`, { headers: { 'accept-encoding': accepted } }, (response) => {
+    request(`${server.origin}/services`, { headers: { 'accept-encoding': accepted } }, (response) => {
       response.resume();
       resolve(response.headers['content-encoding']);
     }).end();
@@ -71,9 +71,9 @@ test.each([
 });
 
 test('serves static assets as immutable, including those of the previous build', async () => {
-  const script = await edge.ask('GET', '/_next/static/app.js');
+  const script = await server.ask('GET', '/_next/static/app.js');
   expect(script.headers.get('cache-control')).toContain('immutable');
-  expect((await edge.ask('GET', '/_next/static/old.js')).text).toBe('old()');
+  expect((await server.ask('GET', '/_next/static/old.js')).text).toBe('old()');
 });
 
 test.each([
@@ -87,7 +87,7 @@ test.each([
 ])('prevents path traversal: %s', async (path) => {
   const { request } = await import('node:http');
   const text = await new Promise<string>((resolve) => {
-    request({ host: '127.0.0.1', port: edge.edge.port, path }, (response) => {
+    request({ host: '127.0.0.1', port: server.edge.port, path }, (response) => {
       let body = '';
       response.on('data', (chunk: Buffer) => (body += chunk.toString()));
       response.on('end', () => {
@@ -99,8 +99,8 @@ test.each([
 });
 
 test('the console does not shadow the API, and the stream reports the console build', async () => {
-  expect((await edge.ask('GET', '/api/v1/bootstrap')).status).toBe(200);
-  const socket = await edge.socket('/stream', await edge.bearer()).open();
+  expect((await server.ask('GET', '/api/v1/bootstrap')).status).toBe(200);
+  const socket = await server.socket('/stream', await server.bearer()).open();
   socket.send({ t: 'hello', v: 1, topics: [] });
   expect(await socket.frame('welcome')).toMatchObject({ build: 'b42' });
 });

@@ -10,14 +10,14 @@ import { TestApiServer } from './test-api-server.ts';
 const FRENCH = { 'accept-language': 'fr-FR,fr;q=0.9,en;q=0.5' };
 
 let cluster: FakeCluster;
-let edge: TestApiServer;
+let server: TestApiServer;
 let admin: Record<string, string>;
 
 beforeAll(async () => {
   cluster = new FakeCluster();
-  edge = await TestApiServer.start(cluster.first);
-  admin = await edge.bearer('admin');
-  const { item } = await edge.client(admin).call('createService', {
+  server = await TestApiServer.start(cluster.first);
+  admin = await server.bearer('admin');
+  const { item } = await server.client(admin).call('createService', {
     body: {
       name: 'web',
       task: {
@@ -48,23 +48,23 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  await edge.stop();
+  await server.stop();
 });
 
 test('explains a pending task in the language of the request', async () => {
   const params = { task: 'waits' };
-  const { why } = await edge.client(admin).call('getTask', { params });
+  const { why } = await server.client(admin).call('getTask', { params });
   expect(why).toMatchObject({
     code: 'sched.constraint',
     headline: 'No node satisfies the constraint node.labels.disk==nvme.',
     command: 'swarm node update --label-add disk=nvme NODE',
   });
-  const french = await edge.client({ ...admin, ...FRENCH }).call('getTask', { params });
+  const french = await server.client({ ...admin, ...FRENCH }).call('getTask', { params });
   expect(french.why?.headline).toBe('Aucun nœud ne satisfait la contrainte node.labels.disk==nvme.');
 });
 
 test('task lists and services include the explanation', async () => {
-  const client = edge.client(admin);
+  const client = server.client(admin);
   const [tasks, service] = await Promise.all([
     client.call('listTasks', {}),
     client.call('getService', { params: { service: 'web' } }),
@@ -74,7 +74,7 @@ test('task lists and services include the explanation', async () => {
 });
 
 test('lists what each node lacks and suggests the smallest change', async () => {
-  const explained = await edge.client(admin).call('explainService', { params: { service: 'web' } });
+  const explained = await server.client(admin).call('explainService', { params: { service: 'web' } });
   expect(explained).toMatchObject({
     name: 'web',
     taskId: 'waits',
@@ -85,7 +85,7 @@ test('lists what each node lacks and suggests the smallest change', async () => 
     },
   });
   const node = (): Promise<unknown> =>
-    edge.client(admin).call('explainNode', { params: { node: cluster.first.nodeId } });
+    server.client(admin).call('explainNode', { params: { node: cluster.first.nodeId } });
   expect(await node()).not.toHaveProperty('why');
   cluster.commit((tx) => {
     const status = { state: 'down', addr: '10.0.0.1' } as const;
@@ -95,7 +95,7 @@ test('lists what each node lacks and suggests the smallest change', async () => 
 });
 
 test('events carry the parameters needed for translation', async () => {
-  const { items } = await edge.client(admin).call('listEvents', {});
+  const { items } = await server.client(admin).call('listEvents', {});
   const reader = { texts: LANGUAGES.fr, time: String };
   expect(items.map((event) => describeEvent(event, reader))).toContainEqual(
     expect.stringMatching(/ a créé le service web\.$/),
@@ -114,7 +114,7 @@ test('filters events by severity and node', async () => {
     tx.record({ ...task, action: 'task.failed', severity: 'warning', attributes: { node: 'elsewhere' } });
   });
   const actions = async (query: QueryOf<'listEvents'>): Promise<string[]> => {
-    const { items } = await edge.client(admin).call('listEvents', { query });
+    const { items } = await server.client(admin).call('listEvents', { query });
     return items.map(({ action }) => action);
   };
   expect(await actions({ node: nodeId })).toEqual(['task.failed', 'node.ready', 'node.down']);
@@ -134,6 +134,6 @@ test("explains a global service's task only for its assigned node", async () => 
       tx.create('task', { ...task, id: 'elsewhere', slot: 0, nodeId: 'gone' });
     }
   });
-  const explained = await edge.client(admin).call('explainTask', { params: { task: 'elsewhere' } });
+  const explained = await server.client(admin).call('explainTask', { params: { task: 'elsewhere' } });
   expect(explained.placement?.nodes).toEqual([]);
 });

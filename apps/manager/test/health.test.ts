@@ -7,15 +7,15 @@ import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer, type TestResponse } from './test-api-server.ts';
 
 let cluster: FakeCluster;
-let edge: TestApiServer;
+let server: TestApiServer;
 
 beforeAll(async () => {
   cluster = new FakeCluster();
-  edge = await TestApiServer.start(cluster.first);
+  server = await TestApiServer.start(cluster.first);
 });
 
 afterAll(async () => {
-  await edge.stop();
+  await server.stop();
 });
 
 beforeEach(() => {
@@ -24,9 +24,9 @@ beforeEach(() => {
 
 /** Returns the unauthenticated readiness response that a load balancer gets. */
 async function readiness(): Promise<Pick<TestResponse, 'status' | 'text'>> {
-  const { status, text } = await edge.ask('GET', '/readyz');
-  expect((await edge.ask('HEAD', '/readyz')).status).toBe(status);
-  expect((await edge.ask('GET', '/healthz')).status, 'alive all the time').toBe(200);
+  const { status, text } = await server.ask('GET', '/readyz');
+  expect((await server.ask('HEAD', '/readyz')).status).toBe(status);
+  expect((await server.ask('GET', '/healthz')).status, 'alive all the time').toBe(200);
   return { status, text };
 }
 

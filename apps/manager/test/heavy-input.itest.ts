@@ -7,18 +7,18 @@ import { STACK_SOURCE_BYTES_MAX } from '@skep/contract';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';
 
-let edge: TestApiServer;
+let server: TestApiServer;
 let deployer: Record<string, string>;
 let viewer: Record<string, string>;
 
 beforeAll(async () => {
-  edge = await TestApiServer.start(new FakeCluster().first);
-  deployer = await edge.bearer('deployer');
-  viewer = await edge.bearer('viewer');
+  server = await TestApiServer.start(new FakeCluster().first);
+  deployer = await server.bearer('deployer');
+  viewer = await server.bearer('viewer');
 });
 
 afterAll(async () => {
-  await edge.stop();
+  await server.stop();
 });
 
 const lines = (count: number, line: (index: number) => string): string =>
@@ -47,13 +47,13 @@ test('ten concurrent expensive plans do not block other requests', async () => {
   delay.enable();
   const plans = [...names, ...names].map(async (name) => {
     const body = { source: TEXTS[name] };
-    const response = await edge.ask('POST', '/api/v1/stacks/heavy/plan', { headers: deployer, body });
+    const response = await server.ask('POST', '/api/v1/stacks/heavy/plan', { headers: deployer, body });
     remaining -= 1;
     return { name, answer: response };
   });
   let served = 0;
   while (remaining > 0) {
-    const { status } = await edge.ask('GET', '/api/v1/services', { headers: viewer });
+    const { status } = await server.ask('GET', '/api/v1/services', { headers: viewer });
     expect(status).toBe(200);
     served += 1;
   }

@@ -156,12 +156,12 @@ test('restores every record type unchanged, and a repeated restore is idempotent
 
 test('manual and scheduled backups include the history, and a check reads it', async () => {
   const cluster = new FakeCluster();
-  const edge = await TestApiServer.start(cluster.first, { database: after });
+  const server = await TestApiServer.start(cluster.first, { database: after });
   try {
-    const client = edge.local();
+    const client = server.local();
     const passphrase = 'a long passphrase for backups';
     await client.call('createConfig', { body: { name: 'planted', data: 'eA==' } });
-    await until('it is projected', () => edge.projector.projectedIndex === cluster.logIndex);
+    await until('it is projected', () => server.projector.projectedIndex === cluster.logIndex);
     const { data, history } = await client.call('backupCluster', { body: { passphrase } });
     expect(history).toEqual({ records: expect.any(Number) as number, sinceMs: expect.any(Number) as number });
     const opened = await openBackup(Buffer.from(data, 'base64'), passphrase);
@@ -184,7 +184,7 @@ test('manual and scheduled backups include the history, and a check reads it', a
     const { item } = await client.call('checkBackup', { body: {} });
     expect(item.history?.records).toBeGreaterThan(records.length);
   } finally {
-    await edge.stop();
+    await server.stop();
   }
 });
 

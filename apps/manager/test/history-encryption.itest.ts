@@ -94,15 +94,15 @@ async function isPurged(clusterId: string): Promise<boolean> {
 
 test('a deployed variable is in no file of the server, and the API still returns it', async () => {
   const cluster = new FakeCluster();
-  const edge = await TestApiServer.start(cluster.first, { database });
+  const server = await TestApiServer.start(cluster.first, { database });
   try {
-    const client = edge.local();
+    const client = server.local();
     const source = 'services: {s: {image: web, command: [run, "${PW}"], environment: {PASSWORD: "${PW}"}}}';
     const params = { stack: 'shop' };
     for (const PW of ['MARKER-first', 'MARKER-second']) {
       await client.call('deployStack', { params, body: { source, variables: { PW } } });
     }
-    await until('it is projected', () => edge.projector.projectedIndex === cluster.logIndex);
+    await until('it is projected', () => server.projector.projectedIndex === cluster.logIndex);
     await database.rows(sql`CHECKPOINT`);
     expect(filesWith('shop_s')).not.toEqual([]);
     expect(filesWith('MARKER-')).toEqual([]);
@@ -116,7 +116,7 @@ test('a deployed variable is in no file of the server, and the API still returns
       detailParts: [{ code: 'revision' }, { code: 'updated', params: { kind: 'service', name: 'shop_s' } }],
     });
   } finally {
-    await edge.stop();
+    await server.stop();
   }
 }, 60_000);
 

@@ -311,16 +311,16 @@ describe('stack sources written by an earlier version', () => {
 describe('through the API', () => {
   test('lists audit entries and events newest first, with filters and pagination', async () => {
     const cluster = new FakeCluster();
-    const edge = await TestApiServer.start(cluster.first, { database });
+    const apiServer = await TestApiServer.start(cluster.first, { database });
     try {
-      const client = edge.local();
+      const client = apiServer.local();
       for (const name of ['a', 'b', 'c']) {
         await client.call('createService', {
           body: { name, task: { container: { image: 'x' } }, mode: { type: 'replicated', replicas: 1 } },
         });
       }
       await client.call('scaleService', { params: { service: 'b' }, body: { replicas: 4 } });
-      await until('it is projected', () => edge.projector.projectedIndex === cluster.logIndex);
+      await until('it is projected', () => apiServer.projector.projectedIndex === cluster.logIndex);
       const all = await client.call('listAudit', { query: {} });
       expect(all.source).toBe('database');
       expect(all.items.map(({ action, target }) => `${action} ${target.name ?? ''}`)).toEqual([
@@ -352,7 +352,7 @@ describe('through the API', () => {
         { number: 1, spec: { mode: { replicas: 1 } } },
       ]);
     } finally {
-      await edge.stop();
+      await apiServer.stop();
     }
   });
 
@@ -360,15 +360,15 @@ describe('through the API', () => {
     const cluster = new FakeCluster();
     const own = fixture.external();
     await own.start();
-    const edge = await TestApiServer.start(cluster.first, { database: own });
+    const apiServer = await TestApiServer.start(cluster.first, { database: own });
     try {
-      const client = edge.local();
+      const client = apiServer.local();
       const labels = { 'a\0': 'b\0c', half: '\ud83d', plain: String.raw`\u0000 \\u0000 🐝` };
       await client.call('createService', {
         body: { name: 'odd', labels, task: { container: { image: 'x' } }, mode: { type: 'global' } },
       });
       await client.call('createConfig', { body: { name: 'after-odd', data: 'eA==' } });
-      await until('it is projected', () => edge.projector.projectedIndex === cluster.logIndex, 5000);
+      await until('it is projected', () => apiServer.projector.projectedIndex === cluster.logIndex, 5000);
       const { items } = await client.call('listServiceRevisions', { params: { service: 'odd' } });
       expect(items[0]?.spec.labels).toEqual({ 'a\ufffd': 'b\ufffdc', half: '\ufffd', plain: labels.plain });
       const audit = await client.call('listAudit', { query: { action: 'config.' } });
@@ -378,7 +378,7 @@ describe('through the API', () => {
         message: expect.stringContaining('NUL'),
       });
     } finally {
-      await edge.stop();
+      await apiServer.stop();
       await own.stop();
     }
   });
@@ -387,13 +387,13 @@ describe('through the API', () => {
     const own = crashFixture.embedded();
     await own.start();
     const cluster = new FakeCluster();
-    const edge = await TestApiServer.start(cluster.first, { database: own });
+    const apiServer = await TestApiServer.start(cluster.first, { database: own });
     try {
-      const client = edge.local();
+      const client = apiServer.local();
       const create = (name: string): Promise<unknown> =>
         client.call('createConfig', { body: { name, data: 'eA==' } });
       await create('before');
-      await until('it is projected', () => edge.projector.projectedIndex === cluster.logIndex);
+      await until('it is projected', () => apiServer.projector.projectedIndex === cluster.logIndex);
       const pid = Number(readFileSync(join(crashFixture.dataDir, 'postmaster.pid'), 'utf8').split('\n')[0]);
       process.kill(pid, 'SIGKILL');
       await until('the loss is noticed', () => own.reason !== undefined);
@@ -406,11 +406,11 @@ describe('through the API', () => {
       expect((await client.call('listEvents', { query: {} })).source).toBe('store');
       expect(await client.call('getHealth')).toMatchObject({ deps: { db: 'down' }, quorum: true });
       await until('the server is back', () => own.reason === undefined, 20_000);
-      await until('it is projected', () => edge.projector.projectedIndex === cluster.logIndex, 20_000);
+      await until('it is projected', () => apiServer.projector.projectedIndex === cluster.logIndex, 20_000);
       const { items } = await client.call('listAudit', { query: { action: 'config.' } });
       expect(items.map(({ target }) => target.name)).toEqual(['during', 'before']);
     } finally {
-      await edge.stop();
+      await apiServer.stop();
       await own.stop();
     }
   }, 60_000);

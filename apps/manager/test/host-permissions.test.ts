@@ -10,21 +10,21 @@ import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 let cluster: FakeCluster;
-let edge: TestApiServer;
+let server: TestApiServer;
 let admin: Client;
 let deployer: Client;
 let operator: Client;
 
 beforeEach(async () => {
   cluster = new FakeCluster();
-  edge = await TestApiServer.start(cluster.first);
-  admin = edge.client(await edge.bearer('admin'));
-  deployer = edge.client(await edge.bearer('deployer'));
-  operator = edge.client(await edge.bearer('operator'));
+  server = await TestApiServer.start(cluster.first);
+  admin = server.client(await server.bearer('admin'));
+  deployer = server.client(await server.bearer('deployer'));
+  operator = server.client(await server.bearer('operator'));
 });
 
 afterEach(async () => {
-  await edge.stop();
+  await server.stop();
 });
 
 type Container = ServiceSpec['task']['container'];
@@ -61,11 +61,11 @@ const outcome = (response: Promise<unknown>): Promise<string> =>
 
 describe('in a new cluster', () => {
   test('denies host access to a deployer and states the remedy', async () => {
-    const response = await edge.ask('POST', '/api/v1/services', {
-      headers: await edge.bearer('deployer'),
+    const response = await server.ask('POST', '/api/v1/services', {
+      headers: await server.bearer('deployer'),
       body: WITH_PATH,
     });
-    expect([response.status, edge.problem(response)]).toMatchObject([
+    expect([response.status, server.problem(response)]).toMatchObject([
       403,
       {
         code: 'permission_denied',
@@ -85,7 +85,7 @@ describe('in a new cluster', () => {
 
   test.each([
     ['an administrator', () => admin],
-    ['root on a manager, and the Docker API with it,', () => edge.local({ 'x-skep-via': 'docker' })],
+    ['root on a manager, and the Docker API with it,', () => server.local({ 'x-skep-via': 'docker' })],
   ])('%s needs no grant', async (_, client) => {
     for (const [index, spec] of [WITH_PATH, WITH_CAPABILITY, WITH_NETWORK, PRIVILEGED].entries()) {
       const body = { ...spec, name: `web${String(index)}` };
@@ -119,9 +119,9 @@ describe('in a new cluster', () => {
   test('a user has the permissions of their role', async () => {
     const password = 'correct horse battery';
     await admin.call('createUser', { body: { name: 'dan', role: 'deployer', password } });
-    const signedIn = await edge.ask('POST', '/api/v1/session', { body: { username: 'dan', password } });
+    const signedIn = await server.ask('POST', '/api/v1/session', { body: { username: 'dan', password } });
     const cookie = signedIn.headers.getSetCookie()[0]?.split(';')[0] ?? '';
-    const dan = edge.client({ cookie, 'x-requested-with': 'console' });
+    const dan = server.client({ cookie, 'x-requested-with': 'console' });
     expect(await outcome(dan.call('createService', { body: WITH_PATH }))).toBe(REFUSAL);
   });
 });
@@ -163,7 +163,7 @@ describe('deployer permissions setting', () => {
 
   test('is visible to all roles, changed only by administrators, and audited', async () => {
     await grant('host.paths', 'host.network', 'host.paths');
-    const viewer = edge.client(await edge.bearer('viewer'));
+    const viewer = server.client(await server.bearer('viewer'));
     expect(await viewer.call('getCluster')).toMatchObject({ deployerRights: ['host.network', 'host.paths'] });
     await expect(
       deployer.call('patchCluster', { body: { deployerRights: ['host.privileges'] } }),
@@ -276,9 +276,9 @@ test("a registry on the host's loopback needs host.network, except in an upgrade
 });
 
 test('a limit error names the field and a remedy', async () => {
-  const headers = await edge.bearer('deployer');
+  const headers = await server.bearer('deployer');
   const body = web({ mounts: Array.from({ length: 5000 }, () => ({ type: 'tmpfs', target: '/a' })) });
-  expect(edge.problem(await edge.ask('POST', '/api/v1/services', { headers, body })).detail).toMatch(
+  expect(server.problem(await server.ask('POST', '/api/v1/services', { headers, body })).detail).toMatch(
     /^task\.container\.mounts: has 5000 items but may have at most \d+ items; remove some$/,
   );
 });

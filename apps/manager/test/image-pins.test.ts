@@ -8,19 +8,19 @@ import { TestApiServer } from './test-api-server.ts';
 
 let cluster: FakeCluster;
 let manager: FakeManager;
-let edge: TestApiServer;
+let server: TestApiServer;
 let api: Client;
 
 beforeEach(async () => {
   cluster = new FakeCluster();
   manager = cluster.first;
-  edge = await TestApiServer.start(manager);
-  api = edge.local();
+  server = await TestApiServer.start(manager);
+  api = server.local();
   addNode('builder');
   addNode('other');
 });
 
-afterEach(() => edge.stop());
+afterEach(() => server.stop());
 
 function addNode(id: string, level = 7): void {
   cluster.commit((tx) =>

@@ -11,14 +11,14 @@ const SERVICES = testSize({ gate: 210, soak: 998 });
 const params = { stack: 'big' };
 
 let cluster: FakeCluster;
-let edge: TestApiServer;
+let server: TestApiServer;
 
 beforeEach(async () => {
   cluster = new FakeCluster();
-  edge = await TestApiServer.start(cluster.first);
+  server = await TestApiServer.start(cluster.first);
 });
 
-afterEach(() => edge.stop());
+afterEach(() => server.stop());
 
 function sourceOf({ count = SERVICES, value = '1', config = 'one', extra = '' } = {}): string {
   const service = `{image: web, configs: [c], environment: {V: "${value}"}, deploy: {replicas: 0}}`;
@@ -27,7 +27,7 @@ function sourceOf({ count = SERVICES, value = '1', config = 'one', extra = '' } 
 }
 
 const deploy = (source: string, planId?: string) =>
-  edge.local().call('deployStack', { params, body: { source, planId } });
+  server.local().call('deployStack', { params, body: { source, planId } });
 const containers = () =>
   cluster.first.view((tx) =>
     tx
@@ -46,7 +46,9 @@ function failAfterOneBatch(): void {
 }
 
 test('a stack of more than 200 objects is planned, deployed, changed and removed', async () => {
-  const { planId, blockers } = await edge.local().call('planStack', { params, body: { source: sourceOf() } });
+  const { planId, blockers } = await server
+    .local()
+    .call('planStack', { params, body: { source: sourceOf() } });
   expect(blockers).toEqual([]);
   const { plan } = await deploy(sourceOf(), planId);
   expect(plan.planId).toBe(planId);
@@ -59,8 +61,8 @@ test('a stack of more than 200 objects is planned, deployed, changed and removed
   expect(revisions).toHaveLength(2 * SERVICES);
 
   failAfterOneBatch();
-  await expect(edge.local().call('removeStack', { params })).rejects.toThrow('run the command again');
-  await edge.local().call('removeStack', { params });
+  await expect(server.local().call('removeStack', { params })).rejects.toThrow('run the command again');
+  await server.local().call('removeStack', { params });
   expect(containers()).toEqual([]);
   expect(cluster.first.view((tx) => tx.count('stack') + tx.count('config'))).toBe(0);
 }, 120_000);
@@ -69,7 +71,7 @@ test('repeating an interrupted deploy gives every service the new config', async
   await deploy(sourceOf());
   failAfterOneBatch();
   await expect(deploy(sourceOf({ config: 'two' }))).rejects.toThrow('stopped after 64 objects of stack big');
-  expect(await edge.local().call('getStack', { params })).toMatchObject({
+  expect(await server.local().call('getStack', { params })).toMatchObject({
     revision: 1,
     incompleteDeploy: { replaced: ['config/big_c'] },
   });
@@ -81,7 +83,7 @@ test('repeating an interrupted deploy gives every service the new config', async
 
 test('a large deploy whose last service is not permitted writes nothing', async () => {
   const source = sourceOf({ count: 210, extra: '  z: {image: web, volumes: ["/etc:/host"]}\n' });
-  const deployer = edge.client(await edge.bearer('deployer'));
+  const deployer = server.client(await server.bearer('deployer'));
   await expect(deployer.call('deployStack', { params, body: { source } })).rejects.toThrow('host.paths');
   expect(containers()).toEqual([]);
 }, 120_000);
@@ -93,6 +95,6 @@ test('splits a deploy into smaller batches if a few objects exceed the entry siz
   const files = Object.fromEntries(
     names.map((name) => [`./${name}`, Buffer.alloc(400_000, name).toString('base64')]),
   );
-  await edge.local().call('deployStack', { params, body: { source, files } });
+  await server.local().call('deployStack', { params, body: { source, files } });
   expect(containers()[0]?.configs).toHaveLength(5);
 }, 120_000);

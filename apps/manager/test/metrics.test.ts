@@ -24,23 +24,23 @@ QQCn9MJsdStx+deSDayxCGG8tl2oEPJqCL0EcHY0wrt/dDu6exxW5uV6krndREBR
 shurvzQJlPSn1cVeMcta10oP
 -----END CERTIFICATE-----`;
 let cluster: FakeCluster;
-let edge: TestApiServer;
+let server: TestApiServer;
 let viewer: Record<string, string>;
 let ids = 0;
 
 beforeAll(async () => {
   cluster = new FakeCluster();
-  edge = await TestApiServer.start(cluster.first);
-  viewer = await edge.bearer('viewer');
+  server = await TestApiServer.start(cluster.first);
+  viewer = await server.bearer('viewer');
 });
 
 afterAll(async () => {
-  await edge.stop();
+  await server.stop();
 });
 
 /** Scrapes `/metrics` and returns the value of each series. */
 async function scrape(): Promise<ReadonlyMap<string, number>> {
-  const { status, text } = await edge.ask('GET', '/metrics', { headers: viewer });
+  const { status, text } = await server.ask('GET', '/metrics', { headers: viewer });
   expect(status).toBe(200);
   const lines = text.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
   return new Map(
@@ -96,7 +96,7 @@ function end(taskId: string, status: Pick<TaskStatus, 'state' | 'reason'>): void
 }
 
 async function createService(name: string, replicas: number): Promise<void> {
-  await edge.local().call('createService', {
+  await server.local().call('createService', {
     body: { name, task: { container: { image: 'nginx' } }, mode: { type: 'replicated', replicas } },
   });
 }
@@ -105,7 +105,7 @@ test('exports node and service states, and omits cluster metrics without a leade
   const up = addNode('host-up', 'ready');
   const down = addNode('host-"down"', 'down');
   await createService('web', 3);
-  await edge.local().call('createService', {
+  await server.local().call('createService', {
     body: {
       name: 'job',
       task: { container: { image: 'nginx' } },
@@ -186,7 +186,7 @@ test('counts rejected requests by error code', async () => {
   const name = 'skep_http_refusals_total{code="not_found"}';
   const before = (await scrape()).get(name) ?? 0;
   await expect(
-    edge.client(viewer).call('getService', { params: { service: 'nobody' } }),
+    server.client(viewer).call('getService', { params: { service: 'nobody' } }),
   ).rejects.toMatchObject({
     code: 'not_found',
   } satisfies Partial<SwarmError>);
@@ -194,7 +194,7 @@ test('counts rejected requests by error code', async () => {
 });
 
 test('the documentation lists exactly the exported metrics', async () => {
-  const { text } = await edge.ask('GET', '/metrics', { headers: viewer });
+  const { text } = await server.ask('GET', '/metrics', { headers: viewer });
   const exported = [...text.matchAll(/^# TYPE (skep_\w+)/gm)].map(([, name]) => name);
   const page = readFileSync(join(ROOT, 'docs/operations/monitoring.md'), 'utf8');
   const documented = [...page.matchAll(/^\| `(skep_\w+)/gm)].map(([, name]) => name);

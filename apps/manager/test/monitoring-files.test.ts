@@ -28,9 +28,9 @@ const dir = mkdtempSync(join(tmpdir(), 'skep-rules-'));
 let metrics = '';
 
 beforeAll(async () => {
-  const edge = await TestApiServer.start(new FakeCluster().first);
-  metrics = (await edge.ask('GET', '/metrics', { headers: await edge.bearer('viewer') })).text;
-  await edge.stop();
+  const server = await TestApiServer.start(new FakeCluster().first);
+  metrics = (await server.ask('GET', '/metrics', { headers: await server.bearer('viewer') })).text;
+  await server.stop();
 });
 
 afterAll(() => {

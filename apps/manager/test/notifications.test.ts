@@ -74,7 +74,7 @@ afterEach(() => {
 });
 
 describe('notification channel API', () => {
-  let edge: TestApiServer;
+  let apiServer: TestApiServer;
   let admin: Client;
   let dir: string;
   let tls: { readonly key: Buffer; readonly cert: Buffer };
@@ -95,12 +95,12 @@ describe('notification channel API', () => {
   });
 
   beforeEach(async () => {
-    edge = await TestApiServer.start(cluster.first);
-    admin = edge.client(await edge.bearer('admin'));
+    apiServer = await TestApiServer.start(cluster.first);
+    admin = apiServer.client(await apiServer.bearer('admin'));
   });
 
   afterEach(async () => {
-    await edge.stop();
+    await apiServer.stop();
   });
 
   const put = (body: Channel, channel = 'team') =>
@@ -131,13 +131,13 @@ describe('notification channel API', () => {
     expect(JSON.parse(hook.got[1]?.body ?? '')).toEqual({
       text: expect.stringContaining('Notification de test pour team') as string,
     });
-    const viewer = edge.client(await edge.bearer('viewer'));
+    const viewer = apiServer.client(await apiServer.bearer('viewer'));
     const seen = JSON.stringify([
       await viewer.call('listNotificationChannels', {}),
       await viewer.call('getCluster', {}),
       cluster.first.historyAfter(0),
       cluster.first.view((tx) => tx.cluster()),
-      edge.logLines,
+      apiServer.logLines,
     ]);
     expect(seen).toContain('team');
     expect(seen).not.toMatch(/secret-part|a signing key/);
@@ -167,7 +167,7 @@ describe('notification channel API', () => {
     await expect(sendTest()).rejects.toThrow(
       /returned HTTP 404 \(Cannot POST \/…\/T0\/…\?…=…\): create a new/,
     );
-    const seen = JSON.stringify([await admin.call('listNotificationChannels', {}), edge.logLines]);
+    const seen = JSON.stringify([await admin.call('listNotificationChannels', {}), apiServer.logLines]);
     expect(seen).not.toMatch(/secret-part|another/);
   });
 
@@ -224,7 +224,7 @@ describe('notification channel API', () => {
   });
 
   test('filters events to the services that the caller changed', async () => {
-    const other = edge.client(await edge.bearer('admin'));
+    const other = apiServer.client(await apiServer.bearer('admin'));
     for (const [client, name] of [
       [admin, 'mine'],
       [other, 'theirs'],
@@ -252,7 +252,7 @@ describe('notification channel API', () => {
   test('a follower forwards a test to the leader, and a removed channel is not found', async () => {
     const follower = await TestApiServer.start(cluster.managers[1]!);
     try {
-      const client = follower.client(await edge.bearer('admin'));
+      const client = follower.client(await apiServer.bearer('admin'));
       const body: Channel = { place: { type: 'webhook', form: 'json', url: hook.url }, ...filter };
       await client.call('putNotificationChannel', { params: { channel: 'team' }, body });
       await client.call('testNotificationChannel', { params: { channel: 'team' } });

@@ -32,25 +32,25 @@ const VARIABLES = { TAG: '1', PART: 'PLANTED-part', WHOLE: 'PLANTED-whole', UNUS
 const FILES = { './pw': base64('PLANTED-sent') };
 
 let cluster: FakeCluster;
-let edge: TestApiServer;
+let server: TestApiServer;
 let admin: Record<string, string>;
 
 beforeAll(async () => {
   cluster = new FakeCluster();
-  edge = await TestApiServer.start(cluster.first);
-  admin = await edge.bearer('admin');
+  server = await TestApiServer.start(cluster.first);
+  admin = await server.bearer('admin');
 });
 
 afterAll(async () => {
-  await edge.stop();
+  await server.stop();
 });
 
 const deploy = (source: string, more: object = {}) =>
-  edge.ask('PUT', '/api/v1/stacks/shop', { headers: admin, body: { source, ...more } });
+  server.ask('PUT', '/api/v1/stacks/shop', { headers: admin, body: { source, ...more } });
 
 /** Returns every GET response and state stream frame that a role receives. */
 async function readEverything(role: UserRole): Promise<string> {
-  const headers = await edge.bearer(role);
+  const headers = await server.bearer(role);
   const names: Record<string, string> = {
     stack: 'shop',
     secret: 'shop_typed',
@@ -62,10 +62,10 @@ async function readEverything(role: UserRole): Promise<string> {
     // Join tokens and the unlock key are secrets that these endpoints return by design.
     if (endpoint.method === 'GET' && !['getLogs', 'getUnlockKey', 'getJoinTokens'].includes(operation)) {
       const path = endpoint.path.replace(/:(\w+)/g, (_, name: string) => names[name] ?? 'self');
-      responses.push((await edge.ask('GET', `/api/v1${path}`, { headers })).text);
+      responses.push((await server.ask('GET', `/api/v1${path}`, { headers })).text);
     }
   }
-  const socket = await edge.socket('/stream', headers, 'console.v1').open();
+  const socket = await server.socket('/stream', headers, 'console.v1').open();
   socket.send({ t: 'hello', v: 1, build: 'b', locale: 'en', topics: STREAM_TOPICS });
   await until('the stream has told of the secrets', () =>
     JSON.stringify(socket.frames).includes('shop_typed'),
@@ -78,7 +78,7 @@ describe('secrets from every input path', () => {
   const responses: string[] = [];
 
   beforeAll(async () => {
-    const client = edge.client(admin);
+    const client = server.client(admin);
     const sent = { variables: VARIABLES, files: FILES };
     const plan = await client.call('planStack', {
       params: { stack: 'shop' },
@@ -100,10 +100,13 @@ describe('secrets from every input path', () => {
       deploy(SOURCE.replace('"PLANTED-typed"', '"PLANTED${%"'), sent),
       deploy(SOURCE.replace('"PLANTED-typed"', '[PLANTED]'), sent),
       deploy(SOURCE.replace('"PLANTED-typed"}', '"PLANTED'), sent),
-      edge.ask('POST', '/api/v1/session', { body: { username: 'grace', password: 'PLANTED-wrong' } }),
-      edge.ask('POST', '/api/v1/secrets', { headers: admin, raw: '{"name":"x","data":"PLANTED' }),
-      edge.ask('POST', '/api/v1/secrets', { headers: admin, body: { name: 'x', data: 'PLANTED!' } }),
-      edge.ask('POST', '/api/v1/secrets', { headers: admin, body: { name: 'db', data: base64('PLANTED') } }),
+      server.ask('POST', '/api/v1/session', { body: { username: 'grace', password: 'PLANTED-wrong' } }),
+      server.ask('POST', '/api/v1/secrets', { headers: admin, raw: '{"name":"x","data":"PLANTED' }),
+      server.ask('POST', '/api/v1/secrets', { headers: admin, body: { name: 'x', data: 'PLANTED!' } }),
+      server.ask('POST', '/api/v1/secrets', {
+        headers: admin,
+        body: { name: 'db', data: base64('PLANTED') },
+      }),
     ];
     for (const response of await Promise.all(rejected)) {
       expect(response.status).toBeGreaterThanOrEqual(400);
@@ -122,7 +125,7 @@ describe('secrets from every input path', () => {
     const stacks = cluster.first.view((tx) => JSON.stringify(tx.list('stack')));
     expect(history).toContain('stackRevision');
     expect(stacks).toContain('<unchanged>');
-    for (const text of [...responses, ...edge.logLines, history, stacks]) {
+    for (const text of [...responses, ...server.logLines, history, stacks]) {
       expect(FORMS.filter((form) => text.includes(form) && form !== '$argon2')).toEqual([]);
     }
   });
@@ -134,7 +137,7 @@ describe('secrets from every input path', () => {
       );
     const before = ['PLANTED-other', 'user:PLANTED-part@db', 'PLANTED-whole', 'PLANTED-sent'];
     expect(data()).toEqual(before);
-    const redacted = await edge.client(admin).call('getStackSource', { params: { stack: 'shop' } });
+    const redacted = await server.client(admin).call('getStackSource', { params: { stack: 'shop' } });
     const { status } = await deploy(redacted.source.replace('"web:', '"site:'), {
       variables: redacted.variables,
     });
@@ -147,7 +150,7 @@ describe('secrets from every input path', () => {
       ['PLANTED-typed', 'PLANTED-wrong', 'x'].map(async (guess) => {
         const source = SOURCE.replace('PLANTED-typed', guess);
         const body = { kind: 'stack', name: 'shop', source, variables: VARIABLES, files: FILES };
-        return (await edge.ask('POST', '/api/v1/plan', { headers: admin, body })).text;
+        return (await server.ask('POST', '/api/v1/plan', { headers: admin, body })).text;
       }),
     );
     expect(JSON.parse(plans[0]!)).toMatchObject({ blockers: [] });
@@ -155,12 +158,12 @@ describe('secrets from every input path', () => {
   });
 
   test.each(['viewer', 'operator'] as const)('%s can read neither the source nor a plan', async (role) => {
-    const headers = await edge.bearer(role);
+    const headers = await server.bearer(role);
     const body = { source: SOURCE };
     const denied = await Promise.all([
-      edge.ask('GET', '/api/v1/stacks/shop/source', { headers }),
-      edge.ask('POST', '/api/v1/stacks/shop/plan', { headers, body }),
-      edge.ask('POST', '/api/v1/plan', { headers, body: { kind: 'stack', name: 'shop', ...body } }),
+      server.ask('GET', '/api/v1/stacks/shop/source', { headers }),
+      server.ask('POST', '/api/v1/stacks/shop/plan', { headers, body }),
+      server.ask('POST', '/api/v1/plan', { headers, body: { kind: 'stack', name: 'shop', ...body } }),
     ]);
     expect(denied.map(({ status }) => status)).toEqual([403, 403, 403]);
   });

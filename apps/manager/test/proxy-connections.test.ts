@@ -10,16 +10,18 @@ import { TestApiServer } from './test-api-server.ts';
 const PROXY_IDLE_MS = 75_000;
 
 test('the keep-alive timeout of the API port exceeds the idle timeout of common proxies', async () => {
-  const edge = await TestApiServer.start(new FakeCluster().first);
+  const apiServer = await TestApiServer.start(new FakeCluster().first);
   const servers = new Set<Server>();
   const recordServer = (message: unknown): void => {
     servers.add((message as { server: Server }).server);
   };
   subscribe('http.server.request.start', recordServer);
-  const response = await edge.ask('GET', '/healthz');
+  const response = await apiServer.ask('GET', '/healthz');
   unsubscribe('http.server.request.start', recordServer);
-  const server = [...servers].find((one) => (one.address() as { port?: number }).port === edge.edge.port);
-  await edge.stop();
+  const server = [...servers].find(
+    (one) => (one.address() as { port?: number }).port === apiServer.edge.port,
+  );
+  await apiServer.stop();
 
   const keepAliveSeconds = /timeout=(\d+)/.exec(response.headers.get('keep-alive') ?? '')?.[1];
   expect(Number(keepAliveSeconds) * 1000).toBeGreaterThan(PROXY_IDLE_MS);

@@ -12,21 +12,21 @@ const WEB = {
 };
 
 let cluster: FakeCluster;
-let edge: TestApiServer;
+let server: TestApiServer;
 
 beforeAll(async () => {
   cluster = new FakeCluster();
-  edge = await TestApiServer.start(cluster.first);
+  server = await TestApiServer.start(cluster.first);
 });
 
 afterAll(async () => {
-  await edge.stop();
+  await server.stop();
 });
 
 test('only administrators store registry credentials, and no response contains the password', async () => {
-  const admin = edge.client(await edge.bearer('admin'));
-  const viewer = edge.client(await edge.bearer('viewer'));
-  const deployer = edge.client(await edge.bearer('deployer'));
+  const admin = server.client(await server.bearer('admin'));
+  const viewer = server.client(await server.bearer('viewer'));
+  const deployer = server.client(await server.bearer('deployer'));
   const body = { registry: 'registry.example.com', repositories: 'team', credentials };
   await expect(deployer.call('createRegistryLogin', { body })).rejects.toMatchObject({
     code: 'permission_denied',
@@ -51,7 +51,7 @@ test('only administrators store registry credentials, and no response contains t
 });
 
 test('an update without credentials keeps those of the service', async () => {
-  const admin = edge.client(await edge.bearer('admin'));
+  const admin = server.client(await server.bearer('admin'));
   await admin.call('createService', { body: { ...WEB, registryLogin: credentials } });
   await admin.call('putService', { params: { service: 'web' }, body: { ...WEB, labels: { a: 'b' } } });
   expect(cluster.first.view((tx) => tx.list('login'))).toMatchObject([{ credentials }]);
@@ -64,7 +64,7 @@ test('an update without credentials keeps those of the service', async () => {
 });
 
 test('requires either credentials or a credential helper, given by name', async () => {
-  const admin = edge.client(await edge.bearer('admin'));
+  const admin = server.client(await server.bearer('admin'));
   const set = (more: object): Promise<unknown> =>
     admin.call('createRegistryLogin', { body: { registry: 'registry.example.com', ...more } });
   await expect(set({})).rejects.toThrow('either credentials or');

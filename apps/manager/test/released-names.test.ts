@@ -15,7 +15,7 @@ const STANDARD = {
 const RELEASED = { place: { type: 'webhook', form: 'slack', url }, least: 'error', language: 'en' };
 
 let cluster: FakeCluster;
-let edges: Record<'leader' | 'follower', TestApiServer>;
+let servers: Record<'leader' | 'follower', TestApiServer>;
 let headers: Record<string, string>;
 
 function setLeaderLevel(level: number): void {
@@ -28,19 +28,19 @@ function setLeaderLevel(level: number): void {
 beforeEach(async () => {
   cluster = new FakeCluster(2);
   setLeaderLevel(7);
-  edges = {
+  servers = {
     leader: await TestApiServer.start(cluster.first),
     follower: await TestApiServer.start(cluster.managers[1]!),
   };
-  headers = await edges.leader.bearer('admin');
+  headers = await servers.leader.bearer('admin');
 });
 
 afterEach(async () => {
-  await Promise.all([edges.leader.stop(), edges.follower.stop()]);
+  await Promise.all([servers.leader.stop(), servers.follower.stop()]);
 });
 
 describe.each(['leader', 'follower'] as const)('through the %s', (name) => {
-  const put = (body: unknown) => edges[name].ask('PUT', CHANNEL, { headers, body });
+  const put = (body: unknown) => servers[name].ask('PUT', CHANNEL, { headers, body });
 
   test.each([STANDARD, RELEASED])('accepts %j and returns both names', async (body) => {
     expect((await put(body)).json).toMatchObject({
@@ -86,9 +86,12 @@ describe.each(['leader', 'follower'] as const)('through the %s', (name) => {
 
   test.each(['deployerPermissions', 'deployerRights'])('sets %s, and streams both names', async (field) => {
     const given = ['host.paths'];
-    const { json } = await edges[name].ask('PATCH', '/api/v1/cluster', { headers, body: { [field]: given } });
+    const { json } = await servers[name].ask('PATCH', '/api/v1/cluster', {
+      headers,
+      body: { [field]: given },
+    });
     expect(json).toMatchObject({ item: { deployerPermissions: given, deployerRights: given } });
-    const socket = await edges[name].socket('/stream', headers, STREAM_SUBPROTOCOL).open();
+    const socket = await servers[name].socket('/stream', headers, STREAM_SUBPROTOCOL).open();
     socket.send({ t: 'hello', v: 1, topics: ['cluster'] });
     expect((await socket.frame('snap'))['cols']).toEqual(
       expect.arrayContaining(['deployerPermissions', 'deployerRights']),
@@ -101,7 +104,7 @@ test.each([
   [7, STANDARD],
 ])('a follower sends a leader of level %i the names that it knows', async (level, expected) => {
   setLeaderLevel(level);
-  await edges.follower.ask('PUT', CHANNEL, { headers, body: STANDARD });
+  await servers.follower.ask('PUT', CHANNEL, { headers, body: STANDARD });
   const [forwarded] = cluster.managers[1]!.forwarded;
   expect(JSON.parse(Buffer.from(forwarded?.body ?? []).toString())).toEqual(expected);
 });

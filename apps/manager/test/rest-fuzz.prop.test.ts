@@ -19,17 +19,17 @@ const RUNS = Number(process.env['SKEP_FUZZ_RUNS'] ?? testSize({ gate: 8, soak: 1
 const ACCEPTED_MIN = 2;
 const SEEDS_MAX = 1000;
 
-let edge: TestApiServer;
+let server: TestApiServer;
 let admin: Record<string, string>;
 /** Stub SMTP server that closes every connection. */
 const mailServer = createServer((socket) => socket.destroy());
 
 beforeAll(async () => {
   await new Promise<void>((resolve) => mailServer.listen(0, '127.0.0.1', resolve));
-  edge = await TestApiServer.start(new FakeCluster().first);
-  admin = await edge.bearer('admin');
+  server = await TestApiServer.start(new FakeCluster().first);
+  admin = await server.bearer('admin');
   for (const name of ['web', 'db']) {
-    await edge.client(admin).call('createService', {
+    await server.client(admin).call('createService', {
       body: { name, task: { container: { image: 'busybox' } }, mode: { type: 'replicated', replicas: 1 } },
     });
   }
@@ -37,7 +37,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   mailServer.close();
-  await edge.stop();
+  await server.stop();
 });
 
 const REFS = fc.oneof(
@@ -77,7 +77,7 @@ function redirectToLoopback(body: unknown): unknown {
     return { ...(body as object), destination: { ...destination, host: '127.0.0.1', port } };
   }
   return typeof address === 'string' && parseGitAddress(address).ok
-    ? { ...(body as object), address: `${edge.origin}/shop.git` }
+    ? { ...(body as object), address: `${server.origin}/shop.git` }
     : body;
 }
 
@@ -101,7 +101,7 @@ function requestOf(endpoint: Endpoint): fc.Arbitrary<FuzzRequest> {
 async function send(endpoint: Endpoint, { refs, query, body }: FuzzRequest): Promise<boolean> {
   const remainingRefs = [...refs];
   const path = endpoint.path.replace(/:\w+/g, () => encodeURIComponent(remainingRefs.shift() ?? 'x'));
-  const response = await edge.ask(
+  const response = await server.ask(
     endpoint.method,
     `/api/v1${path}${query === '' ? '' : `?${query}`}`,
     defined({ headers: admin, body: redirectToLoopback(body) }),

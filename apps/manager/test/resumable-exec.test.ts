@@ -68,12 +68,12 @@ function setLevel(level: string): void {
 }
 
 async function open(
-  edge: TestApiServer,
+  server: TestApiServer,
   headers: Record<string, string>,
   startFields: Record<string, unknown> = {},
   path = '/tasks/t1/exec',
 ): Promise<TestSocket> {
-  const socket = await edge.socket(path, headers).open();
+  const socket = await server.socket(path, headers).open();
   const before = sources.length;
   socket.send({ t: 'start', cols: 80, rows: 24, keep: true, ...startFields });
   await until('the node is asked', () => sources.length > before);

@@ -42,8 +42,8 @@ afterEach(async () => {
   await Promise.all([leader.stop(), follower.stop()]);
 });
 
-async function signIn(edge: TestApiServer): Promise<Record<string, string>> {
-  const response = await edge.ask('POST', '/api/v1/session', {
+async function signIn(server: TestApiServer): Promise<Record<string, string>> {
+  const response = await server.ask('POST', '/api/v1/session', {
     body: { username: 'dan', password: PASSWORD },
   });
   return { cookie: response.headers.getSetCookie()[0]!.split(';')[0]!, 'x-requested-with': 'test' };

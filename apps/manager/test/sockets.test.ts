@@ -10,15 +10,15 @@ import { TestApiServer, type Frame, type TestSocket } from './test-api-server.ts
 const HELLO = { t: 'hello', v: 1, build: 'b', locale: 'en' };
 
 let cluster: FakeCluster;
-let edge: TestApiServer;
+let server: TestApiServer;
 
 beforeEach(async () => {
   cluster = new FakeCluster();
-  edge = await TestApiServer.start(cluster.first);
+  server = await TestApiServer.start(cluster.first);
 });
 
 afterEach(async () => {
-  await edge.stop();
+  await server.stop();
 });
 
 function putTask(id: string, state: Task['status']['state'] = 'running', slot = 1): void {
@@ -45,7 +45,7 @@ function putTask(id: string, state: Task['status']['state'] = 'running', slot = 
 }
 
 async function openStream(topics: readonly string[], resume?: unknown): Promise<TestSocket> {
-  const socket = await edge.socket('/stream', await edge.bearer('viewer'), 'console.v1').open();
+  const socket = await server.socket('/stream', await server.bearer('viewer'), 'console.v1').open();
   expect(socket.ws.protocol).toBe('console.v1');
   socket.send({ ...HELLO, topics, ...(resume === undefined ? {} : { resume }) });
   await socket.frame('welcome');
@@ -186,15 +186,15 @@ describe('state stream', () => {
   });
 
   test('rejects invalid frames, unauthenticated clients and unknown paths', async () => {
-    const socket = await edge.socket('/stream', await edge.bearer('viewer')).open();
+    const socket = await server.socket('/stream', await server.bearer('viewer')).open();
     socket.ws.send('{"t":"nonsense"}');
     expect(await socket.frame('error')).toMatchObject({ code: 'invalid_argument' });
     await until('it is closed', () => socket.closeCode !== undefined);
-    const anonymous = edge.socket('/stream', {});
+    const anonymous = server.socket('/stream', {});
     await until('it is refused', () => anonymous.refusal !== undefined);
     expect(anonymous.refusal?.status).toBe(401);
     expect(JSON.parse(anonymous.refusal?.body ?? '')).toMatchObject({ code: 'unauthenticated' });
-    const unknownPath = edge.socket('/nowhere', await edge.bearer());
+    const unknownPath = server.socket('/nowhere', await server.bearer());
     await until('it is refused', () => unknownPath.refusal !== undefined);
     expect(unknownPath.refusal?.status).toBe(404);
   });
@@ -243,7 +243,7 @@ describe('logs', () => {
       expect(request).toMatchObject({ kind: 'logs', serviceId: 'svc', tail: 10, follow: true });
       return source;
     };
-    const socket = await edge.socket('/logs/stream', await edge.bearer('viewer')).open();
+    const socket = await server.socket('/logs/stream', await server.bearer('viewer')).open();
     socket.send({ t: 'start', select: { services: ['web'] }, follow: true, tail: 10 });
     const lines = (taskId: string, ...times: number[]): void => {
       source.emit({
@@ -277,7 +277,7 @@ describe('logs', () => {
     putTask('t1');
     const source = new FakeStream();
     cluster.first.streams = () => source;
-    const socket = await edge.socket('/logs/stream', await edge.bearer('viewer')).open();
+    const socket = await server.socket('/logs/stream', await server.bearer('viewer')).open();
     socket.send({ t: 'start', select: { tasks: ['t1'] }, follow: true });
     const texts = ['{"level":"warn","msg":"slow"}', 'ERROR: lost', '    at main (app.js:1)', 'ready'];
     source.emit({
@@ -300,7 +300,7 @@ describe('logs', () => {
       sources.push(source);
       return source;
     };
-    const socket = await edge.socket('/logs/stream', await edge.bearer('viewer')).open();
+    const socket = await server.socket('/logs/stream', await server.bearer('viewer')).open();
     socket.send({ t: 'start', select: { nodes: ['manager-1'] }, follow: true, tail: 5, sinceMs: 7 });
     await until('the first is read', () => requests.length === 1);
     putTask('t1', 'failed');
@@ -316,7 +316,7 @@ describe('logs', () => {
   });
 
   test('rejects a selector that matches nothing', async () => {
-    const socket = await edge.socket('/logs/stream', await edge.bearer('viewer')).open();
+    const socket = await server.socket('/logs/stream', await server.bearer('viewer')).open();
     socket.send({ t: 'start', select: { services: ['nope'] }, follow: false });
     expect(await socket.frame('error')).toMatchObject({
       code: 'not_found',
@@ -328,7 +328,7 @@ describe('logs', () => {
     putTask('t1');
     const source = new FakeStream();
     cluster.first.streams = () => source;
-    const socket = await edge.socket('/logs/stream', await edge.bearer('viewer')).open();
+    const socket = await server.socket('/logs/stream', await server.bearer('viewer')).open();
     socket.send({ t: 'start', select: { tasks: ['t1'] }, follow: true });
     const text = 'x'.repeat(60_000);
     const emit = (time: number): void =>
@@ -363,8 +363,8 @@ describe('logs', () => {
       source.end();
       return source;
     };
-    const response = await edge.ask('GET', '/api/v1/logs?task=t1&tail=5', {
-      headers: await edge.bearer('viewer'),
+    const response = await server.ask('GET', '/api/v1/logs?task=t1&tail=5', {
+      headers: await server.bearer('viewer'),
     });
     expect(response.json).toMatchObject({
       lines: [{ taskId: 't1', text: 'hi', tsNs: '7', stream: 'stdout' }],
@@ -374,7 +374,9 @@ describe('logs', () => {
 
   test('reports an unreachable agent per task without failing the request', async () => {
     putTask('t1');
-    const response = await edge.ask('GET', '/api/v1/logs?task=t1', { headers: await edge.bearer('viewer') });
+    const response = await server.ask('GET', '/api/v1/logs?task=t1', {
+      headers: await server.bearer('viewer'),
+    });
     expect(response.json).toMatchObject({ lines: [], tasks: [{ id: 't1', problem: 'no agent answers' }] });
   });
 });
@@ -394,7 +396,7 @@ describe('exec', () => {
       });
       return source;
     };
-    const socket = await edge.socket('/tasks/t1/exec', await edge.bearer('deployer')).open();
+    const socket = await server.socket('/tasks/t1/exec', await server.bearer('deployer')).open();
     socket.send({ t: 'start', cmd: ['cat'], tty: true, cols: 80, rows: 24 });
     socket.send(Buffer.from('typed early'));
     await socket.frame('started');
@@ -417,7 +419,7 @@ describe('exec', () => {
     putTask('t1');
     const source = new FakeStream();
     cluster.first.streams = () => source;
-    const socket = await edge.socket('/tasks/t1/exec', await edge.bearer('deployer')).open();
+    const socket = await server.socket('/tasks/t1/exec', await server.bearer('deployer')).open();
     socket.send({ t: 'start', cmd: ['cat'], tty: false });
     for (let at = 0; at < 1000; at += 1) {
       socket.send(Buffer.from(`${String(at)}\n`));
@@ -430,7 +432,7 @@ describe('exec', () => {
     putTask('t1');
     const source = new FakeStream();
     cluster.first.streams = () => source;
-    const socket = await edge.socket('/tasks/t1/exec', await edge.bearer('deployer')).open();
+    const socket = await server.socket('/tasks/t1/exec', await server.bearer('deployer')).open();
     socket.send({ t: 'start', cmd: ['x'], tty: false });
     await socket.frame('started');
     source.emit({ type: 'output', channel: 'stderr', data: Buffer.from('bad') });
@@ -442,10 +444,10 @@ describe('exec', () => {
 
   test('requires the permission and a running task', async () => {
     putTask('t1', 'failed');
-    const denied = edge.socket('/tasks/t1/exec', await edge.bearer('operator'));
+    const denied = server.socket('/tasks/t1/exec', await server.bearer('operator'));
     await until('it is refused', () => denied.refusal !== undefined);
     expect(denied.refusal?.status).toBe(403);
-    const socket = await edge.socket('/tasks/t1/exec', await edge.bearer('deployer')).open();
+    const socket = await server.socket('/tasks/t1/exec', await server.bearer('deployer')).open();
     socket.send({ t: 'start' });
     expect(await socket.frame('err')).toMatchObject({ code: 'failed_precondition' });
   });
@@ -454,7 +456,7 @@ describe('exec', () => {
     putTask('t1');
     const source = new FakeStream();
     cluster.first.streams = () => source;
-    const socket = await edge.socket('/tasks/t1/exec', await edge.bearer('deployer')).open();
+    const socket = await server.socket('/tasks/t1/exec', await server.bearer('deployer')).open();
     socket.send({ t: 'start' });
     await socket.frame('started');
     socket.ws.terminate();

@@ -12,16 +12,16 @@ import { TestApiServer } from './test-api-server.ts';
 
 const FOLDER = join(import.meta.dirname, '../../../tests/compose/files');
 
-let edge: TestApiServer;
+let server: TestApiServer;
 let admin: Client;
 
 beforeAll(async () => {
   const cluster = new FakeCluster();
-  edge = await TestApiServer.start(cluster.first);
-  admin = edge.client(await edge.bearer('admin'));
+  server = await TestApiServer.start(cluster.first);
+  admin = server.client(await server.bearer('admin'));
 });
 
-afterAll(() => edge.stop());
+afterAll(() => server.stop());
 
 const plan = (source: string, files: Record<string, string> = {}) =>
   admin.call('planStack', {

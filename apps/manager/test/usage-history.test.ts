@@ -139,8 +139,11 @@ async function advanceUntil(condition: () => Promise<boolean>): Promise<void> {
   throw new Error('waited an hour in vain');
 }
 
-function getHistory(edge: TestApiServer, query: QueryOf<'getUsageHistory'> = {}): Promise<UsageHistoryView> {
-  return edge.local().call('getUsageHistory', { query });
+function getHistory(
+  server: TestApiServer,
+  query: QueryOf<'getUsageHistory'> = {},
+): Promise<UsageHistoryView> {
+  return server.local().call('getUsageHistory', { query });
 }
 
 function near(value: number, digits = 1): unknown {
@@ -152,8 +155,8 @@ test('every manager serves the history with reservations and limits', async () =
   cpusUsed = undefined;
   await advance(MINUTE + 10_000);
   await until(async () => (await getHistory(follower, { range: '2m' })).series.cpusUsed !== undefined);
-  for (const edge of [leader, follower]) {
-    const web = await getHistory(edge, { service: 'web', range: '5m', points: 5 });
+  for (const server of [leader, follower]) {
+    const web = await getHistory(server, { service: 'web', range: '5m', points: 5 });
     expect(web).toMatchObject({
       target: { kind: 'service', id: 'web', name: 'web' },
       fromMs: START - MINUTE,
@@ -172,13 +175,13 @@ test('every manager serves the history with reservations and limits', async () =
     });
     expect(web.limit).not.toHaveProperty('cpus');
     expect(web.series).not.toHaveProperty('sentBytesPerSecond');
-    const task = await getHistory(edge, { task: 'web.1', range: '3m' });
+    const task = await getHistory(server, { task: 'web.1', range: '3m' });
     expect(task.series.memoryUsedBytes?.avg).toContainEqual(near(10));
-    expect((await getHistory(edge, { node: 'manager-1' })).series.memoryUsedBytes?.avg).toContainEqual(
+    expect((await getHistory(server, { node: 'manager-1' })).series.memoryUsedBytes?.avg).toContainEqual(
       near(750, -1),
     );
-    expect((await getHistory(edge, { node: 'manager-2' })).series).toEqual({});
-    expect((await getHistory(edge, { range: '24h' })).series.cpusUsed?.avg.at(-1)).toEqual(near(1.5));
+    expect((await getHistory(server, { node: 'manager-2' })).series).toEqual({});
+    expect((await getHistory(server, { range: '24h' })).series.cpusUsed?.avg.at(-1)).toEqual(near(1.5));
   }
 });
 

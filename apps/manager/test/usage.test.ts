@@ -123,8 +123,8 @@ test('names a leader that is too old to serve usage', async () => {
 
 test('every manager exports the same Prometheus metrics', async () => {
   const headers = await leader.bearer('viewer');
-  const scrape = async (edge: TestApiServer): Promise<string[]> =>
-    (await edge.ask('GET', '/metrics', { headers })).text
+  const scrape = async (server: TestApiServer): Promise<string[]> =>
+    (await server.ask('GET', '/metrics', { headers })).text
       .split('\n')
       .filter((line) => /^skep_(node_(cpu|mem)|task_(cpu|mem|oom))/.test(line));
   const labels = `service="web",task="web.1",task_id="web-1",node="manager-1"`;

@@ -10,7 +10,7 @@ import { FakeCluster, FakeStream } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 let cluster: FakeCluster;
-let edge: TestApiServer;
+let server: TestApiServer;
 let api: Client;
 let requests: (HostRequest & { readonly nodeId: string })[];
 /** Returns the response of a node, an error, or undefined for no response. */
@@ -34,8 +34,8 @@ function streamOf(request: StreamRequest): FakeStream {
 beforeEach(async () => {
   cluster = new FakeCluster();
   cluster.first.streams = streamOf;
-  edge = await TestApiServer.start(cluster.first);
-  api = edge.local();
+  server = await TestApiServer.start(cluster.first);
+  api = server.local();
   requests = [];
   respond = () => ({ paths: [] });
   cluster.commit((tx) => {
@@ -56,7 +56,7 @@ beforeEach(async () => {
   });
 });
 
-afterEach(() => edge.stop());
+afterEach(() => server.stop());
 
 const specOf = (image: string, more: Partial<ServiceSpec['task']['container']> = {}): ServiceSpec => ({
   name: 'db',
