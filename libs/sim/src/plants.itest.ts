@@ -56,16 +56,16 @@ const FOUND: Readonly<Record<Plant, readonly [World, number, string]>> = {
   pruneWholeBackups: ['storage', 5, 'anytime_newestBackupIsKept'],
   forgetSentAlerts: ['controllers', 2, 'anytime_oneAlertPerIncident'],
   sendAlertBeforeCommit: ['controllers', 1, 'anytime_alertIsRecordedFirst'],
-  ignoreSendFailure: ['controllers', 1, 'eventually_alertsAreDelivered'],
+  ignoreSendFailure: ['controllers', 11, 'eventually_alertsAreDelivered'],
   followerSamplesUsage: ['controllers', 1, 'anytime_onlyLeaderSamples'],
   discardFetchedUsage: ['controllers', 1, 'anytime_newLeaderHasHistory'],
-  discardUsageBackfill: ['controllers', 2, 'eventually_usageIsReplicated'],
+  discardUsageBackfill: ['controllers', 4, 'eventually_usageIsReplicated'],
   forgetInstallation: ['controllers', 1, 'anytime_upgradeLimitHolds'],
   noTakeover: ['controllers', 1, 'eventually_upgradeCompletes'],
-  forgetDeployedCommit: ['controllers', 1, 'anytime_oneDeployPerCommit'],
+  forgetDeployedCommit: ['controllers', 2, 'anytime_oneDeployPerCommit'],
   fetchFromStaleMirror: ['controllers', 1, 'anytime_commitsDeployInOrder'],
-  deposedLeaderAcksWebhook: ['controllers', 1, 'anytime_webhookReachesLeader'],
-  dropWebhook: ['controllers', 1, 'eventually_headIsDeployed'],
+  deposedLeaderAcksWebhook: ['controllers', 3, 'anytime_webhookReachesLeader'],
+  missHeadCommit: ['controllers', 1, 'eventually_headIsDeployed'],
 };
 
 describe('a planted mistake is found', () => {

@@ -58,7 +58,7 @@ export const CONTROLLERS_PLANTS = [
   'forgetDeployedCommit',
   'fetchFromStaleMirror',
   'deposedLeaderAcksWebhook',
-  'dropWebhook',
+  'missHeadCommit',
 ] as const;
 
 export type ControllersPlant = (typeof CONTROLLERS_PLANTS)[number];

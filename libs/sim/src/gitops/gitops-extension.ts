@@ -89,9 +89,7 @@ export class GitOpsExtension implements ControllersExtension {
       confirmLeadership: () => this.#confirmLeadership(manager),
       withRepository: ({ address }, signal, work) => {
         const { repository } = address.url.includes('polled') ? this.#polled : this.#hooked;
-        // Planted fault: the repository is read from a mirror that lags behind.
-        const lag = this.#context.plant === 'fetchFromStaleMirror' ? this.#context.random.nextInt(3) : 0;
-        return work(repository.connect(() => this.#respond(manager, signal), lag));
+        return work(repository.connect(() => this.#respond(manager, signal), this.#lag()));
       },
       callerFor: () => CALLER,
       addressCheck: () => undefined,
@@ -106,6 +104,12 @@ export class GitOpsExtension implements ControllersExtension {
     });
     this.#managers.set(manager.nodeId, { ...manager, life: manager.process.life, loop });
     return { leader: [loop] };
+  }
+
+  /** Planted faults: the repository is read from a mirror that is sometimes, or always, behind. */
+  #lag(): number {
+    const { plant, random } = this.#context;
+    return plant === 'fetchFromStaleMirror' ? random.nextInt(3) : Number(plant === 'missHeadCommit');
   }
 
   /** Planted fault: a manager does not see which commits were deployed before it started. */
@@ -153,11 +157,16 @@ export class GitOpsExtension implements ControllersExtension {
     });
   }
 
-  /** Pushes only after the previous push was deployed, because a later webhook would hide a lost one. */
+  /**
+   * Pushes only after the previous push was deployed, because a later webhook would hide a lost one. A given `receiver`
+   * gets a webhook in any case.
+   */
   #pushWithWebhook(receiver?: Manager): void {
     const { repository, deployed } = this.#hooked;
     if (deployed.commit === repository.head) {
       repository.push();
+      this.#sendWebhook(receiver);
+    } else if (receiver !== undefined) {
       this.#sendWebhook(receiver);
     }
   }
@@ -169,9 +178,7 @@ export class GitOpsExtension implements ControllersExtension {
     let isAcknowledged = false;
     receiver?.process.post(1 + random.nextInt(20), () => {
       const { term } = receiver.raftStatus();
-      // Planted fault: the request is acknowledged, but schedules no poll of the stack.
-      const name = this.#context.plant === 'dropWebhook' ? 'unknown' : this.#hooked.name;
-      receiver.loop.current?.requestPoll(name).then(
+      receiver.loop.current?.requestPoll(this.#hooked.name).then(
         () => {
           isAcknowledged = true;
           this.#figures.gitWebhooks += 1;
