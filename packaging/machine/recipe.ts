@@ -93,7 +93,7 @@ rm "$1/skep.deb"
 cp -R ${shellQuoteIfNeeded(image.files)}/. "$1/"
 chroot "$1" systemctl enable systemd-networkd.service skep-machine.service skep-gate.service
 chroot "$1" systemctl mask apt-daily.timer apt-daily-upgrade.timer e2scrub_all.timer e2scrub_reap.service
-# Nobody sits at its consoles.
+# The machine has no interactive console.
 chroot "$1" systemctl mask getty-static.service getty@tty1.service serial-getty@ttyS0.service serial-getty@ttyAMA0.service
 rm -f "$1"/etc/ssh/ssh_host_*
 # An installed machine gets its updates from Debian itself, whatever source this host used.

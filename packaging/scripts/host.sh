@@ -1,19 +1,19 @@
-# Shared by the scripts of the Debian package and install.sh, which are made from it, and the lists from systemd's units.
-# Enabled and started by an installation.
+# Shared code of the Debian maintainer scripts and install.sh. The build inlines it and fills in the unit lists.
+# Units that an installation enables and starts.
 ENABLED="@ENABLED@"
-# Started anew by an upgrade. Sockets are held meanwhile, and swarmd replaces the manager itself, when the swarm can spare it.
+# Units that an upgrade restarts. The sockets stay open, and swarmd restarts the manager when the cluster can tolerate it.
 RESTARTED="@RESTARTED@"
-# Ended by a removal.
+# Units that a removal stops.
 ALL="@ALL@"
 
-# There while the package is removed and its data are not.
+# Marker file. It exists while the package is removed but not purged.
 REMOVED=/var/lib/skep/removed
 
 has_systemd() {
   [ -d /run/systemd/system ]
 }
 
-# What the administrator forbids by policy-rc.d stays as it is, where the distribution knows that.
+# Runs a systemctl command, and respects policy-rc.d on distributions that support it.
 units() {
   if command -v deb-systemd-invoke >/dev/null; then
     deb-systemd-invoke "$@" || true
@@ -31,7 +31,7 @@ make_user() {
   fi
 }
 
-# Enabled once: who disables a unit finds it disabled after an upgrade.
+# Enables units only on first installation, so that an upgrade does not re-enable a disabled unit.
 enable_units() {
   for unit in $ENABLED; do
     if command -v deb-systemd-helper >/dev/null; then
@@ -46,7 +46,7 @@ enable_units() {
   done
 }
 
-# $1: `first` after an installation, `again` after an upgrade, which no container notices.
+# $1 is `first` after an installation and `again` after an upgrade. An upgrade does not affect running containers.
 start_units() {
   enable_units "$1"
   if has_systemd && [ -n "$ENABLED" ]; then
@@ -72,7 +72,7 @@ is_any_alive() {
   return 1
 }
 
-# Ends processes by id: asks them, and waits for up to $1 seconds.
+# Sends SIGTERM to the given PIDs, and SIGKILL after $1 seconds.
 end_processes() {
   seconds=$1
   shift
@@ -85,7 +85,7 @@ end_processes() {
   kill -KILL "$@" 2>/dev/null || true
 }
 
-# Ends the process that a pid file names, unless its number is another's by now.
+# Stops the process in a pidfile, unless its PID has been reused.
 end_recorded() {
   if read -r pid ticks 2>/dev/null <"$1" &&
     [ "$(cut -d' ' -f22 "/proc/$pid/stat" 2>/dev/null)" = "$ticks" ]; then
@@ -93,7 +93,7 @@ end_recorded() {
   fi
 }
 
-# Each container is a child of a conmon that was started for our folders.
+# Stops all containers. Each is the child of a conmon whose arguments name Skep's directories.
 end_containers() {
   containers=
   for folder in /proc/[0-9]*; do
@@ -105,13 +105,13 @@ end_containers() {
   end_processes 10 $containers
 }
 
-# Everything that networks left in the kernel, under the names and numbers that are ours.
+# Removes the links, routing rules and firewall rules whose names and numbers Skep reserves.
 remove_networks() {
   ip -o link show 2>/dev/null | sed -n 's/^[0-9]*: \(sk[bpvx][0-9a-z]*\)[@:].*/\1/p' | while read -r link; do
     ip link delete "$link" 2>/dev/null || true
   done
   for family in -4 -6; do
-    # A table for the containers, one for each other host, and a way past the latter.
+    # One table for containers, one for each remote host, and a goto rule that skips the latter.
     ip "$family" rule show 2>/dev/null |
       sed -nE 's/^([0-9]+):.* (lookup|goto) ([0-9]+).*/\1 \3/p' |
       awk '$1 >= 5300 && $1 <= 9396 && $2 >= 5300 && $2 <= 9396' | while read -r priority table; do
@@ -122,7 +122,7 @@ remove_networks() {
   command -v nft >/dev/null || return 0
   nft delete table ip skep 2>/dev/null || true
   nft delete table ip6 skep 2>/dev/null || true
-  # What lets containers pass in the tables of other firewalls.
+  # Remove the rules that admit container traffic in other firewalls' tables.
   nft -a list ruleset 2>/dev/null |
     awk '$1 == "table" { t = $2 " " $3 } $1 == "chain" { c = $2 } / jump skep-/ { print "delete rule " t " " c " handle " $NF }' |
     nft -f - 2>/dev/null || true
@@ -131,7 +131,7 @@ remove_networks() {
     nft -f - 2>/dev/null || true
 }
 
-# Of containers and volumes. A disk that the administrator mounted for the data stays.
+# Unmounts containers and volumes. A data disk that the administrator mounted stays mounted.
 remove_mounts() {
   awk '$2 ~ "^/run/skep/" || $2 ~ "^/var/lib/skep/volumes/.+/" ||
       ($2 ~ "^/var/lib/skep/" && $3 ~ "^(overlay|tmpfs|nsfs)$") { print $2 }' /proc/self/mounts |
@@ -140,17 +140,17 @@ remove_mounts() {
   done
 }
 
-# Of the containers, which have ended: only empty ones can be removed. With cgroups v1 there is one for each controller.
+# Removes the containers' cgroups, which must be empty. cgroup v1 has one hierarchy per controller.
 remove_cgroups() {
   for group in /sys/fs/cgroup/skep /sys/fs/cgroup/*/skep; do
     [ ! -d "$group" ] || find "$group" -depth -type d -exec rmdir {} \; 2>/dev/null || true
   done
 }
 
-# After it nothing of Skep runs or is in the kernel; what is on the disk is as it was.
+# Stops all of Skep's processes and removes its kernel state. Data on disk is preserved.
 stop_everything() {
   stop_units
-  # Where they run without systemd. The manager outlives swarmd, which would start it anew.
+  # For daemons that run without systemd. Stop swarmd first, or it would restart the manager.
   end_recorded /run/skep/swarmd.pid
   end_recorded /run/skep/manager/manager.pid
   end_containers
@@ -162,10 +162,10 @@ stop_everything() {
   fi
 }
 
-# Images, containers, volumes, the node's identity, the swarm's state on a manager, and the user they belonged to.
+# Deletes images, containers, volumes, the node's identity, a manager's cluster state, and the skep user.
 purge_data() {
   remove_mounts
-  # The runtime makes an empty one whenever it is asked for its version.
+  # crun creates this empty directory even when it only prints its version.
   rmdir /run/crun 2>/dev/null || true
   rm -rf --one-file-system /run/skep /var/lib/skep || echo "skep: could not completely remove /var/lib/skep" >&2
   if getent passwd skep >/dev/null; then

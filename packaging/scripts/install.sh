@@ -7,9 +7,9 @@ set -e
 here=$(dirname "$(readlink -f "$0")")
 files=$here/files
 library=/usr/lib/skep
-# What was installed outside of it, for the removal and for files that a later version no longer has.
+# Files installed outside $library. An uninstall removes them, and an upgrade removes the obsolete ones.
 list=$library/installed-files
-# The configuration as it came: one that the administrator did not change is replaced.
+# Pristine copy of the configuration. An upgrade replaces only unmodified files.
 shipped=$library/shipped
 
 fail() {
@@ -17,7 +17,7 @@ fail() {
   exit 1
 }
 
-# Name of the package that brings a program, with this host's package manager.
+# Prints the package that provides a program on this distribution.
 package_of() {
   case "$manager:$1" in
     *:nft) echo nftables ;;
@@ -55,7 +55,7 @@ check_programs() {
   esac
 }
 
-# Where a new configuration file goes: beside one that was changed.
+# Prints the destination of a file. The new version of a modified configuration file gets the suffix .new.
 target_of() {
   case "$1" in
     /etc/*)
@@ -87,15 +87,15 @@ install_files() {
     cp "$files$path" "$target.part"
     mv -f "$target.part" "$target"
   done <"$library.new/installed-files"
-  # The manager that runs needs the old programs until swarmd replaces it: they stay until the next upgrade.
+  # The running manager needs the old files until swarmd restarts it, so keep them until the next upgrade.
   rm -rf "$library.old"
   [ ! -e "$library" ] || mv -T "$library" "$library.old"
   mv -T "$library.new" "$library"
-  # SELinux tells programs from other files by where they lie.
+  # SELinux labels executables by their path.
   ! command -v restorecon >/dev/null || restorecon -R "$library" /usr/bin/swarm /usr/bin/swarmd || true
 }
 
-# Data can be purged later than the programs.
+# --purge also works after the programs have been uninstalled.
 uninstall() {
   [ -e "$library" ] || [ "$1" = --purge ] || fail "Skep is not installed"
   stop_everything
@@ -113,7 +113,7 @@ uninstall() {
   ! has_systemd || systemctl daemon-reload
 }
 
-# What an installation needs, before it changes anything.
+# Preflight checks. They run before anything is modified.
 check_host() {
   has_systemd || fail "this host does not run systemd; start the programs in /usr/lib/skep with your init system, or install the npm package"
   [ "$(uname -m)" = "@MACHINE@" ] || fail "this package is for @MACHINE@, but this host is $(uname -m)"
