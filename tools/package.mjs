@@ -392,7 +392,11 @@ async function buildMachine(deb, work, { architecture, version, out, quick }) {
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
   try {
     return await buildMachineImage({
-      ...{ deb, version, scratch, out, say: log },
+      deb,
+      version,
+      scratch,
+      out,
+      log,
       architecture: architecture.debian,
       isQuick: quick,
       signal: interruption.signal,

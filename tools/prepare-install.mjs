@@ -19,9 +19,9 @@ if (isClone) {
     process.env.npm_config_global = 'false';
     delete process.env.npm_config_prefix;
   }
-  const { build, installPackages, reportSetupErrors: withObstacles } = await import('./prepare.mjs');
+  const { build, installPackages, reportSetupErrors } = await import('./prepare.mjs');
   const discardLog = () => undefined;
-  await withObstacles(async () => {
+  await reportSetupErrors(async () => {
     if (!existsSync(join(ROOT, 'node_modules/.bin/turbo'))) {
       await installPackages(discardLog);
     }

@@ -33,7 +33,7 @@ export interface MachineBuild {
   readonly out: string;
   readonly isQuick: boolean;
   readonly signal: AbortSignal;
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 /**
@@ -41,7 +41,7 @@ export interface MachineBuild {
  * tar archive with the kernel, the initrd, the compressed disk, the CLI and machine.json. Requires root.
  */
 export async function buildMachineImage(build: MachineBuild): Promise<string> {
-  const { scratch, signal, say, version, architecture } = build;
+  const { scratch, signal, log, version, architecture } = build;
   const tree = join(scratch, 'tree');
   const staging = join(scratch, 'made');
   mkdirSync(staging);
@@ -56,7 +56,7 @@ export async function buildMachineImage(build: MachineBuild): Promise<string> {
     timeoutMs: 30 * MINUTE_MS,
     env: { ...process.env, TMPDIR: scratch, PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` },
   };
-  say('installing Debian and Skep on the machine disk');
+  log('installing Debian and Skep on the machine disk');
   const targets = await runChecked('apt-get', [
     'indextargets',
     '--format',
@@ -77,7 +77,7 @@ export async function buildMachineImage(build: MachineBuild): Promise<string> {
   }
   // Other operating systems have no Skep package, so they get the CLI from the image.
   copyFileSync(join(tree, 'usr/lib/skep/apps/cli/dist/swarm.mjs'), join(staging, 'swarm.mjs'));
-  say('writing the disk image');
+  log('writing the disk image');
   const disk = join(staging, 'disk.img');
   writeFileSync(disk, '');
   truncateSync(disk, DISK_BYTES);

@@ -52,7 +52,7 @@ beforeAll(() => {
     join(checkout, 'tools/prepare.mjs'),
     `import { execFileSync } from 'node:child_process';
     import { mkdirSync, writeFileSync } from 'node:fs';
-    export const withObstacles = (main) => main();
+    export const reportSetupErrors = (main) => main();
     export const installPackages = () => execFileSync('npm', ['ci', '--no-audit', '--no-fund']);
     export const build = () => { mkdirSync('dist'); writeFileSync('dist/built', ''); };`,
   );
