@@ -1,6 +1,9 @@
 import type { OxlintConfig } from 'oxlint';
 
-/** Rules with meaning; formatting is oxfmt's. The layers of docs/internals/architecture.md are held by .dependency-cruiser.cjs. */
+/**
+ * Lint rules for correctness and structure. oxfmt handles formatting, and .dependency-cruiser.cjs enforces the layers
+ * of docs/internals/architecture.md.
+ */
 
 type Syntax = { readonly selector: string; readonly message: string };
 
@@ -188,7 +191,7 @@ const config: OxlintConfig = {
     complexity: ['error', 16],
     'max-lines-per-function': ['error', { max: 80, skipBlankLines: true, skipComments: true }],
     'skep/no-syntax': ['error', ...bannedSyntax, defaultExport, injectRule],
-    // With types, which are checked natively.
+    // Type-aware rules.
     'typescript/await-thenable': 'error',
     'typescript/no-array-delete': 'error',
     'typescript/no-base-to-string': 'error',
@@ -342,12 +345,12 @@ const config: OxlintConfig = {
       },
     },
     {
-      // Tools that load these take their default export.
+      // The tools that load these files require a default export.
       files: ['**/*.config.ts', 'tools/lint-syntax.ts', 'tools/gate/vitest-reporter.ts'],
       rules: { 'skep/no-syntax': ['error', ...bannedSyntax] },
     },
     {
-      // Command lines print.
+      // Command-line programs write to the console.
       files: [
         'apps/cli/**/*.ts',
         'tools/**/*.ts',

@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 
 import { endpointTable } from './apps/console/tools/endpoint-table.ts';
 
-/** Test files that leave something behind in the modules they load, or in the process: each gets a process of its own. */
+/** Test files that leak module or process state. Each runs in a separate process. */
 const ALONE = [
   'apps/cli/src/commands/{why/why,engine/image-push}.test.ts',
   'apps/console/ui/format/wall-time.test.ts',
@@ -13,8 +13,8 @@ const ALONE = [
 const NOT_OURS = ['**/node_modules/**', '**/dist/**', '**/out/**', '**/.next/**'];
 
 /**
- * Unit and property tests. Whole managers, whole simulations, and what needs root and the kernel are `*.itest.ts`
- * (vitest.itest.config.ts).
+ * Unit and property tests. Tests that run complete managers or simulations, or that need root and the kernel, are
+ * `*.itest.ts` (vitest.itest.config.ts).
  */
 export default defineConfig({
   test: {
@@ -24,13 +24,13 @@ export default defineConfig({
     // The console's build inlines this value.
     env: { CONSOLE_ENDPOINTS: endpointTable() },
     setupFiles: ['tools/seed-properties.ts'],
-    // One more than the smallest machine has cores: some tests wait. The default there would be a single worker.
+    // At least 3, because some tests mostly wait. On a 2-core machine the default would be a single worker.
     maxWorkers: Math.max(3, availableParallelism() - 1),
     projects: [
       {
         extends: true,
         test: {
-          // They share what a worker has loaded: most of them take less time than loading it.
+          // These files share a worker's module cache, because most run faster than their imports load.
           name: 'sharing',
           isolate: false,
           include: [

@@ -6,7 +6,9 @@ interface Scheduled {
   readonly run: () => void;
 }
 
-/** Simulated time: what is scheduled runs in order of time, and in order of scheduling within one millisecond. */
+/**
+ * Discrete-event scheduler on simulated time. Events run in time order, and in scheduling order within one millisecond.
+ */
 export class EventQueue {
   #heap: Scheduled[] = [];
   #nowMs = 0;
@@ -22,7 +24,7 @@ export class EventQueue {
     this.#push({ atMs: this.#nowMs + delayMs, order: this.#order, run });
   }
 
-  /** Runs the next event; false when it lies after `untilMs` or there is none. */
+  /** Runs the next event. Returns false if no event is due by `untilMs`. */
   step(untilMs: number): boolean {
     const next = this.#heap[0];
     if (next === undefined || next.atMs > untilMs) {

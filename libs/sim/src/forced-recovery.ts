@@ -8,8 +8,8 @@ import type { SimMember } from './sim-member.ts';
 type AnyMember = SimMember<SimApplication>;
 
 /**
- * All members lose power. One of them is made the only one of its group, as an operator would: a manager by the newest log,
- * whose own may know little.
+ * Simulates disaster recovery. Crashes all members, then forces a new single-member group on one of them. The survivor
+ * is a member according to the newest log, but its own log may be far behind.
  */
 export function recoverByForce(
   members: readonly AnyMember[],
@@ -24,7 +24,7 @@ export function recoverByForce(
   }
   const managers = newestMembership(members);
   const candidates = random.shuffle(members.filter(({ raftId }) => managers.has(raftId)));
-  // Often the one that knows least: it may not have heard of the others.
+  // Often choose the member with the shortest log, which may not know the other members.
   const order = random.chance(0.5) ? candidates.sort((a, b) => lastIndexOf(a) - lastIndexOf(b)) : candidates;
   for (const survivor of order) {
     const stored = survivor.disk.load();
@@ -45,7 +45,7 @@ function lastIndexOf({ disk }: AnyMember): number {
   return entries.at(-1)?.logIndex ?? snapshot?.logIndex ?? 0;
 }
 
-/** The log that could win an election against all others has everything that was ever committed. */
+/** Returns the membership in the most up-to-date log, which contains every committed entry. */
 function newestMembership(members: readonly AnyMember[]): ReadonlySet<number> {
   const newest = members
     .map((member) => member.disk.load())
@@ -55,7 +55,7 @@ function newestMembership(members: readonly AnyMember[]): ReadonlySet<number> {
   return new Set(known.map(({ raftId }) => raftId));
 }
 
-/** Undefined for a member that was removed, which is refused. */
+/** Returns the entries that make `self` the only member, or undefined if it was removed from the group. */
 function aloneIn(stored: StoredState, self: Member): readonly Entry[] | undefined {
   try {
     return soleSurvivorEntries(stored, self);

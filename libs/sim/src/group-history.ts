@@ -10,15 +10,15 @@ import type { SimMember } from './sim-member.ts';
 type Way = Pick<Message, 'from' | 'to'>;
 
 interface Known {
-  /** Place of its group in the history. */
+  /** Index of the member's group in the history. */
   readonly group: number;
-  /** When the member believes its group was begun; undefined until another one tells it. */
+  /** Start time of the member's cluster epoch. Undefined until it learns the epoch from a peer. */
   readonly begunMs: number | undefined;
 }
 
 /**
- * The groups of one world, each begun anew from a member of the one before: who is in which, what each must keep for
- * itself, and whom its members let in.
+ * Tracks the cluster epochs of one run. Each forced recovery starts a new group with separate safety checkers. Also
+ * simulates connection admission between members.
  */
 export class GroupHistory {
   readonly #members: ReadonlyMap<number, SimMember<SimApplication>>;
@@ -32,7 +32,7 @@ export class GroupHistory {
     this.#plant = plant;
   }
 
-  /** Everything that is checked about the newest group. */
+  /** The safety checkers of the newest group. */
   get safety(): RaftSafety {
     return present(this.#safeties.at(-1), 'group');
   }
@@ -45,29 +45,29 @@ export class GroupHistory {
     return this.#knownOf(raftId).group === this.#safeties.length - 1;
   }
 
-  /** Whether a member was told that the group goes on without it: it takes part no more. */
+  /** Reports whether a member has stopped after learning that it was removed. */
   isLeftBehind(raftId: number): boolean {
     return this.#leftBehind.has(raftId);
   }
 
-  /** One that begins with its group. */
+  /** Registers a founding member. */
   found(raftId: number): void {
     this.#known.set(raftId, { group: 0, begunMs: 0 });
   }
 
-  /** One that a member has taken in. */
+  /** Registers a member that `addedBy` has added. */
   join(raftId: number, takenInBy: number): void {
     this.#known.set(raftId, { group: this.#knownOf(takenInBy).group, begunMs: undefined });
   }
 
-  /** A member goes on alone. */
+  /** Starts a new epoch whose only member is `raftId`. */
   beginAnew(raftId: number, nowMs: number): void {
     this.#known.set(raftId, { group: this.#safeties.push(new RaftSafety()) - 1, begunMs: nowMs });
   }
 
   /**
-   * Whether the receiver lets the sender in; one that was removed is told so, and stops. Before a group is begun anew
-   * everybody is let in: those who were removed may disturb the others here, which no connection lets them.
+   * Reports whether the receiver admits the sender. A removed sender is notified and stops. Before the first recovery
+   * all senders are admitted, so removed members can disrupt the group, which real connections would prevent.
    */
   lets({ from, to }: Way): boolean {
     const receiver = this.#members.get(to);
@@ -94,7 +94,7 @@ export class GroupHistory {
     return admission.isAccepted;
   }
 
-  /** Members connect to all that they know of, also when they have nothing to say. */
+  /** Simulates the connections that members open to all known peers, even without messages to send. */
   connectAll(isCut: (from: number, to: number) => boolean): void {
     for (const { raftId: from, node } of this.#members.values()) {
       for (const { raftId: to } of node?.membership.members ?? []) {
@@ -106,8 +106,8 @@ export class GroupHistory {
   }
 
   /**
-   * Who goes on with a group that was given up, although it knows somebody who could have told it. One that knows only
-   * others who stopped leads nobody; and who had removed the one that began anew was told to.
+   * Returns the members that still run in an old epoch although they know a member of the newest one. A member whose
+   * peers have all stopped cannot lead, and one that had removed the survivor was instructed to.
    */
   leftOver(): readonly number[] {
     return [...this.#members.values()]

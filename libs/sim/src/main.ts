@@ -56,7 +56,7 @@ interface Plan {
   readonly endsAtMs: number;
 }
 
-/** The plan that the arguments ask for; undefined when they make no sense. */
+/** Builds the plan from the arguments. Returns undefined if they are invalid. */
 function planOf(
   values: ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>['values'],
 ): Plan | undefined {
@@ -78,13 +78,13 @@ function planOf(
   };
 }
 
-/** The worlds to run; undefined when there is no such world or mistake. */
+/** Returns the worlds to run, or undefined for an unknown world or planted bug. */
 function worldsOf(world: string | undefined, plant: string | undefined): readonly World[] | undefined {
   const named = WORLDS.filter((each) => each === (world ?? each));
   if (plant === undefined) {
     return named.length === 0 ? undefined : named;
   }
-  // Mistakes of Raft can be planted in a whole cluster too.
+  // Raft bugs can also be planted in the swarm world.
   const hasPlant = {
     raft: isRaftPlant(plant),
     swarm: isRaftPlant(plant) || isSwarmPlant(plant),
@@ -140,7 +140,7 @@ async function main(): Promise<number> {
     return EXIT_CODES.crash;
   }
   if (plan.count > 1) {
-    // Refusals are made by the thousand, and their stacks cost more than they tell; one seed alone shows them.
+    // Runs create thousands of expected errors, and their stack traces are expensive. A single-seed run keeps them.
     Error.stackTraceLimit = 0;
   }
   let exitCode = 0;

@@ -1,12 +1,12 @@
 import type { Prng } from '@skep/kernel';
 import { isVoter, type Member, type MemberChange, type Membership } from '@skep/raft';
 
-/** Draws one change of a group; undefined when what was drawn cannot be done to it. */
+/** Draws a random membership change. Returns undefined if it does not apply to the group. */
 export function drawMemberChange(
   random: Prng,
   membership: Membership,
   outside: {
-    /** Who can be added; undefined when the group is large enough. */
+    /** The member that can be added, or undefined if the group is full. */
     readonly newcomer: Member | undefined;
     readonly memberOf: (raftId: number) => Member;
   },

@@ -14,10 +14,13 @@ import { runWorld, type World } from './run-world.ts';
 
 type Plant = RaftPlant | SwarmPlant | StoragePlant | ControllersPlant;
 
-/** Seeds tried when the one that is known finds it no more: any change of the code gives seeds another meaning. */
+/** Number of seeds to try if the recorded one no longer detects the bug. Any code change alters what a seed does. */
 const SEEDS_MAX: Readonly<Record<World, number>> = { raft: 100, swarm: 8, storage: 12, controllers: 12 };
 
-/** By planted mistake: a seed that finds it, and as what. `npm run sim -- --plant NAME` finds another one. */
+/**
+ * For each planted bug, a seed that detects it and the violated invariant. `npm run sim -- --plant NAME` finds a new
+ * seed.
+ */
 const FOUND: Readonly<Record<Plant, readonly [World, number, string]>> = {
   forgetVote: ['raft', 60, 'anytime_oneVotePerTerm'],
   sendBeforeWrite: ['raft', 57, 'anytime_committedIsKept'],
@@ -74,7 +77,7 @@ describe('a planted mistake is found', () => {
     async (plant) => {
       const [world, seed, property] = FOUND[plant];
       const others = Array.from({ length: SEEDS_MAX[world] }, (_value, i) => i + 1);
-      // A mistake may show in several ways, by the seed; the one that is named here must be among them.
+      // A bug may violate different invariants with different seeds. The expected one must be among them.
       const found = new Set<string | undefined>();
       for (const tried of [seed, ...others]) {
         found.add((await runWorld(world, tried, plant)).failure?.property);

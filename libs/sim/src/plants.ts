@@ -1,6 +1,6 @@
 /**
- * Mistakes that can be planted, to see the simulation find them. Each is made at a seam of the simulation: in what goes
- * into and comes out of the code under test, never inside of it.
+ * Known bugs that can be planted to verify that the checkers detect them. Each is injected into the inputs or outputs
+ * of the code under test, never into the code itself.
  */
 export const RAFT_PLANTS = [
   'forgetVote',

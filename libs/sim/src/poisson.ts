@@ -2,7 +2,7 @@ import type { Prng } from '@skep/kernel';
 
 import type { EventQueue } from './event-queue.ts';
 
-/** Calls `run` at random times, `perMinute` on average, as long as `isOn` says so. */
+/** Calls `run` as a Poisson process with a mean rate of `perMinute`, until `isOn` returns false. */
 export function sometimes(
   outside: { readonly queue: EventQueue; readonly random: Prng; readonly isOn: () => boolean },
   perMinute: number,

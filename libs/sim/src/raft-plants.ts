@@ -2,10 +2,10 @@ import type { Message, RaftNode, Ready } from '@skep/raft';
 
 import type { RaftPlant } from './plants.ts';
 
-/** What reaches a node, changed so that it makes the planted mistake. */
+/** Alters an incoming message so that the node exhibits the planted bug. */
 export function plantedInput(plant: RaftPlant | undefined, node: RaftNode, message: Message): Message {
   if (plant === 'ignoreLogOnVote' && message.type === 'vote') {
-    // Whoever asks seems to have a log that nobody can match.
+    // Every candidate appears to have the most up-to-date log.
     return { ...message, lastLogIndex: Number.MAX_SAFE_INTEGER, lastLogTerm: message.term };
   }
   if (plant === 'skipLogMatchCheck' && message.type === 'append') {
@@ -15,7 +15,7 @@ export function plantedInput(plant: RaftPlant | undefined, node: RaftNode, messa
   return message;
 }
 
-/** What a node wants durable, changed likewise. */
+/** Alters the state to be persisted so that the node exhibits the planted bug. */
 export function plantedReady(plant: RaftPlant | undefined, ready: Ready): Ready {
   const { hardState } = ready;
   return plant === 'forgetVote' && hardState !== undefined

@@ -1,6 +1,6 @@
 import type { Scenario } from './scenario.ts';
 
-/** What a run came to. */
+/** Statistics of one run. */
 export interface RaftRun {
   readonly seed: number;
   readonly scenario: Scenario;
@@ -11,10 +11,10 @@ export interface RaftRun {
   readonly crashes: number;
   readonly reads: number;
   readonly membershipChanges: number;
-  /** Torn tails that a start has repaired, and damaged logs that one has refused. */
+  /** Torn tails that were repaired at startup, and corrupt logs that were rejected. */
   readonly repairs: number;
   readonly refusals: number;
-  /** Simulated time from the end of all faults until all agreed. */
+  /** Simulated time from the end of fault injection to convergence. */
   readonly convergedAfterMs: number;
   readonly traceHash: string;
 }

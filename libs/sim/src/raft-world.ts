@@ -23,14 +23,14 @@ const LIVENESS_CHECK_MS = 200;
 const CALM_PROPOSAL_MS = 1000;
 const RECOVERY_MS = 30_000;
 const CONNECT_MS = 1000;
-/** While one of them does not hear of it. */
+/** Number of membership changes while one member is isolated. */
 const MEMBERS_CHANGED_BEHIND = 5;
 
 function memberOf(raftId: number): Member {
   return { raftId, nodeId: `node-${String(raftId)}`, addr: `10.0.0.${String(raftId)}:2377` };
 }
 
-/** A group of members, its network and disks, its clients, and those who do harm to it; all from one seed. */
+/** Simulates a Raft group with its network, disks, workload and nemesis, all driven by one seed. */
 export class RaftWorld {
   readonly seed: number;
   readonly scenario: Scenario;
@@ -123,7 +123,7 @@ export class RaftWorld {
     this.#reportSnapshot(message, isUp);
   }
 
-  /** The sender of a snapshot learns what became of it, as from a connection that breaks or ends well. */
+  /** Reports the outcome of a snapshot transfer to its sender, as a real connection would. */
   #reportSnapshot(message: Message, hasArrived: boolean): void {
     if (message.type === 'snapshot') {
       const sender = this.#members.get(message.from);
@@ -134,7 +134,7 @@ export class RaftWorld {
 
   /**
    * Runs the safety phase, then the liveness phase.
-   * @throws Violation when a property does not hold, whatever else when the code under test crashes.
+   * @throws Violation if an invariant is violated, or any error that the code under test throws.
    */
   run(): RaftRun {
     for (const member of this.#members.values()) {
@@ -169,11 +169,11 @@ export class RaftWorld {
 
   #passUntil(untilMs: number): void {
     while (this.#queue.step(untilMs)) {
-      // Everything happens inside of the events.
+      // The events do all the work.
     }
   }
 
-  /** One member goes on alone; the others come back, some of them together where they do not hear of it. */
+  /** Forces a recovery on one member. The others restart, at first partitioned from the survivor. */
   #recover(): void {
     if (this.#random.chance(0.5)) {
       this.#leaveOneBehind();
@@ -198,7 +198,7 @@ export class RaftWorld {
     this.#passUntil(this.#queue.nowMs + RECOVERY_MS);
   }
 
-  /** A member that does not hear who joins: made the only one, it has never known them. */
+  /** Isolates one member during membership changes. If it becomes the survivor, it does not know the new members. */
   #leaveOneBehind(): void {
     const ids = this.#random.shuffle([...this.#members.keys()]);
     this.#network.partition(ids.slice(0, 1), ids.slice(1), false);
@@ -231,7 +231,7 @@ export class RaftWorld {
         this.#propose();
       }
     });
-    // In the calm after, a group with narrow limits first has to work off what has gathered.
+    // Propose slowly in the liveness phase: a group with tight flow-control limits must first drain its backlog.
     this.#every(CALM_PROPOSAL_MS, () => {
       if (!this.#isHarmful) {
         this.#propose();
@@ -246,7 +246,7 @@ export class RaftWorld {
     return [...this.#members.values()].filter((member) => member.isUp);
   }
 
-  /** Someone who believes to lead; there may be several, or none. */
+  /** Picks a member that considers itself the leader. There may be several, or none. */
   #anyLeader(): SimMember<SimApplication> | undefined {
     const leaders = this.#running().filter((member) => member.node?.isLeader === true);
     return leaders.length === 0 ? undefined : this.#random.pick(leaders);
@@ -306,7 +306,7 @@ export class RaftWorld {
     if (running.length === 0) {
       return;
     }
-    // Sometimes all at once: the lights go out.
+    // A blackout crashes all members at once.
     const isBlackout = this.#random.chance(this.scenario.blackoutShare);
     for (const member of isBlackout ? running : [this.#random.pick(running)]) {
       this.#crashMember(member);
@@ -323,7 +323,7 @@ export class RaftWorld {
     this.#startLater(member);
   }
 
-  /** What is damaged is refused, and reads well again at the next attempt. */
+  /** Restarts a member after a delay. A corrupt log fails the start, and is restored for the next attempt. */
   #startLater(member: SimMember<SimApplication>): void {
     this.#queue.after(50 + this.#random.nextInt(8_000), () => {
       if (member.isUp || this.#groups.isLeftBehind(member.raftId)) {
@@ -337,7 +337,7 @@ export class RaftWorld {
     });
   }
 
-  /** Leaders that die young leave entries behind that are on some members and not committed. */
+  /** Crashes a new leader soon after its election, which leaves uncommitted entries on some members. */
   #huntLeader(leader: SimMember<SimApplication>): void {
     if (this.#isHarmful && this.#random.chance(this.scenario.huntedLeaderShare)) {
       this.#queue.after(this.#random.nextInt(1_000), () => {
@@ -422,7 +422,7 @@ export class RaftWorld {
     return change;
   }
 
-  /** eventually_allAgree: once nothing goes wrong any more, all members come to the same state. */
+  /** The liveness phase. Stops all faults and checks eventually_allAgree: all members reach the same state. */
   #converge(): number {
     this.#isHarmful = false;
     this.#network.calm();
@@ -441,7 +441,7 @@ export class RaftWorld {
     while (this.#queue.nowMs < deadlineMs) {
       const untilMs = this.#queue.nowMs + LIVENESS_CHECK_MS;
       while (this.#queue.step(untilMs)) {
-        // Everything happens inside of the events.
+        // The events do all the work.
       }
       if (this.#isConverged(committedBefore)) {
         this.#checkLogs();
@@ -473,7 +473,7 @@ export class RaftWorld {
       membership.members.every(({ raftId }) => {
         const member = this.#members.get(raftId);
         const status = member?.node?.status();
-        // Clients go on proposing, so "equal" means: nearly as far as the leader, in its term.
+        // The workload continues, so a member only has to be in the leader's term and close to its commit index.
         return status?.term === term && (member?.application.logIndex ?? 0) + 10 >= commit;
       })
     );
@@ -487,7 +487,7 @@ export class RaftWorld {
     return `no agreement after ${String(this.scenario.livenessMs)} ms of calm\n${lines.join('\n')}`;
   }
 
-  /** The entry that everyone agreed on at an index, for tests. */
+  /** The highest committed index, for tests. */
   get lastCommitted(): number {
     return this.#groups.safety.lastCommitted;
   }

@@ -13,20 +13,20 @@ import { SwarmWorld } from './swarm/swarm-world.ts';
 export const WORLDS = ['raft', 'swarm', 'storage', 'controllers'] as const;
 export type World = (typeof WORLDS)[number];
 
-/** A crash of the code under test, a property that did not hold, or things that did not come right in the end. */
+/** A crash of the code under test, a violated safety invariant, or a failure to converge. */
 export type FailureKind = 'crash' | 'violation' | 'noConvergence';
 
 export const EXIT_CODES: Readonly<Record<FailureKind, number>> = { crash: 1, violation: 2, noConvergence: 3 };
 
 export interface Failure {
   readonly kind: FailureKind;
-  /** Name of the property, or of the error. */
+  /** Name of the invariant or of the error. */
   readonly property: string;
   readonly message: string;
   readonly stack: string;
 }
 
-/** One run of one world, failed or not. */
+/** The result of one run. */
 export interface WorldRun {
   readonly world: World;
   readonly seed: number;
@@ -35,7 +35,7 @@ export interface WorldRun {
   readonly failure: Failure | undefined;
 }
 
-/** Runs a world from a seed, with a planted mistake if one is named. */
+/** Runs a world with one seed and an optional planted bug. */
 export async function runWorld(world: World, seed: number, plant?: string): Promise<WorldRun> {
   try {
     const { traceHash, scenario: _scenario, seed: _seed, ...figures } = await play(world, seed, plant ?? '');
@@ -73,7 +73,7 @@ function failureOf(error: unknown): Failure {
   return { kind, property: error.property, message, stack };
 }
 
-/** What a seed draws before its run. */
+/** Returns the scenario that a seed generates. */
 export function scenarioOf(world: World, seed: number): object {
   const root = new Prng(seed);
   if (world === 'storage') {

@@ -1,6 +1,6 @@
 import type { Prng } from '@skep/kernel';
 
-/** Everything that a run draws from its seed before it starts. Times are simulated milliseconds, shares in [0, 1]. */
+/** The parameters that a run derives from its seed. Times are simulated milliseconds, and shares are in [0, 1]. */
 export interface Scenario {
   readonly voters: number;
   readonly spares: number;
@@ -9,14 +9,14 @@ export interface Scenario {
   readonly latencyMs: readonly [number, number];
   readonly lossShare: number;
   readonly duplicateShare: number;
-  /** Share of messages that take up to ten times as long, and so overtake each other. */
+  /** Share of messages that are delayed by up to 10 times, which reorders them. */
   readonly reorderShare: number;
   readonly writeMs: readonly [number, number];
   readonly slowDiskShare: number;
   readonly crashPerMinute: number;
-  /** Share of crashes that take all members at once. */
+  /** Share of crashes that affect all members at once. */
   readonly blackoutShare: number;
-  /** Share of new leaders that crash within moments of their election. */
+  /** Share of new leaders that crash within a second of their election. */
   readonly huntedLeaderShare: number;
   readonly partitionPerMinute: number;
   readonly pausePerMinute: number;
@@ -26,33 +26,33 @@ export interface Scenario {
   readonly readsPerSecond: number;
   readonly snapshotEveryEntries: number;
   readonly keepEntries: number;
-  /** Each member's tick differs by up to this share from 100 ms. */
+  /** Maximum relative deviation of a member's tick from 100 ms. */
   readonly clockDriftShare: number;
   readonly usePreVote: boolean;
   readonly inflightMessagesMax: number;
   readonly messageBytesMax: number;
-  /** Whether news of commits wait for the next entries, as they do in managers. */
+  /** Whether commit notifications are piggybacked on the next entries, as in real managers. */
   readonly piggybackCommit: boolean;
   /** Size of a log segment on disk. */
   readonly segmentBytes: number;
-  /** Share of crashes after which a bit of the log reads wrong at the next start. */
+  /** Share of crashes after which one bit of the log is flipped. */
   readonly flipShare: number;
   readonly clockJumpPerMinute: number;
-  /** In the end one member is made the only one, and the others come back. */
+  /** Whether the safety phase ends with a forced recovery, after which the other members return. */
   readonly isRecoveredByForce: boolean;
 }
 
 /**
- * Draws a scenario. Each kind of fault is switched off altogether in some runs and wild in others: faults that are
- * always a little there hide each other ("swarm testing", Groce et al., ISSTA 2012).
+ * Draws a scenario. Each kind of fault is disabled in some runs and frequent in others, because faults that are always
+ * present mask each other ("swarm testing", Groce et al., ISSTA 2012).
  */
 export function drawScenario(random: Prng): Scenario {
   const sometimes = (share: number, max: number): number =>
     random.chance(share) ? random.nextFloat() * max : 0;
   const low = 1 + random.nextInt(10);
   const messageBytesMax = random.pick([1, 100, 1000, 1024 * 1024]);
-  // A few entries a message and hundreds in flight only flood the network: each one that overtakes another is refused,
-  // and all after it are sent again. 600,000 messages tell no more than 10,000.
+  // Hundreds of small messages in flight only flood the network: each reordered one is rejected, and all later ones are
+  // resent. 600,000 messages test no more than 10,000 do.
   const inflightMessagesMax = random.pick(messageBytesMax <= 100 ? [1, 4] : [1, 4, 256]);
   return {
     voters: random.pick([1, 2, 3, 3, 3, 5, 5]),

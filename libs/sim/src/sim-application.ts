@@ -1,6 +1,6 @@
 import type { Entry, Snapshot } from '@skep/raft';
 
-/** A state machine that is as small as one can be and still tell every difference: a chained digest of its inputs. */
+/** The smallest state machine that detects any divergence: a chained digest of the applied entries. */
 export class SimApplication {
   #logIndex = 0;
   #digest = 0;
@@ -35,7 +35,7 @@ export class SimApplication {
   }
 }
 
-/** FNV-1a of an entry's place, term and data. */
+/** FNV-1a hash of an entry's index, term and data. */
 export function entryDigest(entry: Entry): number {
   let hash = mix(mix(0x811c9dc5, entry.logIndex), entry.term);
   for (const byte of entry.data) {

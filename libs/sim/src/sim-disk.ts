@@ -13,13 +13,13 @@ import { assert, present, type Prng } from '@skep/kernel';
 import type { HardState, Ready, Snapshot, StoredState } from '@skep/raft';
 
 const SECTOR_BYTES = 512;
-/** Small, so that many writes have parts. */
+/** Small, so that many writes are split into parts. */
 const PART_BYTES = 200;
-/** More than header and seal add to a part. */
+/** Upper bound on the bytes that the header and the encryption add to a part. */
 const FRAME_ROOM_BYTES = 64;
 const EMPTY_HARD_STATE: HardState = { term: 0, vote: 0, commit: 0 };
 
-/** Labels what it seals, as the real one does, and encrypts nothing: the same run has the same bytes. */
+/** Checks labels like the real implementation, but does not encrypt, so that the bytes are deterministic. */
 const SEALER: Sealer = {
   currentKeyId: 1,
   seal: (plain, label, head = Buffer.alloc(0)) =>
@@ -34,7 +34,7 @@ const SEALER: Sealer = {
 interface SimSegment {
   readonly number: number;
   readonly start: LogPosition;
-  /** Filled in advance with zeros, as the real ones are. */
+  /** Preallocated with zeros, like a real segment. */
   bytes: Buffer;
   endOffset: number;
 }
@@ -45,7 +45,7 @@ interface Frame {
   readonly length: number;
 }
 
-/** One thing that a write does to the disk; a crash comes between any two of them, or in the middle of a frame. */
+/** One step of a write. A crash can occur between any two steps, or within a frame. */
 type Step =
   | { readonly kind: 'snapshot'; readonly snapshot: Snapshot }
   | { readonly kind: 'segment'; readonly segment: SimSegment }
@@ -53,9 +53,9 @@ type Step =
   | { readonly kind: 'frame'; readonly frame: Buffer; readonly records: readonly WalRecord[] };
 
 /**
- * The disk of one member, in bytes: segments of the real log's frames and the newest snapshot. What is read back at a
- * start goes through the real decoding and repair. A write is staged, and durable when it is synced; a crash in between
- * leaves none of it, all of it, or a torn part.
+ * Byte-level simulation of a member's disk: WAL segments in the real frame format, and the newest snapshot. A start
+ * runs the real decoding and repair code. A write is staged and becomes durable on sync. A crash before the sync leaves
+ * none of it, all of it, or a torn part.
  */
 export class SimDisk {
   readonly #segmentBytes: number;
@@ -84,18 +84,18 @@ export class SimDisk {
     return this.#snapshot;
   }
 
-  /** A bit of what was durable is not what it was. */
+  /** Whether a bit of the durable data is flipped. */
   get isDamaged(): boolean {
     return this.#flipped !== undefined;
   }
 
-  /** Writes what a bootstrap does, or a forced recovery behind what is there. */
+  /** Durably appends the state of a bootstrap or a forced recovery. */
   format({ entries, hardState }: Pick<StoredState, 'entries' | 'hardState'>): void {
     this.#stageRecords([{ kind: 'append', position: undefined, entries, hardState }]);
     this.sync();
   }
 
-  /** Begins a write of everything that `batch` asks for. */
+  /** Stages the write of `batch`. */
   stage(batch: readonly Ready[], lazyHardState: HardState | undefined): void {
     const records: WalRecord[] = [];
     if (lazyHardState !== undefined) {
@@ -119,7 +119,7 @@ export class SimDisk {
     }
   }
 
-  /** What is staged is durable. */
+  /** Makes the staged write durable. */
   sync(): void {
     for (const step of this.#staged) {
       this.#carryOut(step);
@@ -127,7 +127,7 @@ export class SimDisk {
     this.#staged = [];
   }
 
-  /** The power goes in the middle of what is staged. */
+  /** Simulates a power loss during the staged write. */
   crash(random: Prng): void {
     const done = random.nextInt(this.#staged.length + 1);
     this.#staged.slice(0, done).forEach((step) => this.#carryOut(step));
@@ -139,8 +139,8 @@ export class SimDisk {
   }
 
   /**
-   * Reads everything back as a start does, and repairs a torn tail.
-   * @throws SwarmError `data_loss` when what was durable is damaged.
+   * Loads the state as at startup, and repairs a torn tail.
+   * @throws SwarmError `data_loss` if durable data is corrupt.
    */
   load(): StoredState {
     if (this.#acceptsDamage) {
@@ -160,7 +160,7 @@ export class SimDisk {
     return { hardState: loaded.image.hardState, snapshot: this.#snapshot?.meta, entries };
   }
 
-  /** Mistake: what follows a damaged frame counts as torn, wherever it is. */
+  /** Planted bug: any corrupt frame is treated as the start of a torn tail. */
   #cutAtDamage(): void {
     const flipped = this.#flipped;
     const frame = this.#frames.findLast(
@@ -192,7 +192,7 @@ export class SimDisk {
     }
   }
 
-  /** A snapshot of the member's own application: written beside and renamed, then what it covers is forgotten. */
+  /** Atomically saves a local snapshot, then deletes the segments that it covers. */
   saveSnapshot(snapshot: Snapshot): void {
     if (snapshot.meta.logIndex > (this.#snapshot?.meta.logIndex ?? 0)) {
       this.#snapshot = snapshot;
@@ -206,7 +206,9 @@ export class SimDisk {
     this.#frames = this.#frames.filter(({ segment }) => !removed.has(segment));
   }
 
-  /** Flips a bit of a frame that is not the last one; false when there is none. The last may pass for a torn one. */
+  /**
+   * Flips a bit in any frame but the last, which could pass for a torn write. Returns false if there is no such frame.
+   */
   flipBit(random: Prng): boolean {
     if (this.#frames.length < 2 || this.#flipped !== undefined) {
       return false;
@@ -219,7 +221,7 @@ export class SimDisk {
     return true;
   }
 
-  /** The sector reads well again. */
+  /** Reverts the bit flip. */
   unflip(): void {
     if (this.#flipped !== undefined) {
       const { bytes, at, mask } = this.#flipped;
@@ -232,7 +234,7 @@ export class SimDisk {
     return present(this.#segments.at(-1), 'last segment');
   }
 
-  /** In parts, as the real driver, where the segment has room for all of them. */
+  /** Splits the write into parts like the real driver, if all parts fit in the segment. */
   #stageParts(records: readonly WalRecord[]): void {
     const parts = splitWrites(records, PART_BYTES);
     const sizeBytes = parts.reduce((sum, part) => sum + encodeRecords(part).length + FRAME_ROOM_BYTES, 0);
@@ -242,7 +244,7 @@ export class SimDisk {
     }
   }
 
-  /** The frame that holds `records`; in a new segment when the last one is full. */
+  /** Stages one frame with `records`, in a new segment if the last one is full. */
   #stageRecords(records: readonly WalRecord[]): void {
     const last = this.#last();
     const bytes = encodeRecords(records);
@@ -304,7 +306,7 @@ export class SimDisk {
     return segment;
   }
 
-  /** Some of the sectors of a frame reach the disk, or its beginning does. */
+  /** Writes only a prefix of a frame, or a random subset of its sectors. */
   #tear(frame: Buffer, random: Prng): void {
     const segment = this.#makeRoom(frame.length);
     const cutAt = random.chance(0.5) ? random.nextInt(frame.length + 1) : frame.length;

@@ -28,7 +28,7 @@ export interface MemberApplication {
   onTick?(node: RaftNode): void;
 }
 
-/** What a member tells the world it lives in. */
+/** Callbacks through which a member reports to its world. */
 export interface MemberObserver<A extends MemberApplication> {
   readonly onSend: (message: Message) => boolean;
   readonly onLeader: (member: SimMember<A>) => void;
@@ -37,7 +37,7 @@ export interface MemberObserver<A extends MemberApplication> {
   readonly onRead: (member: SimMember<A>, context: number, logIndex: number) => void;
 }
 
-/** What of the scenario concerns one member. */
+/** The scenario parameters that apply to one member. */
 export type MemberScenario = Pick<
   Scenario,
   | 'usePreVote'
@@ -57,8 +57,8 @@ const HEARD_OF_LOSS_SHARE = 0.5;
 const CALM_WRITE_MS = [1, 2] as const;
 
 /**
- * A host of one {@link RaftNode}: does with its `Ready`s what the real driver does, on a simulated disk whose writes
- * take time and can be cut short by a crash.
+ * Drives one {@link RaftNode}. It processes each `Ready` like the real driver, on a simulated disk whose writes take
+ * time and can be interrupted by a crash.
  */
 export class SimMember<A extends MemberApplication = MemberApplication> {
   readonly raftId: number;
@@ -72,13 +72,13 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
   #node: RaftNode | undefined;
   #application: A;
   #writes: Ready[] = [];
-  /** How many of them the write under way covers. */
+  /** Number of entries of `#writes` that the current write covers. */
   #writingCount = 0;
   #isWriting = false;
-  /** Need not be durable by itself and goes with the next write. */
+  /** A hard state that needs no sync. It is included in the next write. */
   #lazyHardState: HardState | undefined;
   #isCalm = false;
-  /** Entries by index, for the one mistake that hands out what is not committed. */
+  /** Entries by index, for the planted bugs that need them. */
   readonly #seen = new Map<number, Entry>();
 
   constructor(
@@ -122,8 +122,8 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
   }
 
   /**
-   * Starts from what is on the disk.
-   * @throws SwarmError `data_loss` when the disk is damaged.
+   * Starts from the state on disk.
+   * @throws SwarmError `data_loss` if the disk is corrupt.
    */
   start(): void {
     assert(this.#node === undefined, 'a member that runs cannot be started');
@@ -155,14 +155,14 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     this.pump();
   }
 
-  /** Power loss. A write under way is on the disk, or not, or torn. */
+  /** Simulates a power loss. A write in progress is completed, lost or torn. */
   crash(): void {
     this.disk.crash(this.#random);
     this.#node = undefined;
     this.process.crash();
   }
 
-  /** The process stands still (as under SIGSTOP): nothing in, nothing out, no ticks. */
+  /** Freezes the process like SIGSTOP: no input, no output, no ticks. */
   pause(): void {
     this.process.pause();
   }
@@ -172,7 +172,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     this.pump();
   }
 
-  /** From here on the disk is never slow. */
+  /** Stops injecting disk latency. */
   calm(): void {
     this.#isCalm = true;
   }
@@ -193,7 +193,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     }
   }
 
-  /** The clock jumps ahead: as many ticks at once. */
+  /** Simulates a forward clock jump by running `ticks` ticks at once. */
   jump(ticks: number): void {
     this.process.whenAwake(() => {
       for (let i = 0; i < ticks; i += 1) {
@@ -210,7 +210,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     });
   }
 
-  /** Asks for a linearizable read; `context` comes back with the answer. */
+  /** Requests a linearizable read. `context` is passed back with the result. */
   read(context: number): void {
     const node = this.#node;
     if (this.#plant === 'readWithoutQuorum' && node?.isLeader === true) {
@@ -221,7 +221,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     this.pump();
   }
 
-  /** Carries out everything that is ready. */
+  /** Processes all pending `Ready`s. */
   pump(): void {
     const node = this.#node;
     while (node?.hasReady() === true && !this.process.isPaused && node === this.#node) {
@@ -273,7 +273,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     this.#observer.onApplied(this);
   }
 
-  /** Mistake: an entry of an older term counts as committed once a majority has it (paper, figure 8). */
+  /** Planted bug: an entry of an older term counts as committed once a majority has it (Raft paper, figure 8). */
   #countOldTerm(node: RaftNode, ready: Ready): void {
     ready.entries.forEach((entry) => this.#seen.set(entry.logIndex, entry));
     const { followers, commit, term, membership } = node.status();
@@ -307,13 +307,13 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     }
   }
 
-  /** The core keeps only what a snapshot is called; its bytes are on the disk. */
+  /** Attaches the snapshot's data from the disk. The Raft core holds only its metadata. */
   #withData(message: Message): Message {
     const { snapshot } = this.disk;
     return message.type === 'snapshot' && snapshot !== undefined ? { ...message, snapshot } : message;
   }
 
-  /** One write at a time; what gathers meanwhile goes into the next one together. */
+  /** Starts a write unless one is in progress. `Ready`s that arrive meanwhile are batched into the next write. */
   #startWrite(node: RaftNode): void {
     if (this.#isWriting || this.#writes.length === 0) {
       return;
@@ -328,7 +328,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
       return;
     }
     if (this.#plant === 'loseWriteOnCrash') {
-      // What the disk said was durable is so only now.
+      // Planted bug: the previous write becomes durable only now, after it was acknowledged.
       this.disk.sync();
     }
     this.disk.stage(
@@ -345,7 +345,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     });
   }
 
-  /** Mistake: what is in the log already is not replaced. */
+  /** Planted bug: conflicting entries in the log are not overwritten. */
   #untruncated(batch: readonly Ready[]): readonly Ready[] {
     return batch.map((ready) => ({
       ...ready,
@@ -382,12 +382,12 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     this.#startWrite(node);
   }
 
-  /** A snapshot of the own application, once enough was applied since the last one. */
+  /** Takes a snapshot once enough entries have been applied since the last one. */
   #maybeSnapshot(node: RaftNode): void {
     const { logIndex } = this.#application;
     const last = this.disk.snapshot?.meta.logIndex ?? 0;
     const { snapshotEveryEntries, keepEntries } = this.#scenario;
-    // A snapshot of the leader that is being installed comes first.
+    // Wait while a snapshot from the leader is being installed.
     if (logIndex - last < snapshotEveryEntries || logIndex !== node.status().applied) {
       return;
     }
@@ -396,7 +396,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     node.compact(snapshot, Math.max(0, logIndex - keepEntries));
   }
 
-  /** The node of a member that is known to run. */
+  /** The node. Throws if the member is down. */
   get running(): RaftNode {
     return present(this.#node, 'running member');
   }

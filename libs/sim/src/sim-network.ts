@@ -6,7 +6,7 @@ import type { Scenario } from './scenario.ts';
 
 type Faults = Pick<Scenario, 'latencyMs' | 'lossShare' | 'duplicateShare' | 'reorderShare'>;
 
-/** Messages between members: late, lost, twice, out of order, or cut off in one direction or both. */
+/** Simulated Raft transport with delay, loss, duplication, reordering, and symmetric or asymmetric partitions. */
 export class SimNetwork {
   readonly #queue: EventQueue;
   readonly #random: Prng;
@@ -14,7 +14,7 @@ export class SimNetwork {
   readonly #onLost: (message: Message) => void;
   readonly #hostOf: (raftId: number) => number;
   #faults: Faults;
-  /** Ordered pairs that hear nothing: `from>to`. */
+  /** Blocked directions, as `from>to`. */
   readonly #cut = new Set<string>();
   sentCount = 0;
   lostCount = 0;
@@ -24,9 +24,9 @@ export class SimNetwork {
     readonly random: Prng;
     readonly faults: Faults;
     readonly deliver: (message: Message) => void;
-    /** A message that was sent does not arrive. */
+    /** Called for a message that was sent but is dropped in flight. */
     readonly onLost: (message: Message) => void;
-    /** Host of a member, where members move about; absent: each is its own host. */
+    /** Maps a member to its host. By default each member is a separate host. */
     readonly hostOf?: (raftId: number) => number;
   }) {
     this.#queue = options.queue;
@@ -37,7 +37,7 @@ export class SimNetwork {
     this.#hostOf = options.hostOf ?? ((raftId) => raftId);
   }
 
-  /** Cuts `side` off from `others`; `oneWay` leaves the way back open. */
+  /** Partitions `side` from `others`. With `oneWay`, traffic from `others` still arrives. */
   partition(side: readonly number[], others: readonly number[], oneWay: boolean): void {
     for (const from of side) {
       for (const to of others) {
@@ -49,7 +49,7 @@ export class SimNetwork {
     }
   }
 
-  /** Whether nothing goes from one host to the other now. */
+  /** Reports whether traffic from one host to another is blocked. */
   isCut(from: number, to: number): boolean {
     return this.#cut.has(`${String(from)}>${String(to)}`);
   }
@@ -62,13 +62,13 @@ export class SimNetwork {
     this.#cut.clear();
   }
 
-  /** No more faults of any kind. */
+  /** Stops injecting faults. */
   calm(): void {
     this.heal();
     this.#faults = { latencyMs: [1, 5], lossShare: 0, duplicateShare: 0, reorderShare: 0 };
   }
 
-  /** Sends; the answer is what the sender's connection can tell: whether it may have gone out. */
+  /** Sends a message. Returns false if the sender can tell that it was not sent. */
   send(message: Message): boolean {
     this.sentCount += 1;
     if (this.#isOffTheWay(message) || this.#random.chance(this.#faults.lossShare)) {
@@ -87,7 +87,7 @@ export class SimNetwork {
     const factor = this.#random.chance(this.#faults.reorderShare) ? 1 + this.#random.nextInt(10) : 1;
     const delayMs = (low + this.#random.nextInt(high - low + 1)) * factor;
     this.#queue.after(delayMs, () => {
-      // A partition that began on the way stops it as well.
+      // A partition that started in the meantime also drops the message.
       if (!this.#isOffTheWay(message)) {
         this.#deliver(message);
       } else {

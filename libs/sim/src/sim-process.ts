@@ -3,16 +3,16 @@ import type { Timers } from '@skep/kernel';
 import type { EventQueue } from './event-queue.ts';
 
 /**
- * A process on a simulated host: what it was about to do is gone after a crash, and waits while it stands still (as
- * under SIGSTOP). Its timers run at the speed of its own clock.
+ * A process on a simulated host. A crash discards its pending callbacks, and a pause (like SIGSTOP) defers them. Its
+ * timers run at the rate of its local clock.
  */
 export class SimProcess implements Timers {
   readonly #queue: EventQueue;
   readonly #random: () => number;
-  /** How fast its clock runs; 1 is right. */
+  /** Clock rate. 1 means no drift. */
   #rate = 1;
   #offsetMs = 0;
-  /** Counts starts, so that what was scheduled before a crash does nothing after it. */
+  /** Incarnation number. It invalidates the callbacks that were scheduled before a crash. */
   #life = 0;
   #isUp = false;
   #isPaused = false;
@@ -62,21 +62,21 @@ export class SimProcess implements Timers {
     }
   }
 
-  /** Its clock is set to another speed; time goes on from where it was. */
+  /** Changes the clock rate without a jump in time. */
   setClockRate(rate: number): void {
     this.#offsetMs = this.monotonicMs() - this.#queue.nowMs * rate;
     this.#rate = rate;
   }
 
-  /** Milliseconds by its own clock. */
+  /** Returns the local monotonic time. */
   monotonicMs(): number {
     return this.#queue.nowMs * this.#rate + this.#offsetMs;
   }
 
-  /** Calls `run` after a while by its own clock, if it still lives then. */
+  /** Calls `run` after `delayMs` of local time, unless the process crashes first. */
   after(delayMs: number, run: () => void): () => void {
     let isCancelled = false;
-    // A little later than asked for, as timers are.
+    // Timers fire slightly late, like real ones.
     const lateMs = delayMs > 0 ? this.#random() : 0;
     this.post(Math.max(0, Math.ceil(delayMs / this.#rate) + lateMs), () => {
       if (!isCancelled) {
@@ -88,7 +88,7 @@ export class SimProcess implements Timers {
     };
   }
 
-  /** Calls `run` after `delayMs` of the world's time: now or when it goes on; never in another life. */
+  /** Calls `run` after `delayMs` of simulated time, with the semantics of {@link whenAwake}. */
   post(delayMs: number, run: () => void): void {
     const life = this.#life;
     this.#queue.after(delayMs, () => {
@@ -96,7 +96,7 @@ export class SimProcess implements Timers {
     });
   }
 
-  /** Runs now, or when the process goes on; never in another life. */
+  /** Calls `run` now, or on resume if the process is paused. Does nothing if the process has crashed since `life`. */
   whenAwake(run: () => void, life = this.#life): void {
     const guarded = (): void => {
       if (life === this.#life && this.#isUp) {

@@ -11,7 +11,7 @@ const COMMON_FIGURES: ReadonlySet<string> = new Set([
   'refusals',
 ]);
 
-/** What many runs of one world come to. */
+/** Aggregates the statistics of many runs of one world. */
 export class Totals {
   readonly #world: World;
   readonly #startedMs = performance.now();
@@ -41,7 +41,7 @@ export class Totals {
     }
   }
 
-  /** One paragraph for people. */
+  /** A human-readable summary. */
   get text(): string {
     const sum = (name: string): string => String(this.#sums.get(name) ?? 0);
     const hours = ((this.#sums.get('simulatedMs') ?? 0) / 3_600_000).toFixed(1);

@@ -1,11 +1,11 @@
 const PRIME = 0x01000193;
 
-/** A digest of everything that happened in a run, in order: two runs of one seed have the same one. */
+/** Hash of the ordered events of a run. It verifies determinism: two runs of one seed must have the same hash. */
 export class TraceHash {
   #low = 0x811c9dc5;
   #high = 0x1234567;
 
-  /** Notes what happened: numbers and short texts. */
+  /** Adds an event to the hash. */
   note(...facts: readonly (number | string)[]): void {
     for (const fact of facts) {
       if (typeof fact === 'number') {

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 
 import { WORLDS, runWorld, type World } from './run-world.ts';
 
-/** Fewer than a night's, so that a change is checked in a minute or two; `SEEDS` and `FIRST` choose others. */
+/** Few enough seeds to finish in a minute or two. `SEEDS` and `FIRST` select others. */
 const FIRST = Number(process.env['FIRST'] ?? 1);
 const SEEDS: Readonly<Record<World, number>> = {
   raft: Number(process.env['SEEDS'] ?? 40),
@@ -73,7 +73,7 @@ describe.each(WORLDS)('the %s world', (world) => {
   );
 });
 
-/** Lines of `regressions.txt`: world, seed, what broke then, and after `#` what it was. */
+/** Parses `regressions.txt`. Each line has a world, a seed, the violated invariant, and the cause after `#`. */
 function regressions(): (readonly [World, number])[] {
   const text = readFileSync(new URL('../regressions.txt', import.meta.url), 'utf8');
   return text

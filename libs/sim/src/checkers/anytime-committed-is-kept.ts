@@ -6,15 +6,15 @@ import type { LogView } from './log-view.ts';
 
 interface Committed {
   readonly term: number;
-  /** Term of the member that was first known to have it committed: it was committed in that term or before. */
+  /** Term of the first member that reported the commit. The entry was committed in that term or earlier. */
   readonly inTerm: number;
   readonly digest: number;
 }
 
 /**
- * anytime_committedIsKept: nobody commits another entry at the same index, and a leader's log holds everything that was
- * committed in terms before its own (leader completeness and state machine safety; paper, figure 3). Its memory is
- * outside of the group, so no crash erases it.
+ * anytime_committedIsKept: no member commits a different entry at the same index, and a leader's log contains all
+ * entries committed in earlier terms (state machine safety and leader completeness; Raft paper, figure 3). The ledger
+ * is outside the group, so crashes do not erase it.
  */
 export class AnytimeCommittedIsKept {
   readonly #ledger = new Map<number, Committed>();

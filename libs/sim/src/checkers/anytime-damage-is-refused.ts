@@ -4,8 +4,8 @@ import { Violation } from '@skep/orchestrator/checkers';
 import type { SimMember } from '../sim-member.ts';
 
 /**
- * anytime_damageIsRefused: a member whose log is not what it wrote does not start on it. Starts the member; false when
- * it refused, and rightly.
+ * anytime_damageIsRefused: a member does not start on a corrupt log. Starts the member, and returns false if it
+ * correctly rejected its log.
  */
 export function startUnlessDamaged(member: Pick<SimMember, 'raftId' | 'disk' | 'start'>): boolean {
   const { isDamaged } = member.disk;

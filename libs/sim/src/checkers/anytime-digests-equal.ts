@@ -1,6 +1,6 @@
 import { Violation } from '@skep/orchestrator/checkers';
 
-/** anytime_digestsEqual: equal state at equal index. */
+/** anytime_digestsEqual: all members have the same state at the same index. */
 export class AnytimeDigestsEqual {
   readonly #states = new Map<number, number | string>();
 

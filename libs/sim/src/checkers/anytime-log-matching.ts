@@ -2,7 +2,7 @@ import { Violation } from '@skep/orchestrator/checkers';
 
 import type { LogView } from './log-view.ts';
 
-/** anytime_logMatching: logs that agree on an entry agree on everything before it (paper, figure 3). */
+/** anytime_logMatching: logs that agree on an entry agree on all earlier entries (Raft paper, figure 3). */
 export function checkLogMatching(logs: readonly LogView[]): void {
   for (const [i, a] of logs.entries()) {
     for (const b of logs.slice(i + 1)) {

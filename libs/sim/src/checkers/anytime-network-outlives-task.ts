@@ -1,15 +1,15 @@
 import { isTerminalState, type Task } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 
-/** What a host was told of networks: ids, and endpoints as `<task>/<network>`. */
+/** The networks assigned to a host: their IDs, and endpoints as `<task>/<network>`. */
 export interface KnownNetworks {
   readonly networks: ReadonlySet<string>;
   readonly endpoints: ReadonlySet<string>;
 }
 
 /**
- * anytime_networkOutlivesTask: as long as the container of a task runs, its host knows the task's networks and its places
- * on them, whatever is wanted of the task. `tasks` are those whose containers run there.
+ * anytime_networkOutlivesTask: while a task's container runs, its networks and endpoints stay assigned to its host,
+ * regardless of the desired state. `tasks` are those with running containers on the host.
  */
 export function checkNetworks(known: KnownNetworks, tasks: readonly Task[]): void {
   for (const { id, serviceName, slot, status, desiredState, networks } of tasks) {

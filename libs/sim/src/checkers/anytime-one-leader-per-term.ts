@@ -1,6 +1,6 @@
 import { Violation } from '@skep/orchestrator/checkers';
 
-/** anytime_oneLeaderPerTerm: at most one leader in a term (election safety; paper, figure 3). */
+/** anytime_oneLeaderPerTerm: a term has at most one leader (election safety; Raft paper, figure 3). */
 export class AnytimeOneLeaderPerTerm {
   readonly #leaders = new Map<number, number>();
 

@@ -1,7 +1,7 @@
 import { Violation } from '@skep/orchestrator/checkers';
 import type { Message } from '@skep/raft';
 
-/** anytime_oneVotePerTerm: what a member has promised it remembers, also after a crash. */
+/** anytime_oneVotePerTerm: a member votes for at most one candidate in a term, even across crashes. */
 export class AnytimeOneVotePerTerm {
   readonly #votes = new Map<string, number>();
 

@@ -1,8 +1,8 @@
 import { Violation } from '@skep/orchestrator/checkers';
 
-/** anytime_readsAreLinearizable: a read sees everything that was committed before it was asked. */
+/** anytime_readsAreLinearizable: a read observes every entry that was committed before it started. */
 export class AnytimeReadsAreLinearizable {
-  /** Open reads: the newest index that was known to be committed when each was asked. */
+  /** For each pending read, the commit index at its start. */
   readonly #open = new Map<number, number>();
   #count = 0;
 
@@ -10,7 +10,7 @@ export class AnytimeReadsAreLinearizable {
     return this.#count;
   }
 
-  /** Notes a read; answers what to call it. */
+  /** Registers a read and returns its context. */
   ask(lastCommitted: number): number {
     this.#count += 1;
     this.#open.set(this.#count, lastCommitted);

@@ -1,6 +1,6 @@
 import { Violation } from '@skep/orchestrator/checkers';
 
-/** anytime_taskRunsOnce: no task's process is started a second time, on whatever host. */
+/** anytime_taskRunsOnce: a task's process starts at most once, across all hosts. */
 export class AnytimeTaskRunsOnce {
   readonly #startedOn = new Map<string, number>();
 

@@ -1,6 +1,6 @@
 import { Violation } from '@skep/orchestrator/checkers';
 
-/** eventually_oneGroup: once a group was begun anew, nobody goes on with the one before. */
+/** eventually_oneGroup: after a forced recovery, no member keeps running in an old epoch. */
 export function checkOneGroup(leftOver: readonly number[], facts: string): void {
   if (leftOver.length > 0) {
     const ids = leftOver.join(', ');

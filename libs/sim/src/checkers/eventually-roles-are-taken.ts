@@ -2,8 +2,8 @@ import type { SimHost } from '../swarm/sim-host.ts';
 import type { SimManager } from '../swarm/sim-manager.ts';
 
 /**
- * eventually_rolesAreTaken: each host is what the users want it to be: a voter of the group, once, with the process that
- * votes; or nothing of the kind. Answers the first that is not.
+ * eventually_rolesAreTaken: each host has its desired role. A manager is exactly one voter with a running process, and
+ * a worker has neither. Describes the first mismatch.
  */
 export function roleNotTaken(hosts: readonly SimHost[], leader: SimManager): string | undefined {
   const tx = leader.replica.store.view();

@@ -4,8 +4,8 @@ import type { ReadTx } from '@skep/store';
 import type { SimEngine } from '../swarm/sim-engine.ts';
 
 /**
- * finally_nothingLeaked: every container is that of a task the cluster knows, what runs is what shall run, and every
- * address in use has a holder. Answers the first thing that is left over.
+ * finally_nothingLeaked: every container belongs to a task of its node, containers and tasks agree on what is running,
+ * and every allocated address has an owner. Describes the first leak.
  */
 export function leftOver(tx: ReadTx, engines: ReadonlyMap<string, SimEngine>): string | undefined {
   for (const [nodeId, engine] of engines) {

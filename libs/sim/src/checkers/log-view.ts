@@ -1,6 +1,6 @@
 import type { RaftNode } from '@skep/raft';
 
-/** What a checker may look at of a member's log. */
+/** Read-only view of a member's log for checkers. */
 export interface LogView {
   readonly raftId: number;
   readonly firstIndex: number;

@@ -8,7 +8,7 @@ import { AnytimeOneVotePerTerm } from './anytime-one-vote-per-term.ts';
 import { AnytimeReadsAreLinearizable } from './anytime-reads-are-linearizable.ts';
 import { viewOf } from './log-view.ts';
 
-/** All checkers of a group of members together. */
+/** All safety checkers of one Raft group. */
 export class RaftSafety {
   readonly #leaders = new AnytimeOneLeaderPerTerm();
   readonly #votes = new AnytimeOneVotePerTerm();

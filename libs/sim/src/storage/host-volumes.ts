@@ -215,7 +215,7 @@ export class HostVolumes {
     for (const key of [...offers.keys()].filter((each) => each.startsWith(`${transferId}/`))) {
       offers.delete(key);
       if (plant === 'discardDeletesSource') {
-        // Mistake: the source cleans up its volume, also when the move has not completed.
+        // Planted bug: the source deletes its volume even if the move has not completed.
         this.remove(key.slice(transferId.length + 1));
       }
     }

@@ -170,7 +170,7 @@ export class SimBackups {
           saved.push({ node, name, error: 'the containers could not be frozen' });
           continue;
         }
-        // Mistake, after a failure: the live pass is stored, and it has missed an early write.
+        // Planted bug: after a failure, the live pass is stored although it missed an early write.
         const copy = { backup, node, name, dataId, writes: hasFailed ? writes.slice(1) : writes };
         await this.#operate(access, () => {
           this.#copies.push(copy);
@@ -191,7 +191,7 @@ export class SimBackups {
   ): Promise<void> {
     const listed = await this.#operate(access, () => [...this.#copies]);
     const newest = [...this.#states.keys()].sort().at(-1);
-    // Mistake: an expired backup loses all of its volumes, also those that no newer backup has.
+    // Planted bug: an expired backup loses all of its volumes, including those that no newer backup has.
     const kept = volumes.filter(
       ({ backup }) => this.#ports.plant !== 'pruneWholeBackups' || backup === newest,
     );

@@ -15,7 +15,9 @@ export interface StorageScenario extends SwarmScenario {
   readonly destinationFailureShare: number;
 }
 
-/** A swarm scenario with more absences. It leaves membership changes to the swarm world, which keeps a seed cheap. */
+/**
+ * A swarm scenario with more long outages. It leaves membership changes to the swarm world, which keeps a seed cheap.
+ */
 export function drawStorageScenario(random: Prng): StorageScenario {
   const sometimes = (share: number, max: number): number =>
     random.chance(share) ? random.nextFloat() * max : 0;

@@ -42,7 +42,7 @@ type Template = (typeof SERVICES)[number];
 
 const IMAGES = ['good:1', 'good:2', 'good:3', 'slow:1', 'crash:1', 'absent:1'];
 
-/** Draws what users do to services with volumes. They never ask for data to be lost. */
+/** Generates user commands for services with volumes. No command discards data on purpose. */
 export class StorageUsers {
   readonly env: { readonly newId: () => string };
   readonly #random: Prng;
@@ -103,7 +103,7 @@ export class StorageUsers {
     }));
     const spec = {
       name,
-      // Mistake: start-first stays in effect for a service that cannot share its files.
+      // Planted bug: start-first stays in effect for a service that cannot share its files.
       labels: this.#plant === 'allowConcurrentWrites' ? { [CONCURRENT_WRITES_LABEL]: 'true' } : {},
       mode: { type: 'replicated', replicas } as const,
       update: this.#policy(),
@@ -186,7 +186,7 @@ export class StorageUsers {
     return (tx) => setBackupPlan(tx, plan, this.env);
   }
 
-  /** Under another name: a restore in place gives up the writes since the backup on purpose. */
+  /** Restores under another name, because an in-place restore intentionally discards the writes since the backup. */
   #restore(backedUp: readonly BackupCopy[]): Command {
     const copies = [...backedUp];
     const copy = pickAt(copies, this.#random.nextFloat());

@@ -48,7 +48,7 @@ export interface StorageRun extends SwarmRun {
   readonly expired: number;
 }
 
-/** The swarm world with volumes: the real scheduler rules and leader duties above simulated disks. */
+/** The swarm world with volumes. It runs the real scheduler rules and leader controllers on simulated disks. */
 export class StorageWorld implements WorldExtension {
   readonly scenario: StorageScenario;
   readonly #world: SwarmWorld;
@@ -59,7 +59,7 @@ export class StorageWorld implements WorldExtension {
   readonly #backups: SimBackups;
   readonly #disks: ReadonlyMap<string, HostVolumes>;
   readonly #checker = new AnytimeDataIsKept();
-  /** Every task and transfer that was committed, as it was last. */
+  /** The latest committed version of every task and transfer. */
   readonly #tasks = new Map<string, Task>();
   readonly #transfers = new Map<string, VolumeTransfer>();
   #copies: readonly Volume[] = [];
@@ -96,7 +96,7 @@ export class StorageWorld implements WorldExtension {
     );
   }
 
-  /** @throws Violation when a property does not hold. */
+  /** @throws Violation if an invariant is violated. */
   async run(): Promise<StorageRun> {
     const world = this.#world;
     const outside = { queue: world.queue, random: this.#random, isOn: () => world.isHarmful };
@@ -155,7 +155,7 @@ export class StorageWorld implements WorldExtension {
   }
 
   loopTx(tx: WriteTx): WriteTx {
-    // Mistake: the scheduler does not know where volumes are.
+    // Planted bug: the scheduler does not see the locations of volumes.
     const list: WriteTx['list'] = (kind) => (kind === 'volume' ? [] : tx.list(kind));
     return this.#plant === 'forgetVolumes' ? withOverrides(tx, { list }) : tx;
   }

@@ -15,7 +15,7 @@ const ADDRESS = '10.1.0.4';
 const OTHER_HOST = 9;
 const OTHER_ADDRESS = '10.1.0.9';
 
-/** Three managers and one worker, with no fault but those of the test. */
+/** Three managers and one worker, without random faults. */
 function quietScenario(): SwarmScenario {
   const drawn = drawSwarmScenario(new Prng(1));
   const rates = Object.keys(drawn).filter((key) => /(?:PerMinute|Share)$/.test(key));
@@ -118,7 +118,7 @@ class Story {
   }
 }
 
-/** Runs a script once the worker's task runs. The world's own checkers watch meanwhile. */
+/** Runs a script once the worker's task is running. The world's checkers stay active. */
 async function play(script: (story: Story) => Promise<void>, level = SESSION_LEVEL): Promise<void> {
   const story = new Story(level);
   const finished = new Error('the script has finished');
@@ -156,7 +156,7 @@ test('a clone backs off, and the condition ends when it is gone', () =>
     await story.pass(20_000);
     story.dials = 0;
     await story.pass(45_000);
-    // Each attempt asks three managers for the leader first.
+    // Each attempt first queries three managers for the leader.
     expect(story.dials).toBeLessThanOrEqual(12);
     expect(conditionOf(story.node, 'cloned')).toBeDefined();
     story.powerOff(clone);

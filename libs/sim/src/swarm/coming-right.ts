@@ -4,10 +4,10 @@ import { roleNotTaken } from '../checkers/eventually-roles-are-taken.ts';
 import { leftOver } from '../checkers/finally-nothing-leaked.ts';
 import type { SimHost } from './sim-host.ts';
 
-/** Entries that a manager may be behind the leader, whose loops go on writing. */
+/** Number of entries by which a manager may lag. The leader's control loops keep writing. */
 const BEHIND_MAX = 20;
 
-/** Something that is not yet as it should be, and the property that it breaks should it stay so. */
+/** A condition that has not converged, and the invariant that is violated if it persists. */
 export interface Problem {
   readonly property: string;
   readonly text: string;
@@ -15,7 +15,7 @@ export interface Problem {
 
 const notYet = (text: string): Problem => ({ property: 'eventually_servicesConverge', text });
 
-/** What is not yet as it should be once the faults have stopped; undefined when all is. */
+/** Returns the first condition that has not converged, or undefined if the cluster has converged. */
 export function problemOf(hosts: readonly SimHost[]): Problem | undefined {
   const planes = hosts.map(({ manager }) => manager.plane).filter((plane) => plane !== undefined);
   const leader = planes.find(({ isLeading }) => isLeading);
@@ -44,7 +44,7 @@ export function problemOf(hosts: readonly SimHost[]): Problem | undefined {
   return left === undefined ? undefined : { property: 'finally_nothingLeaked', text: left };
 }
 
-/** The failure of a cluster that did not come right in time, with its tasks. */
+/** Builds the violation for a cluster that did not converge in time, with the state of its managers and tasks. */
 export function notComeRight(hosts: readonly SimHost[], afterMs: number, known?: Problem): Violation {
   const problem = known ?? problemOf(hosts) ?? notYet('the last change of the users was not acknowledged');
   const leader = hosts.map(({ manager }) => manager.plane).find((plane) => plane?.isLeading === true);
@@ -58,7 +58,7 @@ export function notComeRight(hosts: readonly SimHost[], afterMs: number, known?:
   );
 }
 
-/** A line for each host: its manager's place in the group. */
+/** Returns one line per host with its manager's Raft state. */
 export function describeManagers(hosts: readonly SimHost[]): string {
   const managers = hosts.map(({ nodeId, role, manager }) => {
     const status = manager.member?.node?.status();

@@ -4,7 +4,7 @@ import type { WriteTx } from '@skep/store';
 
 import type { SimHost } from './sim-host.ts';
 
-/** What the first manager writes: the cluster and its nodes. Does nothing when it is there already. */
+/** Creates the cluster and its nodes. Idempotent. */
 export function createSimCluster(tx: WriteTx, hosts: readonly SimHost[]): void {
   if (tx.cluster() !== undefined) {
     return;

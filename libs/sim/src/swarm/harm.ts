@@ -4,7 +4,7 @@ import { changeRole } from './roles.ts';
 import type { SimHost } from './sim-host.ts';
 import type { SwarmWorld } from './swarm-world.ts';
 
-/** Everything that goes wrong in the safety phase. */
+/** Schedules the faults of the safety phase. */
 export function startHarm(world: SwarmWorld): void {
   const { scenario, random, queue } = world;
   const outside = { queue, random, isOn: () => world.isHarmful };
@@ -74,7 +74,7 @@ function crashManager(
   startManagerLater(world, manager, awayMs);
 }
 
-/** What is damaged is refused, and reads well again at the next attempt. */
+/** Restarts a manager after a delay. A corrupt log fails the start, and is restored for the next attempt. */
 function startManagerLater(world: SwarmWorld, manager: ManagerProcess, awayMs = 50): void {
   world.queue.after(awayMs + world.random.nextInt(8_000), () => {
     if (manager.isWanted && !manager.process.isUp && !manager.start()) {

@@ -7,7 +7,7 @@ import { addressOf } from './sim-manager.ts';
 const RETRY_MS = 500;
 const TIMEOUT_MS = 3_000;
 
-/** What a request between two hosts goes through. */
+/** The network that carries join requests. */
 export interface Between {
   readonly queue: EventQueue;
   readonly random: Prng;
@@ -17,8 +17,8 @@ export interface Between {
 }
 
 /**
- * A manager with an empty disk asks one manager after another to take it in. A request or an answer that is lost costs
- * a time-out, and leaves a member behind that nobody runs: the next attempt takes its place.
+ * Sends join requests from a manager with an empty disk to random managers until one succeeds. A lost request or
+ * response causes a timeout and may leave a member without a process, which the next attempt replaces.
  */
 export function askToJoin(between: Between, host: SimHost, onTaken: (raftId: number) => void): void {
   const { process } = host.manager;
@@ -69,7 +69,7 @@ export function askToJoin(between: Between, host: SimHost, onTaken: (raftId: num
   });
 }
 
-/** Calls `run` where a message arrives; never when it is lost on the way. */
+/** Calls `run` when a message arrives, unless a partition drops it. */
 function travel(between: Between, from: number, to: number, run: () => void): void {
   const [low, high] = between.latencyMs;
   between.queue.after(low + between.random.nextInt(high - low + 1), () => {

@@ -8,13 +8,13 @@ import type { SimManager } from './sim-manager.ts';
 export interface ManagerProcessPorts {
   readonly process: SimProcess;
   readonly newMember: (raftId: number) => SimMember<SimManager>;
-  /** Asks the other managers to take this one in, until one does; forgotten when the process dies. */
+  /** Sends join requests until one succeeds or the process crashes. */
   readonly askToJoin: (onTaken: (raftId: number) => void) => void;
 }
 
 /**
- * The manager process of a host. One that has nothing on its disk asks to be taken in; what it is given then is its
- * member of the group in all its lives, until the host is to be a worker and its disk is thrown away.
+ * The manager process of a host. With an empty disk it joins the group. It keeps the resulting member across restarts,
+ * until a demotion discards its disk.
  */
 export class ManagerProcess {
   readonly process: SimProcess;
@@ -27,7 +27,7 @@ export class ManagerProcess {
     this.process = ports.process;
   }
 
-  /** Makes the group, of which this is the only member, and starts. */
+  /** Bootstraps a single-member group and starts. */
   found(self: Member): void {
     this.#isWanted = true;
     this.#member = this.#ports.newMember(self.raftId);
@@ -35,22 +35,22 @@ export class ManagerProcess {
     this.#member.start();
   }
 
-  /** The member that it runs or would run; undefined before it was taken in. */
+  /** Its Raft member, running or not. Undefined until it has joined. */
   get member(): SimMember<SimManager> | undefined {
     return this.#member;
   }
 
-  /** Whether the host is to have a manager. */
+  /** Whether the host should run a manager. */
   get isWanted(): boolean {
     return this.#isWanted;
   }
 
-  /** The control plane that runs now. */
+  /** The running control plane, if any. */
   get plane(): SimManager | undefined {
     return this.#member?.isUp === true ? this.#member.application : undefined;
   }
 
-  /** Starts it; false when its log is damaged, and it says so. */
+  /** Starts the manager. Returns false if it rejects a corrupt log. */
   start(): boolean {
     this.#isWanted = true;
     if (this.#member !== undefined) {
@@ -72,7 +72,7 @@ export class ManagerProcess {
     }
   }
 
-  /** The host is a worker from now on. */
+  /** Stops the manager and discards its disk after a demotion. */
   discard(): void {
     this.#isWanted = false;
     if (this.process.isUp) {

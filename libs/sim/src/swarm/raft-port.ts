@@ -10,7 +10,7 @@ import type { Entry, RaftNode, Snapshot } from '@skep/raft';
 
 import type { SimProcess } from '../sim-process.ts';
 
-/** Ticks without leadership after which the fate of what was proposed counts as unknown; two election timeouts. */
+/** Ticks without leadership after which pending proposals are in doubt. Equals two election timeouts. */
 const LOST_TICKS = 20;
 
 interface Waiting {
@@ -18,7 +18,7 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-/** The replica's side of a member of the group: proposals go in, what is committed comes out. */
+/** Connects a replica to a simulated Raft member: submits proposals and delivers committed entries. */
 export class RaftPort implements ReplicationPort {
   readonly #process: SimProcess;
   readonly #pump: () => void;
@@ -62,18 +62,18 @@ export class RaftPort implements ReplicationPort {
   }
 
   applied(): void {
-    // What is handed out here is applied at once.
+    // Entries are applied synchronously.
   }
 
   snapshotNeeded(): void {
-    // The member asks the store itself.
+    // The member takes snapshots from the store directly.
   }
 
   status(): RaftStatus {
     throw new SwarmError('internal', 'the replica asks for no status');
   }
 
-  /** An entry is committed: it is applied, then its proposer is told. */
+  /** Applies a committed entry, then notifies its proposer. */
   commit(entry: Entry, data: Uint8Array): void {
     const { logIndex, term } = entry;
     this.#onCommitted({ entries: [{ logIndex, term, data }] });

@@ -4,12 +4,12 @@ import { isSwarmError } from '@skep/kernel';
 import type { SwarmWorld } from './swarm-world.ts';
 import type { Command } from './users.ts';
 
-/** Who asks, and under which id. */
+/** The actor and ID of a request. */
 export type UserContext = Pick<UpdateContext<never>, 'actor' | 'requestId'>;
 
 const RETRY_MS = 250;
 
-/** Requests of users to the managers, and how many of them were acknowledged. */
+/** Sends user requests to the managers and counts the acknowledgements. */
 export class Requests {
   readonly #world: SwarmWorld;
   #count = 0;
@@ -24,18 +24,18 @@ export class Requests {
     return this.#acknowledgedCount;
   }
 
-  /** Whether nothing that was asked for can still come to be. */
+  /** Whether no request is in flight. */
   get areAnswered(): boolean {
     return this.#answeredCount === this.#count;
   }
 
-  /** A change by whoever believes to lead; true when it was acknowledged. */
+  /** Sends a command to any manager that considers itself the leader. Returns whether it was acknowledged. */
   async command(command: Command): Promise<boolean> {
     const leader = this.#world.anyLeader();
     return leader !== undefined && (await this.asUser((context) => leader.replica.update(context, command)));
   }
 
-  /** A change that a user asks for; true when it was acknowledged. */
+  /** Runs a change as a user. Returns whether it was acknowledged. */
   async asUser(change: (context: UserContext) => Promise<unknown>): Promise<boolean> {
     this.#count += 1;
     const requestId = `user-${String(this.#count)}`;
@@ -54,7 +54,7 @@ export class Requests {
     }
   }
 
-  /** Tries a change until it is acknowledged. */
+  /** Retries a command until it is acknowledged. */
   insist(command: Command, onDone: () => void): void {
     let isDone = false;
     const attempt = (): void => {

@@ -6,7 +6,7 @@ import type { SwarmWorld } from './swarm-world.ts';
 
 const RETRY_MS = 1_000;
 
-/** A host was told what it should be: it asks the leader for a certificate that says so, and becomes what that says. */
+/** Handles a role change on a host: requests a new certificate from the leader and assumes the role in it. */
 export function followRole(world: SwarmWorld, host: SimHost, wanted: NodeRole): void {
   if (host.role === wanted) {
     return;
@@ -43,11 +43,11 @@ function takeRole(world: SwarmWorld, host: SimHost, role: NodeRole): void {
     world.connections.died(host.manager.process, true);
     host.manager.discard();
   }
-  // The managers go by the certificate that a session was opened with.
+  // Managers use the role in the certificate that opened the session.
   host.agent.reconnect();
 }
 
-/** A user promotes or demotes a node, by whoever believes to lead. */
+/** Promotes or demotes a random node through any manager that considers itself the leader. */
 export async function changeRole(world: SwarmWorld): Promise<void> {
   const leader = world.anyLeader();
   const host = world.random.pick(world.hosts);

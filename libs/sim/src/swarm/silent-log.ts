@@ -4,5 +4,5 @@ const ignore = (): void => undefined;
 
 const levels = { trace: ignore, debug: ignore, info: ignore, warn: ignore, error: ignore, fatal: ignore };
 
-/** What the code under test logs says nothing that the checkers do not see. */
+/** Discards logs. The checkers observe the state directly. */
 export const silentLog = { ...levels, child: () => silentLog } as unknown as Logger;

@@ -16,7 +16,7 @@ export interface AgentOutside {
   readonly address: string;
   readonly describeEngine: () => NodeDescription['engine'] | undefined;
   readonly role: () => NodeRole;
-  /** The managers say what the node should be. */
+  /** Called when the managers report the node's desired role. */
   readonly roleWanted: (role: NodeRole) => void;
   readonly process: SimProcess;
   readonly engine: SimEngine;
@@ -25,13 +25,13 @@ export interface AgentOutside {
   readonly nowMs: () => number;
   readonly managers: readonly ManagerAddress[];
   readonly dial: DialManager;
-  /** The host takes over what it was told of networks. */
+  /** Called when the host applies its network assignments. */
   readonly onNetworks: (known: KnownNetworks) => void;
 }
 
 const PLAIN_TLS = { certificatePem: '', keyPem: '', caPem: '' };
 
-/** The agent of one host: the real worker above a simulated engine, in one life after another. */
+/** The agent of one host: the real worker on a simulated engine. Each restart creates a new worker. */
 export class SimAgent {
   readonly host: number;
   readonly nodeId: string;
@@ -90,24 +90,24 @@ export class SimAgent {
     void this.#worker.start();
   }
 
-  /** Opens another session, by the certificate that it has now. */
+  /** Opens a new session with the current certificate. */
   reconnect(): void {
     this.#worker?.reconnect();
   }
 
-  /** SIGKILL of the agent: its containers go on. */
+  /** Kills the agent. Its containers keep running. */
   crash(): void {
     this.process.crash();
   }
 
-  /** The host goes off. */
+  /** Powers off the host. */
   powerLoss(): void {
     this.process.crash();
     this.#memory.powerLoss();
     this.engine.powerLoss();
   }
 
-  /** Replaces what this host has stored of its tasks by a copy from another host. */
+  /** Replaces this host's stored task state with a copy of another host's. */
   copyDiskOf(original: SimAgent): void {
     this.#memory.copyFrom(original.#memory);
   }

@@ -11,7 +11,7 @@ import type { SimProcess } from '../sim-process.ts';
 const CONNECT_TIMEOUT_MS = 3_000;
 const RETRANSMIT_MS = 200;
 
-/** One end of a connection: a process of a host in one of its lives. */
+/** One end of a connection: an incarnation of a process on a host. */
 export interface End {
   readonly host: number;
   readonly process: SimProcess;
@@ -23,18 +23,21 @@ export interface ConnectionPorts {
   readonly random: Prng;
   readonly latencyMs: readonly [number, number];
   isCut(from: number, to: number): boolean;
-  /** Notes what went over a connection. */
+  /** Records a frame in the trace. */
   trace(from: number, to: number, bytes: number): void;
 }
 
-/** One direction of a connection, as TCP is: late, never out of order, and through again once a cut is healed. */
+/**
+ * One direction of a TCP-like connection. Frames are delayed, never reordered, and retransmitted after a partition
+ * heals.
+ */
 class Pipe {
   readonly #ports: ConnectionPorts;
   readonly #from: End;
   readonly #to: End;
   readonly #deliver: (frame: Uint8Array | undefined) => void;
   readonly #onReset: () => void;
-  /** Frames on their way; undefined is the end of the connection. */
+  /** Frames in flight. An undefined frame closes the connection. */
   #onWay: { readonly atMs: number; readonly frame: Uint8Array | undefined }[] = [];
   #isMoving = false;
   isClosed = false;
@@ -59,7 +62,7 @@ class Pipe {
     this.#move();
   }
 
-  /** What is on its way never arrives. */
+  /** Discards the frames in flight. */
   drop(): void {
     this.#onWay = [];
     this.isClosed = true;
@@ -91,7 +94,7 @@ class Pipe {
         this.#deliver(frame);
       }, life);
     } else if (process.isUp) {
-      // Another process answers that it knows nothing of this connection.
+      // The process has restarted and does not know this connection, so it is reset.
       this.#from.process.whenAwake(this.#onReset, this.#from.life);
     }
   }
@@ -176,7 +179,7 @@ class ManagerEnd implements Channel {
   }
 
   onDrain(): void {
-    // There is always room.
+    // There is no backpressure.
   }
 
   onFrame(callback: (frame: Uint8Array) => void): void {
@@ -185,7 +188,7 @@ class ManagerEnd implements Channel {
   }
 
   pause(): void {
-    // Nobody holds back here.
+    // There is no flow control.
   }
 
   resume(): void {
@@ -224,17 +227,17 @@ class ManagerEnd implements Channel {
 export interface Dialling {
   readonly agent: End & { readonly nodeId: string; readonly address: string; readonly role: NodeRole };
   readonly manager: { readonly host: number; readonly process: SimProcess; accept(channel: Channel): void };
-  /** Changes what the agent hears or says, for planted mistakes. */
+  /** Alters the frames that the agent receives, for planted bugs. */
   readonly toAgent: (frame: Uint8Array) => Uint8Array;
-  /** Undefined: it is lost. */
+  /** Alters the frames that the manager receives. Returns undefined to drop one. */
   readonly toManager: (frame: Uint8Array, answer: (frame: Uint8Array) => void) => Uint8Array | undefined;
 }
 
-/** Connections of agents to managers: by host, through latency, cuts, crashes and half-open ends. */
+/** Simulated connections from agents to managers, with latency, partitions, crashes and half-open connections. */
 export class SimConnections {
   readonly #ports: ConnectionPorts;
   #count = 0;
-  /** By process: tells the other end when a process dies and its kernel lives on. */
+  /** For each process, callbacks that close its connections, as the kernel does when a process dies. */
   readonly #open = new Map<SimProcess, Set<() => void>>();
 
   constructor(ports: ConnectionPorts) {
@@ -302,7 +305,7 @@ export class SimConnections {
     this.#open.set(process, ends);
   }
 
-  /** A process died. When its host lives on, the kernel ends its connections; else the other ends hear nothing. */
+  /** Handles the death of a process. If its host is still up, its connections close. Otherwise they stay half-open. */
   died(process: SimProcess, isHostAlive: boolean): void {
     const ends = this.#open.get(process);
     this.#open.delete(process);

@@ -13,7 +13,7 @@ type Exit = Awaited<ReturnType<ContainerApi['wait']>>;
 const STOP_GRACE_MS = 1_500;
 const OOM_EXIT_CODE = 137;
 const START_FAILED_EXIT_CODE = 128;
-/** What lies between the effect of a call and its answer: a process may die there. */
+/** Delay between a call's effect and its response. The caller can crash in this window. */
 const ANSWER_MS = 1;
 
 /** A container of a simulated host. */
@@ -26,7 +26,7 @@ export interface SimContainer {
   readonly volumes: readonly string[];
   state: 'created' | 'running' | 'exited';
   exitCode: number;
-  /** Why it was not started. */
+  /** The start error, if any. */
   error: string;
   isOomKilled: boolean;
   health: Health | undefined;
@@ -50,9 +50,9 @@ export interface EngineOutside {
 }
 
 /**
- * The containers and images of one host. What an image is called says how its containers fare: `good:1` runs for ever,
- * `crash:1` fails after a while, `done:1` ends well, `nostart:1` cannot be started, `absent:1` cannot be pulled. Of those
- * with a health check, `slow:1` takes its time to be healthy and `sick:1` never is.
+ * Fake container engine of one host. The image name determines a container's behaviour: `good:1` runs forever,
+ * `crash:1` fails after a while, `done:1` exits with 0, `nostart:1` fails to start, and `absent:1` fails to pull. Two
+ * have a health check: `slow:1` becomes healthy after a delay, and `sick:1` never does.
  */
 export class SimEngine {
   readonly containers = new Map<string, SimContainer>();
@@ -61,7 +61,7 @@ export class SimEngine {
   readonly #listeners = new Set<Listener>();
   #count = 0;
   #isCalm = false;
-  /** Calls under way when the power goes do nothing. */
+  /** Incremented on power loss, which cancels the calls in flight. */
   #powerLife = 0;
 
   constructor(outside: EngineOutside) {
@@ -72,12 +72,12 @@ export class SimEngine {
     return [...this.containers.values()].filter(({ state }) => state === 'running');
   }
 
-  /** From here on only what cannot work fails. */
+  /** Stops injecting random failures. Broken images still fail. */
   calm(): void {
     this.#isCalm = true;
   }
 
-  /** Everything stops at once, and nobody hears of it. */
+  /** Stops all containers without notifying waiters. */
   powerLoss(): void {
     this.#powerLife += 1;
     for (const container of this.running) {
@@ -87,14 +87,14 @@ export class SimEngine {
     this.containers.forEach((container) => (container.waiting = []));
   }
 
-  /** The kernel kills a container for its memory. */
+  /** OOM-kills a random container. */
   oomKill(): void {
     if (this.running.length > 0) {
       this.#end(this.#outside.random.pick(this.running), OOM_EXIT_CODE, true);
     }
   }
 
-  /** The engine as one process in one of its lives sees it: after its death nobody hears the answers. */
+  /** Returns the engine API for the current incarnation of a process. Responses are dropped once it crashes. */
   api(process: SimProcess): EngineApi {
     const call = <T>(effect: () => T, delayMs = this.#callMs()): Promise<T> =>
       this.#call(process, delayMs, effect);
@@ -136,7 +136,7 @@ export class SimEngine {
   #list(): readonly Summary[] {
     const listed = [...this.containers.values()];
     switch (this.#outside.plant) {
-      // Mistakes: a new agent does not see what an old one left, or takes what has ended for new.
+      // Planted bugs: a restarted agent does not see existing containers, or treats exited ones as new.
       case 'forgetContainers':
         return [];
       case 'restartEndedTask':
@@ -158,7 +158,7 @@ export class SimEngine {
     const powerLife = this.#powerLife;
     return new Promise((resolve, reject) => {
       this.#outside.queue.after(delayMs, () => {
-        // The engine is part of the process that calls it, and what it had begun is undone when it opens again.
+        // The engine runs in the caller's process, and rolls back incomplete operations when it restarts.
         if (powerLife !== this.#powerLife || life !== process.life) {
           return;
         }
@@ -277,7 +277,7 @@ export class SimEngine {
     }
     const { life } = process;
     const powerLife = this.#powerLife;
-    // The signal is out: the container ends whether its engine lives on or not.
+    // The signal has been sent, so the container stops even if the engine crashes.
     return new Promise((resolve) => {
       this.#outside.queue.after(this.#outside.random.nextInt(STOP_GRACE_MS), () => {
         if (powerLife === this.#powerLife) {

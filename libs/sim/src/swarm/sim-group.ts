@@ -20,7 +20,7 @@ export interface GroupOutside {
   readonly applied: () => number;
 }
 
-/** The group of managers as one manager's control plane sees it, with the real care for its members. */
+/** One manager's view of the Raft group, with the real membership administration. */
 export class SimGroup {
   readonly #outside: GroupOutside;
   readonly #requests = new PendingRequests();
@@ -43,7 +43,7 @@ export class SimGroup {
     this.#present().tick();
   }
 
-  /** These nodes may be managers. */
+  /** Sets the nodes that may be managers. */
   admit(nodeIds: readonly string[]): void {
     this.#admitted = nodeIds;
     this.#admin?.admit(nodeIds);
@@ -75,7 +75,7 @@ export class SimGroup {
     });
   }
 
-  /** Takes another manager in; answers its raft id. */
+  /** Adds another manager and returns its Raft ID. */
   async takeIn(joining: { readonly nodeId: string; readonly addr: string }): Promise<number> {
     const admin = this.#present();
     admin.assertLeader();

@@ -5,10 +5,10 @@ import type { SimProcess } from '../sim-process.ts';
 import type { ManagerProcess } from './manager-process.ts';
 import type { SimAgent } from './sim-agent.ts';
 
-/** Simulated time zero as wall clocks show it. */
+/** Wall-clock time at simulated time zero. */
 const EPOCH_MS = 1_750_000_000_000;
 
-/** The clock of a host: as fast as its processes' timers, and set forward and back by those who may. */
+/** A host's wall clock. It drifts like the timers of its processes, and can jump in either direction. */
 export class HostClock {
   readonly #process: SimProcess;
   #offsetMs = 0;
@@ -38,6 +38,6 @@ export interface SimHost {
   readonly clock: HostClock;
   readonly agent: SimAgent;
   readonly manager: ManagerProcess;
-  /** What its certificate says. */
+  /** The role in its certificate. */
   role: NodeRole;
 }

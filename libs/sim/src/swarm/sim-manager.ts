@@ -39,10 +39,13 @@ export interface ManagerOutside {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** The control plane of one manager in one life: the real replica, dispatcher and loops above a member of the group. */
+/**
+ * One incarnation of a manager's control plane: the real replica, dispatcher and control loops on a simulated Raft
+ * member.
+ */
 export class SimManager implements MemberApplication {
   readonly replica: Replica;
-  /** Promotions and demotions as users ask for them. */
+  /** Handles user requests for promotion and demotion. */
   readonly nodes: NodeAdmin;
   readonly #outside: ManagerOutside;
   readonly #port: RaftPort;
@@ -189,7 +192,7 @@ export class SimManager implements MemberApplication {
   async #changeMembership(request: MembershipRequest): Promise<void> {
     const { plant, process } = this.#outside;
     if (plant === 'keepDemoted') {
-      // Mistake: a manager that is to be a worker stays in the group.
+      // Planted bug: a demoted manager stays in the group.
       await new Promise<void>((resolve) => process.after(1_000, resolve));
     } else {
       await this.#group.changeMembership(request);
@@ -204,12 +207,12 @@ export class SimManager implements MemberApplication {
     return this.#dispatcher.connectedNodeIds();
   }
 
-  /** The members of the group, as this manager knows them. */
+  /** The members of the group, according to this manager. */
   get members(): RaftStatus['members'] {
     return this.#group.status().members;
   }
 
-  /** Takes another manager in; answers its raft id. */
+  /** Adds another manager and returns its Raft ID. */
   takeIn(joining: { readonly nodeId: string; readonly addr: string }): Promise<number> {
     this.#announce(joining.nodeId);
     return this.#group.takeIn(joining);
@@ -227,7 +230,7 @@ export class SimManager implements MemberApplication {
     this.#port.commit(entry, entry.kind === 'normal' ? this.#planted(entry.data) : new Uint8Array(0));
   }
 
-  /** Mistake: applying looks at the clock of the manager that applies. */
+  /** Planted bug: applying an entry reads the local clock. */
   #planted(data: Uint8Array): Uint8Array {
     if (this.#outside.plant !== 'applyUsesClock' || data.byteLength === 0) {
       return data;
@@ -267,7 +270,7 @@ export class SimManager implements MemberApplication {
   }
 }
 
-/** Where the manager of a host listens. */
+/** Returns the listen address of a host's manager. */
 export function addressOf(host: number): string {
   return `10.1.0.${String(host)}:2377`;
 }

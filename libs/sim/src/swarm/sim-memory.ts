@@ -21,7 +21,7 @@ function copyOf({ assignments, statuses }: Content): Content {
       peers: new Map(peers),
       services: new Map(services),
       endpoints: new Map(endpoints),
-      // Never written: they come anew with the next session.
+      // Never persisted. The next session sends them again.
       secrets: new Map(),
       configs: new Map(),
     },
@@ -30,11 +30,11 @@ function copyOf({ assignments, statuses }: Content): Content {
 }
 
 /**
- * What a worker has on its disk. A crash of the process loses nothing of it; when the power goes, the last writes may
- * be gone, as with a database that syncs at checkpoints, and when a task has ended.
+ * A worker's local storage. A process crash loses nothing. A power loss discards the writes since the last checkpoint,
+ * which is taken periodically and whenever a task terminates.
  */
 export class SimMemory implements WorkerStorage {
-  /** Mistake: what was reported of tasks is not read again. */
+  /** Planted bug: task statuses are not loaded after a restart. */
   readonly #forgetsStatuses: boolean;
   #content: Content = { assignments: emptyAssignmentState(), statuses: new Map() };
   #durable = copyOf(this.#content);
@@ -43,7 +43,7 @@ export class SimMemory implements WorkerStorage {
     this.#forgetsStatuses = mistakes.forgetsStatuses;
   }
 
-  /** Everything written so far survives the loss of power. */
+  /** Makes all writes so far durable. */
   checkpoint(): void {
     this.#durable = copyOf(this.#content);
   }
@@ -82,13 +82,13 @@ export class SimMemory implements WorkerStorage {
     }
   }
 
-  /** Nobody opens a terminal in a simulated container. */
+  /** Simulated containers have no exec sessions. */
   loadShellEnds(): [] {
     return [];
   }
 
   saveShellEnds(): void {
-    // There are none.
+    // Nothing to save.
   }
 
   markAcked(taskIds: readonly string[]): void {

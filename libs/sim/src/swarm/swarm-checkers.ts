@@ -16,7 +16,7 @@ const isVolumeEviction = (event: StoreEvent): boolean =>
   event.old?.desiredState !== event.new?.desiredState &&
   event.new?.status.reason?.code.startsWith('volume.') === true;
 
-/** All checkers of what the cluster does, fed with each log entry once: by the first manager that applies it. */
+/** All cluster-level safety checkers. Each log entry is checked once, when the first manager applies it. */
 export class SwarmCheckers {
   readonly #slots = new SlotExclusivityChecker();
   readonly #policy = new UpdateParallelismChecker();
@@ -59,7 +59,7 @@ export class SwarmCheckers {
     this.#slots.onStarted(taskId);
   }
 
-  /** A host has taken over what it was told of networks, while the containers of these tasks run on it. */
+  /** Checks the networks that a host has applied against its running containers. */
   onNetworks(known: KnownNetworks, runningTaskIds: readonly string[]): void {
     checkNetworks(
       known,

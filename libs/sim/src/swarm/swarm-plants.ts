@@ -4,7 +4,7 @@ import { AgentMessage, ManagerMessage, decodeFrame, encodeFrame } from '@skep/wi
 
 import type { SwarmPlant } from '../plants.ts';
 
-/** The transaction that the loops see, changed so that what they decide is the planted mistake. */
+/** Wraps the control loops' transaction so that they exhibit the planted bug. */
 export function plantedTx(plant: SwarmPlant | undefined, tx: WriteTx): WriteTx {
   const changes = plant === undefined ? undefined : changesOf(plant, tx);
   return changes === undefined ? tx : withOverrides(tx, changes);
@@ -46,7 +46,7 @@ function changesOf(plant: SwarmPlant, tx: WriteTx): Partial<WriteTx> | undefined
       return { patch };
     }
     case 'forgetReplaced': {
-      // Mistake: the loops do not see tasks of older versions, and never end them.
+      // Planted bug: the control loops do not see tasks of older spec versions, and never stop them.
       const tasksByService: WriteTx['tasksByService'] = (id) => {
         const specVersion = tx.get('service', id)?.specVersion ?? 0;
         return tx.tasksByService(id).filter((task) => task.specVersion >= specVersion);
@@ -65,7 +65,7 @@ function changesOf(plant: SwarmPlant, tx: WriteTx): Partial<WriteTx> | undefined
   }
 }
 
-/** The addresses of another task that lives, or none. */
+/** Returns the network attachments of another live task, if there is one. */
 function takenBy(tx: WriteTx, id: string): Partial<Pick<Task, 'networks'>> {
   const other = tx
     .list('task')
@@ -85,7 +85,7 @@ function withoutParallelism(service: Service): Service {
   };
 }
 
-/** What an agent hears, changed likewise. */
+/** Alters a frame that an agent receives, according to the planted bug. */
 export function plantedForAgent(
   plant: SwarmPlant | undefined,
   frame: Uint8Array,
@@ -102,7 +102,7 @@ export function plantedForAgent(
   return isLost ? encodeFrame({ ...message, changes: [] }) : frame;
 }
 
-/** Mistake: a task that is told to go loses its places on networks at once. */
+/** Planted bug: a task loses its network endpoints as soon as it is marked for removal. */
 function withoutLastNetworks(frame: Uint8Array): Uint8Array {
   const message = decodeFrame(ManagerMessage, frame);
   if (message.t !== 'assignments') {
@@ -120,7 +120,7 @@ function withoutLastNetworks(frame: Uint8Array): Uint8Array {
   return encodeFrame({ ...message, changes: [...message.changes, ...gone] });
 }
 
-/** What a manager hears of an agent; undefined when it is lost. */
+/** Alters a frame that a manager receives. Returns undefined to drop it. */
 export function plantedForManager(
   plant: SwarmPlant | undefined,
   frame: Uint8Array,

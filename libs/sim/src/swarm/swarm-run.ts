@@ -1,6 +1,6 @@
 import type { SwarmScenario } from './swarm-scenario.ts';
 
-/** What a run came to. */
+/** Statistics of one run. */
 export interface SwarmRun {
   readonly seed: number;
   readonly scenario: SwarmScenario;
@@ -9,16 +9,16 @@ export interface SwarmRun {
   readonly leaders: number;
   readonly messages: number;
   readonly crashes: number;
-  /** Changes of users that were acknowledged. */
+  /** User commands that were acknowledged. */
   readonly changes: number;
   /** Tasks whose process ran. */
   readonly tasks: number;
   readonly sessions: number;
-  /** Managers that were taken into the group. */
+  /** Managers that joined the group. */
   readonly joins: number;
   readonly repairs: number;
   readonly refusals: number;
-  /** Simulated time from the end of all faults until everything was as it should be. */
+  /** Simulated time from the end of fault injection to convergence. */
   readonly convergedAfterMs: number;
   readonly traceHash: string;
 }

@@ -2,7 +2,7 @@ import type { Prng } from '@skep/kernel';
 
 import type { MemberScenario } from '../sim-member.ts';
 
-/** Everything that a run of a whole cluster draws from its seed before it starts. */
+/** The parameters that a cluster simulation derives from its seed. */
 export interface SwarmScenario extends MemberScenario {
   readonly managers: number;
   /** Hosts with an agent; the first ones have a manager too. */
@@ -17,7 +17,7 @@ export interface SwarmScenario extends MemberScenario {
   readonly managerCrashPerMinute: number;
   readonly agentCrashPerMinute: number;
   readonly powerLossPerMinute: number;
-  /** Hosts that are off until others have taken their tasks over, and then come back with the old containers. */
+  /** Long outages: a host stays off until its tasks are rescheduled, then returns with its old containers. */
   readonly absencePerMinute: number;
   readonly partitionPerMinute: number;
   readonly pausePerMinute: number;
@@ -26,16 +26,16 @@ export interface SwarmScenario extends MemberScenario {
   readonly clockDriftShare: number;
   readonly flipShare: number;
   readonly oomPerMinute: number;
-  /** Promotions and demotions that users ask for. */
+  /** Promotions and demotions by users. */
   readonly roleChangesPerMinute: number;
   /** Shares of pulls and starts that fail although the image is good. */
   readonly pullFailureShare: number;
   readonly startFailureShare: number;
-  /** What one call of the engine takes. */
+  /** Latency range of one engine call. */
   readonly engineMs: readonly [number, number];
 }
 
-/** Draws a scenario; each kind of fault is absent from some runs and wild in others. */
+/** Draws a scenario. Each kind of fault is disabled in some runs and frequent in others. */
 export function drawSwarmScenario(random: Prng): SwarmScenario {
   const sometimes = (share: number, max: number): number =>
     random.chance(share) ? random.nextFloat() * max : 0;
@@ -76,7 +76,7 @@ export function drawSwarmScenario(random: Prng): SwarmScenario {
     roleChangesPerMinute: sometimes(0.5, 8),
     absencePerMinute: random.fork('absence').chance(0.4) ? 1 : 0,
   };
-  // Here messages overtake each other, which those of a real connection do not. Each that does is refused and all after it
-  // are sent again: of hundreds of small ones under way there would soon be millions.
+  // Unlike a real connection, the simulated network reorders messages. Each reordered one is rejected and all later
+  // ones are resent, so hundreds of small messages in flight would soon become millions.
   return drawn.messageBytesMax > 1000 ? drawn : { ...drawn, inflightMessagesMax: 4 };
 }

@@ -36,12 +36,12 @@ const LOG_CHECK_MS = 1_000;
 const LIVENESS_CHECK_MS = 500;
 const CHECKPOINT_MS = 1_000;
 const JOINED_RAFT_IDS = 100;
-/** Indexes at which the states of the managers are compared. */
+/** The managers' states are compared at every multiple of this index. */
 const DIGEST_EVERY = 3;
 
 /**
- * A whole cluster in one process: managers with the real Raft, store, loops and dispatcher, and hosts with the real
- * worker above a simulated engine; users, and those who do harm; all from one seed.
+ * Simulates a cluster in one process, driven by one seed: managers with the real Raft, store, control loops and
+ * dispatcher, hosts with the real worker on a simulated engine, a workload and a nemesis.
  */
 export class SwarmWorld {
   readonly seed: number;
@@ -63,7 +63,7 @@ export class SwarmWorld {
   isHarmful = true;
   crashCount = 0;
   refusalCount = 0;
-  /** Where members run; those who join get ids far from the founders'. */
+  /** The host of each member. Joining members get IDs far above the founder's. */
   readonly #hostOfMember = new Map<number, SimHost>();
   #lastRaftId = JOINED_RAFT_IDS;
   #failure: unknown;
@@ -174,7 +174,7 @@ export class SwarmWorld {
     });
   }
 
-  /** Where managers are at first, as an agent knows them. */
+  /** Returns the initial manager addresses of an agent. */
   #managerAddresses(): { readonly nodeId: string; readonly addr: string }[] {
     return Array.from({ length: this.scenario.managers }, (_, i) => ({
       nodeId: `node${String(i + 1)}`,
@@ -281,7 +281,7 @@ export class SwarmWorld {
     }
   }
 
-  /** What happens beside the events must not fail unseen. */
+  /** Fails the run if a background promise rejects. */
   guard(work: Promise<unknown>): void {
     work.catch((error: unknown) => {
       this.#fail(error);
@@ -307,7 +307,7 @@ export class SwarmWorld {
     this.#reportSnapshot(message, isUp);
   }
 
-  /** The member with this id; undefined when its disk was thrown away. */
+  /** Returns the member with this ID, or undefined if its disk was discarded. */
   #memberOf(raftId: number): SimMember<SimManager> | undefined {
     const member = this.#hostOfMember.get(raftId)?.manager.member;
     return member?.raftId === raftId ? member : undefined;
@@ -322,8 +322,8 @@ export class SwarmWorld {
   }
 
   /**
-   * Sets the cluster up, runs the safety phase, then the liveness phase.
-   * @throws Violation when a property does not hold, whatever else when the code under test crashes.
+   * Sets up the cluster, runs the safety phase, then the liveness phase.
+   * @throws Violation if an invariant is violated, or any error that the code under test throws.
    */
   async run(): Promise<SwarmRun> {
     await this.#setUp();
@@ -352,7 +352,7 @@ export class SwarmWorld {
     };
   }
 
-  /** Runs all events up to a time, each with everything that its promises lead to. */
+  /** Runs all events up to `untilMs`, and drains the microtasks after each. */
   async #passUntil(untilMs: number): Promise<void> {
     while (this.queue.step(untilMs)) {
       await settled();
@@ -393,7 +393,7 @@ export class SwarmWorld {
     this.hosts.forEach(({ agent }) => agent.start());
   }
 
-  /** @throws Violation when it does not become true in time. */
+  /** @throws Violation on timeout. */
   async #passUntilTrue(property: string, isTrue: () => boolean): Promise<void> {
     const deadlineMs = this.queue.nowMs + SETUP_MS;
     while (!isTrue()) {
@@ -419,7 +419,7 @@ export class SwarmWorld {
     });
   }
 
-  /** Someone who believes to lead; there may be several, or none. */
+  /** Picks a manager that considers itself the leader. There may be several, or none. */
   anyLeader(): SimManager | undefined {
     const leading = this.hosts
       .filter(({ manager }) => !manager.process.isPaused)
@@ -428,7 +428,7 @@ export class SwarmWorld {
     return leading.length === 0 ? undefined : this.random.pick(leading);
   }
 
-  /** Faults end; then everything has to come to be as the users want it, and nothing may be left over. */
+  /** The liveness phase. Stops all faults, then waits for the cluster to converge without leaks. */
   async #converge(): Promise<number> {
     this.isHarmful = false;
     this.network.calm();
@@ -445,7 +445,7 @@ export class SwarmWorld {
       }
       manager.resume();
     }
-    // A change that a user has asked for before must not come after the one that mends all. Who died answers none.
+    // Drain pending requests, so that none commits after the repair. Requests to crashed managers never settle.
     const answeredByMs = this.queue.nowMs + ANSWER_MS_MAX;
     while (!this.requests.areAnswered && this.queue.nowMs < answeredByMs) {
       await this.#passUntil(this.queue.nowMs + LIVENESS_CHECK_MS);
@@ -466,7 +466,7 @@ export class SwarmWorld {
   }
 }
 
-/** Lets everything run that waits for nothing but promises. */
+/** Resolves once all pending microtasks have run. */
 function settled(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);

@@ -14,7 +14,7 @@ import type { WriteTx } from '@skep/store';
 
 const NAMES = ['a', 'b', 'c', 'd'];
 const NETWORKS = ['x', 'y', 'z'];
-/** Few enough for services to want the same one. */
+/** Few enough that services compete for the same address. */
 const ADDRESSES = ['2', '3', '4', '5'];
 const IMAGES = [
   'good:1',
@@ -27,7 +27,7 @@ const IMAGES = [
   'slow:1',
   'sick:1',
 ];
-/** Whether its tasks come to run and stay. */
+/** Whether the service's tasks start and keep running. */
 const isGood = ({ task }: ServiceSpec): boolean => /^(good|slow):/.test(task.container.image);
 
 const subnetOf = (network: string): string => `10.99.${String(NETWORKS.indexOf(network))}.0/24`;
@@ -36,10 +36,10 @@ function addressOn(network: string, last: string | undefined): { readonly ipv4Ad
   return last === undefined ? {} : { ipv4Address: subnetOf(network).replace('0/24', last) };
 }
 
-/** A change as a user asks for it. */
+/** A user's change to the store. */
 export type Command = (tx: WriteTx) => unknown;
 
-/** Draws what the users of the cluster do next. */
+/** Generates random user commands. */
 export class Users {
   readonly #random: Prng;
   readonly #addresses: Prng;
@@ -102,7 +102,7 @@ export class Users {
     };
   }
 
-  /** The last part of an address that a service asks for; undefined when it takes any. */
+  /** Draws the last octet of a static address, or undefined for a dynamic one. */
   #address(share: number): string | undefined {
     return this.#addresses.chance(share) ? this.#addresses.pick(ADDRESSES) : undefined;
   }
@@ -171,8 +171,8 @@ export class Users {
 }
 
 /**
- * Everything a user can do to have all services run: good images, active nodes. What is well is left alone, so that it
- * shows what the cluster itself leaves behind.
+ * Activates all nodes and gives broken services a working image, so that all services can run. Healthy services are not
+ * touched, so that the cluster's own leftovers remain visible.
  */
 export function mendAll(tx: WriteTx): void {
   for (const { id, spec } of tx.list('node')) {
@@ -180,7 +180,7 @@ export function mendAll(tx: WriteTx): void {
   }
   for (const { id, spec, previousSpec, pendingDelete, updateStatus } of tx.list('service')) {
     const isPaused = updateStatus?.state.endsWith('paused') === true;
-    // A new version that fails leads back to the one before it.
+    // A failing update would roll back to a broken spec.
     const mayGoBack = updateStatus?.state === 'updating' && !isGood(previousSpec ?? spec);
     if (pendingDelete !== true && (isPaused || mayGoBack || !isGood(spec))) {
       const { mounts } = spec.task.container;

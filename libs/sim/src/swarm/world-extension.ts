@@ -41,10 +41,10 @@ export interface WorldExtension {
   duties(manager: ManagerParts): Duties;
   /** Returns the transaction that the control loops see. */
   loopTx?(tx: WriteTx): WriteTx;
-  /** Replaces the users of the swarm world. */
+  /** Replaces the workload of the swarm world. */
   nextCommand?(): Command;
   onDial?(agent: SimHost, manager: SimHost, socket: RpcSocket): void;
-  /** A container was created, started or has ended. */
+  /** Called when a container is created, starts or exits. */
   onContainer?(host: number, container: SimContainer): void;
   /** Called by every manager for every entry, so also for entries that are replayed after a crash. */
   onApplied?(tx: ReadTx, applied: AppliedEntry): void;

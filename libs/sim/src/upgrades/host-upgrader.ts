@@ -31,7 +31,7 @@ export class HostUpgrader {
   readonly #ports: HostUpgraderPorts;
   readonly #packages = new Set<string>();
   #installation: UpgradeReport['installation'];
-  /** The life of the agent process that is polling the leader. */
+  /** The incarnation of the agent process that is polling the leader. */
   #pollingLife: number | undefined;
 
   constructor(ports: HostUpgraderPorts) {
