@@ -4,7 +4,7 @@ import { Prng } from '@skep/kernel';
 
 import { EventQueue } from './event-queue.ts';
 
-test('events run in order of time, and of scheduling within one millisecond', () => {
+test('runs events in time order, and in scheduling order within one millisecond', () => {
   const queue = new EventQueue();
   const random = new Prng(1);
   const expected: { readonly atMs: number; readonly order: number }[] = [];
@@ -23,7 +23,7 @@ test('events run in order of time, and of scheduling within one millisecond', ()
   expect(ran).toEqual(expected.sort((a, b) => a.atMs - b.atMs || a.order - b.order));
 });
 
-test('time stops where it is told to', () => {
+test('does not advance past the given time', () => {
   const queue = new EventQueue();
   let ran = 0;
   queue.after(10, () => {

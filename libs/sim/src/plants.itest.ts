@@ -71,7 +71,7 @@ const FOUND: Readonly<Record<Plant, readonly [World, number, string]>> = {
   missHeadCommit: ['controllers', 1, 'eventually_headIsDeployed'],
 };
 
-describe('a planted mistake is found', () => {
+describe('detects the planted bug', () => {
   test.each([...RAFT_PLANTS, ...SWARM_PLANTS, ...STORAGE_PLANTS, ...CONTROLLERS_PLANTS])(
     '%s',
     async (plant) => {

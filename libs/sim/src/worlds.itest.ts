@@ -47,7 +47,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
 
 describe.each(WORLDS)('the %s world', (world) => {
   test(
-    `keeps all properties, and comes right in the end, for ${String(SEEDS[world])} seeds`,
+    `holds all invariants and converges for ${String(SEEDS[world])} seeds`,
     async () => {
       const runs: Readonly<Record<string, number>>[] = [];
       for (let seed = FIRST; seed < FIRST + SEEDS[world]; seed += 1) {
@@ -62,7 +62,7 @@ describe.each(WORLDS)('the %s world', (world) => {
   );
 
   test(
-    'the same seed gives the same run, event by event',
+    'is deterministic: one seed produces the same trace',
     async () => {
       const [first, second] = [await runWorld(world, 7), await runWorld(world, 7)];
       expect(first.traceHash).toMatch(/^[0-9a-f]{16}$/);
@@ -89,7 +89,7 @@ function regressions(): (readonly [World, number])[] {
 }
 
 test(
-  'seeds that found a mistake once hold now',
+  'all regression seeds pass',
   async () => {
     for (const [world, seed] of regressions()) {
       await figuresOf(world, seed);

@@ -135,7 +135,7 @@ async function play(script: (story: Story) => Promise<void>, level = SESSION_LEV
   }
 }
 
-test.each([SESSION_LEVEL, 0])('a clone of session level %i is refused and named', (level) =>
+test.each([SESSION_LEVEL, 0])('rejects and reports a clone with session level %i', (level) =>
   play(async (story) => {
     const epoch = story.node?.sessionEpoch;
     const tasks = story.original.engine.running.map(({ taskId }) => taskId);
@@ -150,7 +150,7 @@ test.each([SESSION_LEVEL, 0])('a clone of session level %i is refused and named'
   }, level),
 );
 
-test('a clone backs off, and the condition ends when it is gone', () =>
+test('a clone backs off, and the condition clears when it is gone', () =>
   play(async (story) => {
     const clone = story.startCopy();
     await story.pass(20_000);
@@ -165,7 +165,7 @@ test('a clone backs off, and the condition ends when it is gone', () =>
     expect(story.events).toContain('node.condition-cleared');
   }));
 
-test('a clone stays refused through a leader change and a reboot of the original, and takes over when that is gone', () =>
+test('a clone stays rejected across a failover and a reboot of the original, and takes over once the original is gone', () =>
   play(async (story) => {
     const clone = story.startCopy();
     await story.pass(6_000);
@@ -186,7 +186,7 @@ test('a clone stays refused through a leader change and a reboot of the original
     expect(story.node?.status.conditions).toBeUndefined();
   }));
 
-test('of two hosts that start together, one gets the session and keeps it', () =>
+test('when two hosts start together, one gets the session and keeps it', () =>
   play(async (story) => {
     story.powerOff(story.original);
     await story.pass(5_000);
@@ -199,7 +199,7 @@ test('of two hosts that start together, one gets the session and keeps it', () =
     expect(conditionOf(story.node, 'cloned')).toBeDefined();
   }));
 
-test('a restart, a reboot and a new address behind a half-open connection are no clones', () =>
+test('a restart, a reboot or a new address behind a half-open connection is not reported as a clone', () =>
   play(async (story) => {
     const { original, world } = story;
     world.connections.died(original.process, true);
