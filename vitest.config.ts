@@ -5,12 +5,12 @@ import { defineConfig } from 'vitest/config';
 import { endpointTable } from './apps/console/tools/endpoint-table.ts';
 
 /** Test files that leak module or process state. Each runs in a separate process. */
-const ALONE = [
+const ISOLATED = [
   'apps/cli/src/commands/{why/why,engine/image-push}.test.ts',
   'apps/console/ui/format/wall-time.test.ts',
 ];
 
-const NOT_OURS = ['**/node_modules/**', '**/dist/**', '**/out/**', '**/.next/**'];
+const IGNORED = ['**/node_modules/**', '**/dist/**', '**/out/**', '**/.next/**'];
 
 /**
  * Unit and property tests. Tests that run complete managers or simulations, or that need root and the kernel, are
@@ -42,10 +42,10 @@ export default defineConfig({
             'tools/**/*.test.ts',
             'tests/**/*.test.ts',
           ],
-          exclude: [...NOT_OURS, ...ALONE],
+          exclude: [...IGNORED, ...ISOLATED],
         },
       },
-      { extends: true, test: { name: 'alone', include: ALONE, exclude: NOT_OURS } },
+      { extends: true, test: { name: 'alone', include: ISOLATED, exclude: IGNORED } },
     ],
   },
 });

@@ -28,7 +28,7 @@ export function recoverByForce(
   const order = random.chance(0.5) ? candidates.sort((a, b) => lastIndexOf(a) - lastIndexOf(b)) : candidates;
   for (const survivor of order) {
     const stored = survivor.disk.load();
-    const entries = aloneIn(stored, selfOf(survivor.raftId));
+    const entries = recoveryEntries(stored, selfOf(survivor.raftId));
     const last = entries?.at(-1);
     if (entries !== undefined) {
       const hardState: HardState =
@@ -51,12 +51,12 @@ function newestMembership(members: readonly AnyMember[]): ReadonlySet<number> {
     .map((member) => member.disk.load())
     .map((stored) => ({ stored, last: stored.entries.at(-1) ?? stored.snapshot ?? { term: 0, logIndex: 0 } }))
     .sort((a, b) => b.last.term - a.last.term || b.last.logIndex - a.last.logIndex)[0];
-  const known = newest === undefined ? [] : membershipAtEnd(newest.stored).members;
-  return new Set(known.map(({ raftId }) => raftId));
+  const latest = newest === undefined ? [] : membershipAtEnd(newest.stored).members;
+  return new Set(latest.map(({ raftId }) => raftId));
 }
 
 /** Returns the entries that make `self` the only member, or undefined if it was removed from the group. */
-function aloneIn(stored: StoredState, self: Member): readonly Entry[] | undefined {
+function recoveryEntries(stored: StoredState, self: Member): readonly Entry[] | undefined {
   try {
     return soleSurvivorEntries(stored, self);
   } catch (error) {

@@ -7,9 +7,9 @@ import type { RaftPlant } from './plants.ts';
 import type { SimApplication } from './sim-application.ts';
 import type { SimMember } from './sim-member.ts';
 
-type Way = Pick<Message, 'from' | 'to'>;
+type Route = Pick<Message, 'from' | 'to'>;
 
-interface Known {
+interface MemberEpoch {
   /** Index of the member's group in the history. */
   readonly group: number;
   /** Start time of the member's cluster epoch. Undefined until it learns the epoch from a peer. */
@@ -24,8 +24,8 @@ export class GroupHistory {
   readonly #members: ReadonlyMap<number, SimMember<SimApplication>>;
   readonly #plant: RaftPlant | undefined;
   readonly #safeties = [new RaftSafety()];
-  readonly #known = new Map<number, Known>();
-  readonly #leftBehind = new Set<number>();
+  readonly #epochs = new Map<number, MemberEpoch>();
+  readonly #evicted = new Set<number>();
 
   constructor(members: ReadonlyMap<number, SimMember<SimApplication>>, plant: RaftPlant | undefined) {
     this.#members = members;
@@ -38,54 +38,54 @@ export class GroupHistory {
   }
 
   safetyOf(raftId: number): RaftSafety {
-    return present(this.#safeties[this.#knownOf(raftId).group], 'group');
+    return present(this.#safeties[this.#epochOf(raftId).group], 'group');
   }
 
   isOfNewest(raftId: number): boolean {
-    return this.#knownOf(raftId).group === this.#safeties.length - 1;
+    return this.#epochOf(raftId).group === this.#safeties.length - 1;
   }
 
   /** Reports whether a member has stopped after learning that it was removed. */
   isLeftBehind(raftId: number): boolean {
-    return this.#leftBehind.has(raftId);
+    return this.#evicted.has(raftId);
   }
 
   /** Registers a founding member. */
   found(raftId: number): void {
-    this.#known.set(raftId, { group: 0, begunMs: 0 });
+    this.#epochs.set(raftId, { group: 0, begunMs: 0 });
   }
 
   /** Registers a member that `addedBy` has added. */
-  join(raftId: number, takenInBy: number): void {
-    this.#known.set(raftId, { group: this.#knownOf(takenInBy).group, begunMs: undefined });
+  join(raftId: number, addedBy: number): void {
+    this.#epochs.set(raftId, { group: this.#epochOf(addedBy).group, begunMs: undefined });
   }
 
   /** Starts a new epoch whose only member is `raftId`. */
   beginAnew(raftId: number, nowMs: number): void {
-    this.#known.set(raftId, { group: this.#safeties.push(new RaftSafety()) - 1, begunMs: nowMs });
+    this.#epochs.set(raftId, { group: this.#safeties.push(new RaftSafety()) - 1, begunMs: nowMs });
   }
 
   /**
    * Reports whether the receiver admits the sender. A removed sender is notified and stops. Before the first recovery
    * all senders are admitted, so removed members can disrupt the group, which real connections would prevent.
    */
-  lets({ from, to }: Way): boolean {
+  lets({ from, to }: Route): boolean {
     const receiver = this.#members.get(to);
     if (this.#safeties.length === 1 || receiver?.isUp !== true) {
       return true;
     }
     const { members, removed } = receiver.running.membership;
-    const own = this.#knownOf(to);
+    const receiverEpoch = this.#epochOf(to);
     const nodeId = members.find(({ raftId }) => raftId === from)?.nodeId ?? '';
-    const begunMs = this.#plant === 'forgetNewBeginning' ? undefined : this.#knownOf(from).begunMs;
+    const begunMs = this.#plant === 'forgetNewBeginning' ? undefined : this.#epochOf(from).begunMs;
     const admission = admit(
       { version: String(RAFT_WIRE_VERSION), nodeId, from, to, begunMs },
-      { raftId: to, isClosed: false, members, removed, begunMs: own.begunMs },
+      { raftId: to, isClosed: false, members, removed, begunMs: receiverEpoch.begunMs },
     );
     if (admission.isAccepted) {
-      this.#known.set(to, { ...own, begunMs: admission.begunMs ?? own.begunMs });
+      this.#epochs.set(to, { ...receiverEpoch, begunMs: admission.begunMs ?? receiverEpoch.begunMs });
     } else if (admission.code === CLOSE_REMOVED && this.#plant !== 'ignoreRemoval') {
-      this.#leftBehind.add(from);
+      this.#evicted.add(from);
       const sender = this.#members.get(from);
       if (sender?.isUp === true) {
         sender.crash();
@@ -112,13 +112,13 @@ export class GroupHistory {
   leftOver(): readonly number[] {
     return [...this.#members.values()]
       .filter(({ raftId, node }) => {
-        const known = node?.membership.members ?? [];
-        return !this.isOfNewest(raftId) && known.some((member) => this.isOfNewest(member.raftId));
+        const peers = node?.membership.members ?? [];
+        return !this.isOfNewest(raftId) && peers.some((member) => this.isOfNewest(member.raftId));
       })
       .map(({ raftId }) => raftId);
   }
 
-  #knownOf(raftId: number): Known {
-    return present(this.#known.get(raftId), `member ${String(raftId)}`);
+  #epochOf(raftId: number): MemberEpoch {
+    return present(this.#epochs.get(raftId), `member ${String(raftId)}`);
   }
 }

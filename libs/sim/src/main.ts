@@ -95,7 +95,7 @@ function worldsOf(world: string | undefined, plant: string | undefined): readonl
   return found === undefined ? undefined : [found];
 }
 
-function tellFailure(run: WorldRun & { readonly failure: object }): void {
+function printFailure(run: WorldRun & { readonly failure: object }): void {
   const { world, seed, failure } = run;
   console.error(`${world} seed ${String(seed)}: ${failure.message}`);
   if (failure.kind === 'crash') {
@@ -114,7 +114,7 @@ async function runAll(plan: Plan, world: World): Promise<number> {
     const run = await runWorld(world, seed, plan.plant);
     totals.add(run);
     if (run.failure !== undefined) {
-      tellFailure({ ...run, failure: run.failure });
+      printFailure({ ...run, failure: run.failure });
       exitCode = EXIT_CODES[run.failure.kind];
       if (!plan.isKeeping) {
         break;

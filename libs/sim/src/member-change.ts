@@ -5,7 +5,7 @@ import { isVoter, type Member, type MemberChange, type Membership } from '@skep/
 export function drawMemberChange(
   random: Prng,
   membership: Membership,
-  outside: {
+  options: {
     /** The member that can be added, or undefined if the group is full. */
     readonly newcomer: Member | undefined;
     readonly memberOf: (raftId: number) => Member;
@@ -13,23 +13,23 @@ export function drawMemberChange(
 ): MemberChange | undefined {
   const { members, voters, learners } = membership;
   const kind = random.pick(['add', 'promote', 'promote', 'remove', 'demote', 'update']);
-  const any = members.length === 0 ? undefined : random.pick(members);
-  if (kind === 'add' && outside.newcomer !== undefined) {
-    return { kind: random.pick(['addLearner', 'addVoter']), member: outside.newcomer };
+  const target = members.length === 0 ? undefined : random.pick(members);
+  if (kind === 'add' && options.newcomer !== undefined) {
+    return { kind: random.pick(['addLearner', 'addVoter']), member: options.newcomer };
   }
   if (kind === 'promote' && learners.length > 0) {
-    return { kind: 'addVoter', member: outside.memberOf(random.pick(learners)) };
+    return { kind: 'addVoter', member: options.memberOf(random.pick(learners)) };
   }
-  if (any === undefined || voters.length < 2) {
+  if (target === undefined || voters.length < 2) {
     return undefined;
   }
   switch (kind) {
     case 'remove':
-      return { kind: 'remove', raftId: any.raftId };
+      return { kind: 'remove', raftId: target.raftId };
     case 'demote':
-      return isVoter(membership, any.raftId) ? { kind: 'addLearner', member: any } : undefined;
+      return isVoter(membership, target.raftId) ? { kind: 'addLearner', member: target } : undefined;
     case 'update':
-      return { kind: 'update', member: { ...any, addr: `${any.addr}9` } };
+      return { kind: 'update', member: { ...target, addr: `${target.addr}9` } };
     default:
       return undefined;
   }

@@ -21,7 +21,7 @@ const SEEDS_MAX: Readonly<Record<World, number>> = { raft: 100, swarm: 8, storag
  * For each planted bug, a seed that detects it and the violated invariant. `npm run sim -- --plant NAME` finds a new
  * seed.
  */
-const FOUND: Readonly<Record<Plant, readonly [World, number, string]>> = {
+const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   forgetVote: ['raft', 60, 'anytime_oneVotePerTerm'],
   sendBeforeWrite: ['raft', 57, 'anytime_committedIsKept'],
   selfAckBeforeWrite: ['raft', 6, 'anytime_committedIsKept'],
@@ -75,7 +75,7 @@ describe('detects the planted bug', () => {
   test.each([...RAFT_PLANTS, ...SWARM_PLANTS, ...STORAGE_PLANTS, ...CONTROLLERS_PLANTS])(
     '%s',
     async (plant) => {
-      const [world, seed, property] = FOUND[plant];
+      const [world, seed, property] = DETECTIONS[plant];
       const others = Array.from({ length: SEEDS_MAX[world] }, (_value, i) => i + 1);
       // A bug may violate different invariants with different seeds. The expected one must be among them.
       const found = new Set<string | undefined>();

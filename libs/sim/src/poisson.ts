@@ -3,19 +3,19 @@ import type { Prng } from '@skep/kernel';
 import type { EventQueue } from './event-queue.ts';
 
 /** Calls `run` as a Poisson process with a mean rate of `perMinute`, until `isOn` returns false. */
-export function sometimes(
-  outside: { readonly queue: EventQueue; readonly random: Prng; readonly isOn: () => boolean },
+export function schedulePoisson(
+  context: { readonly queue: EventQueue; readonly random: Prng; readonly isOn: () => boolean },
   perMinute: number,
   run: () => void,
 ): void {
   if (perMinute <= 0) {
     return;
   }
-  const delayMs = Math.ceil((-Math.log(1 - outside.random.nextFloat()) * 60_000) / perMinute);
-  outside.queue.after(delayMs, () => {
-    if (outside.isOn()) {
+  const delayMs = Math.ceil((-Math.log(1 - context.random.nextFloat()) * 60_000) / perMinute);
+  context.queue.after(delayMs, () => {
+    if (context.isOn()) {
       run();
-      sometimes(outside, perMinute, run);
+      schedulePoisson(context, perMinute, run);
     }
   });
 }

@@ -7,7 +7,7 @@ import { checkOneGroup } from './checkers/eventually-one-group.ts';
 import { EventQueue } from './event-queue.ts';
 import { recoverByForce } from './forced-recovery.ts';
 import { GroupHistory } from './group-history.ts';
-import { sometimes } from './poisson.ts';
+import { schedulePoisson } from './poisson.ts';
 import type { RaftRun } from './raft-run.ts';
 import { drawScenario, type Scenario } from './scenario.ts';
 import { drawMemberChange } from './member-change.ts';
@@ -20,11 +20,11 @@ import { TraceHash } from './trace-hash.ts';
 const MEMBERS_MAX = 14;
 const LOG_CHECK_MS = 500;
 const LIVENESS_CHECK_MS = 200;
-const CALM_PROPOSAL_MS = 1000;
+const LIVENESS_PROPOSAL_MS = 1000;
 const RECOVERY_MS = 30_000;
 const CONNECT_MS = 1000;
 /** Number of membership changes while one member is isolated. */
-const MEMBERS_CHANGED_BEHIND = 5;
+const CHANGES_WHILE_ISOLATED = 5;
 
 function memberOf(raftId: number): Member {
   return { raftId, nodeId: `node-${String(raftId)}`, addr: `10.0.0.${String(raftId)}:2377` };
@@ -46,7 +46,7 @@ export class RaftWorld {
   #proposalCount = 0;
   #membershipCount = 0;
   #lastRaftId: number;
-  #isHarmful = true;
+  #isSafetyPhase = true;
 
   constructor(seed: number, plant?: RaftPlant) {
     this.seed = seed;
@@ -93,11 +93,11 @@ export class RaftWorld {
           this.#groups.safetyOf(raftId).onLeader(leader.running);
           this.#huntLeader(leader);
         },
-        onCommitted: (who, entry) => {
-          this.#groups.safetyOf(raftId).onCommitted(who.running, entry);
+        onCommitted: (source, entry) => {
+          this.#groups.safetyOf(raftId).onCommitted(source.running, entry);
         },
-        onApplied: (who) => {
-          this.#onApplied(who);
+        onApplied: (source) => {
+          this.#onApplied(source);
         },
         onRead: (_who, context, logIndex) => {
           this.#groups.safetyOf(raftId).reads.onRead(context, logIndex);
@@ -140,12 +140,12 @@ export class RaftWorld {
     for (const member of this.#members.values()) {
       member.start();
     }
-    this.#startClients();
-    this.#startHarm();
+    this.#startWorkload();
+    this.#startNemesis();
     this.#every(LOG_CHECK_MS, () => {
       this.#checkLogs();
     });
-    this.#passUntil(this.scenario.safetyMs);
+    this.#runUntil(this.scenario.safetyMs);
     if (this.scenario.isRecoveredByForce) {
       this.#recover();
     }
@@ -167,7 +167,7 @@ export class RaftWorld {
     };
   }
 
-  #passUntil(untilMs: number): void {
+  #runUntil(untilMs: number): void {
     while (this.#queue.step(untilMs)) {
       // The events do all the work.
     }
@@ -176,7 +176,7 @@ export class RaftWorld {
   /** Forces a recovery on one member. The others restart, at first partitioned from the survivor. */
   #recover(): void {
     if (this.#random.chance(0.5)) {
-      this.#leaveOneBehind();
+      this.#isolateOneMember();
     }
     const { survivor, lost } = recoverByForce([...this.#members.values()], this.#random, memberOf);
     this.#groups.beginAnew(survivor.raftId, this.#queue.nowMs);
@@ -195,15 +195,15 @@ export class RaftWorld {
     this.#every(CONNECT_MS, () => {
       this.#groups.connectAll((from, to) => this.#network.isCut(from, to));
     });
-    this.#passUntil(this.#queue.nowMs + RECOVERY_MS);
+    this.#runUntil(this.#queue.nowMs + RECOVERY_MS);
   }
 
   /** Isolates one member during membership changes. If it becomes the survivor, it does not know the new members. */
-  #leaveOneBehind(): void {
+  #isolateOneMember(): void {
     const ids = this.#random.shuffle([...this.#members.keys()]);
     this.#network.partition(ids.slice(0, 1), ids.slice(1), false);
-    for (let i = 0; i < MEMBERS_CHANGED_BEHIND; i += 1) {
-      this.#passUntil(this.#queue.nowMs + 1000);
+    for (let i = 0; i < CHANGES_WHILE_ISOLATED; i += 1) {
+      this.#runUntil(this.#queue.nowMs + 1000);
       this.#changeMembership();
     }
   }
@@ -220,24 +220,28 @@ export class RaftWorld {
     });
   }
 
-  #sometimes(perMinute: number, run: () => void): void {
-    sometimes({ queue: this.#queue, random: this.#random, isOn: () => this.#isHarmful }, perMinute, run);
+  #scheduleRandomly(perMinute: number, run: () => void): void {
+    schedulePoisson(
+      { queue: this.#queue, random: this.#random, isOn: () => this.#isSafetyPhase },
+      perMinute,
+      run,
+    );
   }
 
-  #startClients(): void {
+  #startWorkload(): void {
     const periodMs = Math.ceil(1000 / this.scenario.proposalsPerSecond);
     this.#every(periodMs, () => {
-      if (this.#isHarmful) {
+      if (this.#isSafetyPhase) {
         this.#propose();
       }
     });
     // Propose slowly in the liveness phase: a group with tight flow-control limits must first drain its backlog.
-    this.#every(CALM_PROPOSAL_MS, () => {
-      if (!this.#isHarmful) {
+    this.#every(LIVENESS_PROPOSAL_MS, () => {
+      if (!this.#isSafetyPhase) {
         this.#propose();
       }
     });
-    this.#sometimes(this.scenario.readsPerSecond * 60, () => {
+    this.#scheduleRandomly(this.scenario.readsPerSecond * 60, () => {
       this.#read();
     });
   }
@@ -276,27 +280,27 @@ export class RaftWorld {
     member.read(safety.reads.ask(safety.lastCommitted));
   }
 
-  #startHarm(): void {
+  #startNemesis(): void {
     const { scenario } = this;
-    this.#sometimes(scenario.crashPerMinute, () => {
+    this.#scheduleRandomly(scenario.crashPerMinute, () => {
       this.#crash();
     });
-    this.#sometimes(scenario.partitionPerMinute, () => {
+    this.#scheduleRandomly(scenario.partitionPerMinute, () => {
       this.#partition();
     });
-    this.#sometimes(scenario.pausePerMinute, () => {
+    this.#scheduleRandomly(scenario.pausePerMinute, () => {
       this.#pause();
     });
-    this.#sometimes(scenario.membershipPerMinute, () => {
+    this.#scheduleRandomly(scenario.membershipPerMinute, () => {
       this.#changeMembership();
     });
-    this.#sometimes(scenario.clockJumpPerMinute, () => {
+    this.#scheduleRandomly(scenario.clockJumpPerMinute, () => {
       const running = this.#running();
       if (running.length > 0) {
         this.#random.pick(running).jump(1 + this.#random.nextInt(60));
       }
     });
-    this.#sometimes(scenario.transferPerMinute, () => {
+    this.#scheduleRandomly(scenario.transferPerMinute, () => {
       this.#transfer();
     });
   }
@@ -339,9 +343,9 @@ export class RaftWorld {
 
   /** Crashes a new leader soon after its election, which leaves uncommitted entries on some members. */
   #huntLeader(leader: SimMember<SimApplication>): void {
-    if (this.#isHarmful && this.#random.chance(this.scenario.huntedLeaderShare)) {
+    if (this.#isSafetyPhase && this.#random.chance(this.scenario.huntedLeaderShare)) {
       this.#queue.after(this.#random.nextInt(1_000), () => {
-        if (leader.isUp && this.#isHarmful) {
+        if (leader.isUp && this.#isSafetyPhase) {
           this.#crashMember(leader);
         }
       });
@@ -376,9 +380,9 @@ export class RaftWorld {
 
   #transfer(): void {
     const running = this.#running();
-    const asked = running.length === 0 ? undefined : this.#random.pick(running);
-    asked?.node?.transferLeadership(this.#random.pick([...this.#members.keys()]));
-    asked?.pump();
+    const member = running.length === 0 ? undefined : this.#random.pick(running);
+    member?.node?.transferLeadership(this.#random.pick([...this.#members.keys()]));
+    member?.pump();
   }
 
   #changeMembership(): void {
@@ -413,8 +417,8 @@ export class RaftWorld {
 
   #drawChange({ membership }: RaftNode): MemberChange | undefined {
     const { voters, spares } = this.scenario;
-    const isRoom = this.#lastRaftId < MEMBERS_MAX && membership.members.length < voters + spares;
-    const newcomer = isRoom ? memberOf(this.#lastRaftId + 1) : undefined;
+    const hasCapacity = this.#lastRaftId < MEMBERS_MAX && membership.members.length < voters + spares;
+    const newcomer = hasCapacity ? memberOf(this.#lastRaftId + 1) : undefined;
     const change = drawMemberChange(this.#random, membership, { newcomer, memberOf });
     if (newcomer !== undefined && change?.kind !== 'remove' && change?.member === newcomer) {
       this.#lastRaftId = newcomer.raftId;
@@ -424,7 +428,7 @@ export class RaftWorld {
 
   /** The liveness phase. Stops all faults and checks eventually_allAgree: all members reach the same state. */
   #converge(): number {
-    this.#isHarmful = false;
+    this.#isSafetyPhase = false;
     this.#network.calm();
     for (const member of this.#members.values()) {
       member.calm();
@@ -448,9 +452,9 @@ export class RaftWorld {
         return this.#queue.nowMs - startedMs;
       }
     }
-    const facts = this.#describe();
-    checkOneGroup(this.#groups.leftOver(), facts);
-    throw new Violation('eventually_allAgree', facts);
+    const details = this.#describe();
+    checkOneGroup(this.#groups.leftOver(), details);
+    throw new Violation('eventually_allAgree', details);
   }
 
   #isConverged(committedBefore: number): boolean {

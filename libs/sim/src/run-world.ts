@@ -38,14 +38,19 @@ export interface WorldRun {
 /** Runs a world with one seed and an optional planted bug. */
 export async function runWorld(world: World, seed: number, plant?: string): Promise<WorldRun> {
   try {
-    const { traceHash, scenario: _scenario, seed: _seed, ...figures } = await play(world, seed, plant ?? '');
+    const {
+      traceHash,
+      scenario: _scenario,
+      seed: _seed,
+      ...figures
+    } = await simulate(world, seed, plant ?? '');
     return { world, seed, figures, traceHash, failure: undefined };
   } catch (error) {
     return { world, seed, figures: {}, traceHash: '', failure: failureOf(error) };
   }
 }
 
-async function play(
+async function simulate(
   world: World,
   seed: number,
   plant: string,

@@ -47,7 +47,7 @@ export interface Scenario {
  * present mask each other ("swarm testing", Groce et al., ISSTA 2012).
  */
 export function drawScenario(random: Prng): Scenario {
-  const sometimes = (share: number, max: number): number =>
+  const optionalRate = (share: number, max: number): number =>
     random.chance(share) ? random.nextFloat() * max : 0;
   const low = 1 + random.nextInt(10);
   const messageBytesMax = random.pick([1, 100, 1000, 1024 * 1024]);
@@ -60,30 +60,30 @@ export function drawScenario(random: Prng): Scenario {
     safetyMs: 30_000 + random.nextInt(60_000),
     livenessMs: 60_000,
     latencyMs: [low, low + random.nextInt(40)],
-    lossShare: sometimes(0.6, 0.3),
-    duplicateShare: sometimes(0.5, 0.2),
-    reorderShare: sometimes(0.6, 0.3),
+    lossShare: optionalRate(0.6, 0.3),
+    duplicateShare: optionalRate(0.5, 0.2),
+    reorderShare: optionalRate(0.6, 0.3),
     writeMs: [1, 2 + random.nextInt(random.pick([5, 20, 150]))],
-    slowDiskShare: sometimes(0.3, 0.1),
-    crashPerMinute: sometimes(0.7, 20),
+    slowDiskShare: optionalRate(0.3, 0.1),
+    crashPerMinute: optionalRate(0.7, 20),
     blackoutShare: random.pick([0, 0.1, 0.5]),
-    huntedLeaderShare: sometimes(0.3, 0.9),
-    partitionPerMinute: sometimes(0.7, 15),
-    pausePerMinute: sometimes(0.4, 10),
-    membershipPerMinute: sometimes(0.5, 12),
-    transferPerMinute: sometimes(0.4, 10),
+    huntedLeaderShare: optionalRate(0.3, 0.9),
+    partitionPerMinute: optionalRate(0.7, 15),
+    pausePerMinute: optionalRate(0.4, 10),
+    membershipPerMinute: optionalRate(0.5, 12),
+    transferPerMinute: optionalRate(0.4, 10),
     proposalsPerSecond: 1 + random.nextInt(20),
     readsPerSecond: random.nextInt(5),
     snapshotEveryEntries: random.pick([10, 50, 200, 100_000]),
     keepEntries: random.pick([0, 5, 50]),
-    clockDriftShare: sometimes(0.5, 0.3),
+    clockDriftShare: optionalRate(0.5, 0.3),
     usePreVote: random.chance(0.8),
     inflightMessagesMax,
     messageBytesMax,
     piggybackCommit: random.fork('news').chance(0.5),
     segmentBytes: random.pick([2_048, 16_384, 131_072]),
-    flipShare: sometimes(0.3, 0.5),
-    clockJumpPerMinute: sometimes(0.3, 10),
+    flipShare: optionalRate(0.3, 0.5),
+    clockJumpPerMinute: optionalRate(0.3, 10),
     isRecoveredByForce: random.fork('recovery').chance(0.3),
   };
 }

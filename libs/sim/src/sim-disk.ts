@@ -16,7 +16,7 @@ const SECTOR_BYTES = 512;
 /** Small, so that many writes are split into parts. */
 const PART_BYTES = 200;
 /** Upper bound on the bytes that the header and the encryption add to a part. */
-const FRAME_ROOM_BYTES = 64;
+const FRAME_OVERHEAD_BYTES = 64;
 const EMPTY_HARD_STATE: HardState = { term: 0, vote: 0, commit: 0 };
 
 /** Checks labels like the real implementation, but does not encrypt, so that the bytes are deterministic. */
@@ -70,12 +70,9 @@ export class SimDisk {
   #flipped: { readonly bytes: Buffer; readonly at: number; readonly mask: number } | undefined;
   repairCount = 0;
 
-  constructor(
-    segmentBytes: number,
-    mistakes: { readonly acceptsDamage: boolean } = { acceptsDamage: false },
-  ) {
+  constructor(segmentBytes: number, bugs: { readonly acceptsDamage: boolean } = { acceptsDamage: false }) {
     this.#segmentBytes = segmentBytes;
-    this.#acceptsDamage = mistakes.acceptsDamage;
+    this.#acceptsDamage = bugs.acceptsDamage;
     this.#stageSegment(1);
     this.sync();
   }
@@ -122,7 +119,7 @@ export class SimDisk {
   /** Makes the staged write durable. */
   sync(): void {
     for (const step of this.#staged) {
-      this.#carryOut(step);
+      this.#execute(step);
     }
     this.#staged = [];
   }
@@ -130,7 +127,7 @@ export class SimDisk {
   /** Simulates a power loss during the staged write. */
   crash(random: Prng): void {
     const done = random.nextInt(this.#staged.length + 1);
-    this.#staged.slice(0, done).forEach((step) => this.#carryOut(step));
+    this.#staged.slice(0, done).forEach((step) => this.#execute(step));
     const next = this.#staged[done];
     if (next?.kind === 'frame') {
       this.#tear(next.frame, random);
@@ -151,7 +148,7 @@ export class SimDisk {
       SEALER,
     );
     const entries = loaded.image.entriesAfter(this.#snapshot?.meta);
-    this.#goOnFrom(loaded);
+    this.#resumeFrom(loaded);
     const reset = loaded.image.resetTo(this.#snapshot?.meta);
     if (reset !== undefined) {
       this.#stageRecords([reset]);
@@ -172,7 +169,7 @@ export class SimDisk {
     }
   }
 
-  #goOnFrom(loaded: LoadedLog): void {
+  #resumeFrom(loaded: LoadedLog): void {
     const last = this.#last();
     if (loaded.tornBytes > 0) {
       this.repairCount += 1;
@@ -201,8 +198,8 @@ export class SimDisk {
   }
 
   #removeBefore(logIndex: number): void {
-    const kept = this.#segments.findLastIndex(({ start }) => start.logIndex <= logIndex);
-    const removed = new Set(this.#segments.splice(0, Math.max(0, kept)));
+    const firstRetained = this.#segments.findLastIndex(({ start }) => start.logIndex <= logIndex);
+    const removed = new Set(this.#segments.splice(0, Math.max(0, firstRetained)));
     this.#frames = this.#frames.filter(({ segment }) => !removed.has(segment));
   }
 
@@ -237,9 +234,9 @@ export class SimDisk {
   /** Splits the write into parts like the real driver, if all parts fit in the segment. */
   #stageParts(records: readonly WalRecord[]): void {
     const parts = splitWrites(records, PART_BYTES);
-    const sizeBytes = parts.reduce((sum, part) => sum + encodeRecords(part).length + FRAME_ROOM_BYTES, 0);
-    const hasRoom = this.#last().endOffset + sizeBytes <= this.#segmentBytes;
-    for (const part of hasRoom ? parts : [records]) {
+    const sizeBytes = parts.reduce((sum, part) => sum + encodeRecords(part).length + FRAME_OVERHEAD_BYTES, 0);
+    const fits = this.#last().endOffset + sizeBytes <= this.#segmentBytes;
+    for (const part of fits ? parts : [records]) {
       this.#stageRecords(part);
     }
   }
@@ -271,7 +268,7 @@ export class SimDisk {
     this.#staged.push({ kind: 'frame', frame, records });
   }
 
-  #carryOut(step: Step): void {
+  #execute(step: Step): void {
     switch (step.kind) {
       case 'snapshot':
         this.#snapshot = step.snapshot;
@@ -283,7 +280,7 @@ export class SimDisk {
         this.#segments.push(step.segment);
         return;
       case 'frame': {
-        const segment = this.#makeRoom(step.frame.length);
+        const segment = this.#ensureCapacity(step.frame.length);
         const offset = segment.endOffset;
         step.frame.copy(segment.bytes, offset);
         segment.endOffset += step.frame.length;
@@ -296,7 +293,7 @@ export class SimDisk {
     }
   }
 
-  #makeRoom(bytes: number): SimSegment {
+  #ensureCapacity(bytes: number): SimSegment {
     const segment = this.#last();
     if (segment.endOffset + bytes > segment.bytes.length) {
       const larger = Buffer.alloc(segment.endOffset + bytes);
@@ -308,7 +305,7 @@ export class SimDisk {
 
   /** Writes only a prefix of a frame, or a random subset of its sectors. */
   #tear(frame: Buffer, random: Prng): void {
-    const segment = this.#makeRoom(frame.length);
+    const segment = this.#ensureCapacity(frame.length);
     const cutAt = random.chance(0.5) ? random.nextInt(frame.length + 1) : frame.length;
     for (let at = 0; at < cutAt;) {
       const end = Math.min(cutAt, at + SECTOR_BYTES - ((segment.endOffset + at) % SECTOR_BYTES));

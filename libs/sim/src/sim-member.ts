@@ -52,9 +52,9 @@ export type MemberScenario = Pick<
 >;
 
 const TICK_MS = 100;
-const TELL_COMMIT_MS = 5;
-const HEARD_OF_LOSS_SHARE = 0.5;
-const CALM_WRITE_MS = [1, 2] as const;
+const BROADCAST_COMMIT_MS = 5;
+const REPORTED_LOSS_SHARE = 0.5;
+const FAULT_FREE_WRITE_MS = [1, 2] as const;
 
 /**
  * Drives one {@link RaftNode}. It processes each `Ready` like the real driver, on a simulated disk whose writes take
@@ -77,13 +77,13 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
   #isWriting = false;
   /** A hard state that needs no sync. It is included in the next write. */
   #lazyHardState: HardState | undefined;
-  #isCalm = false;
+  #isFaultFree = false;
   /** Entries by index, for the planted bugs that need them. */
   readonly #seen = new Map<number, Entry>();
 
   constructor(
     raftId: number,
-    outside: {
+    options: {
       readonly queue: EventQueue;
       readonly random: Prng;
       readonly scenario: MemberScenario;
@@ -95,17 +95,17 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     },
   ) {
     this.raftId = raftId;
-    this.#random = outside.random;
-    this.#scenario = outside.scenario;
-    this.#observer = outside.observer;
-    this.#newApplication = outside.newApplication;
-    this.#application = outside.newApplication();
-    this.#plant = outside.plant;
-    this.process = outside.process ?? new SimProcess(outside.queue);
-    this.disk = new SimDisk(outside.scenario.segmentBytes, {
-      acceptsDamage: outside.plant === 'acceptDamage',
+    this.#random = options.random;
+    this.#scenario = options.scenario;
+    this.#observer = options.observer;
+    this.#newApplication = options.newApplication;
+    this.#application = options.newApplication();
+    this.#plant = options.plant;
+    this.process = options.process ?? new SimProcess(options.queue);
+    this.disk = new SimDisk(options.scenario.segmentBytes, {
+      acceptsDamage: options.plant === 'acceptDamage',
     });
-    this.process.setClockRate(1 + (this.#random.nextFloat() * 2 - 1) * outside.clockDriftShare);
+    this.process.setClockRate(1 + (this.#random.nextFloat() * 2 - 1) * options.clockDriftShare);
   }
 
   /** The running node; undefined while the member is down. */
@@ -174,7 +174,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
 
   /** Stops injecting disk latency. */
   calm(): void {
-    this.#isCalm = true;
+    this.#isFaultFree = true;
   }
 
   #tickLater(): void {
@@ -225,11 +225,11 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
   pump(): void {
     const node = this.#node;
     while (node?.hasReady() === true && !this.process.isPaused && node === this.#node) {
-      this.#carryOut(node, node.ready());
+      this.#processReady(node, node.ready());
     }
   }
 
-  #carryOut(node: RaftNode, ready: Ready): void {
+  #processReady(node: RaftNode, ready: Ready): void {
     if (ready.softState?.role === 'leader') {
       this.#observer.onLeader(this);
     }
@@ -255,7 +255,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     this.#startWrite(node);
     this.#maybeSnapshot(node);
     if (this.#scenario.piggybackCommit && ready.hardState !== undefined && node.isLeader) {
-      this.process.after(TELL_COMMIT_MS, () => {
+      this.process.after(BROADCAST_COMMIT_MS, () => {
         node.broadcastCommit();
         this.pump();
       });
@@ -298,10 +298,10 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
 
   #send(node: RaftNode, messages: readonly Message[]): void {
     for (const message of messages) {
-      const wentOut = this.#observer.onSend(this.#withData(message));
-      if (!wentOut && message.type === 'snapshot') {
+      const isSent = this.#observer.onSend(this.#withData(message));
+      if (!isSent && message.type === 'snapshot') {
         node.reportSnapshot(message.to, false);
-      } else if (!wentOut && message.type === 'append' && this.#random.chance(HEARD_OF_LOSS_SHARE)) {
+      } else if (!isSent && message.type === 'append' && this.#random.chance(REPORTED_LOSS_SHARE)) {
         node.reportUnreachable(message.to);
       }
     }
@@ -350,16 +350,16 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     return batch.map((ready) => ({
       ...ready,
       entries: ready.entries.map((entry) => {
-        const known = this.#seen.get(entry.logIndex);
-        this.#seen.set(entry.logIndex, known ?? entry);
-        return known ?? entry;
+        const existing = this.#seen.get(entry.logIndex);
+        this.#seen.set(entry.logIndex, existing ?? entry);
+        return existing ?? entry;
       }),
     }));
   }
 
   #writeMs(): number {
-    const [low, high] = this.#isCalm ? CALM_WRITE_MS : this.#scenario.writeMs;
-    const isSlow = !this.#isCalm && this.#random.chance(this.#scenario.slowDiskShare);
+    const [low, high] = this.#isFaultFree ? FAULT_FREE_WRITE_MS : this.#scenario.writeMs;
+    const isSlow = !this.#isFaultFree && this.#random.chance(this.#scenario.slowDiskShare);
     return (low + this.#random.nextInt(high - low + 1)) * (isSlow ? 100 : 1);
   }
 

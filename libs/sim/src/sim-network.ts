@@ -54,7 +54,7 @@ export class SimNetwork {
     return this.#cut.has(`${String(from)}>${String(to)}`);
   }
 
-  #isOffTheWay({ from, to }: Message): boolean {
+  #isBlocked({ from, to }: Message): boolean {
     return this.isCut(this.#hostOf(from), this.#hostOf(to));
   }
 
@@ -71,7 +71,7 @@ export class SimNetwork {
   /** Sends a message. Returns false if the sender can tell that it was not sent. */
   send(message: Message): boolean {
     this.sentCount += 1;
-    if (this.#isOffTheWay(message) || this.#random.chance(this.#faults.lossShare)) {
+    if (this.#isBlocked(message) || this.#random.chance(this.#faults.lossShare)) {
       this.lostCount += 1;
       return false;
     }
@@ -88,7 +88,7 @@ export class SimNetwork {
     const delayMs = (low + this.#random.nextInt(high - low + 1)) * factor;
     this.#queue.after(delayMs, () => {
       // A partition that started in the meantime also drops the message.
-      if (!this.#isOffTheWay(message)) {
+      if (!this.#isBlocked(message)) {
         this.#deliver(message);
       } else {
         this.#onLost(message);

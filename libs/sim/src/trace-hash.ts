@@ -6,14 +6,14 @@ export class TraceHash {
   #high = 0x1234567;
 
   /** Adds an event to the hash. */
-  note(...facts: readonly (number | string)[]): void {
-    for (const fact of facts) {
-      if (typeof fact === 'number') {
-        this.#mix(fact & 0xffff);
-        this.#mix(Math.floor(fact / 0x10000) & 0x7fffffff);
+  note(...values: readonly (number | string)[]): void {
+    for (const item of values) {
+      if (typeof item === 'number') {
+        this.#mix(item & 0xffff);
+        this.#mix(Math.floor(item / 0x10000) & 0x7fffffff);
       } else {
-        for (let i = 0; i < fact.length; i += 1) {
-          this.#mix(fact.charCodeAt(i));
+        for (let i = 0; i < item.length; i += 1) {
+          this.#mix(item.charCodeAt(i));
         }
       }
     }

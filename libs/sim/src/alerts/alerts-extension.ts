@@ -12,7 +12,7 @@ import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import type { ControllersExtension, ExtensionContext } from '../controllers/extension.ts';
 import { FastTime } from '../controllers/fast-time.ts';
-import { sometimes } from '../poisson.ts';
+import { schedulePoisson } from '../poisson.ts';
 import type { Problem } from '../swarm/coming-right.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import type { Duties, ManagerParts } from '../swarm/world-extension.ts';
@@ -78,18 +78,22 @@ export class AlertsExtension implements ControllersExtension {
         startMs: world.queue.nowMs + random.nextInt(world.scenario.safetyMs - 30_000),
       });
     }
-    sometimes({ queue: world.queue, random, isOn: () => world.isHarmful }, VOLUME_EVENTS_PER_MINUTE, () => {
-      this.#volumeCount += 1;
-      const target = { kind: 'volume', name: `volume${String(this.#volumeCount)}` };
-      const event = {
-        type: 'event',
-        action: 'volume.removed',
-        severity: 'warning',
-        target,
-        message: '',
-      } as const;
-      world.guard(world.requests.command((tx) => tx.record({ ...event, atMs: this.#time.from(tx.nowMs) })));
-    });
+    schedulePoisson(
+      { queue: world.queue, random, isOn: () => world.isHarmful },
+      VOLUME_EVENTS_PER_MINUTE,
+      () => {
+        this.#volumeCount += 1;
+        const target = { kind: 'volume', name: `volume${String(this.#volumeCount)}` };
+        const event = {
+          type: 'event',
+          action: 'volume.removed',
+          severity: 'warning',
+          target,
+          message: '',
+        } as const;
+        world.guard(world.requests.command((tx) => tx.record({ ...event, atMs: this.#time.from(tx.nowMs) })));
+      },
+    );
   }
 
   duties(manager: ManagerParts): Duties {

@@ -38,11 +38,11 @@ export class AnytimeCommittedIsKept {
 
   onCommitted(raftId: number, inTerm: number, entry: Entry): void {
     const digest = entryDigest(entry);
-    const known = this.#ledger.get(entry.logIndex);
-    if (known === undefined) {
+    const existing = this.#ledger.get(entry.logIndex);
+    if (existing === undefined) {
       this.#ledger.set(entry.logIndex, { term: entry.term, inTerm, digest });
       this.#lastCommitted = Math.max(this.#lastCommitted, entry.logIndex);
-    } else if (known.term !== entry.term || known.digest !== digest) {
+    } else if (existing.term !== entry.term || existing.digest !== digest) {
       throw new Violation(
         'anytime_committedIsKept',
         `${String(raftId)} committed another entry at ${String(entry.logIndex)} than was committed before`,

@@ -16,7 +16,7 @@ export interface Writer {
   readonly hasOwnCopy: boolean;
 }
 
-const lacking = (acknowledged: readonly number[], { writes }: Copy): number => {
+const countMissing = (acknowledged: readonly number[], { writes }: Copy): number => {
   const held = new Set(writes);
   return acknowledged.filter((write) => !held.has(write)).length;
 };
@@ -42,11 +42,11 @@ export class AnytimeDataIsKept {
   onStarted(writer: Writer, copy: Copy): void {
     const { taskId, slot } = writer;
     const task = `task ${taskId} of ${slot} on ${copy.nodeId}`;
-    const lacks = lacking(this.#historyOf(writer, copy.name), copy);
-    if (lacks > 0) {
+    const missing = countMissing(this.#historyOf(writer, copy.name), copy);
+    if (missing > 0) {
       throw new Violation(
         'anytime_taskHasItsData',
-        `${task} starts on a copy of ${copy.name} that lacks ${String(lacks)} writes`,
+        `${task} starts on a copy of ${copy.name} that lacks ${String(missing)} writes`,
       );
     }
     const other = this.#writers.get(`${copy.name}/${slot}`);
@@ -75,7 +75,7 @@ export class AnytimeDataIsKept {
   /** `remaining` are the copies of that name on all hosts afterwards. */
   onDeleted(deleted: Copy, remaining: readonly Copy[]): void {
     for (const history of this.#acknowledged.get(deleted.name)?.values() ?? []) {
-      const isComplete = (copy: Copy): boolean => lacking(history, copy) === 0;
+      const isComplete = (copy: Copy): boolean => countMissing(history, copy) === 0;
       if (history.length > 0 && isComplete(deleted) && !remaining.some(isComplete)) {
         throw new Violation(
           'anytime_lastCopyIsKept',

@@ -5,8 +5,8 @@ export class AnytimeDigestsEqual {
   readonly #states = new Map<number, number | string>();
 
   onApplied(raftId: number, logIndex: number, digest: number | string): void {
-    const known = this.#states.get(logIndex);
-    if (known !== undefined && known !== digest) {
+    const expected = this.#states.get(logIndex);
+    if (expected !== undefined && expected !== digest) {
       throw new Violation(
         'anytime_digestsEqual',
         `state of ${String(raftId)} differs at ${String(logIndex)}`,

@@ -2,7 +2,7 @@ import { isTerminalState, type Task } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 
 /** The networks assigned to a host: their IDs, and endpoints as `<task>/<network>`. */
-export interface KnownNetworks {
+export interface AssignedNetworks {
   readonly networks: ReadonlySet<string>;
   readonly endpoints: ReadonlySet<string>;
 }
@@ -11,10 +11,10 @@ export interface KnownNetworks {
  * anytime_networkOutlivesTask: while a task's container runs, its networks and endpoints stay assigned to its host,
  * regardless of the desired state. `tasks` are those with running containers on the host.
  */
-export function checkNetworks(known: KnownNetworks, tasks: readonly Task[]): void {
+export function checkNetworks(assigned: AssignedNetworks, tasks: readonly Task[]): void {
   for (const { id, serviceName, slot, status, desiredState, networks } of tasks) {
     const missing = networks.find(
-      ({ networkId }) => !known.networks.has(networkId) || !known.endpoints.has(`${id}/${networkId}`),
+      ({ networkId }) => !assigned.networks.has(networkId) || !assigned.endpoints.has(`${id}/${networkId}`),
     );
     if (missing !== undefined && !isTerminalState(status.state)) {
       throw new Violation(

@@ -9,11 +9,11 @@ export class AnytimeOneLeaderPerTerm {
   }
 
   onLeader(term: number, raftId: number): void {
-    const known = this.#leaders.get(term);
-    if (known !== undefined && known !== raftId) {
+    const existing = this.#leaders.get(term);
+    if (existing !== undefined && existing !== raftId) {
       throw new Violation(
         'anytime_oneLeaderPerTerm',
-        `${String(known)} and ${String(raftId)} both led term ${String(term)}`,
+        `${String(existing)} and ${String(raftId)} both led term ${String(term)}`,
       );
     }
     this.#leaders.set(term, raftId);

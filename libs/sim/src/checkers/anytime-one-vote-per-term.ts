@@ -10,11 +10,11 @@ export class AnytimeOneVotePerTerm {
       return;
     }
     const key = `${String(message.from)}@${String(message.term)}`;
-    const known = this.#votes.get(key);
-    if (known !== undefined && known !== message.to) {
+    const votedFor = this.#votes.get(key);
+    if (votedFor !== undefined && votedFor !== message.to) {
       throw new Violation(
         'anytime_oneVotePerTerm',
-        `${String(message.from)} voted for ${String(known)} and ${String(message.to)} in term ${String(message.term)}`,
+        `${String(message.from)} voted for ${String(votedFor)} and ${String(message.to)} in term ${String(message.term)}`,
       );
     }
     this.#votes.set(key, message.to);

@@ -1,12 +1,12 @@
 import { Violation } from '@skep/orchestrator/checkers';
 
 /** eventually_oneGroup: after a forced recovery, no member keeps running in an old epoch. */
-export function checkOneGroup(leftOver: readonly number[], facts: string): void {
-  if (leftOver.length > 0) {
-    const ids = leftOver.join(', ');
+export function checkOneGroup(staleMembers: readonly number[], details: string): void {
+  if (staleMembers.length > 0) {
+    const ids = staleMembers.join(', ');
     throw new Violation(
       'eventually_oneGroup',
-      `of a group that was given up, ${ids} still take part\n${facts}`,
+      `of a group that was given up, ${ids} still take part\n${details}`,
     );
   }
 }

@@ -7,7 +7,7 @@ import type { SimEngine } from '../swarm/sim-engine.ts';
  * finally_nothingLeaked: every container belongs to a task of its node, containers and tasks agree on what is running,
  * and every allocated address has an owner. Describes the first leak.
  */
-export function leftOver(tx: ReadTx, engines: ReadonlyMap<string, SimEngine>): string | undefined {
+export function findLeak(tx: ReadTx, engines: ReadonlyMap<string, SimEngine>): string | undefined {
   for (const [nodeId, engine] of engines) {
     for (const { id, taskId, state } of engine.containers.values()) {
       const task = tx.get('task', taskId);

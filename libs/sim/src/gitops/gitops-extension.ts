@@ -8,7 +8,7 @@ import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import type { ControllersExtension, ExtensionContext } from '../controllers/extension.ts';
 import { FastTime } from '../controllers/fast-time.ts';
-import { sometimes } from '../poisson.ts';
+import { schedulePoisson } from '../poisson.ts';
 import type { Problem } from '../swarm/coming-right.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import type { Duties, ManagerParts } from '../swarm/world-extension.ts';
@@ -75,9 +75,9 @@ export class GitOpsExtension implements ControllersExtension {
   start(): void {
     const { world, random } = this.#context;
     const schedule = { queue: world.queue, random, isOn: () => world.isHarmful };
-    sometimes(schedule, PUSHES_PER_MINUTE, () => this.#polled.repository.push());
-    sometimes(schedule, PUSHES_PER_MINUTE, () => this.#pushWithWebhook());
-    sometimes(schedule, PUSHES_PER_MINUTE / 4, () => this.#syncManually(random.pick(this.#stacks)));
+    schedulePoisson(schedule, PUSHES_PER_MINUTE, () => this.#polled.repository.push());
+    schedulePoisson(schedule, PUSHES_PER_MINUTE, () => this.#pushWithWebhook());
+    schedulePoisson(schedule, PUSHES_PER_MINUTE / 4, () => this.#syncManually(random.pick(this.#stacks)));
   }
 
   duties(manager: ManagerParts): Duties {

@@ -192,10 +192,10 @@ export class SimBackups {
     const listed = await this.#operate(access, () => [...this.#copies]);
     const newest = [...this.#states.keys()].sort().at(-1);
     // Planted bug: an expired backup loses all of its volumes, including those that no newer backup has.
-    const kept = volumes.filter(
+    const retained = volumes.filter(
       ({ backup }) => this.#ports.plant !== 'pruneWholeBackups' || backup === newest,
     );
-    for (const copy of listed.filter((each) => !kept.includes(each))) {
+    for (const copy of listed.filter((each) => !retained.includes(each))) {
       await confirm();
       await this.#operate(access, () => {
         this.#copies = this.#copies.filter((each) => each !== copy);

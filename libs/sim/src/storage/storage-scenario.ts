@@ -19,7 +19,7 @@ export interface StorageScenario extends SwarmScenario {
  * A swarm scenario with more long outages. It leaves membership changes to the swarm world, which keeps a seed cheap.
  */
 export function drawStorageScenario(random: Prng): StorageScenario {
-  const sometimes = (share: number, max: number): number =>
+  const optionalRate = (share: number, max: number): number =>
     random.chance(share) ? random.nextFloat() * max : 0;
   return {
     ...drawSwarmScenario(random.fork('swarm')),
@@ -28,12 +28,12 @@ export function drawStorageScenario(random: Prng): StorageScenario {
     safetyMs: 50_000 + random.nextInt(40_000),
     commandsPerMinute: 40 + random.nextInt(60),
     roleChangesPerMinute: 0,
-    absencePerMinute: sometimes(0.6, 2),
+    absencePerMinute: optionalRate(0.6, 2),
     passMsMax: random.pick([100, 1_000, 4_000]),
     reportMsMax: random.pick([20, 500, 3_000]),
-    lostResponseShare: sometimes(0.5, 0.2),
-    fullDiskPerMinute: sometimes(0.4, 4),
-    snapshotFailureShare: sometimes(0.6, 0.6),
-    destinationFailureShare: sometimes(0.4, 0.1),
+    lostResponseShare: optionalRate(0.5, 0.2),
+    fullDiskPerMinute: optionalRate(0.4, 4),
+    snapshotFailureShare: optionalRate(0.6, 0.6),
+    destinationFailureShare: optionalRate(0.4, 0.1),
   };
 }

@@ -43,7 +43,7 @@ type Template = (typeof SERVICES)[number];
 const IMAGES = ['good:1', 'good:2', 'good:3', 'slow:1', 'crash:1', 'absent:1'];
 
 /** Generates user commands for services with volumes. No command discards data on purpose. */
-export class StorageUsers {
+export class StorageWorkload {
   readonly env: { readonly newId: () => string };
   readonly #random: Prng;
   readonly #nodeIds: readonly string[];

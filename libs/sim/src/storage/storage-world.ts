@@ -16,7 +16,7 @@ import { type HostResponse, type VolumeRequest, type RpcSocket } from '@skep/wir
 
 import { AnytimeDataIsKept, type Writer } from '../checkers/anytime-data-is-kept.ts';
 import type { StoragePlant } from '../plants.ts';
-import { sometimes } from '../poisson.ts';
+import { schedulePoisson } from '../poisson.ts';
 import type { Problem } from '../swarm/coming-right.ts';
 import type { SimContainer } from '../swarm/sim-engine.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
@@ -28,7 +28,7 @@ import type { Duties, ManagerParts, WorldExtension } from '../swarm/world-extens
 import { HostVolumes } from './host-volumes.ts';
 import { SimBackups } from './sim-backups.ts';
 import { drawStorageScenario, type StorageScenario } from './storage-scenario.ts';
-import { POOL, StorageUsers, pickAt } from './storage-users.ts';
+import { POOL, StorageWorkload, pickAt } from './storage-users.ts';
 import { VolumeSessions } from './volume-sessions.ts';
 
 const WRITE_MS = 400;
@@ -54,7 +54,7 @@ export class StorageWorld implements WorldExtension {
   readonly #world: SwarmWorld;
   readonly #random: Prng;
   readonly #plant: StoragePlant | undefined;
-  readonly #users: StorageUsers;
+  readonly #workload: StorageWorkload;
   readonly #sessions: VolumeSessions;
   readonly #backups: SimBackups;
   readonly #disks: ReadonlyMap<string, HostVolumes>;
@@ -72,7 +72,7 @@ export class StorageWorld implements WorldExtension {
     this.#plant = plant;
     const world = new SwarmWorld(seed, undefined, this);
     this.#world = world;
-    this.#users = new StorageUsers(
+    this.#workload = new StorageWorkload(
       root.fork('storage users'),
       world.hosts.map(({ nodeId }) => nodeId),
       plant,
@@ -99,7 +99,7 @@ export class StorageWorld implements WorldExtension {
   /** @throws Violation if an invariant is violated. */
   async run(): Promise<StorageRun> {
     const world = this.#world;
-    const outside = { queue: world.queue, random: this.#random, isOn: () => world.isHarmful };
+    const schedule = { queue: world.queue, random: this.#random, isOn: () => world.isHarmful };
     world.every(WRITE_MS, () => {
       world.hosts.forEach(({ nodeId, agent }) =>
         agent.engine.running.forEach((each) => this.#write(nodeId, each)),
@@ -107,16 +107,16 @@ export class StorageWorld implements WorldExtension {
     });
     world.every(REMEDY_MS, () => {
       if (!world.isHarmful) {
-        world.guard(world.requests.command(this.#users.remedy));
+        world.guard(world.requests.command(this.#workload.remedy));
       }
     });
-    sometimes(outside, this.scenario.fullDiskPerMinute, () => {
+    schedulePoisson(schedule, this.scenario.fullDiskPerMinute, () => {
       const disk = this.#disk(this.#random.pick(world.hosts).nodeId);
       disk.isDiskFull = true;
       world.queue.after(this.#random.nextInt(15_000), () => (disk.isDiskFull = false));
     });
-    sometimes(outside, CLEANUPS_PER_MINUTE, () => this.#removeStaleCopy());
-    sometimes(outside, BACKUPS_PER_MINUTE, () => this.#backups.runNow());
+    schedulePoisson(schedule, CLEANUPS_PER_MINUTE, () => this.#removeStaleCopy());
+    schedulePoisson(schedule, BACKUPS_PER_MINUTE, () => this.#backups.runNow());
     const run = await world.run();
     const completed = [...this.#transfers.values()].filter(({ phase }) => phase === 'completed');
     const moves = completed.filter(({ backup }) => backup === undefined).length;
@@ -142,7 +142,7 @@ export class StorageWorld implements WorldExtension {
     const volumePorts: TransferPorts = {
       ...ports,
       reports: dispatcher.volumes,
-      request: (nodeId, request) => this.#ask(manager, nodeId, request),
+      request: (nodeId, request) => this.#request(manager, nodeId, request),
       stage: (request) => this.#backups.stage(manager, request),
     };
     const inventoryPorts = { ...volumePorts, connectedNodeIds: () => dispatcher.connectedNodeIds() };
@@ -161,7 +161,7 @@ export class StorageWorld implements WorldExtension {
   }
 
   nextCommand(): Command {
-    return this.#users.next(this.#backups.copies);
+    return this.#workload.next(this.#backups.copies);
   }
 
   onDial(agent: SimHost, manager: SimHost, socket: RpcSocket): void {
@@ -253,7 +253,7 @@ export class StorageWorld implements WorldExtension {
     return disk;
   }
 
-  #ask<R extends VolumeRequest>(
+  #request<R extends VolumeRequest>(
     manager: ManagerParts,
     nodeId: string,
     request: R,

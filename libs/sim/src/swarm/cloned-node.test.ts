@@ -26,7 +26,7 @@ function quietScenario(): SwarmScenario {
   };
 }
 
-class Story {
+class CloneFixture {
   readonly world: SwarmWorld;
   readonly events: string[] = [];
   readonly #labels: Record<string, string>;
@@ -81,16 +81,16 @@ class Story {
   startCopy(): SimAgent {
     const { queue, connections, hosts } = this.world;
     const process = new SimProcess(queue, () => 0);
-    const quiet = (): void => undefined;
-    const place = { host: OTHER_HOST, nodeId: NODE, address: OTHER_ADDRESS, process };
+    const noop = (): void => undefined;
+    const endpoint = { host: OTHER_HOST, nodeId: NODE, address: OTHER_ADDRESS, process };
     const agent = new SimAgent({
-      ...place,
+      ...endpoint,
       describeEngine: () => ({ version: '1', labels: this.#labels }),
       role: () => 'worker',
-      roleWanted: quiet,
+      roleWanted: noop,
       engine: new SimEngine({
         ...{ host: OTHER_HOST, queue, random: new Prng(2), engineMs: [200, 300], plant: undefined },
-        ...{ pullFailureShare: 0, startFailureShare: 0, onCreated: quiet, onStarted: quiet, onEnded: quiet },
+        ...{ pullFailureShare: 0, startFailureShare: 0, onCreated: noop, onStarted: noop, onEnded: noop },
       }),
       random: new Prng(3),
       plant: undefined,
@@ -100,7 +100,7 @@ class Story {
         const { number, manager } = hosts.find((host) => addressOf(host.number) === addr)!;
         this.dials += 1;
         return connections.dial({
-          agent: { ...place, life: process.life, role: 'worker' },
+          agent: { ...endpoint, life: process.life, role: 'worker' },
           manager: {
             host: number,
             process: manager.process,
@@ -110,7 +110,7 @@ class Story {
           toManager: (frame) => frame,
         });
       },
-      onNetworks: quiet,
+      onNetworks: noop,
     });
     agent.copyDiskOf(this.original);
     agent.start();
@@ -119,102 +119,107 @@ class Story {
 }
 
 /** Runs a script once the worker's task is running. The world's checkers stay active. */
-async function play(script: (story: Story) => Promise<void>, level = SESSION_LEVEL): Promise<void> {
-  const story = new Story(level);
+async function runScript(
+  script: (fixture: CloneFixture) => Promise<void>,
+  level = SESSION_LEVEL,
+): Promise<void> {
+  const fixture = new CloneFixture(level);
   const finished = new Error('the script has finished');
   const run = async (): Promise<void> => {
-    await story.pass(15_000);
-    expect(story.original.engine.running).toHaveLength(1);
-    await script(story);
+    await fixture.pass(15_000);
+    expect(fixture.original.engine.running).toHaveLength(1);
+    await script(fixture);
     throw finished;
   };
-  story.world.guard(run());
-  const outcome = await story.world.run().catch((error: unknown) => error);
+  fixture.world.guard(run());
+  const outcome = await fixture.world.run().catch((error: unknown) => error);
   if (outcome !== finished) {
     throw outcome;
   }
 }
 
 test.each([SESSION_LEVEL, 0])('rejects and reports a clone with session level %i', (level) =>
-  play(async (story) => {
-    const epoch = story.node?.sessionEpoch;
-    const tasks = story.original.engine.running.map(({ taskId }) => taskId);
-    const clone = story.startCopy();
-    await story.pass(6_000);
-    expect(conditionOf(story.node, 'cloned')?.params).toEqual({ addr: ADDRESS, cloneAddr: OTHER_ADDRESS });
-    expect(story.node).toMatchObject({ sessionEpoch: epoch, status: { state: 'ready', addr: ADDRESS } });
-    expect([story.original.isConnected, clone.isConnected]).toEqual([true, false]);
-    expect(story.original.engine.running.map(({ taskId }) => taskId)).toEqual(tasks);
+  runScript(async (fixture) => {
+    const epoch = fixture.node?.sessionEpoch;
+    const tasks = fixture.original.engine.running.map(({ taskId }) => taskId);
+    const clone = fixture.startCopy();
+    await fixture.pass(6_000);
+    expect(conditionOf(fixture.node, 'cloned')?.params).toEqual({ addr: ADDRESS, cloneAddr: OTHER_ADDRESS });
+    expect(fixture.node).toMatchObject({ sessionEpoch: epoch, status: { state: 'ready', addr: ADDRESS } });
+    expect([fixture.original.isConnected, clone.isConnected]).toEqual([true, false]);
+    expect(fixture.original.engine.running.map(({ taskId }) => taskId)).toEqual(tasks);
     expect(clone.engine.running).toEqual([]);
-    expect(story.events.filter((action) => action.startsWith('node.condition'))).toEqual(['node.condition']);
+    expect(fixture.events.filter((action) => action.startsWith('node.condition'))).toEqual([
+      'node.condition',
+    ]);
   }, level),
 );
 
 test('a clone backs off, and the condition clears when it is gone', () =>
-  play(async (story) => {
-    const clone = story.startCopy();
-    await story.pass(20_000);
-    story.dials = 0;
-    await story.pass(45_000);
+  runScript(async (fixture) => {
+    const clone = fixture.startCopy();
+    await fixture.pass(20_000);
+    fixture.dials = 0;
+    await fixture.pass(45_000);
     // Each attempt first queries three managers for the leader.
-    expect(story.dials).toBeLessThanOrEqual(12);
-    expect(conditionOf(story.node, 'cloned')).toBeDefined();
-    story.powerOff(clone);
-    await story.pass(46_000);
-    expect(story.node?.status.conditions).toBeUndefined();
-    expect(story.events).toContain('node.condition-cleared');
+    expect(fixture.dials).toBeLessThanOrEqual(12);
+    expect(conditionOf(fixture.node, 'cloned')).toBeDefined();
+    fixture.powerOff(clone);
+    await fixture.pass(46_000);
+    expect(fixture.node?.status.conditions).toBeUndefined();
+    expect(fixture.events).toContain('node.condition-cleared');
   }));
 
 test('a clone stays rejected across a failover and a reboot of the original, and takes over once the original is gone', () =>
-  play(async (story) => {
-    const clone = story.startCopy();
-    await story.pass(6_000);
-    const { manager } = story.world.hosts.find((host) => host.manager.plane?.isLeading === true)!;
-    story.world.connections.died(manager.process, true);
+  runScript(async (fixture) => {
+    const clone = fixture.startCopy();
+    await fixture.pass(6_000);
+    const { manager } = fixture.world.hosts.find((host) => host.manager.plane?.isLeading === true)!;
+    fixture.world.connections.died(manager.process, true);
     manager.crash();
-    await story.pass(10_000);
-    expect([story.original.isConnected, clone.isConnected]).toEqual([true, false]);
-    story.powerOff(story.original);
-    await story.pass(25_000);
+    await fixture.pass(10_000);
+    expect([fixture.original.isConnected, clone.isConnected]).toEqual([true, false]);
+    fixture.powerOff(fixture.original);
+    await fixture.pass(25_000);
     expect(clone.isConnected).toBe(false);
-    story.original.start();
-    await story.pass(2_000);
-    expect(story.original.isConnected).toBe(true);
-    story.powerOff(story.original);
-    await story.pass(55_000);
-    expect(story.node?.status).toMatchObject({ state: 'ready', addr: OTHER_ADDRESS });
-    expect(story.node?.status.conditions).toBeUndefined();
+    fixture.original.start();
+    await fixture.pass(2_000);
+    expect(fixture.original.isConnected).toBe(true);
+    fixture.powerOff(fixture.original);
+    await fixture.pass(55_000);
+    expect(fixture.node?.status).toMatchObject({ state: 'ready', addr: OTHER_ADDRESS });
+    expect(fixture.node?.status.conditions).toBeUndefined();
   }));
 
 test('when two hosts start together, one gets the session and keeps it', () =>
-  play(async (story) => {
-    story.powerOff(story.original);
-    await story.pass(5_000);
-    const epoch = story.node?.sessionEpoch ?? 0;
-    const clone = story.startCopy();
-    story.original.start();
-    await story.pass(10_000);
-    expect(story.node?.sessionEpoch).toBe(epoch + 1);
-    expect([story.original, clone].filter(({ isConnected }) => isConnected)).toHaveLength(1);
-    expect(conditionOf(story.node, 'cloned')).toBeDefined();
+  runScript(async (fixture) => {
+    fixture.powerOff(fixture.original);
+    await fixture.pass(5_000);
+    const epoch = fixture.node?.sessionEpoch ?? 0;
+    const clone = fixture.startCopy();
+    fixture.original.start();
+    await fixture.pass(10_000);
+    expect(fixture.node?.sessionEpoch).toBe(epoch + 1);
+    expect([fixture.original, clone].filter(({ isConnected }) => isConnected)).toHaveLength(1);
+    expect(conditionOf(fixture.node, 'cloned')).toBeDefined();
   }));
 
 test('a restart, a reboot or a new address behind a half-open connection is not reported as a clone', () =>
-  play(async (story) => {
-    const { original, world } = story;
+  runScript(async (fixture) => {
+    const { original, world } = fixture;
     world.connections.died(original.process, true);
     original.crash();
     original.start();
-    await story.pass(500);
+    await fixture.pass(500);
     expect(original.isConnected).toBe(true);
-    story.powerOff(original);
+    fixture.powerOff(original);
     original.start();
-    await story.pass(500);
+    await fixture.pass(500);
     expect(original.isConnected).toBe(true);
-    story.powerOff(original);
-    const moved = story.startCopy();
-    await story.pass(2_500);
+    fixture.powerOff(original);
+    const moved = fixture.startCopy();
+    await fixture.pass(2_500);
     expect(moved.isConnected).toBe(true);
-    await story.pass(5_000);
-    expect(story.events.filter((action) => /^node\.(?:down|condition)/.test(action))).toEqual([]);
+    await fixture.pass(5_000);
+    expect(fixture.events.filter((action) => /^node\.(?:down|condition)/.test(action))).toEqual([]);
   }));

@@ -1,11 +1,11 @@
 import { convergenceProblem, Violation } from '@skep/orchestrator/checkers';
 
-import { roleNotTaken } from '../checkers/eventually-roles-are-taken.ts';
-import { leftOver } from '../checkers/finally-nothing-leaked.ts';
+import { findRoleMismatch } from '../checkers/eventually-roles-are-taken.ts';
+import { findLeak } from '../checkers/finally-nothing-leaked.ts';
 import type { SimHost } from './sim-host.ts';
 
 /** Number of entries by which a manager may lag. The leader's control loops keep writing. */
-const BEHIND_MAX = 20;
+const LAG_MAX = 20;
 
 /** A condition that has not converged, and the invariant that is violated if it persists. */
 export interface Problem {
@@ -13,40 +13,45 @@ export interface Problem {
   readonly text: string;
 }
 
-const notYet = (text: string): Problem => ({ property: 'eventually_servicesConverge', text });
+const notConverged = (text: string): Problem => ({ property: 'eventually_servicesConverge', text });
 
 /** Returns the first condition that has not converged, or undefined if the cluster has converged. */
-export function problemOf(hosts: readonly SimHost[]): Problem | undefined {
+export function findProblem(hosts: readonly SimHost[]): Problem | undefined {
   const planes = hosts.map(({ manager }) => manager.plane).filter((plane) => plane !== undefined);
   const leader = planes.find(({ isLeading }) => isLeading);
   if (leader === undefined || planes.filter(({ isLeading }) => isLeading).length > 1) {
-    return notYet('there is not one leader');
+    return notConverged('there is not one leader');
   }
-  const misplaced = roleNotTaken(hosts, leader);
-  if (misplaced !== undefined) {
-    return { property: 'eventually_rolesAreTaken', text: misplaced };
+  const mismatch = findRoleMismatch(hosts, leader);
+  if (mismatch !== undefined) {
+    return { property: 'eventually_rolesAreTaken', text: mismatch };
   }
-  if (planes.some(({ logIndex }) => logIndex + BEHIND_MAX < leader.logIndex)) {
-    return notYet('a manager is far behind');
+  if (planes.some(({ logIndex }) => logIndex + LAG_MAX < leader.logIndex)) {
+    return notConverged('a manager is far behind');
   }
-  const away = hosts.find(
+  const disconnected = hosts.find(
     ({ agent, nodeId }) => !agent.isConnected || !leader.connectedNodeIds.includes(nodeId),
   );
-  if (away !== undefined) {
-    return notYet(`${away.nodeId} has no session`);
+  if (disconnected !== undefined) {
+    return notConverged(`${disconnected.nodeId} has no session`);
   }
   const tx = leader.replica.store.view();
-  const wrong = convergenceProblem(tx);
-  if (wrong !== undefined) {
-    return notYet(wrong);
+  const unconverged = convergenceProblem(tx);
+  if (unconverged !== undefined) {
+    return notConverged(unconverged);
   }
-  const left = leftOver(tx, new Map(hosts.map(({ nodeId, agent }) => [nodeId, agent.engine])));
-  return left === undefined ? undefined : { property: 'finally_nothingLeaked', text: left };
+  const leak = findLeak(tx, new Map(hosts.map(({ nodeId, agent }) => [nodeId, agent.engine])));
+  return leak === undefined ? undefined : { property: 'finally_nothingLeaked', text: leak };
 }
 
 /** Builds the violation for a cluster that did not converge in time, with the state of its managers and tasks. */
-export function notComeRight(hosts: readonly SimHost[], afterMs: number, known?: Problem): Violation {
-  const problem = known ?? problemOf(hosts) ?? notYet('the last change of the users was not acknowledged');
+export function convergenceFailure(
+  hosts: readonly SimHost[],
+  afterMs: number,
+  reported?: Problem,
+): Violation {
+  const problem =
+    reported ?? findProblem(hosts) ?? notConverged('the last change of the users was not acknowledged');
   const leader = hosts.map(({ manager }) => manager.plane).find((plane) => plane?.isLeading === true);
   const tasks = (leader?.replica.store.view().list('task') ?? []).map(
     ({ id, serviceName, slot, nodeId, desiredState, status }) =>

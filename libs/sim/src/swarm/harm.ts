@@ -1,49 +1,49 @@
-import { sometimes } from '../poisson.ts';
+import { schedulePoisson } from '../poisson.ts';
 import type { ManagerProcess } from './manager-process.ts';
 import { changeRole } from './roles.ts';
 import type { SimHost } from './sim-host.ts';
 import type { SwarmWorld } from './swarm-world.ts';
 
 /** Schedules the faults of the safety phase. */
-export function startHarm(world: SwarmWorld): void {
+export function startNemesis(world: SwarmWorld): void {
   const { scenario, random, queue } = world;
-  const outside = { queue, random, isOn: () => world.isHarmful };
+  const schedule = { queue, random, isOn: () => world.isHarmful };
   const managers = (): readonly SimHost[] => world.hosts.filter(({ manager }) => manager.isWanted);
-  sometimes(outside, scenario.managerCrashPerMinute, () => {
+  schedulePoisson(schedule, scenario.managerCrashPerMinute, () => {
     crashManager(world, random.pick(managers()), true);
   });
-  sometimes(outside, scenario.agentCrashPerMinute, () => {
+  schedulePoisson(schedule, scenario.agentCrashPerMinute, () => {
     crashAgent(world, random.pick(world.hosts), false);
   });
-  sometimes(outside, scenario.powerLossPerMinute, () => {
+  schedulePoisson(schedule, scenario.powerLossPerMinute, () => {
     const host = random.pick(world.hosts);
     crashManager(world, host, false);
     crashAgent(world, host, true);
   });
-  sometimes({ ...outside, random: random.fork('absence') }, scenario.absencePerMinute, () => {
+  schedulePoisson({ ...schedule, random: random.fork('absence') }, scenario.absencePerMinute, () => {
     const host = random.pick(world.hosts);
-    const awayMs = 20_000 + random.nextInt(60_000);
-    crashManager(world, host, false, awayMs);
-    crashAgent(world, host, true, awayMs);
+    const downtimeMs = 20_000 + random.nextInt(60_000);
+    crashManager(world, host, false, downtimeMs);
+    crashAgent(world, host, true, downtimeMs);
   });
-  sometimes(outside, scenario.partitionPerMinute, () => {
+  schedulePoisson(schedule, scenario.partitionPerMinute, () => {
     partition(world);
   });
-  sometimes(outside, scenario.pausePerMinute, () => {
+  schedulePoisson(schedule, scenario.pausePerMinute, () => {
     pause(world, random.pick(world.hosts));
   });
-  sometimes(outside, scenario.transferPerMinute, () => {
+  schedulePoisson(schedule, scenario.transferPerMinute, () => {
     const { member } = random.pick(managers()).manager;
     member?.node?.transferLeadership(random.pick(managers()).manager.member?.raftId ?? 0);
     member?.pump();
   });
-  sometimes(outside, scenario.clockJumpPerMinute, () => {
+  schedulePoisson(schedule, scenario.clockJumpPerMinute, () => {
     random.pick(world.hosts).clock.jump(random);
   });
-  sometimes(outside, scenario.roleChangesPerMinute, () => {
+  schedulePoisson(schedule, scenario.roleChangesPerMinute, () => {
     world.guard(changeRole(world));
   });
-  sometimes(outside, scenario.oomPerMinute, () => {
+  schedulePoisson(schedule, scenario.oomPerMinute, () => {
     random.pick(world.hosts).agent.engine.oomKill();
   });
 }
@@ -58,7 +58,7 @@ function crashManager(
   world: SwarmWorld,
   { number, manager }: SimHost,
   isHostAlive: boolean,
-  awayMs = 50,
+  downtimeMs = 50,
 ): void {
   if (!manager.process.isUp) {
     return;
@@ -71,12 +71,12 @@ function crashManager(
   if (random.chance(world.scenario.flipShare)) {
     manager.member?.disk.flipBit(random);
   }
-  startManagerLater(world, manager, awayMs);
+  startManagerLater(world, manager, downtimeMs);
 }
 
 /** Restarts a manager after a delay. A corrupt log fails the start, and is restored for the next attempt. */
-function startManagerLater(world: SwarmWorld, manager: ManagerProcess, awayMs = 50): void {
-  world.queue.after(awayMs + world.random.nextInt(8_000), () => {
+function startManagerLater(world: SwarmWorld, manager: ManagerProcess, downtimeMs = 50): void {
+  world.queue.after(downtimeMs + world.random.nextInt(8_000), () => {
     if (manager.isWanted && !manager.process.isUp && !manager.start()) {
       world.refusalCount += 1;
       manager.member?.disk.unflip();
@@ -85,7 +85,12 @@ function startManagerLater(world: SwarmWorld, manager: ManagerProcess, awayMs = 
   });
 }
 
-function crashAgent(world: SwarmWorld, { number, agent }: SimHost, isPowerLoss: boolean, awayMs = 100): void {
+function crashAgent(
+  world: SwarmWorld,
+  { number, agent }: SimHost,
+  isPowerLoss: boolean,
+  downtimeMs = 100,
+): void {
   if (!agent.process.isUp) {
     return;
   }
@@ -97,7 +102,7 @@ function crashAgent(world: SwarmWorld, { number, agent }: SimHost, isPowerLoss: 
   } else {
     agent.crash();
   }
-  world.queue.after(awayMs + world.random.nextInt(10_000), () => {
+  world.queue.after(downtimeMs + world.random.nextInt(10_000), () => {
     if (!agent.process.isUp) {
       agent.start();
     }

@@ -8,7 +8,7 @@ const RETRY_MS = 500;
 const TIMEOUT_MS = 3_000;
 
 /** The network that carries join requests. */
-export interface Between {
+export interface JoinNetwork {
   readonly queue: EventQueue;
   readonly random: Prng;
   readonly latencyMs: readonly [number, number];
@@ -20,60 +20,60 @@ export interface Between {
  * Sends join requests from a manager with an empty disk to random managers until one succeeds. A lost request or
  * response causes a timeout and may leave a member without a process, which the next attempt replaces.
  */
-export function askToJoin(between: Between, host: SimHost, onTaken: (raftId: number) => void): void {
+export function requestJoin(network: JoinNetwork, host: SimHost, onJoined: (raftId: number) => void): void {
   const { process } = host.manager;
-  const again = (afterMs: number): void => {
+  const retry = (afterMs: number): void => {
     process.after(afterMs, () => {
-      askToJoin(between, host, onTaken);
+      requestJoin(network, host, onJoined);
     });
   };
-  const asked = between.random.pick(between.hosts);
-  if (asked === host || !asked.manager.isWanted) {
-    again(RETRY_MS);
+  const target = network.random.pick(network.hosts);
+  if (target === host || !target.manager.isWanted) {
+    retry(RETRY_MS);
     return;
   }
-  let isAnswered = false;
-  const answer = (run: () => void): void => {
-    travel(between, asked.number, host.number, () => {
+  let isSettled = false;
+  const respond = (run: () => void): void => {
+    transmit(network, target.number, host.number, () => {
       process.whenAwake(() => {
-        if (!isAnswered) {
-          isAnswered = true;
+        if (!isSettled) {
+          isSettled = true;
           run();
         }
       }, life);
     });
   };
   const { life } = process;
-  travel(between, host.number, asked.number, () => {
-    const { plane } = asked.manager;
-    asked.manager.process.whenAwake(() => {
+  transmit(network, host.number, target.number, () => {
+    const { plane } = target.manager;
+    target.manager.process.whenAwake(() => {
       plane?.takeIn({ nodeId: host.nodeId, addr: addressOf(host.number) }).then(
         (raftId) => {
-          answer(() => {
-            onTaken(raftId);
+          respond(() => {
+            onJoined(raftId);
           });
         },
         () => {
-          answer(() => {
-            again(RETRY_MS);
+          respond(() => {
+            retry(RETRY_MS);
           });
         },
       );
     });
   });
   process.after(TIMEOUT_MS, () => {
-    if (!isAnswered) {
-      isAnswered = true;
-      askToJoin(between, host, onTaken);
+    if (!isSettled) {
+      isSettled = true;
+      requestJoin(network, host, onJoined);
     }
   });
 }
 
 /** Calls `run` when a message arrives, unless a partition drops it. */
-function travel(between: Between, from: number, to: number, run: () => void): void {
-  const [low, high] = between.latencyMs;
-  between.queue.after(low + between.random.nextInt(high - low + 1), () => {
-    if (!between.isCut(from, to)) {
+function transmit(network: JoinNetwork, from: number, to: number, run: () => void): void {
+  const [low, high] = network.latencyMs;
+  network.queue.after(low + network.random.nextInt(high - low + 1), () => {
+    if (!network.isCut(from, to)) {
       run();
     }
   });

@@ -9,7 +9,7 @@ export interface ManagerProcessPorts {
   readonly process: SimProcess;
   readonly newMember: (raftId: number) => SimMember<SimManager>;
   /** Sends join requests until one succeeds or the process crashes. */
-  readonly askToJoin: (onTaken: (raftId: number) => void) => void;
+  readonly askToJoin: (onJoined: (raftId: number) => void) => void;
 }
 
 /**
@@ -20,7 +20,7 @@ export class ManagerProcess {
   readonly process: SimProcess;
   readonly #ports: ManagerProcessPorts;
   #member: SimMember<SimManager> | undefined;
-  #isWanted = false;
+  #isEnabled = false;
 
   constructor(ports: ManagerProcessPorts) {
     this.#ports = ports;
@@ -29,7 +29,7 @@ export class ManagerProcess {
 
   /** Bootstraps a single-member group and starts. */
   found(self: Member): void {
-    this.#isWanted = true;
+    this.#isEnabled = true;
     this.#member = this.#ports.newMember(self.raftId);
     this.#member.disk.format(bootstrapState([self]));
     this.#member.start();
@@ -42,7 +42,7 @@ export class ManagerProcess {
 
   /** Whether the host should run a manager. */
   get isWanted(): boolean {
-    return this.#isWanted;
+    return this.#isEnabled;
   }
 
   /** The running control plane, if any. */
@@ -52,7 +52,7 @@ export class ManagerProcess {
 
   /** Starts the manager. Returns false if it rejects a corrupt log. */
   start(): boolean {
-    this.#isWanted = true;
+    this.#isEnabled = true;
     if (this.#member !== undefined) {
       return startUnlessDamaged(this.#member);
     }
@@ -74,7 +74,7 @@ export class ManagerProcess {
 
   /** Stops the manager and discards its disk after a demotion. */
   discard(): void {
-    this.#isWanted = false;
+    this.#isEnabled = false;
     if (this.process.isUp) {
       this.crash();
     }

@@ -13,8 +13,8 @@ import type { SimProcess } from '../sim-process.ts';
 /** Ticks without leadership after which pending proposals are in doubt. Equals two election timeouts. */
 const LOST_TICKS = 20;
 
-interface Waiting {
-  readonly resolve: (answer: { readonly logIndex: number }) => void;
+interface Waiter {
+  readonly resolve: (result: { readonly logIndex: number }) => void;
   readonly reject: (error: unknown) => void;
 }
 
@@ -23,7 +23,7 @@ export class RaftPort implements ReplicationPort {
   readonly #process: SimProcess;
   readonly #pump: () => void;
   readonly #pending = new PendingProposals();
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #waiting = new Map<number, Waiter>();
   #node: RaftNode | undefined;
   #nextId = 1;
   #ticksWithoutLeadership = 0;
@@ -105,7 +105,7 @@ export class RaftPort implements ReplicationPort {
     }
   }
 
-  #take(id: number | undefined): Waiting | undefined {
+  #take(id: number | undefined): Waiter | undefined {
     const waiting = this.#waiting.get(id ?? 0);
     this.#waiting.delete(id ?? 0);
     return waiting;

@@ -14,7 +14,7 @@ export class Requests {
   readonly #world: SwarmWorld;
   #count = 0;
   #acknowledgedCount = 0;
-  #answeredCount = 0;
+  #settledCount = 0;
 
   constructor(world: SwarmWorld) {
     this.#world = world;
@@ -26,7 +26,7 @@ export class Requests {
 
   /** Whether no request is in flight. */
   get areAnswered(): boolean {
-    return this.#answeredCount === this.#count;
+    return this.#settledCount === this.#count;
   }
 
   /** Sends a command to any manager that considers itself the leader. Returns whether it was acknowledged. */
@@ -50,7 +50,7 @@ export class Requests {
       this.#world.trace.note(requestId, error.code);
       return false;
     } finally {
-      this.#answeredCount += 1;
+      this.#settledCount += 1;
     }
   }
 

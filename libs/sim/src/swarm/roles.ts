@@ -7,8 +7,8 @@ import type { SwarmWorld } from './swarm-world.ts';
 const RETRY_MS = 1_000;
 
 /** Handles a role change on a host: requests a new certificate from the leader and assumes the role in it. */
-export function followRole(world: SwarmWorld, host: SimHost, wanted: NodeRole): void {
-  if (host.role === wanted) {
+export function followRole(world: SwarmWorld, host: SimHost, desired: NodeRole): void {
+  if (host.role === desired) {
     return;
   }
   host.agent.process.after(1 + world.random.nextInt(50), () => {
@@ -21,17 +21,17 @@ export function followRole(world: SwarmWorld, host: SimHost, wanted: NodeRole): 
     );
     const node = leader?.manager.plane?.replica.store.view().get('node', host.nodeId);
     if (node !== undefined) {
-      takeRole(world, host, effectiveRole(node));
+      assumeRole(world, host, effectiveRole(node));
     }
-    if (host.role !== wanted && node?.spec.role !== host.role) {
+    if (host.role !== desired && node?.spec.role !== host.role) {
       host.agent.process.after(RETRY_MS, () => {
-        followRole(world, host, wanted);
+        followRole(world, host, desired);
       });
     }
   });
 }
 
-function takeRole(world: SwarmWorld, host: SimHost, role: NodeRole): void {
+function assumeRole(world: SwarmWorld, host: SimHost, role: NodeRole): void {
   if (host.role === role) {
     return;
   }

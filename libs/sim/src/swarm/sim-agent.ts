@@ -3,14 +3,14 @@ import type { Prng } from '@skep/kernel';
 import type { NodeDescription, NodeRole } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 
-import type { KnownNetworks } from '../checkers/anytime-network-outlives-task.ts';
+import type { AssignedNetworks } from '../checkers/anytime-network-outlives-task.ts';
 import type { SwarmPlant } from '../plants.ts';
 import type { SimProcess } from '../sim-process.ts';
 import type { SimEngine } from './sim-engine.ts';
-import { SimMemory } from './sim-memory.ts';
+import { SimWorkerStorage } from './sim-memory.ts';
 import { silentLog } from './silent-log.ts';
 
-export interface AgentOutside {
+export interface SimAgentOptions {
   readonly host: number;
   readonly nodeId: string;
   readonly address: string;
@@ -26,7 +26,7 @@ export interface AgentOutside {
   readonly managers: readonly ManagerAddress[];
   readonly dial: DialManager;
   /** Called when the host applies its network assignments. */
-  readonly onNetworks: (known: KnownNetworks) => void;
+  readonly onNetworks: (assigned: AssignedNetworks) => void;
 }
 
 const PLAIN_TLS = { certificatePem: '', keyPem: '', caPem: '' };
@@ -37,19 +37,19 @@ export class SimAgent {
   readonly nodeId: string;
   readonly process: SimProcess;
   readonly engine: SimEngine;
-  readonly #outside: AgentOutside;
-  readonly #memory: SimMemory;
+  readonly #options: SimAgentOptions;
+  readonly #storage: SimWorkerStorage;
   #managers: readonly ManagerAddress[];
   #worker: Worker | undefined;
 
-  constructor(outside: AgentOutside) {
-    this.#outside = outside;
-    this.#memory = new SimMemory({ forgetsStatuses: outside.plant === 'restartEndedTask' });
-    this.host = outside.host;
-    this.nodeId = outside.nodeId;
-    this.process = outside.process;
-    this.engine = outside.engine;
-    this.#managers = outside.managers;
+  constructor(options: SimAgentOptions) {
+    this.#options = options;
+    this.#storage = new SimWorkerStorage({ forgetsStatuses: options.plant === 'restartEndedTask' });
+    this.host = options.host;
+    this.nodeId = options.nodeId;
+    this.process = options.process;
+    this.engine = options.engine;
+    this.#managers = options.managers;
   }
 
   get isConnected(): boolean {
@@ -57,13 +57,13 @@ export class SimAgent {
   }
 
   start(): void {
-    const { process, random, engine, dial, nowMs } = this.#outside;
+    const { process, random, engine, dial, nowMs } = this.#options;
     process.start();
     this.#worker = new Worker({
       engine: engine.api(process),
       networks: {
         setClusterState: ({ networks, endpoints }) => {
-          this.#outside.onNetworks({
+          this.#options.onNetworks({
             networks: new Set(networks.map(({ id }) => id)),
             endpoints: new Set(endpoints.map(({ id }) => id)),
           });
@@ -71,7 +71,7 @@ export class SimAgent {
         },
         clearClusterState: () => Promise.resolve(),
       },
-      store: this.#memory,
+      store: this.#storage,
       log: silentLog,
       runtime: { nowMs, random: () => random.nextFloat(), timers: process, dial },
       parallelStarts: 4,
@@ -82,7 +82,7 @@ export class SimAgent {
       managersChanged: (managers) => {
         this.#managers = managers;
       },
-      roleRequested: this.#outside.roleWanted,
+      roleRequested: this.#options.roleWanted,
       removed: () => {
         throw new Error(`${this.nodeId} was told that it is not part of the cluster`);
       },
@@ -103,17 +103,17 @@ export class SimAgent {
   /** Powers off the host. */
   powerLoss(): void {
     this.process.crash();
-    this.#memory.powerLoss();
+    this.#storage.powerLoss();
     this.engine.powerLoss();
   }
 
   /** Replaces this host's stored task state with a copy of another host's. */
   copyDiskOf(original: SimAgent): void {
-    this.#memory.copyFrom(original.#memory);
+    this.#storage.copyFrom(original.#storage);
   }
 
   checkpoint(): void {
-    this.#memory.checkpoint();
+    this.#storage.checkpoint();
   }
 
   #description(): NodeDescription {
@@ -121,12 +121,12 @@ export class SimAgent {
       hostname: this.nodeId,
       platform: { os: 'linux', architecture: 'x86_64' },
       resources: { nanoCpus: 8e9, memoryBytes: 16 * 1024 ** 3 },
-      engine: this.#outside.describeEngine() ?? { version: '1' },
+      engine: this.#options.describeEngine() ?? { version: '1' },
     };
   }
 
   #state(): ReturnType<WorkerOptions['state']> {
-    const { nodeId, address, role } = this.#outside;
+    const { nodeId, address, role } = this.#options;
     return {
       v: 1,
       nodeId,

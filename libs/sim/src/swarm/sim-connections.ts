@@ -12,7 +12,7 @@ const CONNECT_TIMEOUT_MS = 3_000;
 const RETRANSMIT_MS = 200;
 
 /** One end of a connection: an incarnation of a process on a host. */
-export interface End {
+export interface Endpoint {
   readonly host: number;
   readonly process: SimProcess;
   readonly life: number;
@@ -33,18 +33,18 @@ export interface ConnectionPorts {
  */
 class Pipe {
   readonly #ports: ConnectionPorts;
-  readonly #from: End;
-  readonly #to: End;
+  readonly #from: Endpoint;
+  readonly #to: Endpoint;
   readonly #deliver: (frame: Uint8Array | undefined) => void;
   readonly #onReset: () => void;
   /** Frames in flight. An undefined frame closes the connection. */
-  #onWay: { readonly atMs: number; readonly frame: Uint8Array | undefined }[] = [];
-  #isMoving = false;
+  #inFlight: { readonly atMs: number; readonly frame: Uint8Array | undefined }[] = [];
+  #isDelivering = false;
   isClosed = false;
 
   constructor(
     ports: ConnectionPorts,
-    ends: { readonly from: End; readonly to: End },
+    ends: { readonly from: Endpoint; readonly to: Endpoint },
     deliver: (frame: Uint8Array | undefined) => void,
     onReset: () => void,
   ) {
@@ -58,31 +58,31 @@ class Pipe {
   send(frame: Uint8Array | undefined): void {
     const [low, high] = this.#ports.latencyMs;
     const atMs = this.#ports.queue.nowMs + low + this.#ports.random.nextInt(high - low + 1);
-    this.#onWay.push({ atMs: Math.max(atMs, this.#onWay.at(-1)?.atMs ?? 0), frame });
-    this.#move();
+    this.#inFlight.push({ atMs: Math.max(atMs, this.#inFlight.at(-1)?.atMs ?? 0), frame });
+    this.#deliverNext();
   }
 
   /** Discards the frames in flight. */
   drop(): void {
-    this.#onWay = [];
+    this.#inFlight = [];
     this.isClosed = true;
   }
 
-  #move(): void {
-    const next = this.#onWay[0];
-    if (this.#isMoving || next === undefined) {
+  #deliverNext(): void {
+    const next = this.#inFlight[0];
+    if (this.#isDelivering || next === undefined) {
       return;
     }
-    this.#isMoving = true;
+    this.#isDelivering = true;
     const { queue } = this.#ports;
     const isCut = this.#ports.isCut(this.#from.host, this.#to.host);
     queue.after(Math.max(0, next.atMs - queue.nowMs) + (isCut ? RETRANSMIT_MS : 0), () => {
-      this.#isMoving = false;
-      if (this.#onWay[0] === next && !this.#ports.isCut(this.#from.host, this.#to.host)) {
-        this.#onWay.shift();
+      this.#isDelivering = false;
+      if (this.#inFlight[0] === next && !this.#ports.isCut(this.#from.host, this.#to.host)) {
+        this.#inFlight.shift();
         this.#arrive(next.frame);
       }
-      this.#move();
+      this.#deliverNext();
     });
   }
 
@@ -105,10 +105,10 @@ class AgentEnd extends EventEmitter implements RpcSocket {
   readonly bufferedAmount = 0;
   pipe: Pipe | undefined;
   #isOpen = false;
-  #isOver = false;
+  #isClosed = false;
 
   opened(): void {
-    if (!this.#isOver) {
+    if (!this.#isClosed) {
       this.#isOpen = true;
       this.emit('open');
     }
@@ -117,13 +117,13 @@ class AgentEnd extends EventEmitter implements RpcSocket {
   received(frame: Uint8Array | undefined): void {
     if (frame === undefined) {
       this.over();
-    } else if (!this.#isOver) {
+    } else if (!this.#isClosed) {
       this.emit('message', Buffer.from(frame));
     }
   }
 
   send(frame: Uint8Array): void {
-    if (this.#isOpen && !this.#isOver) {
+    if (this.#isOpen && !this.#isClosed) {
       this.pipe?.send(frame);
     }
   }
@@ -138,8 +138,8 @@ class AgentEnd extends EventEmitter implements RpcSocket {
   }
 
   over(error?: Error): void {
-    if (!this.#isOver) {
-      this.#isOver = true;
+    if (!this.#isClosed) {
+      this.#isClosed = true;
       if (error !== undefined) {
         this.emit('error', error);
       }
@@ -159,7 +159,7 @@ class ManagerEnd implements Channel {
   pipe: Pipe | undefined;
   #onFrame: ((frame: Uint8Array) => void) | undefined;
   #onClose: ((code: number, reason: string) => void) | undefined;
-  #early: Uint8Array[] = [];
+  #buffered: Uint8Array[] = [];
 
   constructor(
     id: number,
@@ -184,7 +184,7 @@ class ManagerEnd implements Channel {
 
   onFrame(callback: (frame: Uint8Array) => void): void {
     this.#onFrame = callback;
-    this.#early.splice(0).forEach(callback);
+    this.#buffered.splice(0).forEach(callback);
   }
 
   pause(): void {
@@ -210,7 +210,7 @@ class ManagerEnd implements Channel {
     if (frame === undefined) {
       this.over('closed');
     } else if (this.#onFrame === undefined) {
-      this.#early.push(frame);
+      this.#buffered.push(frame);
     } else if (this.isOpen) {
       this.#onFrame(frame);
     }
@@ -224,13 +224,13 @@ class ManagerEnd implements Channel {
   }
 }
 
-export interface Dialling {
-  readonly agent: End & { readonly nodeId: string; readonly address: string; readonly role: NodeRole };
+export interface DialOptions {
+  readonly agent: Endpoint & { readonly nodeId: string; readonly address: string; readonly role: NodeRole };
   readonly manager: { readonly host: number; readonly process: SimProcess; accept(channel: Channel): void };
   /** Alters the frames that the agent receives, for planted bugs. */
   readonly toAgent: (frame: Uint8Array) => Uint8Array;
   /** Alters the frames that the manager receives. Returns undefined to drop one. */
-  readonly toManager: (frame: Uint8Array, answer: (frame: Uint8Array) => void) => Uint8Array | undefined;
+  readonly toManager: (frame: Uint8Array, respond: (frame: Uint8Array) => void) => Uint8Array | undefined;
 }
 
 /** Simulated connections from agents to managers, with latency, partitions, crashes and half-open connections. */
@@ -248,9 +248,9 @@ export class SimConnections {
     return this.#count;
   }
 
-  dial(dialling: Dialling): RpcSocket {
+  dial(options: DialOptions): RpcSocket {
     const { queue, random, latencyMs } = this.#ports;
-    const { agent, manager } = dialling;
+    const { agent, manager } = options;
     const socket = new AgentEnd();
     const fail = (afterMs: number, message: string): void => {
       queue.after(afterMs, () => {
@@ -266,15 +266,15 @@ export class SimConnections {
       } else if (!manager.process.isUp) {
         fail(delayMs, 'connection refused');
       } else {
-        this.#connect(dialling, socket);
+        this.#connect(options, socket);
       }
     });
     return socket;
   }
 
-  #connect({ agent, manager, toAgent, toManager }: Dialling, socket: AgentEnd): void {
+  #connect({ agent, manager, toAgent, toManager }: DialOptions, socket: AgentEnd): void {
     this.#count += 1;
-    const managerEnd: End = { host: manager.host, process: manager.process, life: manager.process.life };
+    const managerEnd: Endpoint = { host: manager.host, process: manager.process, life: manager.process.life };
     const channel = new ManagerEnd(this.#count, agent);
     const receive = (frame: Uint8Array | undefined): void => {
       socket.received(frame === undefined ? undefined : toAgent(frame));
@@ -286,20 +286,20 @@ export class SimConnections {
       this.#ports,
       { from: agent, to: managerEnd },
       (frame) => {
-        const heard = frame === undefined ? frame : toManager(frame, (answer) => channel.send(answer));
-        if (frame === undefined || heard !== undefined) {
-          channel.received(heard);
+        const received = frame === undefined ? frame : toManager(frame, (respond) => channel.send(respond));
+        if (frame === undefined || received !== undefined) {
+          channel.received(received);
         }
       },
       () => socket.over(),
     );
-    this.#remember(agent.process, () => socket.pipe?.send(undefined));
-    this.#remember(manager.process, () => channel.pipe?.send(undefined));
+    this.#onProcessDeath(agent.process, () => socket.pipe?.send(undefined));
+    this.#onProcessDeath(manager.process, () => channel.pipe?.send(undefined));
     manager.accept(channel);
     agent.process.post(this.#ports.latencyMs[0], () => socket.opened());
   }
 
-  #remember(process: SimProcess, end: () => void): void {
+  #onProcessDeath(process: SimProcess, end: () => void): void {
     const ends = this.#open.get(process) ?? new Set();
     ends.add(end);
     this.#open.set(process, ends);

@@ -14,7 +14,7 @@ const STOP_GRACE_MS = 1_500;
 const OOM_EXIT_CODE = 137;
 const START_FAILED_EXIT_CODE = 128;
 /** Delay between a call's effect and its response. The caller can crash in this window. */
-const ANSWER_MS = 1;
+const RESPONSE_MS = 1;
 
 /** A container of a simulated host. */
 export interface SimContainer {
@@ -36,7 +36,7 @@ export interface SimContainer {
 type Health = 'starting' | 'healthy' | 'unhealthy';
 type Listener = Parameters<EngineApi['events']['subscribe']>[0];
 
-export interface EngineOutside {
+export interface SimEngineOptions {
   readonly host: number;
   readonly queue: EventQueue;
   readonly random: Prng;
@@ -56,16 +56,16 @@ export interface EngineOutside {
  */
 export class SimEngine {
   readonly containers = new Map<string, SimContainer>();
-  readonly #outside: EngineOutside;
+  readonly #options: SimEngineOptions;
   readonly #images = new Set<string>();
   readonly #listeners = new Set<Listener>();
   #count = 0;
-  #isCalm = false;
+  #isFaultFree = false;
   /** Incremented on power loss, which cancels the calls in flight. */
-  #powerLife = 0;
+  #bootCount = 0;
 
-  constructor(outside: EngineOutside) {
-    this.#outside = outside;
+  constructor(options: SimEngineOptions) {
+    this.#options = options;
   }
 
   get running(): readonly SimContainer[] {
@@ -74,12 +74,12 @@ export class SimEngine {
 
   /** Stops injecting random failures. Broken images still fail. */
   calm(): void {
-    this.#isCalm = true;
+    this.#isFaultFree = true;
   }
 
   /** Stops all containers without notifying waiters. */
   powerLoss(): void {
-    this.#powerLife += 1;
+    this.#bootCount += 1;
     for (const container of this.running) {
       container.waiting = [];
       this.#end(container, OOM_EXIT_CODE, false);
@@ -90,7 +90,7 @@ export class SimEngine {
   /** OOM-kills a random container. */
   oomKill(): void {
     if (this.running.length > 0) {
-      this.#end(this.#outside.random.pick(this.running), OOM_EXIT_CODE, true);
+      this.#end(this.#options.random.pick(this.running), OOM_EXIT_CODE, true);
     }
   }
 
@@ -120,10 +120,10 @@ export class SimEngine {
     };
     const { life } = process;
     const events: Partial<EngineApi['events']> = {
-      subscribe: (tell) => {
+      subscribe: (notify) => {
         const listener: Listener = (event) => {
           process.whenAwake(() => {
-            tell(event);
+            notify(event);
           }, life);
         };
         this.#listeners.add(listener);
@@ -135,7 +135,7 @@ export class SimEngine {
 
   #list(): readonly Summary[] {
     const listed = [...this.containers.values()];
-    switch (this.#outside.plant) {
+    switch (this.#options.plant) {
       // Planted bugs: a restarted agent does not see existing containers, or treats exited ones as new.
       case 'forgetContainers':
         return [];
@@ -149,32 +149,32 @@ export class SimEngine {
   }
 
   #callMs(): number {
-    const [low, high] = this.#isCalm ? [1, 20] : this.#outside.engineMs;
-    return low + this.#outside.random.nextInt(high - low + 1);
+    const [low, high] = this.#isFaultFree ? [1, 20] : this.#options.engineMs;
+    return low + this.#options.random.nextInt(high - low + 1);
   }
 
   #call<T>(process: SimProcess, delayMs: number, effect: () => T): Promise<T> {
     const { life } = process;
-    const powerLife = this.#powerLife;
+    const bootCount = this.#bootCount;
     return new Promise((resolve, reject) => {
-      this.#outside.queue.after(delayMs, () => {
+      this.#options.queue.after(delayMs, () => {
         // The engine runs in the caller's process, and rolls back incomplete operations when it restarts.
-        if (powerLife !== this.#powerLife || life !== process.life) {
+        if (bootCount !== this.#bootCount || life !== process.life) {
           return;
         }
-        let answer: () => void;
+        let respond: () => void;
         try {
           const value = effect();
-          answer = () => {
+          respond = () => {
             resolve(value);
           };
         } catch (error) {
-          answer = () => {
+          respond = () => {
             reject(error instanceof Error ? error : new Error(String(error)));
           };
         }
-        this.#outside.queue.after(ANSWER_MS, () => {
-          process.whenAwake(answer, life);
+        this.#options.queue.after(RESPONSE_MS, () => {
+          process.whenAwake(respond, life);
         });
       });
     });
@@ -189,14 +189,14 @@ export class SimEngine {
   }
 
   #fails(share: number): boolean {
-    return !this.#isCalm && this.#outside.random.chance(share);
+    return !this.#isFaultFree && this.#options.random.chance(share);
   }
 
   #pull(reference: string): Awaited<ReturnType<EngineApi['images']['pull']>> {
     if (reference.startsWith('absent:')) {
       throw new SwarmError('not_found', `No such image: ${reference}`);
     }
-    if (this.#fails(this.#outside.pullFailureShare)) {
+    if (this.#fails(this.#options.pullFailureShare)) {
       throw new SwarmError('unavailable', 'the registry does not answer');
     }
     const isNew = !this.#images.has(reference);
@@ -207,7 +207,7 @@ export class SimEngine {
   #create({ image, labels = {}, mounts = [] }: Parameters<ContainerApi['create']>[0]): SimContainer {
     this.#count += 1;
     const container: SimContainer = {
-      id: `c${String(this.#outside.host)}-${String(this.#count)}`,
+      id: `c${String(this.#options.host)}-${String(this.#count)}`,
       taskId: labels[TASK_ID_LABEL] ?? '',
       image,
       labels,
@@ -220,7 +220,7 @@ export class SimEngine {
       waiting: [],
     };
     this.containers.set(container.id, container);
-    this.#outside.onCreated(this.#outside.host, container);
+    this.#options.onCreated(this.#options.host, container);
     return container;
   }
 
@@ -228,13 +228,13 @@ export class SimEngine {
     if (container.state === 'running') {
       return false;
     }
-    if (container.image.startsWith('nostart:') || this.#fails(this.#outside.startFailureShare)) {
+    if (container.image.startsWith('nostart:') || this.#fails(this.#options.startFailureShare)) {
       container.exitCode = START_FAILED_EXIT_CODE;
       container.error = 'the runtime could not start the container';
       throw new SwarmError('internal', container.error);
     }
     container.state = 'running';
-    this.#outside.onStarted(this.#outside.host, container);
+    this.#options.onStarted(this.#options.host, container);
     this.#checkHealth(container);
     const exitCode = container.image.startsWith('crash:')
       ? 1
@@ -242,7 +242,7 @@ export class SimEngine {
         ? 0
         : undefined;
     if (exitCode !== undefined) {
-      this.#outside.queue.after(100 + this.#outside.random.nextInt(8_000), () => {
+      this.#options.queue.after(100 + this.#options.random.nextInt(8_000), () => {
         this.#end(container, exitCode, false);
       });
     }
@@ -255,7 +255,7 @@ export class SimEngine {
       return;
     }
     container.health = 'starting';
-    this.#outside.queue.after(200 + this.#outside.random.nextInt(4_000), () => {
+    this.#options.queue.after(200 + this.#options.random.nextInt(4_000), () => {
       if (container.state !== 'running') {
         return;
       }
@@ -265,8 +265,8 @@ export class SimEngine {
         action: `health_status: ${container.health}`,
         attributes: container.labels,
       } as unknown as Parameters<Listener>[0];
-      this.#listeners.forEach((tell) => {
-        tell(event);
+      this.#listeners.forEach((notify) => {
+        notify(event);
       });
     });
   }
@@ -276,11 +276,11 @@ export class SimEngine {
       return false;
     }
     const { life } = process;
-    const powerLife = this.#powerLife;
+    const bootCount = this.#bootCount;
     // The signal has been sent, so the container stops even if the engine crashes.
     return new Promise((resolve) => {
-      this.#outside.queue.after(this.#outside.random.nextInt(STOP_GRACE_MS), () => {
-        if (powerLife === this.#powerLife) {
+      this.#options.queue.after(this.#options.random.nextInt(STOP_GRACE_MS), () => {
+        if (bootCount === this.#bootCount) {
           this.#end(container, 143, false);
           process.whenAwake(() => {
             resolve(true);
@@ -293,17 +293,17 @@ export class SimEngine {
   #end(container: SimContainer, exitCode: number, isOomKilled: boolean): void {
     if (container.state === 'running') {
       Object.assign(container, { state: 'exited', exitCode, isOomKilled });
-      this.#outside.onEnded(this.#outside.host, container);
+      this.#options.onEnded(this.#options.host, container);
       const waiting = container.waiting;
       container.waiting = [];
-      waiting.forEach((tell) => {
-        tell();
+      waiting.forEach((notify) => {
+        notify();
       });
     }
   }
 
   #remove(container: SimContainer): void {
-    if (this.#outside.plant !== 'leakContainers' || this.#outside.random.chance(0.9)) {
+    if (this.#options.plant !== 'leakContainers' || this.#options.random.chance(0.9)) {
       this.#end(container, OOM_EXIT_CODE, false);
       this.containers.delete(container.id);
     }
@@ -317,16 +317,16 @@ export class SimEngine {
         reject(new SwarmError('not_found', `No such container: ${ref}`));
         return;
       }
-      const tell = (): void => {
+      const notify = (): void => {
         const { exitCode, isOomKilled } = container;
         process.whenAwake(() => {
           resolve({ exitCode, isOomKilled, finishedAtMs: 0, error: '' });
         }, life);
       };
       if (container.state === 'exited') {
-        tell();
+        notify();
       } else {
-        container.waiting.push(tell);
+        container.waiting.push(notify);
       }
     });
   }

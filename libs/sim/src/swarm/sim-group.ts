@@ -11,7 +11,7 @@ import type { Member, RaftNode } from '@skep/raft';
 import type { SimProcess } from '../sim-process.ts';
 import { silentLog } from './silent-log.ts';
 
-export interface GroupOutside {
+export interface SimGroupOptions {
   readonly self: { readonly nodeId: string; readonly addr: string };
   readonly process: SimProcess;
   readonly pump: () => void;
@@ -22,14 +22,14 @@ export interface GroupOutside {
 
 /** One manager's view of the Raft group, with the real membership administration. */
 export class SimGroup {
-  readonly #outside: GroupOutside;
+  readonly #options: SimGroupOptions;
   readonly #requests = new PendingRequests();
   #node: RaftNode | undefined;
   #admin: GroupAdmin | undefined;
   #admitted: readonly string[] | undefined;
 
-  constructor(outside: GroupOutside) {
-    this.#outside = outside;
+  constructor(options: SimGroupOptions) {
+    this.#options = options;
   }
 
   onReady(node: RaftNode): void {
@@ -40,7 +40,7 @@ export class SimGroup {
   onTick(node: RaftNode): void {
     this.#node = node;
     this.#requests.tick();
-    this.#present().tick();
+    this.#ensureAdmin().tick();
   }
 
   /** Sets the nodes that may be managers. */
@@ -54,8 +54,8 @@ export class SimGroup {
     const node = this.#running();
     return toRaftStatus({
       node: node.status(),
-      nodeId: this.#outside.self.nodeId,
-      applied: this.#outside.applied(),
+      nodeId: this.#options.self.nodeId,
+      applied: this.#options.applied(),
       snapshotIndex: 0,
       hasQuorum: true,
       isRemoved: false,
@@ -64,26 +64,26 @@ export class SimGroup {
   }
 
   changeMembership(request: MembershipRequest): Promise<void> {
-    return this.#ask((answer) => {
-      this.#present().change(request, answer);
+    return this.#promisify((callback) => {
+      this.#ensureAdmin().change(request, callback);
     });
   }
 
   transferLeadership(nodeId?: string): Promise<void> {
-    return this.#ask((answer) => {
-      this.#present().transfer(nodeId, answer);
+    return this.#promisify((callback) => {
+      this.#ensureAdmin().transfer(nodeId, callback);
     });
   }
 
   /** Adds another manager and returns its Raft ID. */
   async takeIn(joining: { readonly nodeId: string; readonly addr: string }): Promise<number> {
-    const admin = this.#present();
+    const admin = this.#ensureAdmin();
     admin.assertLeader();
     const { raftId } = await admin.addMember({ addr: joining.addr }, joining.nodeId);
     return raftId;
   }
 
-  #ask(request: (answer: (error?: unknown) => void) => void): Promise<void> {
+  #promisify(request: (callback: (error?: unknown) => void) => void): Promise<void> {
     return new Promise((resolve, reject) => {
       request((error) => {
         if (error === undefined) {
@@ -102,9 +102,9 @@ export class SimGroup {
     return this.#node;
   }
 
-  #present(): GroupAdmin {
+  #ensureAdmin(): GroupAdmin {
     if (this.#admin === undefined) {
-      const { self, process, pump, newRaftId } = this.#outside;
+      const { self, process, pump, newRaftId } = this.#options;
       const node = this.#running();
       const schedule = (): void => {
         process.post(0, pump);

@@ -25,7 +25,7 @@ import { SimGroup } from './sim-group.ts';
 import { plantedTx } from './swarm-plants.ts';
 import type { ManagerParts, WorldExtension } from './world-extension.ts';
 
-export interface ManagerOutside {
+export interface SimManagerOptions {
   readonly nodeId: string;
   readonly addr: string;
   readonly process: SimProcess;
@@ -47,20 +47,20 @@ export class SimManager implements MemberApplication {
   readonly replica: Replica;
   /** Handles user requests for promotion and demotion. */
   readonly nodes: NodeAdmin;
-  readonly #outside: ManagerOutside;
+  readonly #options: SimManagerOptions;
   readonly #port: RaftPort;
   readonly #dispatcher: Dispatcher;
   readonly #leadership: Leadership;
   readonly #group: SimGroup;
-  readonly #keeper: MembershipController;
+  readonly #membershipController: MembershipController;
   /** Managers that announced no level. They announce again, because they may be upgraded. */
   readonly #legacyIds = new Set<string>();
   #membership: Membership | undefined;
   #leader: Member | undefined;
 
-  constructor(outside: ManagerOutside) {
-    this.#outside = outside;
-    const { process, clock, random, pump } = outside;
+  constructor(options: SimManagerOptions) {
+    this.#options = options;
+    const { process, clock, random, pump } = options;
     const newId = (): string =>
       newObjectId((count) => Uint8Array.from({ length: count }, () => random.nextInt(256)));
     this.#port = new RaftPort(process, pump);
@@ -74,7 +74,7 @@ export class SimManager implements MemberApplication {
           this.#leadership.applied(term);
         }
       },
-      onFatal: outside.onFatal,
+      onFatal: options.onFatal,
     });
     const { store } = this.replica;
     const ports = {
@@ -88,16 +88,16 @@ export class SimManager implements MemberApplication {
       leaderAddr: () => this.#leader?.addr,
     };
     this.#group = new SimGroup({
-      self: { nodeId: outside.nodeId, addr: outside.addr },
+      self: { nodeId: options.nodeId, addr: options.addr },
       process,
       pump,
-      newRaftId: outside.newRaftId,
+      newRaftId: options.newRaftId,
       applied: () => store.logIndex,
     });
-    this.#keeper = new MembershipController(
+    this.#membershipController = new MembershipController(
       {
         ...ports,
-        nodeId: outside.nodeId,
+        nodeId: options.nodeId,
         isLeading: () => this.isLeading,
         raftStatus: () => this.#group.status(),
         changeMembership: (request) => this.#changeMembership(request),
@@ -105,8 +105,8 @@ export class SimManager implements MemberApplication {
       },
       process,
     );
-    this.nodes = new NodeAdmin({ nodeId: outside.nodeId, raft: this.#group, cluster: ports });
-    this.#dispatcher = new Dispatcher({ ...ports, nodeId: outside.nodeId, timers: process });
+    this.nodes = new NodeAdmin({ nodeId: options.nodeId, raft: this.#group, cluster: ports });
+    this.#dispatcher = new Dispatcher({ ...ports, nodeId: options.nodeId, timers: process });
     const loopPorts: ManagerParts['ports'] = {
       ...ports,
       timers: process,
@@ -118,7 +118,7 @@ export class SimManager implements MemberApplication {
   }
 
   #addExtensionDuties(ports: ManagerParts['ports']): void {
-    const { nodeId, process, extension } = this.#outside;
+    const { nodeId, process, extension } = this.#options;
     const duties = extension?.duties({
       nodeId,
       process,
@@ -134,7 +134,7 @@ export class SimManager implements MemberApplication {
 
   #leaderDuties(ports: ManagerParts['ports']): LeaderDuty[] {
     const { store } = this.replica;
-    const { plant, process, extension } = this.#outside;
+    const { plant, process, extension } = this.#options;
     const loops = leaderLoops(
       {
         ...ports,
@@ -146,11 +146,11 @@ export class SimManager implements MemberApplication {
       process,
     );
     store.onApplied((applied) => {
-      this.#outside.onApplied(store, applied);
+      this.#options.onApplied(store, applied);
       this.#dispatcher.onApplied(applied);
       if (applied.events.some(({ kind }) => kind === 'node')) {
         this.#group.admit(managerIds(store.view()));
-        this.#keeper.check();
+        this.#membershipController.check();
       }
     });
     store.onRestored(() => {
@@ -165,32 +165,35 @@ export class SimManager implements MemberApplication {
         this.#dispatcher.leadershipLost();
       },
     };
-    const keeper: LeaderDuty = {
+    const membership: LeaderDuty = {
       start: () => {
         this.members.forEach((member) => {
           this.#announce(member.nodeId);
         });
-        this.#keeper.start();
+        this.#membershipController.start();
       },
       stop: () => {
-        this.#keeper.stop();
+        this.#membershipController.stop();
       },
     };
-    return [dispatcher, loops, keeper];
+    return [dispatcher, loops, membership];
   }
 
   #announce(nodeId: string): void {
-    const isLegacy = this.#outside.extension?.isLegacyManager?.(nodeId) === true;
+    const isLegacy = this.#options.extension?.isLegacyManager?.(nodeId) === true;
     if (isLegacy) {
       this.#legacyIds.add(nodeId);
     } else {
       this.#legacyIds.delete(nodeId);
     }
-    this.#keeper.announced(nodeId, { apiUrl: undefined, level: isLegacy ? undefined : MANAGER_LEVEL });
+    this.#membershipController.announced(nodeId, {
+      apiUrl: undefined,
+      level: isLegacy ? undefined : MANAGER_LEVEL,
+    });
   }
 
   async #changeMembership(request: MembershipRequest): Promise<void> {
-    const { plant, process } = this.#outside;
+    const { plant, process } = this.#options;
     if (plant === 'keepDemoted') {
       // Planted bug: a demoted manager stays in the group.
       await new Promise<void>((resolve) => process.after(1_000, resolve));
@@ -232,10 +235,10 @@ export class SimManager implements MemberApplication {
 
   /** Planted bug: applying an entry reads the local clock. */
   #planted(data: Uint8Array): Uint8Array {
-    if (this.#outside.plant !== 'applyUsesClock' || data.byteLength === 0) {
+    if (this.#options.plant !== 'applyUsesClock' || data.byteLength === 0) {
       return data;
     }
-    return encodeEntry({ ...decodeEntry(data), atMs: Math.floor(this.#outside.clock.nowMs()) });
+    return encodeEntry({ ...decodeEntry(data), atMs: Math.floor(this.#options.clock.nowMs()) });
   }
 
   snapshot(): Uint8Array {
@@ -254,7 +257,7 @@ export class SimManager implements MemberApplication {
     this.#leadership.observe({ isElected: role === 'leader', term });
     if (membership !== this.#membership) {
       this.#membership = membership;
-      this.#keeper.check();
+      this.#membershipController.check();
       this.#dispatcher.managersChanged();
     }
   }
@@ -263,7 +266,7 @@ export class SimManager implements MemberApplication {
     this.#port.onTick(node);
     this.#group.onTick(node);
     for (const nodeId of this.#legacyIds) {
-      if (this.#outside.extension?.isLegacyManager?.(nodeId) !== true) {
+      if (this.#options.extension?.isLegacyManager?.(nodeId) !== true) {
         this.#announce(nodeId);
       }
     }

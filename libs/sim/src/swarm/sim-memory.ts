@@ -33,14 +33,14 @@ function copyOf({ assignments, statuses }: Content): Content {
  * A worker's local storage. A process crash loses nothing. A power loss discards the writes since the last checkpoint,
  * which is taken periodically and whenever a task terminates.
  */
-export class SimMemory implements WorkerStorage {
+export class SimWorkerStorage implements WorkerStorage {
   /** Planted bug: task statuses are not loaded after a restart. */
   readonly #forgetsStatuses: boolean;
   #content: Content = { assignments: emptyAssignmentState(), statuses: new Map() };
   #durable = copyOf(this.#content);
 
-  constructor(mistakes: { readonly forgetsStatuses: boolean }) {
-    this.#forgetsStatuses = mistakes.forgetsStatuses;
+  constructor(bugs: { readonly forgetsStatuses: boolean }) {
+    this.#forgetsStatuses = bugs.forgetsStatuses;
   }
 
   /** Makes all writes so far durable. */
@@ -48,7 +48,7 @@ export class SimMemory implements WorkerStorage {
     this.#durable = copyOf(this.#content);
   }
 
-  copyFrom(other: SimMemory): void {
+  copyFrom(other: SimWorkerStorage): void {
     this.#content = copyOf(other.#content);
   }
 
@@ -93,9 +93,9 @@ export class SimMemory implements WorkerStorage {
 
   markAcked(taskIds: readonly string[]): void {
     for (const taskId of taskIds) {
-      const known = this.#content.statuses.get(taskId);
-      if (known !== undefined) {
-        this.#content.statuses.set(taskId, { ...known, isAcked: true });
+      const existing = this.#content.statuses.get(taskId);
+      if (existing !== undefined) {
+        this.#content.statuses.set(taskId, { ...existing, isAcked: true });
       }
     }
   }

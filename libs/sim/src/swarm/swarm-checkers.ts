@@ -7,7 +7,7 @@ import {
 } from '@skep/orchestrator/checkers';
 import type { AppliedEntry, ReadTx, StoreEvent } from '@skep/store';
 
-import { checkNetworks, type KnownNetworks } from '../checkers/anytime-network-outlives-task.ts';
+import { checkNetworks, type AssignedNetworks } from '../checkers/anytime-network-outlives-task.ts';
 import { AnytimeTaskRunsOnce } from '../checkers/anytime-task-runs-once.ts';
 
 /** A transfer stops all tasks of its volumes at once, whatever the update policy allows. */
@@ -21,7 +21,7 @@ export class SwarmCheckers {
   readonly #slots = new SlotExclusivityChecker();
   readonly #policy = new UpdateParallelismChecker();
   readonly #tasks = new AnytimeTaskRunsOnce();
-  readonly #known = new Map<string, Task>();
+  readonly #tasksById = new Map<string, Task>();
   #checkedIndex = 0;
 
   /** Tasks that have run so far. */
@@ -36,9 +36,9 @@ export class SwarmCheckers {
     this.#checkedIndex = logIndex;
     for (const event of events) {
       if (event.kind === 'task' && event.new === undefined) {
-        this.#known.delete(event.id);
+        this.#tasksById.delete(event.id);
       } else if (event.kind === 'task' && event.new !== undefined) {
-        this.#known.set(event.id, event.new);
+        this.#tasksById.set(event.id, event.new);
       }
     }
     if (events.length > 0) {
@@ -60,10 +60,10 @@ export class SwarmCheckers {
   }
 
   /** Checks the networks that a host has applied against its running containers. */
-  onNetworks(known: KnownNetworks, runningTaskIds: readonly string[]): void {
+  onNetworks(assigned: AssignedNetworks, runningTaskIds: readonly string[]): void {
     checkNetworks(
-      known,
-      runningTaskIds.flatMap((id) => this.#known.get(id) ?? []),
+      assigned,
+      runningTaskIds.flatMap((id) => this.#tasksById.get(id) ?? []),
     );
   }
 

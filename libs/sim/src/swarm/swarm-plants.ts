@@ -14,9 +14,9 @@ export function plantedTx(plant: SwarmPlant | undefined, tx: WriteTx): WriteTx {
 export function withOverrides<T extends ReadTx>(tx: T, changes: Partial<T>): T {
   return new Proxy(tx, {
     get: (target, name) => {
-      const own = changes[name as keyof T];
-      if (own !== undefined) {
-        return own;
+      const override = changes[name as keyof T];
+      if (override !== undefined) {
+        return override;
       }
       const value: unknown = Reflect.get(target, name, target);
       return typeof value === 'function' ? (value as (...args: unknown[]) => unknown).bind(target) : value;
@@ -42,7 +42,12 @@ function changesOf(plant: SwarmPlant, tx: WriteTx): Partial<WriteTx> | undefined
     }
     case 'allocatorIgnoresClaim': {
       const patch: WriteTx['patch'] = (kind, id, fields, options) =>
-        tx.patch(kind, id, 'networks' in fields ? { ...fields, ...takenBy(tx, id) } : fields, options);
+        tx.patch(
+          kind,
+          id,
+          'networks' in fields ? { ...fields, ...networksOfAnotherTask(tx, id) } : fields,
+          options,
+        );
       return { patch };
     }
     case 'forgetReplaced': {
@@ -66,7 +71,7 @@ function changesOf(plant: SwarmPlant, tx: WriteTx): Partial<WriteTx> | undefined
 }
 
 /** Returns the network attachments of another live task, if there is one. */
-function takenBy(tx: WriteTx, id: string): Partial<Pick<Task, 'networks'>> {
+function networksOfAnotherTask(tx: WriteTx, id: string): Partial<Pick<Task, 'networks'>> {
   const other = tx
     .list('task')
     .find((task) => task.id !== id && task.networks.length > 0 && !isTerminalState(task.status.state));
@@ -108,7 +113,7 @@ function withoutLastNetworks(frame: Uint8Array): Uint8Array {
   if (message.t !== 'assignments') {
     return frame;
   }
-  const gone = message.changes.flatMap((change) =>
+  const removals = message.changes.flatMap((change) =>
     change.op === 'put' && change.kind === 'task' && change.value.desiredState === 'remove'
       ? change.value.networks.map(({ networkId }) => ({
           op: 'remove' as const,
@@ -117,7 +122,7 @@ function withoutLastNetworks(frame: Uint8Array): Uint8Array {
         }))
       : [],
   );
-  return encodeFrame({ ...message, changes: [...message.changes, ...gone] });
+  return encodeFrame({ ...message, changes: [...message.changes, ...removals] });
 }
 
 /** Alters a frame that a manager receives. Returns undefined to drop it. */

@@ -37,7 +37,7 @@ export interface SwarmScenario extends MemberScenario {
 
 /** Draws a scenario. Each kind of fault is disabled in some runs and frequent in others. */
 export function drawSwarmScenario(random: Prng): SwarmScenario {
-  const sometimes = (share: number, max: number): number =>
+  const optionalRate = (share: number, max: number): number =>
     random.chance(share) ? random.nextFloat() * max : 0;
   const low = 1 + random.nextInt(5);
   const managers = random.pick([1, 3, 3, 3, 5]);
@@ -47,25 +47,25 @@ export function drawSwarmScenario(random: Prng): SwarmScenario {
     safetyMs: 30_000 + random.nextInt(40_000),
     livenessMs: 300_000,
     latencyMs: [low, low + random.nextInt(25)],
-    lossShare: sometimes(0.5, 0.15),
-    duplicateShare: sometimes(0.4, 0.1),
-    reorderShare: sometimes(0.5, 0.2),
+    lossShare: optionalRate(0.5, 0.15),
+    duplicateShare: optionalRate(0.4, 0.1),
+    reorderShare: optionalRate(0.5, 0.2),
     commandsPerMinute: 20 + random.nextInt(60),
-    managerCrashPerMinute: sometimes(0.5, 6),
-    agentCrashPerMinute: sometimes(0.5, 8),
-    powerLossPerMinute: sometimes(0.5, 4),
-    partitionPerMinute: sometimes(0.5, 6),
-    pausePerMinute: sometimes(0.4, 6),
-    transferPerMinute: sometimes(0.4, 6),
-    clockJumpPerMinute: sometimes(0.3, 6),
-    clockDriftShare: sometimes(0.4, 0.1),
-    flipShare: sometimes(0.2, 0.4),
-    oomPerMinute: sometimes(0.4, 10),
-    pullFailureShare: sometimes(0.4, 0.4),
-    startFailureShare: sometimes(0.4, 0.3),
+    managerCrashPerMinute: optionalRate(0.5, 6),
+    agentCrashPerMinute: optionalRate(0.5, 8),
+    powerLossPerMinute: optionalRate(0.5, 4),
+    partitionPerMinute: optionalRate(0.5, 6),
+    pausePerMinute: optionalRate(0.4, 6),
+    transferPerMinute: optionalRate(0.4, 6),
+    clockJumpPerMinute: optionalRate(0.3, 6),
+    clockDriftShare: optionalRate(0.4, 0.1),
+    flipShare: optionalRate(0.2, 0.4),
+    oomPerMinute: optionalRate(0.4, 10),
+    pullFailureShare: optionalRate(0.4, 0.4),
+    startFailureShare: optionalRate(0.4, 0.3),
     engineMs: [1, 5 + random.nextInt(random.pick([20, 200, 1500]))],
     writeMs: [1, 2 + random.nextInt(random.pick([5, 20, 60]))],
-    slowDiskShare: sometimes(0.2, 0.03),
+    slowDiskShare: optionalRate(0.2, 0.03),
     snapshotEveryEntries: random.pick([10, 50, 200, 100_000]),
     keepEntries: random.pick([0, 5, 50]),
     segmentBytes: random.pick([16_384, 131_072]),
@@ -73,7 +73,7 @@ export function drawSwarmScenario(random: Prng): SwarmScenario {
     inflightMessagesMax: random.pick([4, 256]),
     messageBytesMax: random.pick([1000, 1024 * 1024]),
     piggybackCommit: true,
-    roleChangesPerMinute: sometimes(0.5, 8),
+    roleChangesPerMinute: optionalRate(0.5, 8),
     absencePerMinute: random.fork('absence').chance(0.4) ? 1 : 0,
   };
   // Unlike a real connection, the simulated network reorders messages. Each reordered one is rejected and all later

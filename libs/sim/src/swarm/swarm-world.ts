@@ -6,14 +6,14 @@ import type { Message } from '@skep/raft';
 import { RaftSafety } from '../checkers/raft-safety.ts';
 import { EventQueue } from '../event-queue.ts';
 import { isRaftPlant, isSwarmPlant, type RaftPlant, type SwarmPlant } from '../plants.ts';
-import { sometimes } from '../poisson.ts';
+import { schedulePoisson } from '../poisson.ts';
 import { SimMember } from '../sim-member.ts';
 import { SimNetwork } from '../sim-network.ts';
 import { SimProcess } from '../sim-process.ts';
 import { TraceHash } from '../trace-hash.ts';
-import { describeManagers, notComeRight, problemOf } from './coming-right.ts';
-import { startHarm } from './harm.ts';
-import { askToJoin, type Between } from './joining.ts';
+import { describeManagers, convergenceFailure, findProblem } from './coming-right.ts';
+import { startNemesis } from './harm.ts';
+import { requestJoin, type JoinNetwork } from './joining.ts';
 import { ManagerProcess } from './manager-process.ts';
 import { followRole } from './roles.ts';
 import { createSimCluster } from './create-sim-cluster.ts';
@@ -27,11 +27,11 @@ import { SwarmCheckers } from './swarm-checkers.ts';
 import { plantedForAgent, plantedForManager } from './swarm-plants.ts';
 import type { SwarmRun } from './swarm-run.ts';
 import { drawSwarmScenario, type SwarmScenario } from './swarm-scenario.ts';
-import { Users, mendAll } from './users.ts';
+import { Workload, repairAll } from './users.ts';
 import type { WorldExtension } from './world-extension.ts';
 
 const SETUP_MS = 60_000;
-const ANSWER_MS_MAX = 20_000;
+const DRAIN_TIMEOUT_MS = 20_000;
 const LOG_CHECK_MS = 1_000;
 const LIVENESS_CHECK_MS = 500;
 const CHECKPOINT_MS = 1_000;
@@ -58,7 +58,7 @@ export class SwarmWorld {
   readonly #checkers = new SwarmCheckers();
   readonly #raftPlant: RaftPlant | undefined;
   readonly #swarmPlant: SwarmPlant | undefined;
-  readonly #users: Users;
+  readonly #workload: Workload;
   readonly #extension: WorldExtension | undefined;
   isHarmful = true;
   crashCount = 0;
@@ -96,13 +96,13 @@ export class SwarmWorld {
     const newId = (): string =>
       newObjectId((count) => Uint8Array.from({ length: count }, () => ids.nextInt(256)));
     const nodeIds = this.hosts.map(({ nodeId }) => nodeId);
-    this.#users = new Users(this.#root.fork('users'), { newId }, nodeIds);
+    this.#workload = new Workload(this.#root.fork('users'), { newId }, nodeIds);
   }
 
   #newHost(number: number): SimHost {
     const random = this.#root.fork(`host ${String(number)}`);
-    const lateness = random.fork('timers');
-    const newProcess = (): SimProcess => new SimProcess(this.queue, () => lateness.nextInt(3));
+    const jitter = random.fork('timers');
+    const newProcess = (): SimProcess => new SimProcess(this.queue, () => jitter.nextInt(3));
     const process = newProcess();
     const clock = new HostClock(process);
     const nodeId = `node${String(number)}`;
@@ -125,16 +125,16 @@ export class SwarmWorld {
       nowMs: () => clock.nowMs(),
       managers: this.#managerAddresses(),
       dial: this.#dialFrom(number, process),
-      onNetworks: (known) => {
+      onNetworks: (assigned) => {
         const running = agent.engine.running.map(({ taskId }) => taskId);
-        this.check(() => this.#checkers.onNetworks(known, running));
+        this.check(() => this.#checkers.onNetworks(assigned, running));
       },
     });
     const manager = new ManagerProcess({
       process: managerProcess,
       newMember: (raftId) => this.#newMember(host, raftId),
-      askToJoin: (onTaken) => {
-        askToJoin(this.#between, host, onTaken);
+      askToJoin: (onJoined) => {
+        requestJoin(this.#joinNetwork, host, onJoined);
       },
     });
     const role = number <= this.scenario.managers ? 'manager' : 'worker';
@@ -142,7 +142,7 @@ export class SwarmWorld {
     return host;
   }
 
-  get #between(): Between {
+  get #joinNetwork(): JoinNetwork {
     const { queue, random, hosts } = this;
     const isCut = (from: number, to: number): boolean => this.network.isCut(from, to);
     return { queue, random, latencyMs: this.scenario.latencyMs, hosts, isCut };
@@ -223,8 +223,8 @@ export class SwarmWorld {
         onCommitted: ({ running }, entry) => {
           this.#safety.onCommitted(running, entry);
         },
-        onApplied: (who) => {
-          this.#compareState(who);
+        onApplied: (source) => {
+          this.#compareState(source);
         },
         onRead: () => undefined,
       },
@@ -327,11 +327,11 @@ export class SwarmWorld {
    */
   async run(): Promise<SwarmRun> {
     await this.#setUp();
-    this.#startUsers();
+    this.#startWorkload();
     this.#extension?.start?.();
-    startHarm(this);
+    startNemesis(this);
     const endMs = this.queue.nowMs + this.scenario.safetyMs;
-    await this.#passUntil(endMs);
+    await this.#runUntil(endMs);
     const convergedAfterMs = await this.#converge();
     return {
       seed: this.seed,
@@ -353,9 +353,9 @@ export class SwarmWorld {
   }
 
   /** Runs all events up to `untilMs`, and drains the microtasks after each. */
-  async #passUntil(untilMs: number): Promise<void> {
+  async #runUntil(untilMs: number): Promise<void> {
     while (this.queue.step(untilMs)) {
-      await settled();
+      await drainMicrotasks();
       if (this.#failure !== undefined) {
         throw this.#failure as Error;
       }
@@ -384,9 +384,9 @@ export class SwarmWorld {
         isCreated = true;
       },
     );
-    await this.#passUntilTrue('clusterIsSetUp', () => isCreated);
+    await this.#runUntilTrue('clusterIsSetUp', () => isCreated);
     others.filter(({ role }) => role === 'manager').forEach(({ manager }) => manager.start());
-    await this.#passUntilTrue('managersHaveJoined', () => {
+    await this.#runUntilTrue('managersHaveJoined', () => {
       const members = this.anyLeader()?.members ?? [];
       return members.filter(({ role }) => role === 'voter').length === this.scenario.managers;
     });
@@ -394,14 +394,14 @@ export class SwarmWorld {
   }
 
   /** @throws Violation on timeout. */
-  async #passUntilTrue(property: string, isTrue: () => boolean): Promise<void> {
+  async #runUntilTrue(property: string, isTrue: () => boolean): Promise<void> {
     const deadlineMs = this.queue.nowMs + SETUP_MS;
     while (!isTrue()) {
       if (this.queue.nowMs >= deadlineMs) {
         const managers = describeManagers(this.hosts);
         throw new Violation(`eventually_${property}`, `not within ${String(SETUP_MS)} ms\n${managers}`);
       }
-      await this.#passUntil(this.queue.nowMs + LIVENESS_CHECK_MS);
+      await this.#runUntil(this.queue.nowMs + LIVENESS_CHECK_MS);
     }
   }
 
@@ -412,10 +412,10 @@ export class SwarmWorld {
     });
   }
 
-  #startUsers(): void {
-    const outside = { queue: this.queue, random: this.random, isOn: () => this.isHarmful };
-    sometimes(outside, this.scenario.commandsPerMinute, () => {
-      this.guard(this.requests.command(this.#extension?.nextCommand?.() ?? this.#users.next()));
+  #startWorkload(): void {
+    const schedule = { queue: this.queue, random: this.random, isOn: () => this.isHarmful };
+    schedulePoisson(schedule, this.scenario.commandsPerMinute, () => {
+      this.guard(this.requests.command(this.#extension?.nextCommand?.() ?? this.#workload.next()));
     });
   }
 
@@ -446,28 +446,28 @@ export class SwarmWorld {
       manager.resume();
     }
     // Drain pending requests, so that none commits after the repair. Requests to crashed managers never settle.
-    const answeredByMs = this.queue.nowMs + ANSWER_MS_MAX;
-    while (!this.requests.areAnswered && this.queue.nowMs < answeredByMs) {
-      await this.#passUntil(this.queue.nowMs + LIVENESS_CHECK_MS);
+    const drainDeadlineMs = this.queue.nowMs + DRAIN_TIMEOUT_MS;
+    while (!this.requests.areAnswered && this.queue.nowMs < drainDeadlineMs) {
+      await this.#runUntil(this.queue.nowMs + LIVENESS_CHECK_MS);
     }
     const startedMs = this.queue.nowMs;
-    const mending = { isDone: false };
-    this.requests.insist(mendAll, () => {
-      mending.isDone = true;
+    const repair = { isDone: false };
+    this.requests.insist(repairAll, () => {
+      repair.isDone = true;
     });
     const deadlineMs = startedMs + this.scenario.livenessMs;
     while (this.queue.nowMs < deadlineMs) {
-      await this.#passUntil(this.queue.nowMs + LIVENESS_CHECK_MS);
-      if (mending.isDone && (this.#extension?.problem() ?? problemOf(this.hosts)) === undefined) {
+      await this.#runUntil(this.queue.nowMs + LIVENESS_CHECK_MS);
+      if (repair.isDone && (this.#extension?.problem() ?? findProblem(this.hosts)) === undefined) {
         return this.queue.nowMs - startedMs;
       }
     }
-    throw notComeRight(this.hosts, this.scenario.livenessMs, this.#extension?.problem());
+    throw convergenceFailure(this.hosts, this.scenario.livenessMs, this.#extension?.problem());
   }
 }
 
 /** Resolves once all pending microtasks have run. */
-function settled(): Promise<void> {
+function drainMicrotasks(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);
   });

@@ -40,7 +40,7 @@ function addressOn(network: string, last: string | undefined): { readonly ipv4Ad
 export type Command = (tx: WriteTx) => unknown;
 
 /** Generates random user commands. */
-export class Users {
+export class Workload {
   readonly #random: Prng;
   readonly #addresses: Prng;
   readonly #env: { readonly newId: () => string };
@@ -72,7 +72,7 @@ export class Users {
 
   #create(name: string): Command {
     const random = this.#random;
-    const wantedNetworks = NETWORKS.filter(() => random.chance(0.4));
+    const requestedNetworks = NETWORKS.filter(() => random.chance(0.4));
     const spec: Omit<ServiceSpec, 'task'> = {
       name,
       mode: random.chance(0.2) ? { type: 'global' } : { type: 'replicated', replicas: random.nextInt(9) },
@@ -95,7 +95,7 @@ export class Users {
     };
     const address = this.#address(0.6);
     return (tx) => {
-      const networks = wantedNetworks
+      const networks = requestedNetworks
         .filter((target) => tx.byName('network', target) !== undefined)
         .map((target) => ({ target, ...addressOn(target, address) }));
       return createService(tx, { ...spec, task: { ...task, networks } }, this.#env);
@@ -127,7 +127,9 @@ export class Users {
     const image = this.#random.pick(IMAGES);
     const policy = this.#random.chance(0.3) ? this.#policy() : undefined;
     const address = this.#address(0.5);
-    const places = this.#random.chance(0.2) ? { maxReplicasPerNode: 1 + this.#random.nextInt(3) } : undefined;
+    const replicaLimit = this.#random.chance(0.2)
+      ? { maxReplicasPerNode: 1 + this.#random.nextInt(3) }
+      : undefined;
     return (tx) => {
       const found = tx.byName('service', service);
       return found === undefined
@@ -143,7 +145,7 @@ export class Users {
                   ...network,
                   ...addressOn(tx.get('network', network.target)?.spec.name ?? '', address),
                 })),
-                placement: { ...found.spec.task.placement, ...places },
+                placement: { ...found.spec.task.placement, ...replicaLimit },
               },
               update: { ...found.spec.update, ...policy },
             },
@@ -174,15 +176,15 @@ export class Users {
  * Activates all nodes and gives broken services a working image, so that all services can run. Healthy services are not
  * touched, so that the cluster's own leftovers remain visible.
  */
-export function mendAll(tx: WriteTx): void {
+export function repairAll(tx: WriteTx): void {
   for (const { id, spec } of tx.list('node')) {
     updateNode(tx, { node: id, spec: { ...spec, availability: 'active' } });
   }
   for (const { id, spec, previousSpec, pendingDelete, updateStatus } of tx.list('service')) {
     const isPaused = updateStatus?.state.endsWith('paused') === true;
     // A failing update would roll back to a broken spec.
-    const mayGoBack = updateStatus?.state === 'updating' && !isGood(previousSpec ?? spec);
-    if (pendingDelete !== true && (isPaused || mayGoBack || !isGood(spec))) {
+    const mayRollBack = updateStatus?.state === 'updating' && !isGood(previousSpec ?? spec);
+    if (pendingDelete !== true && (isPaused || mayRollBack || !isGood(spec))) {
       const { mounts } = spec.task.container;
       const task = {
         ...spec.task,

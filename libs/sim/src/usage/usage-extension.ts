@@ -220,16 +220,16 @@ export class UsageExtension implements ControllersExtension {
 
   problem(): Problem | undefined {
     const managers = [...this.#managers.values()].filter(({ process, life }) => process.life === life);
-    const isEverywhere = (atMs: number): boolean => managers.every(({ history }) => history.has(atMs));
+    const isReplicated = (atMs: number): boolean => managers.every(({ history }) => history.has(atMs));
     const property = 'eventually_usageIsReplicated';
-    if (managers.find(({ isLeader }) => isLeader())?.sampledMs.some(isEverywhere) !== true) {
+    if (managers.find(({ isLeader }) => isLeader())?.sampledMs.some(isReplicated) !== true) {
       return { property, text: 'no sample of the current leader has reached every manager' };
     }
     // The history is in memory, so it is lost if every manager that has it crashes.
     if (!managers.some(({ history }) => history.has(this.#pastMs))) {
       return undefined;
     }
-    if (!isEverywhere(this.#pastMs)) {
+    if (!isReplicated(this.#pastMs)) {
       return { property, text: 'a manager lacks the earlier history that another one has' };
     }
     return this.#archivedHours.has(Math.floor(this.#pastMs / HOUR_MS))
