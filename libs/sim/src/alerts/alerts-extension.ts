@@ -13,7 +13,7 @@ import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 import type { ControllersExtension, ExtensionContext } from '../controllers/extension.ts';
 import { FastTime } from '../controllers/fast-time.ts';
 import { schedulePoisson } from '../poisson.ts';
-import type { Problem } from '../swarm/coming-right.ts';
+import type { Problem } from '../swarm/convergence.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import type { Duties, ManagerParts } from '../swarm/world-extension.ts';
 import { AlertReceiver } from './alert-receiver.ts';

@@ -17,18 +17,18 @@ import { type HostResponse, type VolumeRequest, type RpcSocket } from '@skep/wir
 import { AnytimeDataIsKept, type Writer } from '../checkers/anytime-data-is-kept.ts';
 import type { StoragePlant } from '../plants.ts';
 import { schedulePoisson } from '../poisson.ts';
-import type { Problem } from '../swarm/coming-right.ts';
+import type { Problem } from '../swarm/convergence.ts';
 import type { SimContainer } from '../swarm/sim-engine.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import type { SwarmRun } from '../swarm/swarm-run.ts';
 import { SwarmWorld } from '../swarm/swarm-world.ts';
-import type { Command } from '../swarm/users.ts';
+import type { Command } from '../swarm/workload.ts';
 import type { Duties, ManagerParts, WorldExtension } from '../swarm/world-extension.ts';
 import { HostVolumes } from './host-volumes.ts';
 import { SimBackups } from './sim-backups.ts';
 import { drawStorageScenario, type StorageScenario } from './storage-scenario.ts';
-import { POOL, StorageWorkload, pickAt } from './storage-users.ts';
+import { POOL, StorageWorkload, pickAt } from './storage-workload.ts';
 import { VolumeSessions } from './volume-sessions.ts';
 
 const WRITE_MS = 400;

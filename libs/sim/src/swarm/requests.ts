@@ -2,7 +2,7 @@ import type { UpdateContext } from '@skep/controlplane';
 import { isSwarmError } from '@skep/kernel';
 
 import type { SwarmWorld } from './swarm-world.ts';
-import type { Command } from './users.ts';
+import type { Command } from './workload.ts';
 
 /** The actor and ID of a request. */
 export type UserContext = Pick<UpdateContext<never>, 'actor' | 'requestId'>;

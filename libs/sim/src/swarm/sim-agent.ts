@@ -7,7 +7,7 @@ import type { AssignedNetworks } from '../checkers/anytime-network-outlives-task
 import type { SwarmPlant } from '../plants.ts';
 import type { SimProcess } from '../sim-process.ts';
 import type { SimEngine } from './sim-engine.ts';
-import { SimWorkerStorage } from './sim-memory.ts';
+import { SimWorkerStorage } from './sim-worker-storage.ts';
 import { silentLog } from './silent-log.ts';
 
 export interface SimAgentOptions {

@@ -5,11 +5,11 @@ import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 import type { RpcSocket } from '@skep/wire';
 
 import type { SimProcess } from '../sim-process.ts';
-import type { Problem } from './coming-right.ts';
+import type { Problem } from './convergence.ts';
 import type { SimContainer } from './sim-engine.ts';
 import type { SimHost } from './sim-host.ts';
 import type { SwarmScenario } from './swarm-scenario.ts';
-import type { Command } from './users.ts';
+import type { Command } from './workload.ts';
 
 /** One manager process between its start and its crash. */
 export interface ManagerParts {

@@ -3,7 +3,7 @@ import type { Prng } from '@skep/kernel';
 import type { UpgradeOrder, UpgradeReport } from '@skep/model';
 
 import type { AnytimeUpgradeLimitHolds } from '../checkers/anytime-upgrade-limit-holds.ts';
-import { restartProcesses } from '../swarm/harm.ts';
+import { restartProcesses } from '../swarm/nemesis.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
 import type { SwarmWorld } from '../swarm/swarm-world.ts';
 

@@ -13,7 +13,7 @@ import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AnytimeUpgradeLimitHolds } from '../checkers/anytime-upgrade-limit-holds.ts';
 import type { ControllersExtension, ExtensionContext } from '../controllers/extension.ts';
-import type { Problem } from '../swarm/coming-right.ts';
+import type { Problem } from '../swarm/convergence.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
 import type { Duties, ManagerParts } from '../swarm/world-extension.ts';
 import { HostUpgrader, type LeaderRequest } from './host-upgrader.ts';

@@ -14,7 +14,7 @@ import { Violation } from '@skep/orchestrator/checkers';
 
 import type { ControllersExtension, ExtensionContext } from '../controllers/extension.ts';
 import { FastTime } from '../controllers/fast-time.ts';
-import type { Problem } from '../swarm/coming-right.ts';
+import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/world-extension.ts';
 
 /** The leader samples twice per simulated second, and followers fetch every 1.5 seconds. */
