@@ -15,9 +15,9 @@ const BATCH_MAX = 500;
 const LABEL = 'restored backup';
 
 interface RestoredHistoryPorts {
-  /** Makes room in the database for what comes after a log index, see `rewindHistory`. */
+  /** Frees the log indexes after `logIndex` in the database. See `rewindHistory`. */
   readonly makeRoom: (logIndex: number) => Promise<void>;
-  /** One that is there already must stay. */
+  /** Must not overwrite existing records. */
   readonly write: (records: readonly IndexedRecord[]) => Promise<void>;
   readonly cipher: () => HistoryCipher;
   readonly logger: Logger;
@@ -25,13 +25,13 @@ interface RestoredHistoryPorts {
 
 interface Reading {
   readonly records: ReturnType<typeof readHistory>;
-  /** Written so far. */
+  /** The number of records written so far. */
   count: number;
 }
 
 /**
- * The history of the backup that this cluster was restored from, on its way into the database. It waits on disk until all of it is
- * there: after a crash or an outage it is written from its beginning again.
+ * Imports the history of a restored backup into the database. The file stays on disk until the import is complete, so
+ * the import restarts from the beginning after a crash or an outage.
  */
 export class RestoredHistory {
   readonly #files: Files;
@@ -44,7 +44,10 @@ export class RestoredHistory {
     this.#ports = ports;
   }
 
-  /** Puts it on disk before the cluster begins anew at `logIndex`, in place of that of an attempt before. */
+  /**
+   * Stores the history on disk, replacing that of an earlier attempt. Call it before the cluster restarts at
+   * `logIndex`.
+   */
   static async keep(folder: string, logIndex: number, history?: Uint8Array): Promise<void> {
     const files = filesIn(folder);
     forget(files);
@@ -64,8 +67,8 @@ export class RestoredHistory {
   }
 
   /**
-   * Writes some of it; answers how many records it has read, 0 when nothing is left. The first call makes room, so it must come
-   * before anything new is written.
+   * Imports one batch. Returns the number of records read, or 0 when done. The first call rewinds the database, so it
+   * must precede any new write.
    */
   async step(): Promise<number> {
     if (this.#isDone) {
@@ -110,7 +113,7 @@ export class RestoredHistory {
       }
       found.push(next.value);
     }
-    // The state of a manager that was cut off may be older than a database that it shares.
+    // The state of a partitioned manager may be older than a database that it shares.
     const records = found.filter((record) => record !== undefined && record.logIndex <= logIndex);
     if (records.length > 0) {
       await this.#ports.write(records as IndexedRecord[]);
@@ -132,9 +135,9 @@ export class RestoredHistory {
 interface Files {
   readonly history: string;
   readonly encrypted: string;
-  /** Has the log index until there is room in the database, */
+  /** Holds the log index until the database is rewound. */
   readonly begun: string;
-  /** and this one from then on. */
+  /** Holds the log index after the rewind. */
   readonly settled: string;
 }
 
@@ -148,7 +151,7 @@ function filesIn(folder: string): Files {
   return { history, encrypted, begun, settled };
 }
 
-/** The history last: without its index it is nothing. */
+/** Removes the index files first, because the history is ignored without them. */
 function forget({ history, encrypted, begun, settled }: Files): void {
   for (const path of [begun, settled, history, encrypted]) {
     rmSync(path, { force: true });

@@ -1,17 +1,22 @@
 type Value = string | number | boolean | Date | null;
 
-/** Stands for what PostgreSQL has no place for. It would refuse the statement, and with it all records that come later. */
+/**
+ * Replaces characters that PostgreSQL cannot store. It would reject the statement, which would block all later records.
+ */
 const REPLACEMENT = '\ufffd';
-/** In JSON: NUL, half of a surrogate pair (whole ones are not escaped), or another escape, which may hide a backslash. */
+/**
+ * Matches a JSON escape: NUL, a lone surrogate (pairs are not escaped), or any other escape, which may hide a
+ * backslash.
+ */
 const ESCAPE = /\\(?:(u0000|ud[89a-f][\da-f]{2})|.)/g;
 
-/** A statement and its values, which travel apart: none of them can become a part of it. */
+/** A parameterized statement. The values are sent separately, which prevents SQL injection. */
 export interface Statement {
   readonly text: string;
   readonly values: readonly Value[];
 }
 
-/** Writes a statement with its values in their places. */
+/** Template tag that turns the interpolated values into bind parameters. */
 export function sql(texts: TemplateStringsArray, ...values: readonly Value[]): Statement {
   return {
     text: texts.reduce((before, text, place) => `${before}$${String(place)}${text}`),
@@ -19,7 +24,7 @@ export function sql(texts: TemplateStringsArray, ...values: readonly Value[]): S
   };
 }
 
-/** The text of a value for `::jsonb`. */
+/** Serializes a value for `::jsonb`. */
 export function json(value: object): string {
   return JSON.stringify(value).replace(ESCAPE, (escape, refused?: string) =>
     refused === undefined ? escape : REPLACEMENT,

@@ -6,7 +6,10 @@ import { nextOf, parseCursor, type HistoryPosition } from './history-cursor.ts';
 
 export type EventQuery = Omit<RequestOf<'listEvents'>['query'], 'mine'>;
 
-/** The events that the store still keeps, for the time without a database. `changedBy`: only about services that this actor has changed. */
+/**
+ * Lists the events that the store still retains, as a fallback while the database is down. `changedBy` restricts them
+ * to services that this actor has changed.
+ */
 export function eventsOfStore(
   history: readonly HistoryEntry[],
   query: EventQuery,
@@ -45,7 +48,7 @@ function isAbout({ target: { name, id } }: EventView, ref: string): boolean {
   return name === ref || id?.startsWith(ref) === true;
 }
 
-/** What happened to the node itself, and how tasks on it ended. */
+/** Matches the events of a node and of its tasks. */
 function isOnNode({ target, attributes }: EventView, nodeId: string): boolean {
   return target.id === nodeId || attributes?.['node'] === nodeId;
 }

@@ -11,14 +11,14 @@ import { newestFirst } from './history-copy.ts';
 import type { IndexedRecord } from './record-rows.ts';
 import type { Statement } from './sql.ts';
 
-/** Rows that are in memory at a time; the text of a stack may be long. */
+/** Rows per fetch. Compose files can be large. */
 const PAGE = { short: 1000, spec: 100, text: 10 };
 
 const PLACE = 'log_index AS "logIndex", at';
 const ACTOR = 'actor_name AS "actorName", actor_from AS "actorFrom", actor_via AS "actorVia"';
 const TARGET = 'target_kind AS "targetKind", target_id AS "targetId", target_name AS "targetName"';
 
-/** Everything that the database has of a cluster as records of the log, the newest first. Reads within one transaction. */
+/** Yields all rows of a cluster as log records, newest first, within one transaction. */
 export function storedRecords(
   tx: Executor,
   clusterId: string,
@@ -31,7 +31,7 @@ export function storedRecords(
   const events = ofCluster(`
     SELECT ${PLACE}, seq, ${TARGET}, action, severity, message, attributes
     FROM cluster_event WHERE cluster_id = $1 ORDER BY log_index DESC, seq DESC`);
-  // No index has these in order: only their keys are sorted, since specs and texts are long.
+  // No index has this order. Only the keys are sorted, because specs and compose files are large.
   const services = ofCluster(`
     SELECT ${PLACE}, ${ACTOR}, service_id AS "serviceId", revision, spec, message
     FROM (
@@ -60,14 +60,14 @@ export function storedRecords(
 }
 
 interface Table<Row> {
-  /** Of the cursor on the server, which sorts once and hands out page by page. */
+  /** The name of the server-side cursor, which sorts once and returns pages. */
   readonly name: string;
   readonly query: Statement;
   readonly page: number;
   readonly toRecord: (row: Row) => IndexedRecord['record'];
 }
 
-/** Numbers of 64 bits come as text. */
+/** The driver returns 64-bit integers as text. */
 interface Place {
   readonly logIndex: string;
   readonly seq?: number;

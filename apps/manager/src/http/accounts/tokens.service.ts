@@ -39,7 +39,9 @@ export class TokensService {
     });
   }
 
-  /** @throws SwarmError `permission_denied` for tokens, and for a role that holds more than the caller's. */
+  /**
+   * @throws SwarmError `permission_denied` if the caller is a token, or the role has permissions that the caller lacks.
+   */
   async create(body: RequestOf<'createToken'>['body'], caller: Caller): Promise<ResponseOf<'createToken'>> {
     const { principal } = caller;
     if (principal.kind === 'token') {
@@ -106,7 +108,7 @@ export class TokensService {
   }
 }
 
-/** Whether a token belongs to a user; without one, whether it was made on a manager host. */
+/** Reports whether a token belongs to a user or, without `userId`, was created on a manager host. */
 function hasOwner(tx: ReadTx, token: ApiToken, userId: string | undefined): boolean {
   return userId === undefined ? tx.get('user', token.ownerId) === undefined : token.ownerId === userId;
 }

@@ -69,7 +69,7 @@ export class UsersService {
     { password, ...rest }: RequestOf<'createUser'>['body'],
     caller: Caller,
   ): Promise<ResponseOf<'createUser'>> {
-    // Without a password there is one that nobody knows: managers of every version refuse all others.
+    // An account without a password gets a random one, so that managers of every version reject all sign-ins.
     const unknown = Buffer.from(this.randomBytes(32)).toString('base64url');
     const passwordHash = await this.hasher.hash(password ?? unknown);
     const { value, rev } = await this.writer.write(
@@ -119,7 +119,10 @@ export class UsersService {
     return { rev };
   }
 
-  /** Language and password of the caller. @throws SwarmError `failed_precondition` for callers without an account. */
+  /**
+   * Updates the caller's language and password. @throws SwarmError `failed_precondition` for callers without an
+   * account.
+   */
   async updateSelf(caller: Caller, body: RequestOf<'updateMe'>['body']): Promise<User> {
     const { userId, kind, sessionId } = caller.principal;
     const user = this.controlPlane.view((tx) => (userId === undefined ? undefined : tx.get('user', userId)));

@@ -22,7 +22,7 @@ const RESPONSE_MS = 25_000;
 const STILL_RUNNING =
   'the operation is still running after 25 seconds and continues; "swarm backup ls" shows the result';
 
-/** Backups on a schedule. */
+/** REST endpoints for scheduled backups. */
 @Controller()
 export class BackupsController {
   constructor(
@@ -144,7 +144,7 @@ export class BackupsController {
     return { rev: await withTimeout(removed, RESPONSE_MS, STILL_RUNNING) };
   }
 
-  /** A backup holds every secret, so the request is audited before the backup is made. */
+  /** A backup holds every secret, so the request is audited before the backup starts. */
   async #auditBackup(caller: Caller): Promise<void> {
     const { place } = this.controlPlane.view(requireBackupPlan);
     await this.notes.recordDisclosure(caller, 'cluster.backup', `to ${formatBackupDestination(place)}`);

@@ -15,7 +15,7 @@ import { HistorySaver } from '../../history/history-saver.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toHistoryView } from './backup-views.ts';
 
-/** What is needed on a bad day: the unlock key, and a copy of the state. */
+/** REST endpoints for disaster recovery: the unlock key and a backup of the state. */
 @Controller()
 export class RecoveryController {
   constructor(

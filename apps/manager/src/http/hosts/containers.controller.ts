@@ -17,7 +17,7 @@ const LOGS_MS = 10_000;
 type Done = ResponseOf<'startContainer'>;
 type Lines = ResponseOf<'getContainerLogs'>['lines'];
 
-/** Containers of the hosts. Those of tasks are only shown: their services change them. */
+/** REST endpoints for the containers of hosts. Task containers are read-only, because their services manage them. */
 @Controller()
 export class ContainersController {
   constructor(@Inject(HostsService) private readonly hosts: HostsService) {}

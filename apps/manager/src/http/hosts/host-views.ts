@@ -46,7 +46,7 @@ export function toVolumeView(tx: ReadTx, at: NodeRef, volume: HostVolume): Volum
   return defined({ ...volume, ...at, usedBy, isUnused: usedBy.length === 0 });
 }
 
-/** One row for each image, with the nodes that have it. */
+/** Returns one row per image, with the nodes that have it. */
 export function toImageViews(
   tx: ReadTx,
   found: readonly { readonly at: NodeRef; readonly answer: readonly HostImage[] }[],

@@ -1,19 +1,19 @@
 interface NamedImage {
-  /** As Docker shows them: `nginx:1.27`, `registry:5000/web:2`. */
+  /** In Docker's short form: `nginx:1.27`, `registry:5000/web:2`. */
   readonly tags: readonly string[];
   /** `nginx@sha256:...`. */
   readonly digests: readonly string[];
   readonly manifest?: string | undefined;
 }
 
-/** All that an image can be asked for by; see `askedNames`. */
+/** Returns all names that identify an image. See `lookupNames`. */
 export function namesOf({ tags, digests, manifest }: NamedImage): string[] {
   return [...tags, ...digests, ...(manifest === undefined ? [] : [manifest])];
 }
 
 /**
- * What an image is called on a node that is asked for by `wanted`. By the digest of its manifest it is found under any name, and
- * without one: an image that was built on a node has no name with a digest.
+ * Returns the names under which a node may have `reference`. The bare manifest digest is included, because an image
+ * that was built on a node has no repository digest.
  */
 export function askedNames(wanted: string): string[] {
   const shown = shownName(wanted);
@@ -21,10 +21,7 @@ export function askedNames(wanted: string): string[] {
   return [shown, ...(digest === undefined ? [] : [digest])];
 }
 
-/**
- * What a node calls the image that a service gets when it asks for `wanted`: by its digest where it names one, else by its
- * tag.
- */
+/** Normalizes a reference to the name that a node shows: by digest if it has one, else by tag. */
 export function shownName(wanted: string): string {
   const [name = '', digest] = familiar(wanted).split('@');
   if (digest !== undefined) {
@@ -33,7 +30,7 @@ export function shownName(wanted: string): string {
   return withoutTag(name) === name ? `${name}:latest` : name;
 }
 
-/** Docker leaves out where its own registry is. */
+/** Strips Docker Hub's registry and namespace, as Docker does. */
 function familiar(name: string): string {
   return name.replace(/^(?:index\.)?docker\.io\//, '').replace(/^library\//, '');
 }

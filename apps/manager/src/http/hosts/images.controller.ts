@@ -12,7 +12,7 @@ import { HostsService, type NodeRef } from '../../agents/hosts.service.ts';
 import { ANY_NODE, exactImage, type ExactImage } from './known-images.ts';
 import { imageNeeds, isDeletedBy } from './prune-needs.ts';
 
-/** Images of the hosts. */
+/** REST endpoints for the images of hosts. */
 @Controller()
 export class ImagesController {
   constructor(@Inject(HostsService) private readonly hosts: HostsService) {}
@@ -82,7 +82,7 @@ export class ImagesController {
           return place;
         } catch (error) {
           const told = toTold(error);
-          // Without names of nodes those are meant that have it.
+          // Without a node filter, nodes that lack the image are not reported.
           return query.node === undefined && told.code === 'not_found'
             ? undefined
             : { ...place, error: told };
@@ -121,7 +121,7 @@ export class ImagesController {
     return refusals;
   }
 
-  /** What others are to ask for to get the image of a node, or of any. @throws SwarmError as `exactImage` does. */
+  /** Resolves the image of one node, or of any, to a digest reference. @throws SwarmError as `exactImage` does. */
   async #imageOf(from: string, image: string): Promise<ExactImage> {
     const { responses, missing } = await this.hosts.queryAll(from === ANY_NODE ? undefined : [from], {
       ask: 'images',
@@ -133,7 +133,7 @@ export class ImagesController {
     return exactImage(image, responses);
   }
 
-  /** @throws SwarmError `failed_precondition` for a node that gets images from registries alone. */
+  /** @throws SwarmError `failed_precondition` for a node that can pull only from registries. */
   #checkLevel({ nodeId }: NodeRef): void {
     if (!this.hosts.view((tx) => supports(tx.get('node', nodeId), 'imageSharing'))) {
       throw new SwarmError(

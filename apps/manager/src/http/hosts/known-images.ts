@@ -4,35 +4,35 @@ import type { HostImage } from '@skep/wire';
 import type { NodeRef } from '../../agents/hosts.service.ts';
 import { askedNames, namesOf, shownName } from './image-names.ts';
 
-/** What a node said of its images. */
+/** The images that a node reported. */
 export interface ImagesOfNode {
   readonly at: NodeRef;
   readonly answer: readonly HostImage[];
 }
 
-/** An image as one node has it. */
+/** An image on one node. */
 interface Copy {
   readonly at: NodeRef;
   readonly image: HostImage;
 }
 
-/** What a node is to ask for, and what the image is called there then. */
+/** The digest reference to pull, and the tag to apply afterwards. */
 export interface ExactImage {
   /** `app@sha256:...`. */
   readonly image: string;
   readonly tag?: string;
 }
 
-/** Nodes and images that a refusal names at most. */
+/** Maximum number of nodes and images that an error message names. */
 const NAMED_MAX = 5;
 
-/** Any node may give it. */
+/** Selects any node as the source. */
 export const ANY_NODE = '*';
 
 /**
- * The image that nodes mean by a name, by its digest: in a registry, or else of its manifest. `found` is what all nodes have, or
- * the one whose image is meant.
- * @throws SwarmError `not_found` when none has it, `failed_precondition` when they mean different images.
+ * Resolves a name to its registry digest, or else to its manifest digest. `found` holds the images of all nodes or of
+ * the source node.
+ * @throws SwarmError `not_found` if no node has it, `failed_precondition` if the name is ambiguous.
  */
 export function exactImage(name: string, found: readonly ImagesOfNode[]): ExactImage {
   const shown = shownName(name);
@@ -57,7 +57,7 @@ export function exactImage(name: string, found: readonly ImagesOfNode[]): ExactI
     return { image: shown };
   }
   const repository = shown.replace(/:[^:/]+$/, '');
-  // One that a registry has can be had from there as well, and for other platforms.
+  // Prefer a registry digest: it can also be pulled from the registry, and for other platforms.
   const known = copies
     .flatMap(({ image }) => image.digests)
     .filter((digest) => digest.startsWith(`${repository}@`));
@@ -73,7 +73,7 @@ export function exactImage(name: string, found: readonly ImagesOfNode[]): ExactI
   return { image, tag: shown };
 }
 
-/** Tags that mean different images on these nodes, for the same platform: each node runs the one for its own. */
+/** Returns the tags that refer to different images of the same platform on these nodes. */
 export function ambiguousTags(found: readonly ImagesOfNode[]): ReadonlySet<string> {
   const named = found.flatMap(({ at, answer }) =>
     answer.flatMap((image) => image.tags.map((tag) => ({ tag, copy: { at, image } }))),
@@ -93,7 +93,7 @@ function copiesOf(name: string, found: readonly ImagesOfNode[]): Copy[] {
   );
 }
 
-/** Images for several platforms that have one digest in common are one to those who use them. */
+/** Images for several platforms count as one image if they share a digest. */
 function isAmbiguous(copies: readonly Copy[]): boolean {
   const [first, ...others] = copies.map(({ image }) => image);
   return others.some(

@@ -7,7 +7,6 @@ import type { ImageNeed } from './prune-needs.ts';
 
 type Kind = PruneItem['kind'];
 
-/** What one node has. */
 interface HostContent {
   readonly containers: readonly HostContainer[];
   readonly images: readonly HostImage[];
@@ -16,11 +15,11 @@ interface HostContent {
 
 export interface PruneWish {
   readonly kinds: readonly Kind[];
-  /** Volumes with a name as well. */
+  /** Also prune named volumes. */
   readonly withNamed: boolean;
-  /** Images that services ask for: they stay where no task runs right now, too. */
+  /** Images that services reference. They are kept even on nodes without a task. */
   readonly wantedImages: readonly string[];
-  /** Volumes that services mount, as their specs name them: that of a database stays while it is scaled to none. */
+  /** Volume sources in service specs. They are kept, so that a database scaled to zero keeps its data. */
   readonly wantedVolumes: readonly string[];
   readonly imageNeed: ImageNeed;
   /** The services that are bound to a volume on a node. */
@@ -28,8 +27,8 @@ export interface PruneWish {
 }
 
 /**
- * What nobody uses on a node, in the order in which it can be removed: containers that have stopped, then the images and
- * volumes that no other container has. Those of tasks belong to their services.
+ * Returns the unused objects of a node in removal order: stopped containers, then the images and volumes that no other
+ * container uses. Task containers are left to their services.
  */
 export function planPruneOf(at: NodeRef, content: HostContent, wish: PruneWish): PruneItem[] {
   const stopped = wish.kinds.includes('container') ? content.containers.filter(isLeftOver) : [];
@@ -61,7 +60,7 @@ export function planPruneOf(at: NodeRef, content: HostContent, wish: PruneWish):
   ];
 }
 
-/** A template is filled in for each task: what stands before and after it is all that is known of the name. */
+/** A template is expanded per task, so only its prefix and suffix can be matched. */
 function isMounted(name: string, sources: readonly string[]): boolean {
   return sources.some((source) => {
     const template = source.indexOf('{{');

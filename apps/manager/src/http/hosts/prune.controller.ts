@@ -18,19 +18,21 @@ const NEEDS: Readonly<Record<PruneItem['kind'], Permission>> = {
   image: 'image.write',
   volume: 'volume.write',
 };
-/** With less time left nothing more is begun: it is left for the next request. */
+/** No removal starts with less time left. The item remains for the next request. */
 const BEGIN_MS_MIN = 10_000;
 
 type Item = RequestOf<'pruneHosts'>['body']['items'][number];
 type Result = ResponseOf<'pruneHosts'>['items'][number];
 
-/** What is done on one node, and when it has to be through. */
+/** A node, and the deadline for the removals on it. */
 interface Work {
   readonly nodeId: string;
   readonly endMs: number;
 }
 
-/** Finds and removes what nobody uses. Only what somebody has seen in a plan is removed. */
+/**
+ * Finds and removes unused containers, images and volumes. It removes only the items that the client sends from a plan.
+ */
 @Controller()
 export class PruneController {
   constructor(@Inject(HostsService) private readonly hosts: HostsService) {}
@@ -58,7 +60,7 @@ export class PruneController {
     const missing = new Map(
       [containers, images, volumes].flatMap((asked) => asked.missing).map((one) => [one.nodeId, one]),
     );
-    // A node that told a part of it only would have things in the plan that are used.
+    // Skip a node with an incomplete response, or the plan could contain objects that are in use.
     const items = containers.responses.flatMap(({ at, answer }) => {
       const ofNode = <A>(answers: readonly { at: NodeRef; answer: A }[]): A | undefined =>
         answers.find((other) => other.at.nodeId === at.nodeId)?.answer;
@@ -83,7 +85,7 @@ export class PruneController {
       assertAccess(caller.principal, NEEDS[kind], this.hosts.view(deployerPermissionsIn));
     }
     const endMs = performance.now() + HOST_WORK_MS;
-    // A node that is gone refuses the request before anything is removed elsewhere.
+    // An unknown node fails the request before anything is removed on other nodes.
     const byNode = [...Map.groupBy(body.items, ({ nodeId }) => nodeId)].map(([nodeId, items]) => ({
       place: this.hosts.resolveNode(nodeId),
       items,
@@ -125,7 +127,7 @@ export class PruneController {
     }
   }
 
-  /** Never by force: the node refuses what is used by now. */
+  /** Never forces, so the node rejects an object that has come into use since the plan. */
   async #removeUnused(work: Work, { kind, id }: Pick<Item, 'kind' | 'id'>): Promise<void> {
     switch (kind) {
       case 'container':
@@ -147,7 +149,7 @@ export class PruneController {
     await this.#ask(work, { ask: 'removeVolume', volume });
   }
 
-  /** Name by name: an image that has several goes with the last of them. */
+  /** Removes each tag. The image is deleted with its last tag. */
   async #removeImage(work: Work, id: string): Promise<void> {
     const image = (await this.#ask(work, { ask: 'images' })).find((one) => one.id === id);
     if (image === undefined) {

@@ -15,7 +15,7 @@ import type { Caller } from '../../request/request-context.ts';
 import { toVolumeView } from './host-views.ts';
 import { HOST_WORK_MS, HostsService } from '../../agents/hosts.service.ts';
 
-/** Volumes of the hosts, and what is in them. */
+/** REST endpoints for the volumes of hosts and their files. */
 @Controller()
 export class VolumesController {
   constructor(@Inject(HostsService) private readonly hosts: HostsService) {}
@@ -26,7 +26,7 @@ export class VolumesController {
     const { responses, missing } = await this.hosts.queryAll(
       query.node,
       { ask: 'volumes', measure },
-      // Every folder is read.
+      // Measuring walks every directory.
       measure ? HOST_WORK_MS : undefined,
     );
     return this.hosts.view((tx) => {
@@ -112,7 +112,7 @@ export class VolumesController {
     const path = clean(query.path);
     let sizeBytes = 0;
     const counted = async function* (): AsyncGenerator<Uint8Array> {
-      // A node that refuses ends the reading, which would cut the connection before anybody is told why.
+      // If the node rejects the upload, destroying the request would close the connection before the error is sent.
       const chunks: AsyncIterable<Buffer> = request.iterator({ destroyOnReturn: false });
       for await (const chunk of chunks) {
         sizeBytes += chunk.byteLength;
@@ -122,7 +122,7 @@ export class VolumesController {
     try {
       await this.hosts.client.write(place.nodeId, { kind: 'writeFile', volume, path }, counted());
     } finally {
-      // Clients hear the answer when all that they send is taken.
+      // Drain the body: clients read the response only after they have sent all of it.
       request.resume();
     }
     await this.hosts.audit(caller, place, {
@@ -133,7 +133,7 @@ export class VolumesController {
     return { ...place, volume, path, sizeBytes };
   }
 
-  /** Who got what is on record before they get it. */
+  /** Streams a download. It is audited before the first byte is sent. */
   async #send(
     caller: Caller,
     response: Response,
@@ -160,14 +160,14 @@ export class VolumesController {
       detail: open.path,
     });
     if (content.errored !== null) {
-      // The node went away meanwhile, and nothing is sent yet.
+      // The node disconnected in the meantime, and nothing has been sent yet.
       throw content.errored;
     }
     const file = new StreamableFile(content, {
       type: 'application/octet-stream',
       disposition: `attachment; filename*=UTF-8''${encodeURIComponent(fileName).replace(/['()*]/g, escapeMore)}`,
     });
-    // Ended as usual, half a file would pass for a whole one.
+    // Abort the response: with a normal end, a truncated file would look complete.
     return file.setErrorHandler(() => {
       response.destroy();
     });
@@ -184,7 +184,9 @@ function escapeMore(character: string): string {
   return `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
 }
 
-/** Resolves at the first bytes or the end. @throws what came instead, which can still be told as a problem. */
+/**
+ * Resolves at the first bytes or the end. Rejects on an earlier error, which can still be sent as an error response.
+ */
 function begun(content: Readable): Promise<void> {
   return new Promise((resolve, reject) => {
     const settle = (error?: unknown): void => {

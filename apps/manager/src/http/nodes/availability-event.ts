@@ -4,7 +4,7 @@ import type { Node } from '@skep/model';
 import { nodeName } from '../../core/lookup.ts';
 import type { Caller } from '../../request/request-context.ts';
 
-/** Tasks move when a node is drained, and come when it is back: whoever wonders why finds who did it. */
+/** Returns the event of an availability change. It names the actor, which explains why tasks moved. */
 export function availabilityEvents(
   before: Node,
   after: Node,

@@ -57,7 +57,7 @@ export class NodesService {
     });
   }
 
-  /** For people: with what is wrong. */
+  /** Returns a node with the explanation of its problem, if any. */
   read(ref: string, reader: Reader): NodeView {
     const all = this.controlPlane.view((tx) => tx.list('node'));
     const node = this.get(ref);
@@ -112,7 +112,9 @@ export class NodesService {
     return { rev };
   }
 
-  /** The role is the control plane's to change, for it has to look after the quorum; the rest is one transaction. */
+  /**
+   * The control plane changes the role, because it must protect the quorum. The other fields change in one transaction.
+   */
   async #changeSpec(change: SpecChange, caller: Caller): Promise<ResponseOf<'patchNode'>> {
     const node = this.get(change.ref);
     assertVersion(node, change.version);

@@ -15,10 +15,12 @@ import { CallLimit } from '../../request/rate-limiter.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { personOf } from '../../ws/open-sockets.ts';
 
-/** Enough for a person with a list of old passwords, too few for a program with a dictionary. */
+/** Enough to check a list of old passwords by hand, too few for a dictionary attack. */
 const PER_MINUTE = 20;
 
-/** Tells whether a secret has a value, without telling the value. Kept by the leader, which does all comparisons. */
+/**
+ * Compares a secret with a value without disclosing it. The leader handles all comparisons and holds the rate limit.
+ */
 @Injectable()
 export class ComparisonsService {
   readonly #limit = new CallLimit(PER_MINUTE);
@@ -29,14 +31,14 @@ export class ComparisonsService {
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
-  /** @throws SwarmError `resource_exhausted` with `details.retryAfterSeconds` for who asks too often; `not_found`. */
+  /** @throws SwarmError `resource_exhausted` with `details.retryAfterSeconds` above the rate limit; `not_found`. */
   async compare(
     ref: string,
     { data, secret: otherRef }: RequestOf<'compareSecret'>['body'],
     { principal, requestId }: Caller,
   ): Promise<ResponseOf<'compareSecret'>> {
     const nowMs = this.clock.nowMs();
-    // Whoever has many tokens guesses no faster.
+    // The limit is per user, so more tokens do not allow more guesses.
     const person = personOf(principal);
     const retryAfterSeconds = this.#limit.waitSeconds(person, nowMs);
     if (retryAfterSeconds !== undefined) {
@@ -67,7 +69,7 @@ export class ComparisonsService {
   }
 }
 
-/** In a time that says nothing of where they differ. */
+/** Compares in constant time. */
 function isSame(a: Uint8Array, b: Uint8Array): boolean {
   const [one, other] = [a, b].map((bytes) => createHash('sha256').update(bytes).digest());
   return one !== undefined && other !== undefined && timingSafeEqual(one, other);

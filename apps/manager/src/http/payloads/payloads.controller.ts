@@ -8,7 +8,7 @@ import { ComparisonsService } from './comparisons.service.ts';
 import { PayloadsService } from './payloads.service.ts';
 import { RotationsService } from './rotations.service.ts';
 
-/** Secrets and configs: the same life, but that nobody reads a secret. */
+/** REST endpoints for secrets and configs. They have the same lifecycle, but a secret's data cannot be read. */
 @Controller()
 export class PayloadsController {
   constructor(

@@ -25,7 +25,7 @@ type Rotated = Pick<ResponseOf<'rotateSecret'>, 'rev' | 'services' | 'outdatedSe
   readonly id: string;
 };
 
-/** New versions of secrets and configs, and the services that get them. */
+/** Creates new versions of secrets and configs, and updates services to use them. */
 @Injectable()
 export class RotationsService {
   constructor(

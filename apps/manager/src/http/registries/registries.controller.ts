@@ -13,7 +13,10 @@ import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 
-/** Logins to registries. Names leave the managers here, passwords and tokens only to a node that pulls. */
+/**
+ * REST endpoints for registry credentials. Responses contain usernames only; passwords and tokens go only to a node
+ * that pulls.
+ */
 @Controller()
 export class RegistriesController {
   constructor(

@@ -1,4 +1,4 @@
-/** The image by its tag, without a digest; undefined where a digest is all there is. */
+/** Returns the reference without its digest, or undefined if it has a digest and no tag. */
 export function tagOf(image: string): string | undefined {
   const [name = '', digest] = image.split('@');
   const hasTag = /:[^/]+$/.test(name);
@@ -11,7 +11,7 @@ interface HostImageUse {
   readonly usedBy: readonly { readonly taskId?: string | undefined }[];
 }
 
-/** Whether all these tasks were started from the image with the digest. A node that did not answer leaves it open: no. */
+/** Reports whether all these tasks were started from `digest`. False if a node did not respond. */
 export function isRunByAll(
   images: readonly HostImageUse[],
   digest: string,
@@ -25,7 +25,7 @@ export function isRunByAll(
   return taskIds.every((id) => current.has(id));
 }
 
-/** The digest that most of these tasks were started from; undefined for images that came from no registry. */
+/** Returns the digest that most of these tasks were started from, or undefined for images without a registry digest. */
 export function digestOf(images: readonly HostImageUse[], taskIds: readonly string[]): string | undefined {
   const tasks = new Set(taskIds);
   const counts = new Map<string, number>();

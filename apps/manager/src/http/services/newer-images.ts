@@ -13,7 +13,7 @@ import { ImagePins } from '../../planning/image-pins.ts';
 import { isRunByAll, tagOf } from './image-tag.ts';
 import { ServicesService } from './services.service.ts';
 
-/** The nodes that run it are asked afterwards, all within the time that a follower waits. */
+/** Leaves time to query the service's nodes before a follower's request to the leader times out. */
 const RESOLVE_MS = 15_000;
 
 interface Found {
@@ -21,11 +21,15 @@ interface Found {
   readonly tag: string;
   readonly runningTasks: readonly string[];
   readonly taskNodes: readonly string[];
-  /** The node that asks the registry: one that runs the service where there is one, for it reaches the registry. */
+  /**
+   * The node that queries the registry. A node that runs the service is preferred, because it can reach the registry.
+   */
   readonly asker: string;
 }
 
-/** Deploys what a registry, or the nodes where none has it, have now under the tag that a service has already. */
+/**
+ * Updates a service to the image that its tag currently refers to, in the registry or, for local builds, on the nodes.
+ */
 @Injectable()
 export class NewerImages {
   constructor(
@@ -34,7 +38,7 @@ export class NewerImages {
     @Inject(ImagePins) private readonly pins: ImagePins,
   ) {}
 
-  /** @throws SwarmError `failed_precondition` for an image without a tag, and when no node can ask. */
+  /** @throws SwarmError `failed_precondition` for an image without a tag, or if no node can query the registry. */
   async pull(
     target: { readonly ref: string; readonly query: RequestOf<'pullService'>['query'] },
     caller: Caller,
@@ -71,7 +75,7 @@ export class NewerImages {
     return { ...changed, isNewer: true, image };
   }
 
-  /** What the registry has under a tag now. @throws SwarmError as the node says it. */
+  /** Resolves a tag in the registry. @throws the SwarmError that the node returns. */
   async digestNow(
     { service, tag, asker }: Pick<Found, 'service' | 'tag' | 'asker'>,
     timeoutMs = RESOLVE_MS,
@@ -82,7 +86,7 @@ export class NewerImages {
     return digest;
   }
 
-  /** A tag alone does not say which image the tasks were started from: their nodes do. */
+  /** A tag does not identify the image that the tasks were started from, so their nodes are queried. */
   async #isCurrent(
     { spec }: Service,
     digest: string,
@@ -119,7 +123,7 @@ function find(tx: ReadTx, ref: string): Found {
   return { service, tag, runningTasks: running.map(({ id }) => id), taskNodes: nodesOf(running), asker };
 }
 
-/** The node that asks a registry for a service; undefined when none is ready. */
+/** Returns the node that queries the registry for a service, or undefined if none is ready. */
 export function askerOf(tx: ReadTx, serviceId: string): string | undefined {
   const taskNodes = nodesOf(runningTasksOf(tx, serviceId));
   const able = tx

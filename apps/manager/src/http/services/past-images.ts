@@ -8,18 +8,18 @@ import { HostsService } from '../../agents/hosts.service.ts';
 import { digestOf, tagOf } from './image-tag.ts';
 import { NewerImages, askerOf } from './newer-images.ts';
 
-/** Whoever goes back is in a hurry: what is not known by then is left out. */
+/** A rollback is urgent, so it proceeds without the digest after this time. */
 const ASK_MS = 2_000;
 
-/** A version that a service had: the spec, and the number by which its tasks know it. */
+/** A previous spec of a service, and the version number that its tasks carry. */
 interface Version {
   readonly spec: ServiceSpec;
   readonly specVersion: number;
 }
 
 /**
- * Tells which image a former version ran. Its tag may lead to another one by now: often to the very image that somebody
- * wants to get away from. The nodes know, as long as they keep the version's last containers.
+ * Finds the image that a previous version of a service ran. Its tag may have moved since, often to the image that is
+ * being rolled back. Nodes report the digest as long as they keep the version's last containers.
  */
 @Injectable()
 export class PastImages {
@@ -29,8 +29,8 @@ export class PastImages {
   ) {}
 
   /**
-   * The version's spec, with the digest that ran where the tag has moved since. Else it stays as it is, so that tasks
-   * which still run it are left alone.
+   * Returns the version's spec, pinned to the digest that ran if the tag has moved. Otherwise the spec is unchanged, so
+   * that tasks which still run it are not replaced.
    */
   async pinned(service: Service, version: Version): Promise<ServiceSpec> {
     const { spec } = version;
@@ -71,7 +71,7 @@ interface PastTask {
   readonly specVersion: number;
 }
 
-/** Tasks of a version. One that changed in place has none of its own: it kept those of the version before. */
+/** Returns the tasks of a version. A version that was updated in place kept the tasks of the previous one. */
 function tasksOf(tx: ReadTx, serviceId: string, { spec, specVersion }: Version): readonly PastTask[] {
   const { image } = spec.task.container;
   const tasks = tx

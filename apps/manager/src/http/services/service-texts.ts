@@ -25,11 +25,11 @@ import { CONTROL_PLANE } from '../../core/tokens.ts';
 interface Known {
   readonly id: string;
   readonly version: number;
-  /** With the names of its networks. */
+  /** With network names instead of IDs. */
   readonly spec: ServiceSpec;
 }
 
-/** Services as compose files: what makes one as it is, and what a change in that text makes of it. */
+/** Exports a service as a compose file, and plans the change that an edit of this file makes. */
 @Injectable()
 export class ServiceTexts {
   constructor(
@@ -41,7 +41,7 @@ export class ServiceTexts {
   /** @throws SwarmError `not_found`. */
   async export(ref: string, { principal }: Caller): Promise<ResponseOf<'exportService'>> {
     const { spec } = this.#find(ref);
-    // Masking goes by field, so it must happen before the spec becomes text.
+    // Masking works on fields, so it must happen before the spec becomes text.
     const visible = this.controlPlane.view((tx) => isMaskedFor(tx, principal.role)) ? mask(spec) : spec;
     return { name: spec.name, source: await this.reader.export(stackOfOne(visible)) };
   }
@@ -84,7 +84,7 @@ export class ServiceTexts {
   }
 }
 
-/** Its lines are not those that people have before them. */
+/** Drops the position, which refers to the original file and not to the edited one. */
 function ofTextBefore({ path, code, message }: FieldProblem): FieldProblem {
   return { path, code, message: `in the original Compose file: ${path}: ${message}` };
 }

@@ -74,7 +74,7 @@ test('only what has changed is made anew, and every line is that of the view', (
     expect(list()).toBe(0);
     made.change((tx) => tx.setTaskStatus('a1', { state: 'failed', atMs: 2, message: 'ended' }));
     expect(list()).toBe(1);
-    // Trouble depends on the time.
+    // A service with a problem is not cached, because the problem depends on the time.
     expect(list()).toBe(1);
     made.change((tx) => tx.patch('service', 'b', { jobIteration: 1 }));
     expect(list()).toBe(2);

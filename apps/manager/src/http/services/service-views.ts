@@ -6,41 +6,40 @@ import type { ReadTx } from '@skep/store';
 import { withWhy } from '../../views/why.ts';
 import { countIn } from '../../views/views.ts';
 
-/** A service with all that its view is made of. */
+/** The inputs of a service's view. */
 export interface ServiceSubject {
   readonly service: Service;
   readonly tasks: readonly Task[];
 }
 
-/** Who reads, and when. */
 interface Reading {
   readonly nodeOf: NodeLookup;
   readonly nowMs: number;
   readonly reader: Reader;
 }
 
-/** What a text was made of, all of it immutable. */
+/** A serialized view and the immutable objects that it was built from. */
 interface Made {
   readonly tasks: readonly Task[];
   readonly nodes: readonly (Node | undefined)[];
   readonly text: string;
 }
 
-/** Texts that nobody has asked for during this time are forgotten. */
+/** The cache is cleared this long after its first entry was added. */
 const KEPT_MS = 60_000;
 
 export function subjectOf(tx: ReadTx, service: Service): ServiceSubject {
   return { service, tasks: tx.tasksByService(service.id) };
 }
 
-/** A service as people see it: with counts of its tasks and what is wrong. */
+/** Returns the view of a service, with its task counts and its problem, if any. */
 export function viewOf(subject: ServiceSubject, reading: Reading): ServiceView {
   return judge(subject, reading).view;
 }
 
 interface Judged {
   readonly view: ServiceView;
-  /** It stays so until something changes; trouble depends on the time, and on who reads. */
+  /** Whether the view can be cached. A problem depends on the time and on the reader's language. */
   readonly isSettled: boolean;
 }
 
@@ -54,10 +53,7 @@ function judge({ service, tasks }: ServiceSubject, { nodeOf, nowMs, reader }: Re
   };
 }
 
-/**
- * Services as JSON, for lists. The text of one that is well is kept until the service, one of its tasks or one of their nodes
- * changes.
- */
+/** Caches the JSON of healthy services for lists, until the service, one of its tasks or one of their nodes changes. */
 export class ServiceLines {
   #made = new WeakMap<Service, Made>();
   #timer: NodeJS.Timeout | undefined;
@@ -80,7 +76,7 @@ export class ServiceLines {
     return text;
   }
 
-  /** Whoever asks again soon costs one list more. */
+  /** Clears the cache. */
   forget(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;

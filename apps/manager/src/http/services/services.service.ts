@@ -42,7 +42,7 @@ import { stackLabel, toServiceView } from '../../views/views.ts';
 import { ImagePins } from '../../planning/image-pins.ts';
 import { ServiceLines, subjectOf, viewOf } from './service-views.ts';
 
-/** Which service, and the optimistic lock. */
+/** A service reference and the expected version. */
 interface Target {
   readonly ref: string;
   readonly query: { readonly version?: number | undefined };
@@ -92,7 +92,7 @@ export class ServicesService {
     return listAnswer(page, (subject) => this.#lines.line(subject, reading));
   }
 
-  /** For people: with what is wrong. */
+  /** Returns a service with the explanation of its problem, if any. */
   read(ref: string, reader: Reader): ServiceView {
     const nowMs = this.clock.nowMs();
     return this.controlPlane.view((tx) =>
@@ -113,12 +113,12 @@ export class ServicesService {
     });
   }
 
-  /** Replaces the spec by what `toSpec` makes of the present one. */
+  /** Replaces the spec with the result of `toSpec` for the current one. */
   async replace(
     change: Target & {
       readonly toSpec: (spec: ServiceSpec) => ServiceSpec;
       readonly detail?: AuditDetail;
-      /** Absent: the service keeps the one it has. */
+      /** If absent, the service keeps its credentials. */
       readonly registryLogin?: RegistryCredentials;
     },
     caller: Caller,
@@ -162,7 +162,7 @@ export class ServicesService {
     });
   }
 
-  /** `image`: that of the spec before, with the digest that ran. */
+  /** `image` is the image of the previous spec, pinned to the digest that ran. */
   rollback(target: Target & { readonly image: string | undefined }, caller: Caller): Promise<Changed> {
     return this.#change({ action: 'service.rollback', change: 'updated' }, caller, (tx) => {
       const before = resolveService(tx, target.ref);
@@ -184,7 +184,7 @@ export class ServicesService {
     });
   }
 
-  /** The spec stays as it is, so the history gets no version. */
+  /** Pauses or resumes a rollout. The spec does not change, so no revision is recorded. */
   async moveRollout(verb: 'pause' | 'resume', target: Target, caller: Caller): Promise<Changed> {
     const move = verb === 'pause' ? pauseRollout : resumeRollout;
     const { value, rev } = await this.writer.write<Service>(

@@ -9,7 +9,7 @@ import type { Caller } from '../../request/request-context.ts';
 import { loopbackDeniedError, mayReachLoopback } from '../../access/loopback.ts';
 import { authorize } from '../../access/authorization.ts';
 
-/** Whoever sets a stack up to follow git, as the stack remembers them. */
+/** Returns the owner record of the principal that connects a stack to Git. */
 export function ownerOf({ kind, id, name, userId, tokenId }: Principal): StackGitOwner {
   const own = kind === 'token' ? tokenId : userId;
   return {
@@ -20,7 +20,7 @@ export function ownerOf({ kind, id, name, userId, tokenId }: Principal): StackGi
   };
 }
 
-/** Somebody for whom this manager deploys: with the rights that they have then. */
+/** Returns the caller on whose behalf the manager deploys. Its permissions are evaluated at each deployment. */
 export function callerFor(owner: StackGitOwner, hostname: string, requestId: string): Caller {
   const { kind, id, actor, name } = owner;
   const from = { from: hostname, via: 'system' } as const;

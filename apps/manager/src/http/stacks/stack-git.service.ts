@@ -17,13 +17,13 @@ import { toGitView, webhookPath } from '../../views/git-view.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { GIT_SYNC, type GitSync } from './git-sync.provider.ts';
 
-/** For the repository and its server: a follower that passed a request on gives up after 30 s. */
+/** Timeout for Git operations. A follower that forwarded the request gives up after 30 s. */
 const LIMIT_MS = 20_000;
 
 type PutBody = RequestOf<'deployStackGit'>['body'];
 type PatchBody = RequestOf<'updateStackGit'>['body'];
 
-/** What people ask of stacks that follow git. */
+/** Handles the API requests for GitOps stacks. */
 @Injectable()
 export class StackGitService {
   constructor(
@@ -48,7 +48,7 @@ export class StackGitService {
     return this.#controller().plan(defined(body), { name, caller, limitMs: LIMIT_MS });
   }
 
-  /** Deploys from a repository and follows it from then on; a webhook that is there stays, with its secret. */
+  /** Deploys from a repository and keeps the stack in sync with it. An existing webhook keeps its secret. */
   async deploy(name: string, body: PutBody, caller: Caller): Promise<StackGitDeployed> {
     const { prune, webhook, reset, pollIntervalMs, ...place } = body;
     const former = this.controlPlane.view((tx) => tx.byName('stack', name)?.git);
@@ -66,7 +66,10 @@ export class StackGitService {
     return this.#answer(name, deployed, webhookSecret === former?.webhookSecret ? undefined : webhookSecret);
   }
 
-  /** Changes what is given; other files are deployed at once, so that what does not work is not kept. */
+  /**
+   * Updates the given settings. A change of the source is deployed at once, so that settings that do not work are not
+   * stored.
+   */
   async update(name: string, body: PatchBody, caller: Caller): Promise<StackGitDeployed> {
     const former = this.controlPlane.view((tx) => requireStackGit(tx, name));
     const { prune, webhook, forgetHostKey, pollIntervalMs, ...given } = body;
@@ -97,7 +100,7 @@ export class StackGitService {
     return this.#answer(name, { rev }, shown);
   }
 
-  /** Deploys the newest commit, unless it is what runs. */
+  /** Deploys the latest commit, unless it is already deployed. */
   async look(name: string, reset: boolean | undefined, caller: Caller): Promise<StackGitDeployed> {
     const { revision } = this.controlPlane.view((tx) => requireStackGit(tx, name));
     const isWhole =

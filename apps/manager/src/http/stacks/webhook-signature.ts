@@ -1,14 +1,14 @@
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 
-/** How a call proves that it knows a webhook's secret. */
+/** How a webhook request proves knowledge of the secret. */
 export type WebhookProof =
   /** HMAC-SHA256 of the body: GitHub, Gitea, Forgejo, Bitbucket. */
   | { readonly type: 'signature'; readonly hex: string }
   /** The secret itself: GitLab, and `Authorization: Bearer` of CI jobs. */
   | { readonly type: 'secret'; readonly text: string };
 
-/** What the headers bring; undefined: nothing of the kind. */
+/** Returns the proof in the headers, if any. */
 export function proofOf(headers: IncomingHttpHeaders): WebhookProof | undefined {
   for (const name of ['x-hub-signature-256', 'x-hub-signature', 'x-gitea-signature', 'x-forgejo-signature']) {
     const value = headers[name];
@@ -22,12 +22,12 @@ export function proofOf(headers: IncomingHttpHeaders): WebhookProof | undefined 
   return text === undefined ? undefined : { type: 'secret', text };
 }
 
-/** What a body is signed with, to be fed as it comes. */
+/** Returns an HMAC to which the body can be streamed. */
 export function signatureOf(secret: string): ReturnType<typeof createHmac> {
   return createHmac('sha256', secret);
 }
 
-/** Compares in a time that tells nothing of either. */
+/** Compares in constant time. */
 export function isSame(given: string, wanted: string): boolean {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
   return timingSafeEqual(digest(given), digest(wanted));

@@ -17,19 +17,19 @@ import { isSame, proofOf, signatureOf } from './webhook-signature.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
 import { GIT_SYNC, type GitSync } from './git-sync.provider.ts';
 
-/** GitHub sends payloads of up to 25 MB. The body is only hashed, never kept. */
+/** GitHub sends payloads of up to 25 MB. The body is only hashed, never buffered. */
 const BODY_BYTES_MAX = 25 * 1024 * 1024;
-/** Calls without the right secret from one network in a minute. */
+/** Maximum number of rejected requests per network and minute. */
 const REFUSED_MAX = 60;
 
 /**
- * Where webhooks of git servers call. Outside of the table of operations: a signature is for the very bytes of a body, which
- * is JSON or a form as the server likes. All that a call can do is to have the leader look at the repository soon.
+ * Receives the webhooks of Git servers. It is not in the endpoint table, because a signature covers the raw body, which
+ * may be JSON or a form. A request can only trigger a poll of the repository on the leader.
  */
 @Controller()
 export class WebhookController {
   readonly #limit = new CallLimit(REFUSED_MAX);
-  /** Stands in for a secret that is not there: whoever guesses is answered as slowly. */
+  /** Used if the stack has no secret, so that the response time does not reveal this. */
   readonly #none = randomBytes(32).toString('hex');
 
   constructor(
@@ -88,7 +88,7 @@ async function proves(request: IncomingMessage, secret: string): Promise<boolean
   return isSame(proof.hex.toLowerCase(), await signed(request, secret));
 }
 
-/** The signature that the body should have; it is read piece by piece and not kept. */
+/** Computes the expected signature while streaming the body. */
 function signed(request: IncomingMessage, secret: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const signature = signatureOf(secret);

@@ -20,8 +20,7 @@ const KINDS = [
 ] as const satisfies readonly Kind[];
 
 /**
- * The cluster in numbers. Values that can occur are there with 0 as well, so that a rate or an alert has a beginning to
- * compare with.
+ * Returns the cluster's metrics. Possible label values are exported with 0, so that rates and alerts have a baseline.
  */
 export function clusterSamples(tx: ReadTx): Sample[] {
   return [
@@ -33,7 +32,7 @@ export function clusterSamples(tx: ReadTx): Sample[] {
   ];
 }
 
-/** Nothing where no backups are scheduled. */
+/** Returns no samples if backups are not scheduled. */
 function backupSamples(tx: ReadTx): Sample[] {
   if (tx.count('backupPlan') === 0) {
     return [];
@@ -81,7 +80,7 @@ function samplesOfNode(node: Node): Sample[] {
 function serviceSamples(tx: ReadTx): Sample[] {
   const services = tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true);
   const updates = tally(services.map(({ updateStatus }) => updateStatus?.state));
-  // A job is not short of tasks when it has done its work.
+  // Jobs are excluded: a completed job is not missing tasks.
   const lasting = services
     .filter(({ spec }) => spec.mode.type === 'replicated' || spec.mode.type === 'global')
     .map((service) => {

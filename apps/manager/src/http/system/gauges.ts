@@ -6,8 +6,8 @@ const NODE = ['node', 'node_id'] as const;
 const TASK = ['service', 'task', 'task_id', 'node'] as const;
 
 /**
- * What is read at each scrape: help text, then labels. Names and units as Prometheus has them; docs/operations/monitoring.md explains
- * each to its readers.
+ * The metrics that are collected on each scrape: help text, then labels. Names and units follow Prometheus conventions.
+ * They are documented in docs/operations/monitoring.md.
  */
 const GAUGES = {
   skep_nodes: ['Number of nodes in the cluster.', 'role', 'state', 'availability'],
@@ -103,7 +103,7 @@ export interface Sample {
   readonly value: number;
 }
 
-/** Gauges that show the samples of one moment and nothing of the moment before. */
+/** Gauges whose values are all replaced on each scrape. */
 export class GaugeSet {
   readonly #gauges: ReadonlyMap<string, Gauge | Counter>;
 
@@ -123,7 +123,7 @@ export class GaugeSet {
     }
     for (const [name, [, ...labelNames]] of Object.entries(GAUGES)) {
       if (labelNames.length === 0) {
-        // A reset leaves 0 in a gauge without labels. What is not known is left out.
+        // A reset leaves 0 in a gauge without labels. Unknown values must be absent instead.
         this.#gauges.get(name)?.remove();
       }
     }
@@ -137,7 +137,7 @@ export class GaugeSet {
     }
   }
 
-  /** A manager of another version may tell more than this one knows. */
+  /** Ignores unknown metrics, which a leader of another version may report. */
   #set(name: string, labels: Readonly<Record<string, string>>, value: number): void {
     const gauge = this.#gauges.get(name);
     if (gauge instanceof Gauge) {

@@ -18,8 +18,8 @@ import { FAILURE_REASONS, FailureWatch } from './task-failures.ts';
 const DISK_STATES = ['ok', 'slow', 'full'] as const satisfies readonly ControlPlaneStatus['disk'][];
 
 /**
- * Numbers for Prometheus: of this manager, and of the cluster as it knows it. Without a leader those of the cluster are
- * left out, for they would be old news.
+ * Exports Prometheus metrics of this manager and of the cluster. Cluster metrics are omitted without a leader, because
+ * they would be stale.
  */
 @Injectable()
 export class MetricsService implements OnApplicationShutdown {
@@ -153,7 +153,7 @@ export class MetricsService implements OnApplicationShutdown {
         { name: 'skep_data_filesystem_size_bytes', value: blocks * bsize },
       ];
     } catch {
-      // Without its disk the manager has worse to tell than this.
+      // A disk failure must not fail the scrape.
       return [];
     }
   }

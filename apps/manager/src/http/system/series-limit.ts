@@ -1,7 +1,7 @@
-/** Series of their own for so many nodes and so many services, by name; totals hold all of them. */
+/** Cardinality limit: at most this many nodes and services get their own series. Totals include all of them. */
 export const NAMED_MAX = 1000;
 
-/** The same ones on each manager, however many there are. */
+/** Applies the limit in name order, so that every manager exports the same series. */
 export function firstByName<T>(items: readonly T[], nameOf: (item: T) => string): readonly T[] {
   return items.length <= NAMED_MAX
     ? items

@@ -34,14 +34,14 @@ export class SystemController {
     return this.health.view();
   }
 
-  /** The process answers. */
+  /** Liveness probe. */
   @Get('healthz')
   healthz(@Res() response: Response): void {
     response.setHeader('cache-control', 'no-store');
     response.type('text/plain').send('ok\n');
   }
 
-  /** The manager can take changes: it knows a leader and its state is fresh. */
+  /** Readiness probe: the manager has a leader and its state is current. */
   @Get('readyz')
   readyz(@Res() response: Response): void {
     const reason = this.health.notReadyReason();
@@ -66,7 +66,7 @@ export class SystemController {
     response.type('application/json').send(this.#openApi);
   }
 
-  /** The leader's, for the metrics of the other managers. */
+  /** Serves the leader's usage metrics to the other managers. */
   @Get(USAGE_METRICS_PATH.slice(1))
   usageMetrics(@Req() request: Request): readonly UsageMetrics[] {
     if (!contextOf(request).isForwarded) {
@@ -75,7 +75,7 @@ export class SystemController {
     return this.usage.own();
   }
 
-  /** What another manager noted, put on record by the leader. */
+  /** Writes an audit entry that a follower forwarded. */
   @Post(AUDIT_PATH.slice(1))
   async audit(@Req() request: Request, @Res() response: Response): Promise<void> {
     const context = contextOf(request);
@@ -87,7 +87,7 @@ export class SystemController {
     response.status(204).end();
   }
 
-  /** A follower's exec, put on record by the leader. */
+  /** Audits an exec session that a follower serves. */
   @Post(`${EXEC_AUDIT_PATH.slice(1)}/:task`)
   async auditExec(
     @Req() request: Request,

@@ -1,7 +1,7 @@
 import type { ControlPlane } from '@skep/controlplane';
 import type { StoreEvent, Subscription } from '@skep/store';
 
-/** Why a task failed or was refused by its node, as the nodes say it. What else comes, of newer ones, is `other`. */
+/** The reasons that nodes report for failed or rejected tasks. Unknown reasons of newer nodes count as `other`. */
 export const FAILURE_REASONS = [
   'engine.unknown',
   'image.auth',
@@ -23,8 +23,8 @@ export const FAILURE_REASONS = [
 type FailureReason = (typeof FAILURE_REASONS)[number];
 
 /**
- * The reason when a change of the store is the failure of a task. What ended before `sinceMs` is no news: a manager that
- * has just started applies the end of the log once more.
+ * Returns the reason if a store event is a task failure. Failures before `sinceMs` are ignored, because a manager
+ * replays the end of its log on start.
  */
 function failureOf(event: StoreEvent, sinceMs: number): FailureReason | undefined {
   if (event.kind !== 'task' || event.new === undefined) {
@@ -39,10 +39,10 @@ function failureOf(event: StoreEvent, sinceMs: number): FailureReason | undefine
   return FAILURE_REASONS.find((known) => known === reason?.code) ?? 'other';
 }
 
-/** The store remembers the last ten thousand entries: so many take far longer than this. */
+/** The store buffers the last 10,000 entries, which take far longer than this to write. */
 const LOOK_MS = 1000;
 
-/** Reads the changes of the store before they leave its memory, and tells each failure. */
+/** Polls the store's changes before they leave its buffer, and reports each task failure. */
 export class FailureWatch {
   readonly #subscription: Subscription;
   readonly #sinceMs: number;

@@ -8,12 +8,12 @@ import { errorMessage } from '@skep/kernel';
 import { CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
 import { usageMetrics, type UsageMetrics } from './usage-metrics.ts';
 
-/** Where managers ask the leader for the metrics that it alone has. */
+/** The route on which followers fetch the usage metrics, which only the leader has. */
 export const USAGE_METRICS_PATH = '/internal/v1/usage-metrics';
-/** Prometheus gives up after ten seconds; the other metrics shall not be lost with these. */
+/** Well below Prometheus's scrape timeout of 10 s, so that a slow leader does not fail the scrape. */
 const ANSWER_MS = 3_000;
 
-/** What nodes and tasks use, as metrics, on any manager. */
+/** Provides the resource usage metrics of nodes and tasks on any manager. */
 @Injectable()
 export class UsageMetricsService {
   constructor(
@@ -21,12 +21,12 @@ export class UsageMetricsService {
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
-  /** What this manager knows itself. */
+  /** Returns the metrics that this manager holds. */
   own(): UsageMetrics[] {
     return this.controlPlane.view((tx) => usageMetrics(tx, this.controlPlane.usage()));
   }
 
-  /** The leader's. Nothing when it does not answer in time, or is of a version that does not know them. */
+  /** Returns the leader's metrics, or none if it times out or its version lacks them. */
   async metrics(): Promise<readonly UsageMetrics[]> {
     const { isLeader, leader } = this.controlPlane.status();
     if (isLeader || leader === undefined) {

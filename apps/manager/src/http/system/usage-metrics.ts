@@ -6,7 +6,7 @@ import { nodeName, taskName } from '../../core/lookup.ts';
 import { firstByName } from './series-limit.ts';
 import { isRunning } from '../usage/current-usage.ts';
 
-/** Names of metrics by what they tell; docs/operations/monitoring.md explains each to its readers. */
+/** Metric names by usage field. They are documented in docs/operations/monitoring.md. */
 const NODE_METRICS = {
   cpuSecondsTotal: 'skep_node_cpu_seconds_total',
   cpus: 'skep_node_cpus',
@@ -36,13 +36,13 @@ const TASK_METRICS = {
   oomKillsTotal: 'skep_task_oom_kills_total',
 } as const;
 
-/** The metrics of one node or task: what is not known is not there. */
+/** The metrics of one node or task. Unknown values are absent. */
 export interface UsageMetrics {
   readonly labels: Readonly<Record<string, string>>;
   readonly values: Readonly<Record<string, number>>;
 }
 
-/** What nodes and tasks use, for Prometheus. */
+/** Returns the resource usage of nodes and tasks as Prometheus metrics. */
 export function usageMetrics(tx: ReadTx, usage: UsageView): UsageMetrics[] {
   const nodes = firstByName(tx.list('node'), nodeName).map((node) => ({
     labels: { node: nodeName(node), node_id: node.id },

@@ -31,7 +31,10 @@ import { nodesOf, troubleOfService, troubleOfTask, withWhy, type Reading } from 
 const ATTEMPTS_MAX = 10;
 const LINES = 20;
 
-/** Answers why something is not well: the sentence, what led to it, the last lines, and where a task would fit. */
+/**
+ * Explains why a task, service or node is unhealthy: the cause, the previous attempts, the last log lines and the
+ * placement options.
+ */
 @Controller()
 export class ExplainController {
   constructor(
@@ -84,7 +87,7 @@ export class ExplainController {
     });
   }
 
-  /** The lines are for those who may read logs, and only of what has had a container. */
+  /** Adds log lines if the caller may read logs and the task has had a container. */
   async #withLines(view: ExplainView, task: Task | undefined, caller: Caller): Promise<ExplainView> {
     const mayRead = roleHolds(caller.principal.role, 'task.logs');
     if (view.why === undefined || task?.status.container?.containerId === undefined || !mayRead) {
@@ -123,7 +126,7 @@ function explained(tx: ReadTx, { name, finding, task }: About, reading: Reading)
   });
 }
 
-/** The attempts in the place of a task, the oldest first. */
+/** Returns the attempts in a task's slot, oldest first. */
 function chainOf(tx: ReadTx, task: Task, { reader, nowMs }: Reading): ExplainView['chain'] {
   return tx
     .tasksByService(task.serviceId)
@@ -145,7 +148,7 @@ function placementOf(tx: ReadTx, task: Task, reader: Reader): ExplainView['place
   const nodeOf = nodesOf(tx);
   const fits = fitsOf(tx, service, task).flatMap((fit): NodeFit[] => {
     const node = nodeOf(fit.nodeId);
-    // A task of a global service is for one node, whatever the others have.
+    // A task of a global service can run only on its own node.
     const isMeant = task.nodeId === undefined || task.nodeId === fit.nodeId;
     return node === undefined || !isMeant ? [] : [{ ...fit, node }];
   });

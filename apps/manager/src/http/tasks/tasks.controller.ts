@@ -20,7 +20,7 @@ import { nodesNow, troubleOfTask, withWhy } from '../../views/why.ts';
 import { HostsService } from '../../agents/hosts.service.ts';
 import { servicesOfStack } from '../../views/views.ts';
 
-/** A page shows the rest of a task meanwhile. */
+/** The console shows the rest of the task while it waits. */
 const PROBES_MS = 5_000;
 
 @Controller()
@@ -68,7 +68,7 @@ export class TasksController {
     return this.logs.collect(query);
   }
 
-  /** The smallest set that an index gives. Names and ids that fit nothing give nothing, as Docker's filters do. */
+  /** Narrows the tasks by index. Unknown names and IDs match nothing, as in Docker's filters. */
   #candidates(tx: ReadTx, query: RequestOf<'listTasks'>['query']): Task[] {
     const { service, node, stack } = query;
     const sets: Task[][] = [];
@@ -120,18 +120,18 @@ function matchesTask(tx: ReadTx, task: Task, query: RequestOf<'listTasks'>['quer
   );
 }
 
-/** By content: a rollback of the replicas alone leaves the tasks as they are, and clients wait for them. */
+/** Compares the content: a rollback of only the replica count keeps the tasks, and clients wait for them. */
 function isUpToDate(tx: ReadTx, task: Task): boolean {
   const service = tx.get('service', task.serviceId);
   return service !== undefined && isTaskCurrent(service, task);
 }
 
-/** Labels of the task: those of its service, then those of its container, as Docker shows them. */
+/** Merges the labels of the task's container and service, as Docker shows them. */
 function labelsOf(task: Task): Record<string, string> {
   return { ...task.spec.container.labels, ...task.labels };
 }
 
-/** By service and slot, the newest first. */
+/** Sorts by service and slot, newest first. */
 function factsOf(task: Task): ListFacts {
   const slot = String(task.slot).padStart(7, '0');
   const age = String(Number.MAX_SAFE_INTEGER - task.createdAtMs);
@@ -139,7 +139,7 @@ function factsOf(task: Task): ListFacts {
   return {
     id: task.id,
     name: taskName(task),
-    // Asked for by few lists, and made anew for each task.
+    // Lazy, because few lists filter by label and merging allocates for each task.
     get labels() {
       return labelsOf(task);
     },

@@ -20,7 +20,7 @@ import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 
-/** Upgrades of the whole cluster: its packages, its beginning and its end. The leader does the rest by itself. */
+/** REST endpoints that upload packages and start, resume or cancel a cluster upgrade. The leader runs the upgrade. */
 @Controller()
 export class UpgradeController {
   constructor(
@@ -99,7 +99,7 @@ export class UpgradeController {
     return { rev, item: this.controlPlane.view((tx) => toView(tx, value)) };
   }
 
-  /** @throws SwarmError `failed_precondition` for one that this leader does not have. */
+  /** @throws SwarmError `failed_precondition` for a package that this leader does not have. */
   #packages(digests: readonly string[]): UpgradePackage[] {
     return digests.map((digest) => {
       const found = this.controlPlane.packages.find(digest);

@@ -15,7 +15,7 @@ import { Writer } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { lastBackups, toPlacementView } from './volume-views.ts';
 
-/** Where the copies of volumes are, and which services are bound to them. */
+/** REST endpoints for the locations of volume copies and the services bound to them. */
 @Controller()
 export class PlacementsController {
   constructor(

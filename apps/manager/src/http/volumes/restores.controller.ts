@@ -22,7 +22,7 @@ const RESPONSE_MS = 20_000;
 const POLL_MS = 100;
 const FOLLOWED_MAX = 1_000;
 
-/** Restores of volumes from backups, and recovery from the loss of a node or of the cluster. */
+/** REST endpoints that restore volumes from backups and recover from the loss of a node or of the cluster. */
 @Controller()
 export class RestoresController {
   /** The transfer behind each `restoreVolume` request whose result the client has yet to see. */
