@@ -13,7 +13,7 @@ const on = (node: string, ...answer: ImagesOfNode['answer']): ImagesOfNode => ({
 });
 const DIGEST = { digests: ['other@sha256:x', 'app@sha256:index'] };
 
-test('an image of a registry is asked for as the registry has it, whatever platforms nodes have it for', () => {
+test('resolves a registry image to its index digest across platforms', () => {
   const found = [on('a', imageOf('1', DIGEST)), on('b', imageOf('2', { ...DIGEST, architecture: 'arm64' }))];
   expect(exactImage('docker.io/library/app', found)).toEqual({
     image: 'app@sha256:index',
@@ -22,26 +22,26 @@ test('an image of a registry is asked for as the registry has it, whatever platf
   expect(ambiguousTags(found)).toEqual(new Set());
 });
 
-test('builds for different platforms are no namesakes in a list; who gets which is for people to say', () => {
+test('lists builds for different platforms as unambiguous, but requires a source node', () => {
   const found = [on('a', imageOf('1', {})), on('b', imageOf('2', { architecture: 'arm64' }))];
   expect(ambiguousTags(found)).toEqual(new Set());
   expect(() => exactImage('app', found)).toThrow(/1 on a; 2 on b\. Select the source node/);
 });
 
-test('a name with its digest is exact already, and gives no tag', () => {
+test('returns a reference with a digest without a tag', () => {
   expect(exactImage('app:1@sha256:index', [on('a', imageOf('1', DIGEST))])).toEqual({
     image: 'app@sha256:index',
   });
   expect(exactImage('app@sha256:m-1', [on('a', imageOf('1', {}))])).toEqual({ image: 'app@sha256:m-1' });
 });
 
-test('a node whose agent does not tell manifests gives nothing that no registry has', () => {
+test('cannot share a local image from an agent that reports no manifests', () => {
   const old = on('a', imageOf('1', { manifest: undefined }));
   expect(() => exactImage('app', [old])).toThrow(/Skep version on a is too old to share app:latest/);
   expect(exactImage('app', [old, on('b', imageOf('1', {}))])).toMatchObject({ image: 'app@sha256:m-1' });
 });
 
-test('a refusal stays short however many nodes mean something else', () => {
+test('keeps the error message short for many conflicting nodes', () => {
   const found = Array.from({ length: 40 }, (_, at) => on(`node-${String(at)}`, imageOf(String(at), {})));
   expect(ambiguousTags(found)).toEqual(new Set(['app:latest']));
   expect(() => exactImage('app', found)).toThrow(/: 0 on node-0; .*; 4 on node-4; 35 more\. Select/);

@@ -33,7 +33,7 @@ const volume = (name: string, users: readonly string[], isAnonymous = false): Ho
 
 const names = (items: readonly { readonly name: string }[]): string[] => items.map(({ name }) => name);
 
-test('containers of tasks, and those that run, stay with all they have', () => {
+test('keeps task containers and running containers, with their images and volumes', () => {
   const content = {
     containers: [
       container('old', {}),
@@ -47,7 +47,7 @@ test('containers of tasks, and those that run, stay with all they have', () => {
   expect(names(planPruneOf(at, content, { ...ALL, kinds: ['image', 'volume'] }))).toEqual([]);
 });
 
-test('a layer counts once, with the last image that has it, and never while one stays', () => {
+test('counts a shared layer once, and not while a remaining image uses it', () => {
   const images = [
     image('a', { base: 100, a: 1 }),
     image('b', { base: 100, b: 2 }),
@@ -58,14 +58,14 @@ test('a layer counts once, with the last image that has it, and never while one 
   expect(plan.map(({ freesBytes }) => freesBytes)).toEqual([1, 102, 4]);
 });
 
-test('an image that a service has by the digest of its manifest stays, also when a later build took its name', () => {
+test('keeps an image that a service pins by manifest digest after its tag has moved', () => {
   const images = ['old', 'other'].map((id) => ({ ...image(id, {}), tags: [], manifest: `sha256:${id}` }));
   const wish = { ...ALL, wantedImages: ['app:1@sha256:old'] };
   const plan = planPruneOf(at, { containers: [], images, volumes: [] }, wish);
   expect(plan.map(({ id }) => id)).toEqual(['other']);
 });
 
-test('volumes with a name, and images that a service asks for, stay unless they are wanted gone', () => {
+test('keeps named volumes by default, and images that a service references', () => {
   const content = {
     containers: [],
     images: [image('web', {}), image('old', {})],
@@ -75,7 +75,7 @@ test('volumes with a name, and images that a service asks for, stay unless they 
   expect(names(planPruneOf(at, content, wish))).toEqual(['old:1', 'f00']);
 });
 
-test('the volume of a service stays while none of its tasks runs', () => {
+test('keeps the volume of a service without running tasks', () => {
   const volumes = ['shop_data', 'slot-1', 'slot', 'old', 'web-data'].map((name) => volume(name, []));
   const wish = { ...ALL, wantedVolumes: ['shop_data', 'slot-{{.Task.Slot}}', '{{.Service.Name}}-data'] };
   expect(names(planPruneOf(at, { containers: [], images: [], volumes }, wish))).toEqual(['slot', 'old']);
@@ -91,7 +91,7 @@ test.each([
   ['nginx:latest@sha256:bb', false],
   ['registry:5000/nginx', false],
   ['registry:5000/team/app', true],
-])('a service that asks for %s gets the image: %s', (wanted, isIt) => {
+])('the reference %s matches the image: %s', (wanted, isIt) => {
   const tags = ['nginx:latest', 'registry:5000/team/app:latest'];
   expect(namesOf({ tags, digests: ['nginx@sha256:aa'] }).includes(shownName(wanted))).toBe(isIt);
 });

@@ -13,7 +13,7 @@ test.each([
   expect(tagOf(image)).toBe(tag);
 });
 
-test('tasks run the newest only when the host of each says so', () => {
+test('counts tasks as current only if the node of each reports the digest', () => {
   const images = [
     { digests: ['web@sha256:new'], usedBy: [{ taskId: 't1' }, {}] },
     { digests: ['web@sha256:old'], usedBy: [{ taskId: 't2' }] },
@@ -23,7 +23,7 @@ test('tasks run the newest only when the host of each says so', () => {
   expect(isRunByAll([], 'sha256:new', ['t1'])).toBe(false);
 });
 
-test('what a version ran is the image that most of its tasks were started from', () => {
+test('picks the digest that most tasks of a version were started from', () => {
   const images = [
     { digests: ['web@sha256:old'], usedBy: [{ taskId: 't1' }, { taskId: 't2' }] },
     { digests: ['web@sha256:new'], usedBy: [{ taskId: 't3' }, { taskId: 'other' }, {}] },

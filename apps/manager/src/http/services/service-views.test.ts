@@ -54,7 +54,7 @@ function cluster(): Cluster {
   return made;
 }
 
-test('only what has changed is made anew, and every line is that of the view', () => {
+test('serializes only changed services, and each text equals the view', () => {
   const made = cluster();
   const lines = new ServiceLines();
   const stringify = vi.spyOn(JSON, 'stringify');

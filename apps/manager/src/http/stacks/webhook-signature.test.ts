@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { isSame, proofOf } from './webhook-signature.ts';
 
-test('a call brings a signature or the secret itself', () => {
+test('extracts a signature or a token from the headers', () => {
   const hex = 'ab'.repeat(32);
   expect(proofOf({ 'x-hub-signature-256': `sha256=${hex}`, 'x-hub-signature': 'sha1=00' })).toMatchObject({
     hex,
