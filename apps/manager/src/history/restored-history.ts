@@ -23,7 +23,7 @@ interface RestoredHistoryPorts {
   readonly logger: Logger;
 }
 
-interface Reading {
+interface ImportProgress {
   readonly records: ReturnType<typeof readHistory>;
   /** The number of records written so far. */
   count: number;
@@ -36,7 +36,7 @@ interface Reading {
 export class RestoredHistory {
   readonly #files: Files;
   readonly #ports: RestoredHistoryPorts;
-  #reading: Reading | undefined;
+  #progress: ImportProgress | undefined;
   #isDone = false;
 
   constructor(folder: string, ports: RestoredHistoryPorts) {
@@ -50,7 +50,7 @@ export class RestoredHistory {
    */
   static async keep(folder: string, logIndex: number, history?: Uint8Array): Promise<void> {
     const files = filesIn(folder);
-    forget(files);
+    removeFiles(files);
     if (history !== undefined) {
       await streamFileDurably(files.history, [history]);
     }
@@ -76,7 +76,7 @@ export class RestoredHistory {
     }
     await this.encrypt();
     const { begun, settled, encrypted } = this.#files;
-    const logIndex = Number(readIfThere(begun) ?? readIfThere(settled) ?? Number.NaN);
+    const logIndex = Number(readIfExists(begun) ?? readIfExists(settled) ?? Number.NaN);
     if (existsSync(begun)) {
       await this.#ports.makeRoom(logIndex);
       renameSync(begun, settled);
@@ -86,15 +86,15 @@ export class RestoredHistory {
       return 0;
     }
     try {
-      this.#reading ??= {
+      this.#progress ??= {
         records: readHistory(
           Readable.from([this.#ports.cipher().decryptBytes(readFileSync(encrypted), LABEL)]),
         ),
         count: 0,
       };
-      return await this.#writeSome(this.#reading, logIndex);
+      return await this.#writeBatch(this.#progress, logIndex);
     } catch (error) {
-      this.#reading = undefined;
+      this.#progress = undefined;
       if (!isSwarmError(error, 'data_loss')) {
         throw error;
       }
@@ -104,10 +104,10 @@ export class RestoredHistory {
     }
   }
 
-  async #writeSome(reading: Reading, logIndex: number): Promise<number> {
+  async #writeBatch(progress: ImportProgress, logIndex: number): Promise<number> {
     const found: (IndexedRecord | undefined)[] = [];
     while (found.length < BATCH_MAX) {
-      const next = await reading.records.next();
+      const next = await progress.records.next();
       if (next.done === true) {
         break;
       }
@@ -117,17 +117,17 @@ export class RestoredHistory {
     const records = found.filter((record) => record !== undefined && record.logIndex <= logIndex);
     if (records.length > 0) {
       await this.#ports.write(records as IndexedRecord[]);
-      reading.count += records.length;
+      progress.count += records.length;
     }
     if (found.length < BATCH_MAX) {
-      this.#ports.logger.info({ records: reading.count }, 'restored the history from the backup');
+      this.#ports.logger.info({ records: progress.count }, 'restored the history from the backup');
       this.#end();
     }
     return found.length;
   }
 
   #end(): void {
-    forget(this.#files);
+    removeFiles(this.#files);
     this.#isDone = true;
   }
 }
@@ -147,17 +147,17 @@ function filesIn(folder: string): Files {
     'encrypted',
     'begun',
     'settled',
-  ].map((end) => join(folder, `restored-history.${end}`));
+  ].map((extension) => join(folder, `restored-history.${extension}`));
   return { history, encrypted, begun, settled };
 }
 
 /** Removes the index files first, because the history is ignored without them. */
-function forget({ history, encrypted, begun, settled }: Files): void {
+function removeFiles({ history, encrypted, begun, settled }: Files): void {
   for (const path of [begun, settled, history, encrypted]) {
     rmSync(path, { force: true });
   }
 }
 
-function readIfThere(path: string): string | undefined {
+function readIfExists(path: string): string | undefined {
   return existsSync(path) ? readFileSync(path, 'utf8') : undefined;
 }

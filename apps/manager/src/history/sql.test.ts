@@ -13,8 +13,8 @@ test.each([
   ['NUL', 'a\0', 'a\ufffd'],
   ['NUL after a backslash', '\\\0', '\\\ufffd'],
   ['each half of a pair', '\udc1d \ud83d', '\ufffd \ufffd'],
-])('json replaces %s', (_, text, kept) => {
-  expect(JSON.parse(json({ [text]: [text] }))).toEqual({ [kept]: [kept] });
+])('json replaces %s', (_, text, expected) => {
+  expect(JSON.parse(json({ [text]: [text] }))).toEqual({ [expected]: [expected] });
 });
 
 test.each([String.raw`\u0000`, String.raw`\\ud83d`, '🐝', '\u0001\n"'])('json preserves %j', (text) => {

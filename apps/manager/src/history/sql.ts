@@ -19,14 +19,14 @@ export interface Statement {
 /** Template tag that turns the interpolated values into bind parameters. */
 export function sql(texts: TemplateStringsArray, ...values: readonly Value[]): Statement {
   return {
-    text: texts.reduce((before, text, place) => `${before}$${String(place)}${text}`),
+    text: texts.reduce((before, text, index) => `${before}$${String(index)}${text}`),
     values: values.map((value) => (typeof value === 'string' ? value.replaceAll('\0', REPLACEMENT) : value)),
   };
 }
 
 /** Serializes a value for `::jsonb`. */
 export function json(value: object): string {
-  return JSON.stringify(value).replace(ESCAPE, (escape, refused?: string) =>
-    refused === undefined ? escape : REPLACEMENT,
+  return JSON.stringify(value).replace(ESCAPE, (escape, unsupported?: string) =>
+    unsupported === undefined ? escape : REPLACEMENT,
   );
 }

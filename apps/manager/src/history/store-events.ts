@@ -15,8 +15,8 @@ export function eventsOfStore(
   query: EventQuery,
   { changedBy, limit }: { readonly changedBy: string | undefined; readonly limit: number },
 ): ResponseOf<'listEvents'> {
-  const place = query.cursor === undefined ? undefined : parseCursor(query.cursor);
-  const own = new Set(
+  const position = query.cursor === undefined ? undefined : parseCursor(query.cursor);
+  const changedServices = new Set(
     history.flatMap(({ record }) =>
       record.type === 'serviceRevision' && record.actor.name === changedBy ? record.serviceId : [],
     ),
@@ -24,8 +24,8 @@ export function eventsOfStore(
   const found = history
     .map(toEventView)
     .filter((event) => event !== undefined)
-    .filter((event) => matchesEvent(event, query) && isBefore(event, place))
-    .filter(({ target }) => changedBy === undefined || own.has(target.id ?? ''))
+    .filter((event) => matchesEvent(event, query) && isBefore(event, position))
+    .filter(({ target }) => changedBy === undefined || changedServices.has(target.id ?? ''))
     .reverse();
   const items = found.slice(0, limit);
   return { items, ...nextOf(items, found.length > limit), source: 'store' };
@@ -34,7 +34,7 @@ export function eventsOfStore(
 function matchesEvent(event: EventView, query: EventQuery): boolean {
   const { action, kind, target, severity, node, sinceMs, untilMs } = query;
   return (
-    (action === undefined || action.some((wanted) => event.action.startsWith(wanted))) &&
+    (action === undefined || action.some((prefix) => event.action.startsWith(prefix))) &&
     (kind === undefined || kind.includes(event.target.kind)) &&
     (target === undefined || isAbout(event, target)) &&
     (severity === undefined || severity.includes(event.severity)) &&
@@ -53,10 +53,10 @@ function isOnNode({ target, attributes }: EventView, nodeId: string): boolean {
   return target.id === nodeId || attributes?.['node'] === nodeId;
 }
 
-function isBefore(event: EventView, place: HistoryPosition | undefined): boolean {
-  if (place === undefined) {
+function isBefore(event: EventView, position: HistoryPosition | undefined): boolean {
+  if (position === undefined) {
     return true;
   }
   const logIndex = BigInt(event.logIndex);
-  return logIndex < place.logIndex || (logIndex === place.logIndex && event.seq < place.seq);
+  return logIndex < position.logIndex || (logIndex === position.logIndex && event.seq < position.seq);
 }

@@ -14,7 +14,7 @@ import type { Statement } from './sql.ts';
 /** Rows per fetch. Compose files can be large. */
 const PAGE = { short: 1000, spec: 100, text: 10 };
 
-const PLACE = 'log_index AS "logIndex", at';
+const POSITION = 'log_index AS "logIndex", at';
 const ACTOR = 'actor_name AS "actorName", actor_from AS "actorFrom", actor_via AS "actorVia"';
 const TARGET = 'target_kind AS "targetKind", target_id AS "targetId", target_name AS "targetName"';
 
@@ -26,14 +26,14 @@ export function storedRecords(
 ): AsyncGenerator<IndexedRecord, void, void> {
   const ofCluster = (text: string): Statement => ({ text, values: [clusterId] });
   const audit = ofCluster(`
-    SELECT ${PLACE}, seq, ${ACTOR}, ${TARGET}, action, outcome, detail, request_id AS "requestId"
+    SELECT ${POSITION}, seq, ${ACTOR}, ${TARGET}, action, outcome, detail, request_id AS "requestId"
     FROM audit_entry WHERE cluster_id = $1 ORDER BY log_index DESC, seq DESC`);
   const events = ofCluster(`
-    SELECT ${PLACE}, seq, ${TARGET}, action, severity, message, attributes
+    SELECT ${POSITION}, seq, ${TARGET}, action, severity, message, attributes
     FROM cluster_event WHERE cluster_id = $1 ORDER BY log_index DESC, seq DESC`);
   // No index has this order. Only the keys are sorted, because specs and compose files are large.
   const services = ofCluster(`
-    SELECT ${PLACE}, ${ACTOR}, service_id AS "serviceId", revision, spec, message
+    SELECT ${POSITION}, ${ACTOR}, service_id AS "serviceId", revision, spec, message
     FROM (
       SELECT service_id AS id, revision AS number FROM service_revision
       WHERE cluster_id = $1 ORDER BY log_index DESC OFFSET 0
@@ -42,7 +42,7 @@ export function storedRecords(
       WHERE whole.cluster_id = $1 AND whole.service_id = id AND whole.revision = number OFFSET 0
     ) AS whole`);
   const stacks = ofCluster(`
-    SELECT ${PLACE}, stack_id AS "stackId", stack_name AS "stackName", revision, deployed_by AS "deployedBy",
+    SELECT ${POSITION}, stack_id AS "stackId", stack_name AS "stackName", revision, deployed_by AS "deployedBy",
       source, variables, message
     FROM (
       SELECT stack_id AS id, revision AS number FROM stack_revision
@@ -68,7 +68,7 @@ interface Table<Row> {
 }
 
 /** The driver returns 64-bit integers as text. */
-interface Place {
+interface RowPosition {
   readonly logIndex: string;
   readonly seq?: number;
 }
@@ -80,7 +80,7 @@ async function* rowsOf<Row extends object>(
 ): AsyncGenerator<IndexedRecord, void, void> {
   await tx.rows({ ...query, text: `DECLARE ${name} NO SCROLL CURSOR FOR ${query.text}` });
   for (;;) {
-    const rows = await tx.rows<Row & Place>({ text: `FETCH ${String(page)} FROM ${name}`, values: [] });
+    const rows = await tx.rows<Row & RowPosition>({ text: `FETCH ${String(page)} FROM ${name}`, values: [] });
     for (const row of rows) {
       const plain = decryptIfIntact(cipher, row);
       if (plain !== undefined) {

@@ -50,8 +50,10 @@ export class TokensService {
         'an API token cannot create tokens; sign in to the console, use swarm login, or run the command on a manager',
       );
     }
-    const isMore = ROLE_PERMISSIONS[body.role].some((permission) => !roleHolds(principal.role, permission));
-    if (isMore) {
+    const isEscalation = ROLE_PERMISSIONS[body.role].some(
+      (permission) => !roleHolds(principal.role, permission),
+    );
+    if (isEscalation) {
       throw new SwarmError(
         'permission_denied',
         `the role ${principal.role} cannot create a token with the role ${body.role}`,
@@ -67,8 +69,8 @@ export class TokensService {
       },
       (tx) => {
         const ownerId = principal.userId;
-        const own = tx.list('apiToken').filter((token) => hasOwner(tx, token, ownerId));
-        if (own.length >= TOKENS_PER_OWNER_MAX) {
+        const owned = tx.list('apiToken').filter((token) => hasOwner(tx, token, ownerId));
+        if (owned.length >= TOKENS_PER_OWNER_MAX) {
           throw new SwarmError(
             'resource_exhausted',
             `the limit of ${String(TOKENS_PER_OWNER_MAX)} tokens per user is reached; remove a token first`,

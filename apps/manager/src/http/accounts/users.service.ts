@@ -70,8 +70,8 @@ export class UsersService {
     caller: Caller,
   ): Promise<ResponseOf<'createUser'>> {
     // An account without a password gets a random one, so that managers of every version reject all sign-ins.
-    const unknown = Buffer.from(this.randomBytes(32)).toString('base64url');
-    const passwordHash = await this.hasher.hash(password ?? unknown);
+    const randomPassword = Buffer.from(this.randomBytes(32)).toString('base64url');
+    const passwordHash = await this.hasher.hash(password ?? randomPassword);
     const { value, rev } = await this.writer.write(
       caller,
       { action: 'user.create', target: targetOf, detail: coded('role', rest.role) },

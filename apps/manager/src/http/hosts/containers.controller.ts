@@ -14,7 +14,7 @@ import { HostsService } from '../../agents/hosts.service.ts';
 const TAIL_DEFAULT = 100;
 const LOGS_MS = 10_000;
 
-type Done = ResponseOf<'startContainer'>;
+type ActionResponse = ResponseOf<'startContainer'>;
 type Lines = ResponseOf<'getContainerLogs'>['lines'];
 
 /** REST endpoints for the containers of hosts. Task containers are read-only, because their services manage them. */
@@ -29,7 +29,7 @@ export class ContainersController {
       .flatMap(({ at, answer }) => answer.map((container) => toContainerView(at, container)))
       .filter(
         (container) =>
-          isAny(query.state, (wanted) => container.state === wanted) &&
+          isAny(query.state, (state) => container.state === state) &&
           (query.kind === undefined || kindOf(container) === query.kind),
       );
     const page = toPage(containers, query, (container) => ({
@@ -40,12 +40,18 @@ export class ContainersController {
   }
 
   @Handles('startContainer')
-  start(@Input() { params, query }: RequestOf<'startContainer'>, @From() caller: Caller): Promise<Done> {
+  start(
+    @Input() { params, query }: RequestOf<'startContainer'>,
+    @From() caller: Caller,
+  ): Promise<ActionResponse> {
     return this.#change(caller, query.node, { ask: 'startContainer', ...params });
   }
 
   @Handles('stopContainer')
-  stop(@Input() { params, query, body }: RequestOf<'stopContainer'>, @From() caller: Caller): Promise<Done> {
+  stop(
+    @Input() { params, query, body }: RequestOf<'stopContainer'>,
+    @From() caller: Caller,
+  ): Promise<ActionResponse> {
     return this.#change(caller, query.node, { ask: 'stopContainer', ...params, ...timeoutOf(body) });
   }
 
@@ -53,12 +59,15 @@ export class ContainersController {
   restart(
     @Input() { params, query, body }: RequestOf<'restartContainer'>,
     @From() caller: Caller,
-  ): Promise<Done> {
+  ): Promise<ActionResponse> {
     return this.#change(caller, query.node, { ask: 'restartContainer', ...params, ...timeoutOf(body) });
   }
 
   @Handles('removeContainer')
-  remove(@Input() { params, query }: RequestOf<'removeContainer'>, @From() caller: Caller): Promise<Done> {
+  remove(
+    @Input() { params, query }: RequestOf<'removeContainer'>,
+    @From() caller: Caller,
+  ): Promise<ActionResponse> {
     const { node, force = false, volumes = false } = query;
     return this.#change(caller, node, { ask: 'removeContainer', ...params, force, withVolumes: volumes });
   }
@@ -108,16 +117,16 @@ export class ContainersController {
   async #change(
     caller: Caller,
     node: string,
-    question: Extract<HostRequest, { readonly container: string }>,
-  ): Promise<Done> {
-    const place = this.hosts.resolveNode(node);
-    await this.hosts.send(place.nodeId, question);
-    const { container } = question;
-    await this.hosts.audit(caller, place, {
-      action: `container.${question.ask.replace('Container', '')}`,
+    request: Extract<HostRequest, { readonly container: string }>,
+  ): Promise<ActionResponse> {
+    const host = this.hosts.resolveNode(node);
+    await this.hosts.send(host.nodeId, request);
+    const { container } = request;
+    await this.hosts.audit(caller, host, {
+      action: `container.${request.ask.replace('Container', '')}`,
       target: { kind: 'container', name: container },
     });
-    return { ...place, container };
+    return { ...host, container };
   }
 }
 

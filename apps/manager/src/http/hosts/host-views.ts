@@ -4,7 +4,7 @@ import { imagesOf } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@skep/wire';
 
-import { askedNames, namesOf } from './image-names.ts';
+import { lookupNames, namesOf } from './image-names.ts';
 import { ambiguousTags } from './known-images.ts';
 import type { NodeRef } from '../../agents/hosts.service.ts';
 
@@ -57,25 +57,25 @@ export function toImageViews(
   >();
   for (const { at, answer } of found) {
     for (const image of answer) {
-      const known = byId.get(image.id) ?? { image, nodes: [], names: new Set() };
+      const entry = byId.get(image.id) ?? { image, nodes: [], names: new Set() };
       const usedBy = image.usedBy.map((user) => toUserView(tx, user));
-      known.nodes.push({ ...at, tags: image.tags, usedBy });
-      namesOf(image).forEach((name) => known.names.add(name));
-      known.image = {
-        ...known.image,
-        tags: union(known.image.tags, image.tags),
-        digests: union(known.image.digests, image.digests),
-        isInRegistry: isInRegistry(known.image) || isInRegistry(image),
+      entry.nodes.push({ ...at, tags: image.tags, usedBy });
+      namesOf(image).forEach((name) => entry.names.add(name));
+      entry.image = {
+        ...entry.image,
+        tags: union(entry.image.tags, image.tags),
+        digests: union(entry.image.digests, image.digests),
+        isInRegistry: isInRegistry(entry.image) || isInRegistry(image),
       };
-      byId.set(image.id, known);
+      byId.set(image.id, entry);
     }
   }
   const ambiguous = ambiguousTags(found);
   const all = new Map(tx.list('service').map(({ id, spec }) => [id, { id, name: spec.name }]));
-  const asking = Map.groupBy(
+  const servicesByImage = Map.groupBy(
     tx.list('service').flatMap(({ id, spec }) =>
       imagesOf(spec.task.container)
-        .flatMap(askedNames)
+        .flatMap(lookupNames)
         .map((name) => ({ id, name })),
     ),
     ({ name }) => name,
@@ -83,8 +83,8 @@ export function toImageViews(
   return [...byId.values()].map(({ image, nodes, names }) => {
     const { layers, usedBy: _usedBy, manifest: _manifest, ...rest } = image;
     const running = nodes.flatMap(({ usedBy }) => usedBy.flatMap(({ serviceId }) => serviceId ?? []));
-    const wanting = [...names].flatMap((name) => asking.get(name) ?? []);
-    const services = [...new Set([...running, ...wanting.map(({ id }) => id)])]
+    const referencing = [...names].flatMap((name) => servicesByImage.get(name) ?? []);
+    const services = [...new Set([...running, ...referencing.map(({ id }) => id)])]
       .flatMap((id) => all.get(id) ?? [])
       .sort((a, b) => (a.name < b.name ? -1 : 1));
     return {

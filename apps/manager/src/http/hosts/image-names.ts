@@ -15,15 +15,15 @@ export function namesOf({ tags, digests, manifest }: NamedImage): string[] {
  * Returns the names under which a node may have `reference`. The bare manifest digest is included, because an image
  * that was built on a node has no repository digest.
  */
-export function askedNames(wanted: string): string[] {
-  const shown = shownName(wanted);
-  const [, digest] = shown.split('@');
-  return [shown, ...(digest === undefined ? [] : [digest])];
+export function lookupNames(reference: string): string[] {
+  const normalized = displayName(reference);
+  const [, digest] = normalized.split('@');
+  return [normalized, ...(digest === undefined ? [] : [digest])];
 }
 
 /** Normalizes a reference to the name that a node shows: by digest if it has one, else by tag. */
-export function shownName(wanted: string): string {
-  const [name = '', digest] = familiar(wanted).split('@');
+export function displayName(reference: string): string {
+  const [name = '', digest] = familiar(reference).split('@');
   if (digest !== undefined) {
     return `${withoutTag(name)}@${digest}`;
   }

@@ -39,22 +39,22 @@ export class ImagesController {
     @From() caller: Caller,
   ): Promise<ResponseOf<'pullImage'>> {
     const { image } = body;
-    const places = this.#places(body.nodes);
-    const wanted = body.from === undefined ? { image } : await this.#imageOf(body.from, image);
+    const targetNodes = this.#resolveNodes(body.nodes);
+    const requested = body.from === undefined ? { image } : await this.#imageOf(body.from, image);
     const logins = this.hosts.credentialsFor(image);
     const nodes = await Promise.all(
-      places.map(async (place) => {
+      targetNodes.map(async (node) => {
         try {
           if (body.from !== undefined) {
-            this.#checkLevel(place);
+            this.#assertCanPullFromPeers(node);
           }
-          const answer = await this.hosts.send(place.nodeId, { ask: 'pullImage', ...wanted, logins });
+          const answer = await this.hosts.send(node.nodeId, { ask: 'pullImage', ...requested, logins });
           if (answer.isDone) {
-            await this.hosts.audit(caller, place, { action: 'image.pull', target: targetOf(image) });
+            await this.hosts.audit(caller, node, { action: 'image.pull', target: targetOf(image) });
           }
-          return { ...place, ...answer };
+          return { ...node, ...answer };
         } catch (error) {
-          return { ...place, isDone: true, status: 'Failed', error: toTold(error) };
+          return { ...node, isDone: true, status: 'Failed', error: toNodeError(error) };
         }
       }),
     );
@@ -68,24 +68,24 @@ export class ImagesController {
   ): Promise<ResponseOf<'removeImage'>> {
     const { image } = params;
     const { force = false } = query;
-    const places = this.#places(query.node);
-    const refusals = force ? undefined : await this.#lastCopies(image, places);
+    const targetNodes = this.#resolveNodes(query.node);
+    const errors = force ? undefined : await this.#lastCopies(image, targetNodes);
     const nodes = await Promise.all(
-      places.map(async (place) => {
+      targetNodes.map(async (node) => {
         try {
-          const refusal = refusals?.get(place.nodeId);
-          if (refusal !== undefined) {
-            throw refusal;
+          const denial = errors?.get(node.nodeId);
+          if (denial !== undefined) {
+            throw denial;
           }
-          await this.hosts.send(place.nodeId, { ask: 'removeImage', image, force });
-          await this.hosts.audit(caller, place, { action: 'image.remove', target: targetOf(image) });
-          return place;
+          await this.hosts.send(node.nodeId, { ask: 'removeImage', image, force });
+          await this.hosts.audit(caller, node, { action: 'image.remove', target: targetOf(image) });
+          return node;
         } catch (error) {
-          const told = toTold(error);
+          const nodeError = toNodeError(error);
           // Without a node filter, nodes that lack the image are not reported.
-          return query.node === undefined && told.code === 'not_found'
+          return query.node === undefined && nodeError.code === 'not_found'
             ? undefined
-            : { ...place, error: told };
+            : { ...node, error: nodeError };
         }
       }),
     );
@@ -93,8 +93,8 @@ export class ImagesController {
   }
 
   /** The error for each node on which a removal could delete the last copy of an image that is needed. */
-  async #lastCopies(ref: string, places: readonly NodeRef[]): Promise<ReadonlyMap<string, SwarmError>> {
-    const targets = places.map(({ nodeId }) => nodeId);
+  async #lastCopies(ref: string, targetNodes: readonly NodeRef[]): Promise<ReadonlyMap<string, SwarmError>> {
+    const targets = targetNodes.map(({ nodeId }) => nodeId);
     const { responses, missing } = await this.hosts.queryAll(targets, { ask: 'images' });
     const needOf = this.hosts.view(imageNeeds);
     const needed = responses.flatMap(({ at, answer }) =>
@@ -110,15 +110,15 @@ export class ImagesController {
         answer.filter((each) => !targets.includes(at.nodeId) || !isDeletedBy(each, ref)).map(({ id }) => id),
       ),
     );
-    const refusals = new Map<string, SwarmError>();
+    const errors = new Map<string, SwarmError>();
     for (const { nodeId, reason } of missing.filter(({ code }) => code === 'timeout')) {
-      refusals.set(nodeId, new SwarmError('deadline_exceeded', reason));
+      errors.set(nodeId, new SwarmError('deadline_exceeded', reason));
     }
     for (const { nodeId, need } of needed.filter(({ id }) => !remaining.has(id))) {
       const message = `${need} needs ${ref}, and no registry or other node has it (must be forced)`;
-      refusals.set(nodeId, new SwarmError('failed_precondition', message));
+      errors.set(nodeId, new SwarmError('failed_precondition', message));
     }
-    return refusals;
+    return errors;
   }
 
   /** Resolves the image of one node, or of any, to a digest reference. @throws SwarmError as `exactImage` does. */
@@ -126,15 +126,18 @@ export class ImagesController {
     const { responses, missing } = await this.hosts.queryAll(from === ANY_NODE ? undefined : [from], {
       ask: 'images',
     });
-    const [silent] = missing;
-    if (from !== ANY_NODE && silent !== undefined) {
-      throw new SwarmError('unavailable', `${silent.node} cannot provide ${image}: ${silent.reason}`);
+    const [unreachable] = missing;
+    if (from !== ANY_NODE && unreachable !== undefined) {
+      throw new SwarmError(
+        'unavailable',
+        `${unreachable.node} cannot provide ${image}: ${unreachable.reason}`,
+      );
     }
     return exactImage(image, responses);
   }
 
   /** @throws SwarmError `failed_precondition` for a node that can pull only from registries. */
-  #checkLevel({ nodeId }: NodeRef): void {
+  #assertCanPullFromPeers({ nodeId }: NodeRef): void {
     if (!this.hosts.view((tx) => supports(tx.get('node', nodeId), 'imageSharing'))) {
       throw new SwarmError(
         'failed_precondition',
@@ -143,8 +146,8 @@ export class ImagesController {
     }
   }
 
-  #places(refs: readonly string[] | undefined): NodeRef[] {
-    const wanted =
+  #resolveNodes(refs: readonly string[] | undefined): NodeRef[] {
+    const requested =
       refs ??
       this.hosts.view((tx) =>
         tx
@@ -154,7 +157,7 @@ export class ImagesController {
       );
     return [
       ...new Map(
-        wanted.map((ref) => this.hosts.resolveNode(ref)).map((place) => [place.nodeId, place]),
+        requested.map((ref) => this.hosts.resolveNode(ref)).map((node) => [node.nodeId, node]),
       ).values(),
     ];
   }
@@ -165,7 +168,7 @@ const targetOf = (name: string): { kind: string; name: string } => ({
   name: name.slice(0, 256),
 });
 
-function toTold(error: unknown): { code: string; message: string } {
+function toNodeError(error: unknown): { code: string; message: string } {
   const { code, message } = toErrorRecord(error);
   return { code, message };
 }

@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import type { HostImage } from '@skep/wire';
 
 import type { NodeRef } from '../../agents/hosts.service.ts';
-import { askedNames, namesOf, shownName } from './image-names.ts';
+import { lookupNames, namesOf, displayName } from './image-names.ts';
 
 /** The images that a node reported. */
 export interface ImagesOfNode {
@@ -35,21 +35,21 @@ export const ANY_NODE = '*';
  * @throws SwarmError `not_found` if no node has it, `failed_precondition` if the name is ambiguous.
  */
 export function exactImage(name: string, found: readonly ImagesOfNode[]): ExactImage {
-  const shown = shownName(name);
+  const shown = displayName(name);
   const copies = copiesOf(name, found);
   if (copies.length === 0) {
     const [only, ...others] = found;
-    const whose = only !== undefined && others.length === 0 ? `${only.at.node} has no` : 'no node has';
+    const subject = only !== undefined && others.length === 0 ? `${only.at.node} has no` : 'no node has';
     throw new SwarmError(
       'not_found',
-      `${whose} ${shown}. This command copies images between nodes; to push an image to a registry, use docker push`,
+      `${subject} ${shown}. This command copies images between nodes; to push an image to a registry, use docker push`,
       { details: { reason: 'image.unknown' } },
     );
   }
   if (isAmbiguous(copies)) {
     throw new SwarmError(
       'failed_precondition',
-      `${shown} refers to different images on different nodes: ${tellApart(copies)}. Select the source node with --from NODE`,
+      `${shown} refers to different images on different nodes: ${describeCopies(copies)}. Select the source node with --from NODE`,
       { details: { reason: 'image.ambiguous' } },
     );
   }
@@ -58,12 +58,13 @@ export function exactImage(name: string, found: readonly ImagesOfNode[]): ExactI
   }
   const repository = shown.replace(/:[^:/]+$/, '');
   // Prefer a registry digest: it can also be pulled from the registry, and for other platforms.
-  const known = copies
+  const repoDigests = copies
     .flatMap(({ image }) => image.digests)
     .filter((digest) => digest.startsWith(`${repository}@`));
-  const common = known.find((digest) => copies.every(({ image }) => image.digests.includes(digest)));
+  const common = repoDigests.find((digest) => copies.every(({ image }) => image.digests.includes(digest)));
   const manifest = copies.find(({ image }) => image.manifest !== undefined)?.image.manifest;
-  const image = common ?? known[0] ?? (manifest === undefined ? undefined : `${repository}@${manifest}`);
+  const image =
+    common ?? repoDigests[0] ?? (manifest === undefined ? undefined : `${repository}@${manifest}`);
   if (image === undefined) {
     throw new SwarmError(
       'failed_precondition',
@@ -87,9 +88,9 @@ export function ambiguousTags(found: readonly ImagesOfNode[]): ReadonlySet<strin
 }
 
 function copiesOf(name: string, found: readonly ImagesOfNode[]): Copy[] {
-  const asked = new Set(askedNames(name));
+  const names = new Set(lookupNames(name));
   return found.flatMap(({ at, answer }) =>
-    answer.filter((image) => namesOf(image).some((each) => asked.has(each))).map((image) => ({ at, image })),
+    answer.filter((image) => namesOf(image).some((each) => names.has(each))).map((image) => ({ at, image })),
   );
 }
 
@@ -102,12 +103,12 @@ function isAmbiguous(copies: readonly Copy[]): boolean {
 }
 
 /** `1a2b3c4d5e6f on worker-1, worker-2; 6f5e4d3c2b1a on worker-3`. */
-function tellApart(copies: readonly Copy[]): string {
+function describeCopies(copies: readonly Copy[]): string {
   const groups = [...Map.groupBy(copies, ({ image }) => image.id)];
-  const told = groups
+  const descriptions = groups
     .slice(0, NAMED_MAX)
     .map(([id, same]) => `${id.replace(/^sha256:/, '').slice(0, 12)} on ${nodesOf(same)}`);
-  return [...told, ...more(groups.length)].join('; ');
+  return [...descriptions, ...more(groups.length)].join('; ');
 }
 
 function nodesOf(copies: readonly Copy[]): string {

@@ -5,7 +5,7 @@ import { VolumeIndex } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import type { HostImage } from '@skep/wire';
 
-import { askedNames, namesOf } from './image-names.ts';
+import { lookupNames, namesOf } from './image-names.ts';
 
 /** Returns what needs an image that no registry has, such as `service web`; undefined when it may be removed. */
 export type ImageNeed = (image: HostImage) => string | undefined;
@@ -15,12 +15,12 @@ export function imageNeeds(tx: ReadTx): ImageNeed {
   const services = tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true);
   const users = new Map<string, string>();
   for (const { spec, previousSpec = spec } of services) {
-    for (const name of imagesOf(previousSpec.task.container).flatMap(askedNames)) {
+    for (const name of imagesOf(previousSpec.task.container).flatMap(lookupNames)) {
       users.set(name, `a rollback of service ${spec.name}`);
     }
   }
   for (const { spec } of services) {
-    for (const name of imagesOf(spec.task.container).flatMap(askedNames)) {
+    for (const name of imagesOf(spec.task.container).flatMap(lookupNames)) {
       users.set(name, `service ${spec.name}`);
     }
   }
@@ -51,5 +51,5 @@ export function isDeletedBy(image: HostImage, ref: string): boolean {
     return true;
   }
   const names = namesOf(image);
-  return image.tags.length <= 1 && askedNames(ref).some((name) => names.includes(name));
+  return image.tags.length <= 1 && lookupNames(ref).some((name) => names.includes(name));
 }

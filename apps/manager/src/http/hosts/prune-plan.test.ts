@@ -1,11 +1,11 @@
 import type { HostContainer, HostImage, HostVolume } from '@skep/wire';
 import { expect, test } from 'vitest';
 
-import { namesOf, shownName } from './image-names.ts';
-import { planPruneOf, type PruneWish } from './prune-plan.ts';
+import { namesOf, displayName } from './image-names.ts';
+import { planPruneOf, type PruneOptions } from './prune-plan.ts';
 
 const at = { nodeId: 'n1', node: 'worker-1' };
-const ALL: PruneWish = {
+const ALL: PruneOptions = {
   kinds: ['container', 'image', 'volume'],
   withNamed: true,
   wantedImages: [],
@@ -60,8 +60,8 @@ test('counts a shared layer once, and not while a remaining image uses it', () =
 
 test('keeps an image that a service pins by manifest digest after its tag has moved', () => {
   const images = ['old', 'other'].map((id) => ({ ...image(id, {}), tags: [], manifest: `sha256:${id}` }));
-  const wish = { ...ALL, wantedImages: ['app:1@sha256:old'] };
-  const plan = planPruneOf(at, { containers: [], images, volumes: [] }, wish);
+  const options = { ...ALL, wantedImages: ['app:1@sha256:old'] };
+  const plan = planPruneOf(at, { containers: [], images, volumes: [] }, options);
   expect(plan.map(({ id }) => id)).toEqual(['other']);
 });
 
@@ -71,14 +71,14 @@ test('keeps named volumes by default, and images that a service references', () 
     images: [image('web', {}), image('old', {})],
     volumes: [volume('data', []), volume('f00', [], true)],
   };
-  const wish = { ...ALL, withNamed: false, wantedImages: ['docker.io/library/web:1'] };
-  expect(names(planPruneOf(at, content, wish))).toEqual(['old:1', 'f00']);
+  const options = { ...ALL, withNamed: false, wantedImages: ['docker.io/library/web:1'] };
+  expect(names(planPruneOf(at, content, options))).toEqual(['old:1', 'f00']);
 });
 
 test('keeps the volume of a service without running tasks', () => {
   const volumes = ['shop_data', 'slot-1', 'slot', 'old', 'web-data'].map((name) => volume(name, []));
-  const wish = { ...ALL, wantedVolumes: ['shop_data', 'slot-{{.Task.Slot}}', '{{.Service.Name}}-data'] };
-  expect(names(planPruneOf(at, { containers: [], images: [], volumes }, wish))).toEqual(['slot', 'old']);
+  const options = { ...ALL, wantedVolumes: ['shop_data', 'slot-{{.Task.Slot}}', '{{.Service.Name}}-data'] };
+  expect(names(planPruneOf(at, { containers: [], images: [], volumes }, options))).toEqual(['slot', 'old']);
 });
 
 test.each([
@@ -91,7 +91,7 @@ test.each([
   ['nginx:latest@sha256:bb', false],
   ['registry:5000/nginx', false],
   ['registry:5000/team/app', true],
-])('the reference %s matches the image: %s', (wanted, isIt) => {
+])('the reference %s matches the image: %s', (reference, isMatch) => {
   const tags = ['nginx:latest', 'registry:5000/team/app:latest'];
-  expect(namesOf({ tags, digests: ['nginx@sha256:aa'] }).includes(shownName(wanted))).toBe(isIt);
+  expect(namesOf({ tags, digests: ['nginx@sha256:aa'] }).includes(displayName(reference))).toBe(isMatch);
 });

@@ -1,7 +1,7 @@
 import type { PruneItem } from '@skep/contract';
 import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@skep/wire';
 
-import { askedNames, namesOf } from './image-names.ts';
+import { lookupNames, namesOf } from './image-names.ts';
 import type { NodeRef } from '../../agents/hosts.service.ts';
 import type { ImageNeed } from './prune-needs.ts';
 
@@ -13,7 +13,7 @@ interface HostContent {
   readonly volumes: readonly HostVolume[];
 }
 
-export interface PruneWish {
+export interface PruneOptions {
   readonly kinds: readonly Kind[];
   /** Also prune named volumes. */
   readonly withNamed: boolean;
@@ -30,28 +30,28 @@ export interface PruneWish {
  * Returns the unused objects of a node in removal order: stopped containers, then the images and volumes that no other
  * container uses. Task containers are left to their services.
  */
-export function planPruneOf(at: NodeRef, content: HostContent, wish: PruneWish): PruneItem[] {
-  const stopped = wish.kinds.includes('container') ? content.containers.filter(isLeftOver) : [];
-  const going = new Set(stopped.map(({ id }) => id));
+export function planPruneOf(at: NodeRef, content: HostContent, options: PruneOptions): PruneItem[] {
+  const stopped = options.kinds.includes('container') ? content.containers.filter(isLeftOver) : [];
+  const removed = new Set(stopped.map(({ id }) => id));
   const isFree = (usedBy: readonly ContainerReference[]): boolean =>
-    usedBy.every(({ containerId }) => going.has(containerId));
-  const wanted = new Set(wish.wantedImages.flatMap(askedNames));
+    usedBy.every(({ containerId }) => removed.has(containerId));
+  const referenced = new Set(options.wantedImages.flatMap(lookupNames));
   const images = content.images.filter(
     (image) =>
       isFree(image.usedBy) &&
-      !namesOf(image).some((name) => wanted.has(name)) &&
-      wish.imageNeed(image) === undefined,
+      !namesOf(image).some((name) => referenced.has(name)) &&
+      options.imageNeed(image) === undefined,
   );
   const volumes = content.volumes.filter(
     ({ name, usedBy, isAnonymous }) =>
       isFree(usedBy) &&
-      wish.boundServices(at.nodeId, name).length === 0 &&
-      (isAnonymous || (wish.withNamed && !isMounted(name, wish.wantedVolumes))),
+      options.boundServices(at.nodeId, name).length === 0 &&
+      (isAnonymous || (options.withNamed && !isMounted(name, options.wantedVolumes))),
   );
   return [
     ...stopped.map(({ id, name }) => ({ kind: 'container' as const, ...at, id, name })),
-    ...(wish.kinds.includes('image') ? withFreedLayers(at, content.images, images) : []),
-    ...(wish.kinds.includes('volume')
+    ...(options.kinds.includes('image') ? withFreedLayers(at, content.images, images) : []),
+    ...(options.kinds.includes('volume')
       ? volumes.map(({ name, sizeBytes }): PruneItem => ({
           ...{ kind: 'volume', ...at, id: name, name },
           ...(sizeBytes === undefined ? {} : { freesBytes: sizeBytes }),
@@ -76,17 +76,17 @@ function isLeftOver({ state, taskId }: HostContainer): boolean {
 }
 
 /** A layer is freed with the last image that has it. */
-function withFreedLayers(at: NodeRef, all: readonly HostImage[], going: readonly HostImage[]): PruneItem[] {
+function withFreedLayers(at: NodeRef, all: readonly HostImage[], removed: readonly HostImage[]): PruneItem[] {
   const users = new Map<string, number>();
   for (const { digest } of all.flatMap(({ layers }) => layers)) {
     users.set(digest, (users.get(digest) ?? 0) + 1);
   }
-  return going.map(({ id, tags, digests, layers }) => {
+  return removed.map(({ id, tags, digests, layers }) => {
     let freesBytes = 0;
     for (const { digest, sizeBytes } of layers) {
-      const left = (users.get(digest) ?? 0) - 1;
-      users.set(digest, left);
-      freesBytes += left === 0 ? sizeBytes : 0;
+      const remaining = (users.get(digest) ?? 0) - 1;
+      users.set(digest, remaining);
+      freesBytes += remaining === 0 ? sizeBytes : 0;
     }
     return { kind: 'image', ...at, id, name: tags[0] ?? digests[0] ?? id.slice(0, 19), freesBytes };
   });

@@ -13,7 +13,7 @@ import { imageNeeds, servicesBoundTo } from './prune-needs.ts';
 import { planPruneOf } from './prune-plan.ts';
 
 const KINDS = ['container', 'image', 'volume'] as const;
-const NEEDS: Readonly<Record<PruneItem['kind'], Permission>> = {
+const PERMISSIONS: Readonly<Record<PruneItem['kind'], Permission>> = {
   container: 'container.write',
   image: 'image.write',
   volume: 'volume.write',
@@ -45,20 +45,20 @@ export class PruneController {
       this.hosts.queryAll(query.node, { ask: 'images' }),
       this.hosts.queryAll(query.node, { ask: 'volumes', measure: kinds.includes('volume') }, HOST_WORK_MS),
     ]);
-    const wanted = this.hosts.view((tx) => tx.list('service').map(({ spec }) => spec.task.container));
-    const wish = {
+    const containerSpecs = this.hosts.view((tx) => tx.list('service').map(({ spec }) => spec.task.container));
+    const options = {
       kinds,
       imageNeed: this.hosts.view(imageNeeds),
       boundServices: (nodeId: string, volume: string) =>
         this.hosts.view((tx) => servicesBoundTo(tx, nodeId, volume)),
       withNamed: query.named === true,
-      wantedImages: wanted.map(({ image }) => image),
-      wantedVolumes: wanted.flatMap(({ mounts = [] }) =>
+      wantedImages: containerSpecs.map(({ image }) => image),
+      wantedVolumes: containerSpecs.flatMap(({ mounts = [] }) =>
         mounts.flatMap(({ type, source }) => (type === 'volume' && source !== undefined ? source : [])),
       ),
     };
     const missing = new Map(
-      [containers, images, volumes].flatMap((asked) => asked.missing).map((one) => [one.nodeId, one]),
+      [containers, images, volumes].flatMap((responses) => responses.missing).map((one) => [one.nodeId, one]),
     );
     // Skip a node with an incomplete response, or the plan could contain objects that are in use.
     const items = containers.responses.flatMap(({ at, answer }) => {
@@ -67,7 +67,7 @@ export class PruneController {
       const content = { images: ofNode(images.responses), volumes: ofNode(volumes.responses) };
       return content.images === undefined || content.volumes === undefined
         ? []
-        : planPruneOf(at, { containers: answer, images: content.images, volumes: content.volumes }, wish);
+        : planPruneOf(at, { containers: answer, images: content.images, volumes: content.volumes }, options);
     });
     return {
       items,
@@ -82,7 +82,7 @@ export class PruneController {
     @From() caller: Caller,
   ): Promise<ResponseOf<'pruneHosts'>> {
     for (const kind of new Set(body.items.map((item) => item.kind))) {
-      assertAccess(caller.principal, NEEDS[kind], this.hosts.view(deployerPermissionsIn));
+      assertAccess(caller.principal, PERMISSIONS[kind], this.hosts.view(deployerPermissionsIn));
     }
     const endMs = performance.now() + HOST_WORK_MS;
     // An unknown node fails the request before anything is removed on other nodes.
@@ -91,11 +91,11 @@ export class PruneController {
       items,
     }));
     const results = await Promise.all(
-      byNode.map(async ({ place, items }) => {
+      byNode.map(async ({ place: node, items }) => {
         const done: Result[] = [];
         for (const kind of KINDS) {
           for (const item of items.filter((one) => one.kind === kind)) {
-            done.push(await this.#remove(caller, place, { item, endMs }));
+            done.push(await this.#remove(caller, node, { item, endMs }));
           }
         }
         return done;
@@ -106,16 +106,16 @@ export class PruneController {
 
   async #remove(
     caller: Caller,
-    place: NodeRef,
+    node: NodeRef,
     { item: { kind, id }, endMs }: { readonly item: Item; readonly endMs: number },
   ): Promise<Result> {
-    const result = { ...place, kind, id };
+    const result = { ...node, kind, id };
     try {
       if (endMs - performance.now() < BEGIN_MS_MIN) {
         throw new SwarmError('deadline_exceeded', 'skipped because the request timed out; try again');
       }
-      await this.#removeUnused({ nodeId: place.nodeId, endMs }, { kind, id });
-      await this.hosts.audit(caller, place, {
+      await this.#removeUnused({ nodeId: node.nodeId, endMs }, { kind, id });
+      await this.hosts.audit(caller, node, {
         action: `${kind}.remove`,
         target: { kind, name: id.slice(0, 256) },
         detail: coded('unused'),
@@ -131,7 +131,7 @@ export class PruneController {
   async #removeUnused(work: Work, { kind, id }: Pick<Item, 'kind' | 'id'>): Promise<void> {
     switch (kind) {
       case 'container':
-        await this.#ask(work, { ask: 'removeContainer', container: id, force: false, withVolumes: false });
+        await this.#send(work, { ask: 'removeContainer', container: id, force: false, withVolumes: false });
         return;
       case 'volume':
         await this.#removeVolume(work, id);
@@ -146,12 +146,12 @@ export class PruneController {
     if (service !== undefined) {
       throw new SwarmError('failed_precondition', `service ${service} is bound to this volume`);
     }
-    await this.#ask(work, { ask: 'removeVolume', volume });
+    await this.#send(work, { ask: 'removeVolume', volume });
   }
 
   /** Removes each tag. The image is deleted with its last tag. */
   async #removeImage(work: Work, id: string): Promise<void> {
-    const image = (await this.#ask(work, { ask: 'images' })).find((one) => one.id === id);
+    const image = (await this.#send(work, { ask: 'images' })).find((one) => one.id === id);
     if (image === undefined) {
       throw new SwarmError('not_found', 'it no longer exists');
     }
@@ -164,11 +164,11 @@ export class PruneController {
       throw new SwarmError('failed_precondition', `no registry has this image, and ${need} needs it`);
     }
     for (const name of image.tags.length === 0 ? [id] : image.tags) {
-      await this.#ask(work, { ask: 'removeImage', image: name, force: false });
+      await this.#send(work, { ask: 'removeImage', image: name, force: false });
     }
   }
 
-  #ask<Q extends HostRequest>({ nodeId, endMs }: Work, question: Q): Promise<HostResponse<Q['ask']>> {
-    return this.hosts.send(nodeId, question, Math.max(1, endMs - performance.now()));
+  #send<Q extends HostRequest>({ nodeId, endMs }: Work, request: Q): Promise<HostResponse<Q['ask']>> {
+    return this.hosts.send(nodeId, request, Math.max(1, endMs - performance.now()));
   }
 }

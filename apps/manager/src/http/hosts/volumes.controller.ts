@@ -49,18 +49,18 @@ export class VolumesController {
     @From() caller: Caller,
   ): Promise<ResponseOf<'removeVolume'>> {
     const { volume } = params;
-    const place = this.hosts.resolveNode(query.node);
+    const host = this.hosts.resolveNode(query.node);
     const canRemoveTasks = this.hosts.view((tx) => {
-      assertNotInTransfer(new VolumeIndex(tx), { name: volume, nodeId: place.nodeId });
-      return canTransfer(tx.get('node', place.nodeId));
+      assertNotInTransfer(new VolumeIndex(tx), { name: volume, nodeId: host.nodeId });
+      return canTransfer(tx.get('node', host.nodeId));
     });
-    await this.hosts.send(place.nodeId, {
+    await this.hosts.send(host.nodeId, {
       ask: 'removeVolume',
       volume,
       ...(canRemoveTasks ? { withEndedTasks: true } : {}),
     });
-    await this.hosts.audit(caller, place, { action: 'volume.remove', target: targetOf(volume) });
-    return { ...place, volume };
+    await this.hosts.audit(caller, host, { action: 'volume.remove', target: targetOf(volume) });
+    return { ...host, volume };
   }
 
   @Handles('listVolumeFiles')
@@ -68,7 +68,7 @@ export class VolumesController {
     @Input() { params, query }: RequestOf<'listVolumeFiles'>,
   ): Promise<ResponseOf<'listVolumeFiles'>> {
     const { nodeId } = this.hosts.resolveNode(query.node);
-    const path = clean(query.path);
+    const path = normalizePath(query.path);
     const { files, isCut } = await this.hosts.send(nodeId, { ask: 'files', volume: params.volume, path });
     return { path, items: files, isTruncated: isCut };
   }
@@ -79,7 +79,7 @@ export class VolumesController {
     @From() caller: Caller,
     @Res({ passthrough: true }) response: Response,
   ): Promise<StreamableFile> {
-    const path = clean(query.path);
+    const path = normalizePath(query.path);
     return this.#send(caller, response, {
       node: query.node,
       open: { kind: 'readFile', volume: params.volume, path, asTar: false },
@@ -93,7 +93,7 @@ export class VolumesController {
     @From() caller: Caller,
     @Res({ passthrough: true }) response: Response,
   ): Promise<StreamableFile> {
-    const path = clean(query.path);
+    const path = normalizePath(query.path);
     return this.#send(caller, response, {
       node: query.node,
       open: { kind: 'readFile', volume: params.volume, path, asTar: true },
@@ -108,8 +108,8 @@ export class VolumesController {
     @Req() request: Request,
   ): Promise<ResponseOf<'uploadVolumeFile'>> {
     const { volume } = params;
-    const place = this.hosts.resolveNode(query.node);
-    const path = clean(query.path);
+    const host = this.hosts.resolveNode(query.node);
+    const path = normalizePath(query.path);
     let sizeBytes = 0;
     const counted = async function* (): AsyncGenerator<Uint8Array> {
       // If the node rejects the upload, destroying the request would close the connection before the error is sent.
@@ -120,17 +120,17 @@ export class VolumesController {
       }
     };
     try {
-      await this.hosts.client.write(place.nodeId, { kind: 'writeFile', volume, path }, counted());
+      await this.hosts.client.write(host.nodeId, { kind: 'writeFile', volume, path }, counted());
     } finally {
       // Drain the body: clients read the response only after they have sent all of it.
       request.resume();
     }
-    await this.hosts.audit(caller, place, {
+    await this.hosts.audit(caller, host, {
       action: 'volume.write',
       target: targetOf(volume),
       detail: `${path}, ${String(sizeBytes)} bytes`,
     });
-    return { ...place, volume, path, sizeBytes };
+    return { ...host, volume, path, sizeBytes };
   }
 
   /** Streams a download. It is audited before the first byte is sent. */
@@ -147,14 +147,14 @@ export class VolumesController {
       readonly fileName: string;
     },
   ): Promise<StreamableFile> {
-    const place = this.hosts.resolveNode(node);
-    const content = await this.hosts.client.read(place.nodeId, open);
+    const host = this.hosts.resolveNode(node);
+    const content = await this.hosts.client.read(host.nodeId, open);
     response.once('close', () => content.destroy());
     if (response.destroyed) {
       content.destroy();
     }
-    await begun(content);
-    await this.hosts.audit(caller, place, {
+    await waitForFirstChunk(content);
+    await this.hosts.audit(caller, host, {
       action: 'volume.read',
       target: targetOf(open.volume),
       detail: open.path,
@@ -165,7 +165,7 @@ export class VolumesController {
     }
     const file = new StreamableFile(content, {
       type: 'application/octet-stream',
-      disposition: `attachment; filename*=UTF-8''${encodeURIComponent(fileName).replace(/['()*]/g, escapeMore)}`,
+      disposition: `attachment; filename*=UTF-8''${encodeURIComponent(fileName).replace(/['()*]/g, percentEncode)}`,
     });
     // Abort the response: with a normal end, a truncated file would look complete.
     return file.setErrorHandler(() => {
@@ -176,30 +176,30 @@ export class VolumesController {
 
 const targetOf = (name: string): { kind: string; name: string } => ({ kind: 'volume', name });
 
-function clean(path = '/'): string {
+function normalizePath(path = '/'): string {
   return posix.normalize(`/${path}`).replace(/(.)\/$/, '$1');
 }
 
-function escapeMore(character: string): string {
+function percentEncode(character: string): string {
   return `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
 }
 
 /**
  * Resolves at the first bytes or the end. Rejects on an earlier error, which can still be sent as an error response.
  */
-function begun(content: Readable): Promise<void> {
+function waitForFirstChunk(content: Readable): Promise<void> {
   return new Promise((resolve, reject) => {
     const settle = (error?: unknown): void => {
-      content.off('readable', settle).off('end', settle).off('error', settle).off('close', left);
+      content.off('readable', settle).off('end', settle).off('error', settle).off('close', onClose);
       if (error instanceof Error) {
         reject(error);
       } else {
         resolve();
       }
     };
-    const left = (): void => {
+    const onClose = (): void => {
       settle(new SwarmError('cancelled', 'the client disconnected before the download started'));
     };
-    content.on('readable', settle).on('end', settle).on('error', settle).on('close', left);
+    content.on('readable', settle).on('end', settle).on('error', settle).on('close', onClose);
   });
 }

@@ -32,7 +32,7 @@ export class NetworksController {
         .filter(
           ({ spec, pendingDelete }) =>
             pendingDelete !== true &&
-            isAny(driver, (wanted) => (spec.driver ?? 'overlay') === wanted) &&
+            isAny(driver, (value) => (spec.driver ?? 'overlay') === value) &&
             (stack === undefined || hasLabel(spec.labels, stackLabel(stack))),
         );
       const page = toPage(networks, query, ({ id, spec }) => ({ id, name: spec.name, labels: spec.labels }));
@@ -65,12 +65,12 @@ export class NetworksController {
     return this.controlPlane.view((tx) => {
       const { id } = resolveNetwork(tx, params.network);
       const items = tx.list('attachment').flatMap(({ containerId, name, nodeId, isRunning, networks }) => {
-        const place = networks.find(({ networkId }) => networkId === id);
+        const attachment = networks.find(({ networkId }) => networkId === id);
         const node = tx.get('node', nodeId);
         const on = { nodeId, node: node === undefined ? nodeId : nodeName(node) };
-        return place === undefined
+        return attachment === undefined
           ? []
-          : [{ id: containerId, name, ...on, addresses: [...place.addresses], isRunning }];
+          : [{ id: containerId, name, ...on, addresses: [...attachment.addresses], isRunning }];
       });
       return { items: items.toSorted((a, b) => a.name.localeCompare(b.name)) };
     });

@@ -45,7 +45,7 @@ export class NodesService {
           (role === undefined || node.spec.role === role) &&
           (availability === undefined || node.spec.availability === availability) &&
           (state === undefined || node.status.state === state) &&
-          isAny(nodeLabel, (wanted) => hasLabel(node.spec.labels, wanted)),
+          isAny(nodeLabel, (label) => hasLabel(node.spec.labels, label)),
       );
       const page = toPage(nodes, query, (node) => ({
         id: node.id,
@@ -118,10 +118,10 @@ export class NodesService {
   async #changeSpec(change: SpecChange, caller: Caller): Promise<ResponseOf<'patchNode'>> {
     const node = this.get(change.ref);
     assertVersion(node, change.version);
-    const wantedRole = change.toSpec(node).role;
+    const desiredRole = change.toSpec(node).role;
     let rev: number | undefined;
-    if (wantedRole !== node.spec.role) {
-      rev = await this.#changeRole(node, wantedRole, caller);
+    if (desiredRole !== node.spec.role) {
+      rev = await this.#changeRole(node, desiredRole, caller);
     }
     const now = this.get(node.id);
     if (!isSameSpec(change.toSpec(now), now.spec) || rev === undefined) {
@@ -167,7 +167,7 @@ function targetOf(node: Node): { kind: string; id: string; name: string } {
 }
 
 function isSameSpec(a: NodeSpec, b: NodeSpec): boolean {
-  return describe(a, b) === '';
+  return describeChanges(a, b) === '';
 }
 
 /** The console offers to undo a change of availability, so the detail has both values as parameters. */
@@ -175,7 +175,7 @@ function detailOf(before: NodeSpec, after: NodeSpec): AuditDetail | undefined {
   if (isSameSpec(before, after)) {
     return undefined;
   }
-  const what = describe(before, after);
+  const what = describeChanges(before, after);
   if (before.availability !== after.availability) {
     const params = { what, availabilityBefore: before.availability, availabilityAfter: after.availability };
     return [{ code: 'text', params }];
@@ -183,7 +183,7 @@ function detailOf(before: NodeSpec, after: NodeSpec): AuditDetail | undefined {
   return before.name === after.name && before.role === after.role ? coded('labels') : coded('text', what);
 }
 
-function describe(before: NodeSpec, after: NodeSpec): string {
+function describeChanges(before: NodeSpec, after: NodeSpec): string {
   const keys = ['name', 'labels', 'role', 'availability'] as const;
   return keys
     .filter((key) => JSON.stringify(before[key] ?? null) !== JSON.stringify(after[key] ?? null))

@@ -39,8 +39,8 @@ export class ComparisonsService {
   ): Promise<ResponseOf<'compareSecret'>> {
     const nowMs = this.clock.nowMs();
     // The limit is per user, so more tokens do not allow more guesses.
-    const person = personOf(principal);
-    const retryAfterSeconds = this.#limit.waitSeconds(person, nowMs);
+    const user = personOf(principal);
+    const retryAfterSeconds = this.#limit.waitSeconds(user, nowMs);
     if (retryAfterSeconds !== undefined) {
       throw new SwarmError(
         'resource_exhausted',
@@ -48,7 +48,7 @@ export class ComparisonsService {
         { details: { retryAfterSeconds } },
       );
     }
-    this.#limit.refused(person, nowMs);
+    this.#limit.refused(user, nowMs);
     const { secret, isEqual } = this.controlPlane.view((tx) => {
       const found = resolveSecret(tx, ref);
       const other =

@@ -28,7 +28,7 @@ export class RegistriesController {
   @Handles('listRegistryLogins')
   list(@Input() { query }: RequestOf<'listRegistryLogins'>): ResponseOf<'listRegistryLogins'> {
     return this.controlPlane.view((tx) => {
-      const page = toPage(tx.list('login'), query, (login) => ({ id: login.id, name: placeOf(login) }));
+      const page = toPage(tx.list('login'), query, (login) => ({ id: login.id, name: scopeOf(login) }));
       return { ...page, items: page.items.map(toLoginView), rev: tx.logIndex };
     });
   }
@@ -65,12 +65,12 @@ function toLoginView({ credentials, ...rest }: Login): RegistryLoginView {
 }
 
 /** `registry.example.com/team` */
-function placeOf({ registry, repositories }: Login): string {
+function scopeOf({ registry, repositories }: Login): string {
   return repositories === undefined ? registry : `${registry}/${repositories}`;
 }
 
 function targetOf(login: Login): { kind: string; id: string; name: string } {
-  return { kind: 'registryLogin', id: login.id, name: placeOf(login) };
+  return { kind: 'registryLogin', id: login.id, name: scopeOf(login) };
 }
 
 function detailOf({ helper, credentials }: Login): string {

@@ -16,7 +16,7 @@ import { ServicesService } from './services.service.ts';
 /** Leaves time to query the service's nodes before a follower's request to the leader times out. */
 const RESOLVE_MS = 15_000;
 
-interface Found {
+interface PullTarget {
   readonly service: Service;
   readonly tag: string;
   readonly runningTasks: readonly string[];
@@ -31,7 +31,7 @@ interface Found {
  * Updates a service to the image that its tag currently refers to, in the registry or, for local builds, on the nodes.
  */
 @Injectable()
-export class NewerImages {
+export class ImageUpdater {
   constructor(
     @Inject(HostsService) private readonly hosts: HostsService,
     @Inject(ServicesService) private readonly services: ServicesService,
@@ -43,8 +43,9 @@ export class NewerImages {
     target: { readonly ref: string; readonly query: RequestOf<'pullService'>['query'] },
     caller: Caller,
   ): Promise<ResponseOf<'pullService'>> {
-    const { service, tag, asker, ...tasks } = this.hosts.view((tx) => find(tx, target.ref));
-    const image = this.pins.builtNow(tag) ?? `${tag}@${await this.digestNow({ service, tag, asker })}`;
+    const { service, tag, asker: resolverNode, ...tasks } = this.hosts.view((tx) => find(tx, target.ref));
+    const image =
+      this.pins.builtNow(tag) ?? `${tag}@${await this.digestNow({ service, tag, asker: resolverNode })}`;
     const digest = image.slice(image.indexOf('@') + 1);
     if (await this.#isCurrent(service, digest, tasks)) {
       return {
@@ -77,12 +78,12 @@ export class NewerImages {
 
   /** Resolves a tag in the registry. @throws the SwarmError that the node returns. */
   async digestNow(
-    { service, tag, asker }: Pick<Found, 'service' | 'tag' | 'asker'>,
+    { service, tag, asker: resolverNode }: Pick<PullTarget, 'service' | 'tag' | 'asker'>,
     timeoutMs = RESOLVE_MS,
   ): Promise<string> {
     const logins = this.hosts.credentialsFor(tag, service.id);
-    const question = { ask: 'resolveImage', image: tag, logins } as const;
-    const { digest } = await this.hosts.send(asker, question, timeoutMs);
+    const request = { ask: 'resolveImage', image: tag, logins } as const;
+    const { digest } = await this.hosts.send(resolverNode, request, timeoutMs);
     return digest;
   }
 
@@ -90,7 +91,7 @@ export class NewerImages {
   async #isCurrent(
     { spec }: Service,
     digest: string,
-    { runningTasks, taskNodes }: Pick<Found, 'runningTasks' | 'taskNodes'>,
+    { runningTasks, taskNodes }: Pick<PullTarget, 'runningTasks' | 'taskNodes'>,
   ): Promise<boolean> {
     const { image } = spec.task.container;
     if (image.includes('@') || runningTasks.length === 0) {
@@ -105,7 +106,7 @@ export class NewerImages {
   }
 }
 
-function find(tx: ReadTx, ref: string): Found {
+function find(tx: ReadTx, ref: string): PullTarget {
   const service = resolveService(tx, ref);
   const { image } = service.spec.task.container;
   const tag = tagOf(image);
@@ -115,22 +116,28 @@ function find(tx: ReadTx, ref: string): Found {
       `the image of service ${service.spec.name} has a digest but no tag, so there is no newer version to pull; update the service to a tag`,
     );
   }
-  const asker = askerOf(tx, service.id);
-  if (asker === undefined) {
+  const resolverNode = resolverNodeOf(tx, service.id);
+  if (resolverNode === undefined) {
     throw new SwarmError('failed_precondition', 'no node is ready to query the registry');
   }
   const running = runningTasksOf(tx, service.id);
-  return { service, tag, runningTasks: running.map(({ id }) => id), taskNodes: nodesOf(running), asker };
+  return {
+    service,
+    tag,
+    runningTasks: running.map(({ id }) => id),
+    taskNodes: nodesOf(running),
+    asker: resolverNode,
+  };
 }
 
 /** Returns the node that queries the registry for a service, or undefined if none is ready. */
-export function askerOf(tx: ReadTx, serviceId: string): string | undefined {
+export function resolverNodeOf(tx: ReadTx, serviceId: string): string | undefined {
   const taskNodes = nodesOf(runningTasksOf(tx, serviceId));
-  const able = tx
+  const available = tx
     .list('node')
     .filter((node) => unavailableReason(node) === undefined)
     .map(({ id }) => id);
-  return able.find((id) => taskNodes.includes(id)) ?? able[0];
+  return available.find((id) => taskNodes.includes(id)) ?? available[0];
 }
 
 function runningTasksOf(tx: ReadTx, serviceId: string): readonly Task[] {

@@ -6,10 +6,10 @@ import type { ReadTx } from '@skep/store';
 
 import { HostsService } from '../../agents/hosts.service.ts';
 import { digestOf, tagOf } from './image-tag.ts';
-import { NewerImages, askerOf } from './newer-images.ts';
+import { ImageUpdater, resolverNodeOf } from './newer-images.ts';
 
 /** A rollback is urgent, so it proceeds without the digest after this time. */
-const ASK_MS = 2_000;
+const QUERY_TIMEOUT_MS = 2_000;
 
 /** A previous spec of a service, and the version number that its tasks carry. */
 interface Version {
@@ -22,10 +22,10 @@ interface Version {
  * being rolled back. Nodes report the digest as long as they keep the version's last containers.
  */
 @Injectable()
-export class PastImages {
+export class RollbackImages {
   constructor(
     @Inject(HostsService) private readonly hosts: HostsService,
-    @Inject(NewerImages) private readonly newerImages: NewerImages,
+    @Inject(ImageUpdater) private readonly newerImages: ImageUpdater,
   ) {}
 
   /**
@@ -41,14 +41,14 @@ export class PastImages {
     }
     const { tasks, asker } = this.hosts.view((tx) => ({
       tasks: tasksOf(tx, service.id, version),
-      asker: askerOf(tx, service.id),
+      asker: resolverNodeOf(tx, service.id),
     }));
     if (tasks.length === 0 || asker === undefined) {
       return spec;
     }
     const [ran, now] = await Promise.all([
       this.#digestThatRan(tasks),
-      this.newerImages.digestNow({ service, tag, asker }, ASK_MS).catch(() => undefined),
+      this.newerImages.digestNow({ service, tag, asker }, QUERY_TIMEOUT_MS).catch(() => undefined),
     ]);
     return ran === undefined || now === undefined || ran === now
       ? spec
@@ -57,7 +57,7 @@ export class PastImages {
 
   async #digestThatRan(tasks: readonly PastTask[]): Promise<string | undefined> {
     const nodes = [...new Set(tasks.map(({ nodeId }) => nodeId))];
-    const { responses } = await this.hosts.queryAll(nodes, { ask: 'images' }, ASK_MS);
+    const { responses } = await this.hosts.queryAll(nodes, { ask: 'images' }, QUERY_TIMEOUT_MS);
     return digestOf(
       responses.flatMap(({ answer }) => answer),
       tasks.map(({ id }) => id),
@@ -77,8 +77,10 @@ function tasksOf(tx: ReadTx, serviceId: string, { spec, specVersion }: Version):
   const tasks = tx
     .tasksByService(serviceId)
     .filter((task) => task.specVersion <= specVersion && task.spec.container.image === image)
-    .flatMap(({ id, nodeId, specVersion: own }) =>
-      nodeId === undefined || tx.get('node', nodeId) === undefined ? [] : [{ id, nodeId, specVersion: own }],
+    .flatMap(({ id, nodeId, specVersion: taskVersion }) =>
+      nodeId === undefined || tx.get('node', nodeId) === undefined
+        ? []
+        : [{ id, nodeId, specVersion: taskVersion }],
     );
   const latest = Math.max(...tasks.map((task) => task.specVersion));
   return tasks.filter((task) => task.specVersion === latest);

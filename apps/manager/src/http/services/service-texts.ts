@@ -22,7 +22,7 @@ import { validateValue } from '../../request/validate.ts';
 import { isMaskedFor, mask } from '../../masking/mask.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 
-interface Known {
+interface StoredService {
   readonly id: string;
   readonly version: number;
   /** With network names instead of IDs. */
@@ -31,7 +31,7 @@ interface Known {
 
 /** Exports a service as a compose file, and plans the change that an edit of this file makes. */
 @Injectable()
-export class ServiceTexts {
+export class ServiceComposeService {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(ComposeReader) private readonly reader: ComposeReader,
@@ -59,7 +59,7 @@ export class ServiceTexts {
     const [before] = opened.stack?.services ?? [];
     const [after] = written.stack?.services ?? [];
     if (before === undefined || after === undefined) {
-      const blockers = after === undefined ? written.errors : opened.errors.map(ofTextBefore);
+      const blockers = after === undefined ? written.errors : opened.errors.map(inOriginalFile);
       return { ...toPlan({ baseRev, actions: [], warnings, blockers }), version };
     }
     try {
@@ -72,7 +72,7 @@ export class ServiceTexts {
     }
   }
 
-  #find(ref: string): Known {
+  #find(ref: string): StoredService {
     return this.controlPlane.view((tx) => {
       const { id, version, spec } = resolveService(tx, ref);
       return { id, version, spec: withNetworkNames(tx, spec) };
@@ -85,6 +85,6 @@ export class ServiceTexts {
 }
 
 /** Drops the position, which refers to the original file and not to the edited one. */
-function ofTextBefore({ path, code, message }: FieldProblem): FieldProblem {
+function inOriginalFile({ path, code, message }: FieldProblem): FieldProblem {
   return { path, code, message: `in the original Compose file: ${path}: ${message}` };
 }

@@ -5,7 +5,7 @@ import { LANGUAGES } from '@skep/reasons/languages';
 import type { Task } from '@skep/model';
 
 import { nodesNow } from '../../views/why.ts';
-import { ServiceLines, subjectOf, viewOf } from './service-views.ts';
+import { ServiceJsonCache, subjectOf, viewOf } from './service-views.ts';
 
 const reader = { texts: LANGUAGES.en, time: String };
 const NOW = 1_000_000;
@@ -26,8 +26,8 @@ class Cluster {
 }
 
 function cluster(): Cluster {
-  const made = new Cluster();
-  made.change((tx) => {
+  const fixture = new Cluster();
+  fixture.change((tx) => {
     tx.create('node', {
       id: 'n1',
       spec: { role: 'worker', availability: 'active' },
@@ -51,15 +51,15 @@ function cluster(): Cluster {
       } satisfies Omit<Task, 'version' | 'createdAtMs' | 'updatedAtMs'>);
     }
   });
-  return made;
+  return fixture;
 }
 
 test('serializes only changed services, and each text equals the view', () => {
-  const made = cluster();
-  const lines = new ServiceLines();
+  const fixture = cluster();
+  const lines = new ServiceJsonCache();
   const stringify = vi.spyOn(JSON, 'stringify');
   const list = (): number => {
-    const tx = made.view;
+    const tx = fixture.view;
     const reading = { nodeOf: nodesNow(tx), nowMs: NOW, reader };
     const before = stringify.mock.calls.length;
     const texts = tx.list('service').map((service) => lines.line(subjectOf(tx, service), reading));
@@ -72,16 +72,16 @@ test('serializes only changed services, and each text equals the view', () => {
   try {
     expect(list()).toBe(3);
     expect(list()).toBe(0);
-    made.change((tx) => tx.setTaskStatus('a1', { state: 'failed', atMs: 2, message: 'ended' }));
+    fixture.change((tx) => tx.setTaskStatus('a1', { state: 'failed', atMs: 2, message: 'ended' }));
     expect(list()).toBe(1);
     // A service with a problem is not cached, because the problem depends on the time.
     expect(list()).toBe(1);
-    made.change((tx) => tx.patch('service', 'b', { jobIteration: 1 }));
+    fixture.change((tx) => tx.patch('service', 'b', { jobIteration: 1 }));
     expect(list()).toBe(2);
-    made.change((tx) => tx.patch('node', 'n1', { status: { state: 'down', addr: '10.0.0.1' } }));
+    fixture.change((tx) => tx.patch('node', 'n1', { status: { state: 'down', addr: '10.0.0.1' } }));
     expect(list()).toBe(3);
     lines.forget();
-    made.change((tx) => tx.patch('node', 'n1', { status: { state: 'ready', addr: '10.0.0.1' } }));
+    fixture.change((tx) => tx.patch('node', 'n1', { status: { state: 'ready', addr: '10.0.0.1' } }));
     expect(list()).toBe(3);
     expect(list()).toBe(1);
   } finally {

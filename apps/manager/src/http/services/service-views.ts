@@ -12,66 +12,66 @@ export interface ServiceSubject {
   readonly tasks: readonly Task[];
 }
 
-interface Reading {
+interface ViewContext {
   readonly nodeOf: NodeLookup;
   readonly nowMs: number;
   readonly reader: Reader;
 }
 
 /** A serialized view and the immutable objects that it was built from. */
-interface Made {
+interface CacheEntry {
   readonly tasks: readonly Task[];
   readonly nodes: readonly (Node | undefined)[];
   readonly text: string;
 }
 
 /** The cache is cleared this long after its first entry was added. */
-const KEPT_MS = 60_000;
+const CACHE_TTL_MS = 60_000;
 
 export function subjectOf(tx: ReadTx, service: Service): ServiceSubject {
   return { service, tasks: tx.tasksByService(service.id) };
 }
 
 /** Returns the view of a service, with its task counts and its problem, if any. */
-export function viewOf(subject: ServiceSubject, reading: Reading): ServiceView {
-  return judge(subject, reading).view;
+export function viewOf(subject: ServiceSubject, context: ViewContext): ServiceView {
+  return evaluate(subject, context).view;
 }
 
-interface Judged {
+interface Evaluation {
   readonly view: ServiceView;
   /** Whether the view can be cached. A problem depends on the time and on the reader's language. */
   readonly isSettled: boolean;
 }
 
-function judge({ service, tasks }: ServiceSubject, { nodeOf, nowMs, reader }: Reading): Judged {
+function evaluate({ service, tasks }: ServiceSubject, { nodeOf, nowMs, reader }: ViewContext): Evaluation {
   const summary = summarise(service, tasks.map(taskFacts), nodeOf, nowMs);
-  const trouble = serviceProblem(service, summary, nodeOf);
+  const problem = serviceProblem(service, summary, nodeOf);
   const { family } = summary.state;
   return {
-    view: withWhy({ ...service, tasks: countIn(service, tasks, nodeOf) }, trouble, reader),
-    isSettled: trouble === undefined && (family === 'ok' || family === 'off'),
+    view: withWhy({ ...service, tasks: countIn(service, tasks, nodeOf) }, problem, reader),
+    isSettled: problem === undefined && (family === 'ok' || family === 'off'),
   };
 }
 
 /** Caches the JSON of healthy services for lists, until the service, one of its tasks or one of their nodes changes. */
-export class ServiceLines {
-  #made = new WeakMap<Service, Made>();
+export class ServiceJsonCache {
+  #entries = new WeakMap<Service, CacheEntry>();
   #timer: NodeJS.Timeout | undefined;
 
-  line(subject: ServiceSubject, reading: Reading): string {
+  line(subject: ServiceSubject, context: ViewContext): string {
     const { service, tasks } = subject;
-    const { nodeOf } = reading;
-    const known = this.#made.get(service);
-    if (known !== undefined && isSame(known, tasks, nodeOf)) {
-      return known.text;
+    const { nodeOf } = context;
+    const cached = this.#entries.get(service);
+    if (cached !== undefined && isSame(cached, tasks, nodeOf)) {
+      return cached.text;
     }
-    const { view, isSettled } = judge(subject, reading);
+    const { view, isSettled } = evaluate(subject, context);
     const text = JSON.stringify(view);
     if (isSettled) {
-      this.#made.set(service, { tasks, nodes: tasks.map((task) => nodeOfTask(task, nodeOf)), text });
+      this.#entries.set(service, { tasks, nodes: tasks.map((task) => nodeOfTask(task, nodeOf)), text });
       this.#timer ??= setTimeout(() => {
         this.forget();
-      }, KEPT_MS).unref();
+      }, CACHE_TTL_MS).unref();
     }
     return text;
   }
@@ -80,14 +80,14 @@ export class ServiceLines {
   forget(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.#made = new WeakMap();
+    this.#entries = new WeakMap();
   }
 }
 
-function isSame({ tasks, nodes }: Made, now: readonly Task[], nodeOf: NodeLookup): boolean {
+function isSame({ tasks, nodes }: CacheEntry, now: readonly Task[], nodeOf: NodeLookup): boolean {
   return (
     tasks.length === now.length &&
-    now.every((task, place) => task === tasks[place] && nodeOfTask(task, nodeOf) === nodes[place])
+    now.every((task, index) => task === tasks[index] && nodeOfTask(task, nodeOf) === nodes[index])
   );
 }
 

@@ -8,9 +8,9 @@ import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Localized } from '../../core/localized.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
-import { NewerImages } from './newer-images.ts';
-import { PastImages } from './past-images.ts';
-import { ServiceTexts } from './service-texts.ts';
+import { ImageUpdater } from './newer-images.ts';
+import { RollbackImages } from './past-images.ts';
+import { ServiceComposeService } from './service-texts.ts';
 import { ServicesService } from './services.service.ts';
 
 @Controller()
@@ -18,9 +18,9 @@ export class ServicesController {
   constructor(
     @Inject(ServicesService) private readonly services: ServicesService,
     @Inject(HistoryReader) private readonly history: HistoryReader,
-    @Inject(NewerImages) private readonly newerImages: NewerImages,
-    @Inject(PastImages) private readonly pastImages: PastImages,
-    @Inject(ServiceTexts) private readonly texts: ServiceTexts,
+    @Inject(ImageUpdater) private readonly newerImages: ImageUpdater,
+    @Inject(RollbackImages) private readonly pastImages: RollbackImages,
+    @Inject(ServiceComposeService) private readonly texts: ServiceComposeService,
   ) {}
 
   @Handles('listServices')

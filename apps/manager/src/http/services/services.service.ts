@@ -40,7 +40,7 @@ import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { nodesNow, nodesOf } from '../../views/why.ts';
 import { stackLabel, toServiceView } from '../../views/views.ts';
 import { ImagePins } from '../../planning/image-pins.ts';
-import { ServiceLines, subjectOf, viewOf } from './service-views.ts';
+import { ServiceJsonCache, subjectOf, viewOf } from './service-views.ts';
 
 /** A service reference and the expected version. */
 interface Target {
@@ -63,7 +63,7 @@ type Changed = ResponseOf<'putService'>;
 
 @Injectable()
 export class ServicesService {
-  readonly #lines = new ServiceLines();
+  readonly #jsonCache = new ServiceJsonCache();
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
@@ -81,15 +81,15 @@ export class ServicesService {
         .filter(
           ({ spec, pendingDelete }) =>
             pendingDelete !== true &&
-            isAny(mode, (wanted) => spec.mode.type === wanted) &&
+            isAny(mode, (type) => spec.mode.type === type) &&
             (stack === undefined || hasLabel(spec.labels, stackLabel(stack))),
         );
       const found = toPage(services, query, ({ id, spec }) => ({ id, name: spec.name, labels: spec.labels }));
       const items = found.items.map((service) => subjectOf(tx, service));
       return { page: { ...found, items, rev: tx.logIndex }, nodeOf: nodesNow(tx) };
     });
-    const reading = { nodeOf, nowMs: this.clock.nowMs(), reader };
-    return listAnswer(page, (subject) => this.#lines.line(subject, reading));
+    const context = { nodeOf, nowMs: this.clock.nowMs(), reader };
+    return listAnswer(page, (subject) => this.#jsonCache.line(subject, context));
   }
 
   /** Returns a service with the explanation of its problem, if any. */
@@ -108,7 +108,7 @@ export class ServicesService {
     await this.pins.settle([spec], caller);
     return this.#change({ action: 'service.create', change: 'created' }, caller, (tx) => {
       const after = createService(tx, this.pins.pinned(tx, spec), this.ids);
-      this.#giveLogin(tx, after, registryLogin);
+      this.#setCredentials(tx, after, registryLogin);
       return { before: undefined, after };
     });
   }
@@ -133,12 +133,12 @@ export class ServicesService {
       const before = resolveService(tx, change.ref);
       const spec = this.pins.pinned(tx, change.toSpec(before.spec), before.spec);
       const after = updateService(tx, { service: before.id, spec, ...versionOf(change.query) });
-      this.#giveLogin(tx, after, change.registryLogin);
+      this.#setCredentials(tx, after, change.registryLogin);
       return { before, after };
     });
   }
 
-  #giveLogin(tx: WriteTx, service: Service, credentials: RegistryCredentials | undefined): void {
+  #setCredentials(tx: WriteTx, service: Service, credentials: RegistryCredentials | undefined): void {
     if (credentials !== undefined) {
       setServiceCredentials(tx, service, credentials, this.ids);
     }

@@ -11,10 +11,10 @@ import { authorize } from '../../access/authorization.ts';
 
 /** Returns the owner record of the principal that connects a stack to Git. */
 export function ownerOf({ kind, id, name, userId, tokenId }: Principal): StackGitOwner {
-  const own = kind === 'token' ? tokenId : userId;
+  const ownerId = kind === 'token' ? tokenId : userId;
   return {
     kind: kind === 'duty' ? 'user' : kind,
-    ...(kind === 'local' || own === undefined ? {} : { id: own }),
+    ...(kind === 'local' || ownerId === undefined ? {} : { id: ownerId }),
     actor: id,
     name,
   };
@@ -24,11 +24,11 @@ export function ownerOf({ kind, id, name, userId, tokenId }: Principal): StackGi
 export function callerFor(owner: StackGitOwner, hostname: string, requestId: string): Caller {
   const { kind, id, actor, name } = owner;
   const from = { from: hostname, via: 'system' } as const;
-  const own = kind === 'token' ? { tokenId: id ?? '' } : { userId: id ?? '' };
+  const identity = kind === 'token' ? { tokenId: id ?? '' } : { userId: id ?? '' };
   const principal: Principal =
     kind === 'local'
       ? { ...localPrincipal(hostname, undefined), id: actor, name, ...from }
-      : { kind: kind === 'user' ? 'duty' : 'token', id: actor, name, role: 'viewer', ...own, ...from };
+      : { kind: kind === 'user' ? 'duty' : 'token', id: actor, name, role: 'viewer', ...identity, ...from };
   return { principal, actor: { name: actor, ...from }, requestId, access: 'stack.write' };
 }
 
@@ -39,10 +39,11 @@ export function addressCheck(
   owner: StackGitOwner | undefined,
   nowMs: number,
 ): AddressCheck | undefined {
-  const chooser = owner === undefined ? principal : callerFor(owner, principal.from, requestId).principal;
+  const ownerPrincipal =
+    owner === undefined ? principal : callerFor(owner, principal.from, requestId).principal;
   const isAllowed = controlPlane.view((tx) => {
     authorize(tx, principal, { access: 'stack.write', nowMs });
-    return [principal, chooser].some((each) => mayReachLoopback(tx, each, nowMs));
+    return [principal, ownerPrincipal].some((each) => mayReachLoopback(tx, each, nowMs));
   });
   if (isAllowed) {
     return undefined;

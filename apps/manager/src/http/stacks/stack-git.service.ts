@@ -37,11 +37,11 @@ export class StackGitService {
 
   get(name: string): StackGitView | null {
     const { git, ...stack } = this.controlPlane.view((tx) => resolveStack(tx, name));
-    const about = {
+    const context = {
       memory: this.sync.current?.stateOf(name) ?? INITIAL_POLL_STATE,
       nowMs: this.clock.nowMs(),
     };
-    return git === undefined ? null : toGitView(stack, git, about);
+    return git === undefined ? null : toGitView(stack, git, context);
   }
 
   plan(name: string, body: RequestOf<'planStackGit'>['body'], caller: Caller): Promise<Plan> {
@@ -50,20 +50,25 @@ export class StackGitService {
 
   /** Deploys from a repository and keeps the stack in sync with it. An existing webhook keeps its secret. */
   async deploy(name: string, body: PutBody, caller: Caller): Promise<StackGitDeployed> {
-    const { prune, webhook, reset, pollIntervalMs, ...place } = body;
-    const former = this.controlPlane.view((tx) => tx.byName('stack', name)?.git);
-    const isSameServer = former?.address === body.address;
-    const webhookSecret = webhook === false ? undefined : (former?.webhookSecret ?? this.#newSecret(webhook));
+    const { prune, webhook, reset, pollIntervalMs, ...source } = body;
+    const previous = this.controlPlane.view((tx) => tx.byName('stack', name)?.git);
+    const isSameServer = previous?.address === body.address;
+    const webhookSecret =
+      webhook === false ? undefined : (previous?.webhookSecret ?? this.#newSecret(webhook));
     const settings = defined<GitSettings>({
-      ...place,
+      ...source,
       everyMs: pollIntervalMs,
-      hostKeys: isSameServer ? former.hostKeys : undefined,
+      hostKeys: isSameServer ? previous.hostKeys : undefined,
       isPruneOff: prune === false ? true : undefined,
       webhookSecret,
       ...this.#setBy(caller),
     });
     const deployed = await this.#controller().deploy({ name, caller, limitMs: LIMIT_MS, settings, reset });
-    return this.#answer(name, deployed, webhookSecret === former?.webhookSecret ? undefined : webhookSecret);
+    return this.#toResponse(
+      name,
+      deployed,
+      webhookSecret === previous?.webhookSecret ? undefined : webhookSecret,
+    );
   }
 
   /**
@@ -71,24 +76,25 @@ export class StackGitService {
    * stored.
    */
   async update(name: string, body: PatchBody, caller: Caller): Promise<StackGitDeployed> {
-    const former = this.controlPlane.view((tx) => requireStackGit(tx, name));
-    const { prune, webhook, forgetHostKey, pollIntervalMs, ...given } = body;
-    const webhookSecret = webhook === false ? undefined : (this.#newSecret(webhook) ?? former.webhookSecret);
+    const previous = this.controlPlane.view((tx) => requireStackGit(tx, name));
+    const { prune, webhook, forgetHostKey, pollIntervalMs, ...sourceChanges } = body;
+    const webhookSecret =
+      webhook === false ? undefined : (this.#newSecret(webhook) ?? previous.webhookSecret);
     const changes = {
-      ...Object.fromEntries(Object.entries(given).map(([key, value]) => [key, value ?? undefined])),
+      ...Object.fromEntries(Object.entries(sourceChanges).map(([key, value]) => [key, value ?? undefined])),
       ...(pollIntervalMs === undefined ? {} : { everyMs: pollIntervalMs ?? undefined }),
       ...(prune === undefined ? {} : { isPruneOff: prune ? undefined : true }),
-      ...(forgetHostKey === true || (body.address ?? former.address) !== former.address
+      ...(forgetHostKey === true || (body.address ?? previous.address) !== previous.address
         ? { hostKeys: undefined }
         : {}),
       webhookSecret,
       ...this.#setBy(caller),
     };
-    const shown = webhook === true ? webhookSecret : undefined;
-    if (Object.keys(given).length > 0 || prune !== undefined || forgetHostKey === true) {
-      const settings = defined<GitSettings>({ ...former, ...changes });
+    const newSecret = webhook === true ? webhookSecret : undefined;
+    if (Object.keys(sourceChanges).length > 0 || prune !== undefined || forgetHostKey === true) {
+      const settings = defined<GitSettings>({ ...previous, ...changes });
       const deployed = await this.#controller().deploy({ name, caller, limitMs: LIMIT_MS, settings });
-      return this.#answer(name, deployed, shown);
+      return this.#toResponse(name, deployed, newSecret);
     }
     const { rev } = await this.#controller().withLock(name, LIMIT_MS, () =>
       this.writer.write(
@@ -97,7 +103,7 @@ export class StackGitService {
         (tx) => changeStackGit(tx, name, (git) => defined<StackGit>({ ...git, ...changes })),
       ),
     );
-    return this.#answer(name, { rev }, shown);
+    return this.#toResponse(name, { rev }, newSecret);
   }
 
   /** Deploys the latest commit, unless it is already deployed. */
@@ -105,8 +111,8 @@ export class StackGitService {
     const { revision } = this.controlPlane.view((tx) => requireStackGit(tx, name));
     const isWhole =
       reset === true || this.controlPlane.view((tx) => resolveStack(tx, name)).revision !== revision;
-    const order = { name, caller, limitMs: LIMIT_MS, isWhole, reset };
-    return this.#answer(name, await this.#controller().deploy(order));
+    const request = { name, caller, limitMs: LIMIT_MS, isWhole, reset };
+    return this.#toResponse(name, await this.#controller().deploy(request));
   }
 
   async remove(name: string, caller: Caller): Promise<ResponseOf<'removeStackGit'>> {
@@ -130,11 +136,11 @@ export class StackGitService {
     return { owner: ownerOf(principal), setAtMs: this.clock.nowMs() };
   }
 
-  #newSecret(isWanted: boolean | undefined): string | undefined {
-    return isWanted === true ? Buffer.from(this.randomBytes(32)).toString('base64url') : undefined;
+  #newSecret(isRequested: boolean | undefined): string | undefined {
+    return isRequested === true ? Buffer.from(this.randomBytes(32)).toString('base64url') : undefined;
   }
 
-  #answer(name: string, deployed: Partial<DeployResult> | undefined, secret?: string): StackGitDeployed {
+  #toResponse(name: string, deployed: Partial<DeployResult> | undefined, secret?: string): StackGitDeployed {
     const item = this.get(name);
     if (item === null) {
       throw new SwarmError(

@@ -28,7 +28,7 @@ export function signatureOf(secret: string): ReturnType<typeof createHmac> {
 }
 
 /** Compares in constant time. */
-export function isSame(given: string, wanted: string): boolean {
+export function isSame(actual: string, expected: string): boolean {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
-  return timingSafeEqual(digest(given), digest(wanted));
+  return timingSafeEqual(digest(actual), digest(expected));
 }

@@ -20,7 +20,7 @@ import { GIT_SYNC, type GitSync } from './git-sync.provider.ts';
 /** GitHub sends payloads of up to 25 MB. The body is only hashed, never buffered. */
 const BODY_BYTES_MAX = 25 * 1024 * 1024;
 /** Maximum number of rejected requests per network and minute. */
-const REFUSED_MAX = 60;
+const REJECTED_MAX = 60;
 
 /**
  * Receives the webhooks of Git servers. It is not in the endpoint table, because a signature covers the raw body, which
@@ -28,9 +28,9 @@ const REFUSED_MAX = 60;
  */
 @Controller()
 export class WebhookController {
-  readonly #limit = new CallLimit(REFUSED_MAX);
+  readonly #limit = new CallLimit(REJECTED_MAX);
   /** Used if the stack has no secret, so that the response time does not reveal this. */
-  readonly #none = randomBytes(32).toString('hex');
+  readonly #decoySecret = randomBytes(32).toString('hex');
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
@@ -56,7 +56,7 @@ export class WebhookController {
       );
     }
     const secret = this.controlPlane.view((tx) => tx.byName('stack', name)?.git?.webhookSecret);
-    const isProven = await proves(request, secret ?? this.#none);
+    const isProven = await verifySecret(request, secret ?? this.#decoySecret);
     if (!isProven || secret === undefined) {
       this.#limit.refused(sender, this.clock.nowMs());
       this.logger.info({ requestId, from, stack: name.slice(0, 64) }, 'webhook request rejected');
@@ -65,31 +65,31 @@ export class WebhookController {
     if (isForwarded && !this.controlPlane.status().isLeader) {
       throw new SwarmError('not_leader', 'this manager is no longer the leader');
     }
-    const answer = await this.door.forward({
+    const response = await this.door.forward({
       method: 'POST',
       path: webhookPath(name),
       headers: { 'x-request-id': requestId, authorization: `Bearer ${secret}` },
     });
-    if (answer === undefined) {
+    if (response === undefined) {
       // Without a controller the poll is left to the next leader, which starts with one.
       await this.sync.current?.requestPoll(name);
-    } else if (answer.status > 299) {
+    } else if (response.status > 299) {
       throw new SwarmError('unavailable', 'the managers cannot sync the stack now; try again later');
     }
   }
 }
 
 /** @throws SwarmError `too_large`. */
-async function proves(request: IncomingMessage, secret: string): Promise<boolean> {
+async function verifySecret(request: IncomingMessage, secret: string): Promise<boolean> {
   const proof = proofOf(request.headers);
   if (proof?.type !== 'signature') {
     return isSame(proof?.text ?? '', secret);
   }
-  return isSame(proof.hex.toLowerCase(), await signed(request, secret));
+  return isSame(proof.hex.toLowerCase(), await computeSignature(request, secret));
 }
 
 /** Computes the expected signature while streaming the body. */
-function signed(request: IncomingMessage, secret: string): Promise<string> {
+function computeSignature(request: IncomingMessage, secret: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const signature = signatureOf(secret);
     let bytes = 0;

@@ -46,8 +46,9 @@ function backupSamples(tx: ReadTx): Sample[] {
       : [{ name: 'skep_backup_last_success_timestamp_seconds', value: last.endedAtMs / 1000 }];
   // The newest backup can exist without being good: a hook failed, or a check found damage.
   const [newest] = records.filter(({ rev }) => rev !== undefined).sort((a, b) => b.endedAtMs - a.endedAtMs);
-  const isLacking = newest !== undefined && (!isGoodBackup(newest) || missingBackupParts(newest).length > 0);
-  return [{ name: 'skep_backup_failures', value: failures + (isLacking ? 1 : 0) }, ...seconds];
+  const isIncomplete =
+    newest !== undefined && (!isGoodBackup(newest) || missingBackupParts(newest).length > 0);
+  return [{ name: 'skep_backup_failures', value: failures + (isIncomplete ? 1 : 0) }, ...seconds];
 }
 
 function nodeSamples(nodes: readonly Node[]): Sample[] {
@@ -81,7 +82,7 @@ function serviceSamples(tx: ReadTx): Sample[] {
   const services = tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true);
   const updates = tally(services.map(({ updateStatus }) => updateStatus?.state));
   // Jobs are excluded: a completed job is not missing tasks.
-  const lasting = services
+  const longRunning = services
     .filter(({ spec }) => spec.mode.type === 'replicated' || spec.mode.type === 'global')
     .map((service) => {
       const tasks = countTasks(tx, service);
@@ -95,9 +96,9 @@ function serviceSamples(tx: ReadTx): Sample[] {
     })),
     {
       name: 'skep_services_short',
-      value: lasting.filter(({ tasks }) => tasks.running < tasks.desired).length,
+      value: longRunning.filter(({ tasks }) => tasks.running < tasks.desired).length,
     },
-    ...firstByName(lasting, ({ name }) => name).flatMap(({ name, tasks }): Sample[] => [
+    ...firstByName(longRunning, ({ name }) => name).flatMap(({ name, tasks }): Sample[] => [
       { name: 'skep_service_replicas_wanted', labels: { service: name }, value: tasks.desired },
       { name: 'skep_service_replicas_running', labels: { service: name }, value: tasks.running },
     ]),

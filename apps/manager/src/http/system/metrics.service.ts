@@ -26,7 +26,7 @@ export class MetricsService implements OnApplicationShutdown {
   readonly #registry = new Registry();
   readonly #gauges: GaugeSet;
   readonly #requests: Histogram<'operation' | 'status'>;
-  readonly #refusals: Counter<'code'>;
+  readonly #errors: Counter<'code'>;
   readonly #failures: FailureWatch;
   readonly #stopListening: () => void;
 
@@ -48,14 +48,14 @@ export class MetricsService implements OnApplicationShutdown {
       buckets: [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5],
       registers,
     });
-    this.#refusals = new Counter({
+    this.#errors = new Counter({
       name: 'skep_http_refusals_total',
       help: 'Total API requests that failed, by error code.',
       labelNames: ['code'],
       registers,
     });
     ERROR_CODES.forEach((code) => {
-      this.#refusals.inc({ code }, 0);
+      this.#errors.inc({ code }, 0);
     });
     const failures = new Counter({
       name: 'skep_task_failures_total',
@@ -96,7 +96,7 @@ export class MetricsService implements OnApplicationShutdown {
   }
 
   refused(code: string): void {
-    this.#refusals.inc({ code });
+    this.#errors.inc({ code });
   }
 
   async text(): Promise<string> {
@@ -160,8 +160,8 @@ export class MetricsService implements OnApplicationShutdown {
 }
 
 function caSamples(certificatePem: string): Sample[] {
-  const endMs = certificateExpiryMs(certificatePem);
-  return endMs === undefined
+  const expiryMs = certificateExpiryMs(certificatePem);
+  return expiryMs === undefined
     ? []
-    : [{ name: 'skep_ca_certificate_expiry_timestamp_seconds', value: endMs / 1000 }];
+    : [{ name: 'skep_ca_certificate_expiry_timestamp_seconds', value: expiryMs / 1000 }];
 }

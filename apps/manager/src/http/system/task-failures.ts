@@ -36,30 +36,30 @@ function failureOf(event: StoreEvent, sinceMs: number): FailureReason | undefine
   if (!isFailure || event.old?.status.state === state || endedAtMs < sinceMs) {
     return undefined;
   }
-  return FAILURE_REASONS.find((known) => known === reason?.code) ?? 'other';
+  return FAILURE_REASONS.find((code) => code === reason?.code) ?? 'other';
 }
 
 /** The store buffers the last 10,000 entries, which take far longer than this to write. */
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 /** Polls the store's changes before they leave its buffer, and reports each task failure. */
 export class FailureWatch {
   readonly #subscription: Subscription;
   readonly #sinceMs: number;
-  readonly #tell: (reason: FailureReason) => void;
+  readonly #onFailure: (reason: FailureReason) => void;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(
     source: Pick<ControlPlane, 'watch'>,
-    told: { readonly sinceMs: number; readonly tell: (reason: FailureReason) => void },
+    options: { readonly sinceMs: number; readonly tell: (reason: FailureReason) => void },
   ) {
-    this.#sinceMs = told.sinceMs;
-    this.#tell = told.tell;
+    this.#sinceMs = options.sinceMs;
+    this.#onFailure = options.tell;
     this.#subscription = source.watch({
       onReady: () => {
         this.#timer ??= setTimeout(() => {
           this.look();
-        }, LOOK_MS);
+        }, POLL_MS);
       },
     });
   }
@@ -75,7 +75,7 @@ export class FailureWatch {
       for (const event of result.type === 'entries' ? result.entries.flatMap(({ events }) => events) : []) {
         const reason = failureOf(event, this.#sinceMs);
         if (reason !== undefined) {
-          this.#tell(reason);
+          this.#onFailure(reason);
         }
       }
     }

@@ -11,7 +11,7 @@ import { usageMetrics, type UsageMetrics } from './usage-metrics.ts';
 /** The route on which followers fetch the usage metrics, which only the leader has. */
 export const USAGE_METRICS_PATH = '/internal/v1/usage-metrics';
 /** Well below Prometheus's scrape timeout of 10 s, so that a slow leader does not fail the scrape. */
-const ANSWER_MS = 3_000;
+const RESPONSE_TIMEOUT_MS = 3_000;
 
 /** Provides the resource usage metrics of nodes and tasks on any manager. */
 @Injectable()
@@ -33,10 +33,10 @@ export class UsageMetricsService {
       return isLeader ? this.own() : [];
     }
     try {
-      const asked = this.controlPlane.forward({ method: 'GET', path: USAGE_METRICS_PATH, headers: {} });
-      const answer = await withTimeout(asked, ANSWER_MS, 'the request to the leader timed out');
-      return answer.status === 200
-        ? (JSON.parse(Buffer.from(answer.body).toString('utf8')) as UsageMetrics[])
+      const request = this.controlPlane.forward({ method: 'GET', path: USAGE_METRICS_PATH, headers: {} });
+      const response = await withTimeout(request, RESPONSE_TIMEOUT_MS, 'the request to the leader timed out');
+      return response.status === 200
+        ? (JSON.parse(Buffer.from(response.body).toString('utf8')) as UsageMetrics[])
         : [];
     } catch (error: unknown) {
       this.logger.debug({ err: errorMessage(error) }, 'failed to get resource usage from the leader');

@@ -54,7 +54,7 @@ export class ExplainController {
     const [view, task] = this.controlPlane.view((tx) => {
       const found = resolveTask(tx, params.task);
       const finding = troubleOfTask(tx, found, nowMs) ?? dataPathFailure(tx, overlayNodeIds([found]));
-      return [explained(tx, { name: taskName(found), finding, task: found }, { reader, nowMs }), found];
+      return [explain(tx, { name: taskName(found), finding, task: found }, { reader, nowMs }), found];
     });
     return this.#withLines(view, task, caller);
   }
@@ -72,8 +72,8 @@ export class ExplainController {
         troubleOfService(tx, found, nowMs) ??
         dataPathFailure(tx, overlayNodeIds(tx.tasksByService(found.id)));
       const culprit = tx.get('task', serviceSummary(tx, found, nowMs).culprit?.id ?? '');
-      const about = { name: found.spec.name, finding, task: finding === undefined ? undefined : culprit };
-      return [explained(tx, about, { reader, nowMs }), about.task];
+      const subject = { name: found.spec.name, finding, task: finding === undefined ? undefined : culprit };
+      return [explain(tx, subject, { reader, nowMs }), subject.task];
     });
     return this.#withLines(view, task, caller);
   }
@@ -83,7 +83,7 @@ export class ExplainController {
     const node = this.nodes.get(params.node);
     return this.controlPlane.view((tx) => {
       const finding = nodeProblem(node, tx.list('node')) ?? dataPathFailure(tx, new Set([node.id]));
-      return explained(tx, { name: nodeName(node), finding }, { reader, nowMs: this.clock.nowMs() });
+      return explain(tx, { name: nodeName(node), finding }, { reader, nowMs: this.clock.nowMs() });
     });
   }
 
@@ -102,13 +102,13 @@ function dataPathFailure(tx: ReadTx, nodeIds: ReadonlySet<string>): Finding | un
   return dataPathFindings(nodeIds, tx.list('node'))[0];
 }
 
-interface About {
+interface Subject {
   readonly name: string;
   readonly finding: Finding | undefined;
   readonly task?: Task | undefined;
 }
 
-function explained(tx: ReadTx, { name, finding, task }: About, reading: Reading): ExplainView {
+function explain(tx: ReadTx, { name, finding, task }: Subject, reading: Reading): ExplainView {
   const { reader } = reading;
   const view = withWhy({ name, chain: [], lines: [] }, finding, reader);
   if (task === undefined) {
@@ -149,8 +149,8 @@ function placementOf(tx: ReadTx, task: Task, reader: Reader): ExplainView['place
   const fits = fitsOf(tx, service, task).flatMap((fit): NodeFit[] => {
     const node = nodeOf(fit.nodeId);
     // A task of a global service can run only on its own node.
-    const isMeant = task.nodeId === undefined || task.nodeId === fit.nodeId;
-    return node === undefined || !isMeant ? [] : [{ ...fit, node }];
+    const isCandidate = task.nodeId === undefined || task.nodeId === fit.nodeId;
+    return node === undefined || !isCandidate ? [] : [{ ...fit, node }];
   });
   const { nanoCpus = 0, memoryBytes = 0 } = task.spec.resources?.reservations ?? {};
   return defined({

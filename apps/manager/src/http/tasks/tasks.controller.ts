@@ -113,10 +113,10 @@ function matchesTask(tx: ReadTx, task: Task, query: RequestOf<'listTasks'>['quer
   const { slot, state, desiredState, upToDate, label } = query;
   return (
     (slot === undefined || task.slot === slot) &&
-    isAny(state, (wanted) => task.status.state === wanted) &&
-    isAny(desiredState, (wanted) => task.desiredState === wanted) &&
+    isAny(state, (value) => task.status.state === value) &&
+    isAny(desiredState, (value) => task.desiredState === value) &&
     (upToDate !== true || isUpToDate(tx, task)) &&
-    (label === undefined || label.every((wanted) => hasLabel(labelsOf(task), wanted)))
+    (label === undefined || label.every((value) => hasLabel(labelsOf(task), value)))
   );
 }
 
