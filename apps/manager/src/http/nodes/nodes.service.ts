@@ -1,7 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import { roleHolds, type NodeView, type RequestOf, type ResponseOf } from '@skep/contract';
-import type { ControlPlane, UpdateContext } from '@skep/controlplane';
+import type { ControlPlane, UpdateContext, EventDraft } from '@skep/controlplane';
 import { coded, type AuditDetail } from '@skep/controlplane/audit';
 import { SwarmError, mergePatch } from '@skep/kernel';
 import { NodeSpec, type Node, type NodeRole } from '@skep/model';
@@ -19,7 +19,6 @@ import { validateValue } from '../../request/validate.ts';
 import { Writer, toUpdateContext } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { withWhy } from '../../views/why.ts';
-import { availabilityEvents } from './availability-event.ts';
 import { asKnownNow, type Knowledge } from '../../views/node-knowledge.ts';
 
 interface SpecChange {
@@ -189,4 +188,21 @@ function describeChanges(before: NodeSpec, after: NodeSpec): string {
     .filter((key) => JSON.stringify(before[key] ?? null) !== JSON.stringify(after[key] ?? null))
     .map((key) => (key === 'labels' ? 'labels' : `${key} ${before[key] ?? ''} -> ${after[key] ?? ''}`))
     .join(', ');
+}
+
+/** Returns the event of an availability change. It names the actor, which explains why tasks moved. */
+function availabilityEvents(before: Node, after: Node, { actor }: Pick<Caller, 'actor'>): EventDraft[] {
+  const { availability } = after.spec;
+  const name = nodeName(after);
+  return availability === before.spec.availability
+    ? []
+    : [
+        {
+          action: `node.${availability}`,
+          severity: 'info',
+          target: { kind: 'node', id: after.id, name },
+          message: `node ${name} was set to ${availability} by ${actor.name}`,
+          attributes: { by: actor.name },
+        },
+      ];
 }
