@@ -5,7 +5,7 @@ import type { ReadTx } from '@skep/store';
 import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@skep/wire';
 
 import { lookupNames, namesOf } from './image-names.ts';
-import { ambiguousTags } from './known-images.ts';
+import { ambiguousTags } from './image-resolution.ts';
 import type { NodeRef } from '../../agents/hosts.service.ts';
 
 export function toContainerView(at: NodeRef, container: HostContainer): ContainerView {

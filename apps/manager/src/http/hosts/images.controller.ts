@@ -9,7 +9,7 @@ import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toImageViews } from './host-views.ts';
 import { HostsService, type NodeRef } from '../../agents/hosts.service.ts';
-import { ANY_NODE, exactImage, type ExactImage } from './known-images.ts';
+import { ANY_NODE, exactImage, type ExactImage } from './image-resolution.ts';
 import { imageNeeds, isDeletedBy } from './prune-needs.ts';
 
 /** REST endpoints for the images of hosts. */

@@ -8,9 +8,9 @@ import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Localized } from '../../core/localized.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
-import { ImageUpdater } from './newer-images.ts';
-import { RollbackImages } from './past-images.ts';
-import { ServiceComposeService } from './service-texts.ts';
+import { ImageUpdater } from './image-updater.ts';
+import { RollbackImages } from './rollback-images.ts';
+import { ServiceComposeService } from './service-compose.service.ts';
 import { ServicesService } from './services.service.ts';
 
 @Controller()

@@ -3,9 +3,9 @@ import { Module } from '@nestjs/common';
 import { AgentsModule } from '../../agents/agents.module.ts';
 import { HistoryModule } from '../../history/history.module.ts';
 import { PlanningModule } from '../../planning/planning.module.ts';
-import { ImageUpdater } from './newer-images.ts';
-import { RollbackImages } from './past-images.ts';
-import { ServiceComposeService } from './service-texts.ts';
+import { ImageUpdater } from './image-updater.ts';
+import { RollbackImages } from './rollback-images.ts';
+import { ServiceComposeService } from './service-compose.service.ts';
 import { ServicesController } from './services.controller.ts';
 import { ServicesService } from './services.service.ts';
 

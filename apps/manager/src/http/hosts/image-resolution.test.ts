@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { ambiguousTags, exactImage, type ImagesOfNode } from './known-images.ts';
+import { ambiguousTags, exactImage, type ImagesOfNode } from './image-resolution.ts';
 
 const imageOf = (id: string, part: object) => ({
   ...{ id: `sha256:${id}`, manifest: `sha256:m-${id}`, tags: ['app:latest'], digests: [], createdAtMs: 1 },

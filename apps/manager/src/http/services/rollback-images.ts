@@ -6,7 +6,7 @@ import type { ReadTx } from '@skep/store';
 
 import { HostsService } from '../../agents/hosts.service.ts';
 import { digestOf, tagOf } from './image-tag.ts';
-import { ImageUpdater, resolverNodeOf } from './newer-images.ts';
+import { ImageUpdater, resolverNodeOf } from './image-updater.ts';
 
 /** A rollback is urgent, so it proceeds without the digest after this time. */
 const QUERY_TIMEOUT_MS = 2_000;
