@@ -5,7 +5,7 @@ import { ERROR_MAPPINGS, isSwarmError, errorMessage } from '@skep/kernel';
 import { passThrough } from './command.ts';
 import { Lab } from './lab.ts';
 import { LABS_ROOT } from './paths.ts';
-import { takeTurn } from './turn.ts';
+import { acquireLock } from './lock.ts';
 
 /** The lab's CLI: `npm run lab -- <command>`. With --json, a command prints exactly one JSON value. */
 const program = new Command('lab')
@@ -20,7 +20,7 @@ const open = (): Lab => Lab.open(nameOf());
 const UNLOCKED_COMMANDS = new Set(['status', 'exec', 'client']);
 program.hook('preAction', async (_program, command) => {
   if (!UNLOCKED_COMMANDS.has(command.name())) {
-    await takeTurn(LABS_ROOT);
+    await acquireLock(LABS_ROOT);
   }
 });
 

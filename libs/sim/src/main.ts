@@ -11,7 +11,7 @@ import {
   RAFT_PLANTS,
   STORAGE_PLANTS,
   SWARM_PLANTS,
-} from './plants.ts';
+} from './core/plants.ts';
 import { EXIT_CODES, WORLDS, runWorld, scenarioOf, type World, type WorldRun } from './run-world.ts';
 import { Totals } from './totals.ts';
 

@@ -9,7 +9,7 @@ import {
   type RaftPlant,
   type StoragePlant,
   type SwarmPlant,
-} from './plants.ts';
+} from './core/plants.ts';
 import { runWorld, type World } from './run-world.ts';
 
 type Plant = RaftPlant | SwarmPlant | StoragePlant | ControllersPlant;

@@ -2,9 +2,9 @@ import { Prng, errorMessage } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 
 import { drawControllersScenario, runControllersWorld } from './controllers/controllers-world.ts';
-import { isControllersPlant, isRaftPlant, isStoragePlant, isSwarmPlant } from './plants.ts';
-import { RaftWorld } from './raft-world.ts';
-import { drawScenario } from './scenario.ts';
+import { isControllersPlant, isRaftPlant, isStoragePlant, isSwarmPlant } from './core/plants.ts';
+import { RaftWorld } from './raft/raft-world.ts';
+import { drawScenario } from './raft/scenario.ts';
 import { drawStorageScenario } from './storage/storage-scenario.ts';
 import { StorageWorld } from './storage/storage-world.ts';
 import { drawSwarmScenario } from './swarm/swarm-scenario.ts';

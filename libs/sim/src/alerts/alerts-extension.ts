@@ -10,9 +10,9 @@ import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotificationChannel } from '@skep/orchestrator/control/notification';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
-import type { ControllersExtension, ExtensionContext } from '../controllers/extension.ts';
-import { FastTime } from '../controllers/fast-time.ts';
-import { schedulePoisson } from '../poisson.ts';
+import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
+import { FastTime } from '../core/fast-time.ts';
+import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import type { Duties, ManagerParts } from '../swarm/world-extension.ts';

@@ -1,7 +1,7 @@
 import { Violation } from '@skep/orchestrator/checkers';
 import type { Entry } from '@skep/raft';
 
-import { entryDigest } from '../sim-application.ts';
+import { entryDigest } from '../core/sim-application.ts';
 import type { LogView } from './log-view.ts';
 
 interface Committed {

@@ -1,7 +1,7 @@
 import { isSwarmError } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 
-import type { SimMember } from '../sim-member.ts';
+import type { SimMember } from '../raft/sim-member.ts';
 
 /**
  * anytime_damageIsRefused: a member does not start on a corrupt log. Starts the member, and returns false if it

@@ -6,9 +6,9 @@ import { deployStack } from '@skep/orchestrator/control/stacks/stack';
 import { Violation } from '@skep/orchestrator/checkers';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
-import type { ControllersExtension, ExtensionContext } from '../controllers/extension.ts';
-import { FastTime } from '../controllers/fast-time.ts';
-import { schedulePoisson } from '../poisson.ts';
+import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
+import { FastTime } from '../core/fast-time.ts';
+import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import type { Duties, ManagerParts } from '../swarm/world-extension.ts';

@@ -2,7 +2,7 @@ import { SwarmError, type Prng } from '@skep/kernel';
 import type { HostResponse, VolumeReport, VolumeRequest } from '@skep/wire';
 
 import type { Copy } from '../checkers/anytime-data-is-kept.ts';
-import type { StoragePlant } from '../plants.ts';
+import type { StoragePlant } from '../core/plants.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
 
 type RequestOf<K extends VolumeRequest['ask']> = Extract<VolumeRequest, { ask: K }>;

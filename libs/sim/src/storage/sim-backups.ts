@@ -4,7 +4,7 @@ import { volumeIdOf, type SavedVolume } from '@skep/model';
 import type { StoreEvent } from '@skep/store';
 
 import { AnytimeBackupsRestore, type BackupCopy } from '../checkers/anytime-backups-restore.ts';
-import type { StoragePlant } from '../plants.ts';
+import type { StoragePlant } from '../core/plants.ts';
 import type { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { ManagerParts } from '../swarm/world-extension.ts';
 import type { HostVolumes } from './host-volumes.ts';

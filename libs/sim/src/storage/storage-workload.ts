@@ -24,7 +24,7 @@ import {
 import type { WriteTx } from '@skep/store';
 
 import type { BackupCopy } from '../checkers/anytime-backups-restore.ts';
-import type { StoragePlant } from '../plants.ts';
+import type { StoragePlant } from '../core/plants.ts';
 import type { Command } from '../swarm/workload.ts';
 
 /** Its replicas mount one name, and each keeps its own copy. Its size is fixed, so that a slot always means one copy. */

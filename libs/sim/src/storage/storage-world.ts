@@ -15,8 +15,8 @@ import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 import { type HostResponse, type VolumeRequest, type RpcSocket } from '@skep/wire';
 
 import { AnytimeDataIsKept, type Writer } from '../checkers/anytime-data-is-kept.ts';
-import type { StoragePlant } from '../plants.ts';
-import { schedulePoisson } from '../poisson.ts';
+import type { StoragePlant } from '../core/plants.ts';
+import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { SimContainer } from '../swarm/sim-engine.ts';
 import type { SimHost } from '../swarm/sim-host.ts';

@@ -3,7 +3,7 @@ import { SESSION_LEVEL_LABEL, conditionOf, SESSION_LEVEL, type Node } from '@ske
 import { createService } from '@skep/orchestrator/control/service';
 import { expect, test } from 'vitest';
 
-import { SimProcess } from '../sim-process.ts';
+import { SimProcess } from '../core/sim-process.ts';
 import { SimAgent } from './sim-agent.ts';
 import { SimEngine } from './sim-engine.ts';
 import { addressOf } from './sim-manager.ts';

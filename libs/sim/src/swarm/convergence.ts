@@ -1,8 +1,8 @@
 import { convergenceProblem, Violation } from '@skep/orchestrator/checkers';
 
-import { findRoleMismatch } from '../checkers/eventually-roles-are-taken.ts';
 import { findLeak } from '../checkers/finally-nothing-leaked.ts';
 import type { SimHost } from './sim-host.ts';
+import type { SimManager } from './sim-manager.ts';
 
 /** Number of entries by which a manager may lag. The leader's control loops keep writing. */
 const LAG_MAX = 20;
@@ -75,4 +75,23 @@ export function describeManagers(hosts: readonly SimHost[]): string {
     return `${nodeId} ${role} raft ${String(manager.member?.raftId)} ${at} applied ${String(manager.plane?.logIndex)} voters ${members}`;
   });
   return managers.join('\n');
+}
+
+/**
+ * eventually_rolesAreTaken: each host has its desired role. A manager is exactly one voter with a running process, and
+ * a worker has neither. Describes the first mismatch.
+ */
+function findRoleMismatch(hosts: readonly SimHost[], leader: SimManager): string | undefined {
+  const tx = leader.replica.store.view();
+  for (const { nodeId, role, manager } of hosts) {
+    const desired = tx.get('node', nodeId)?.spec.role;
+    const members = leader.members.filter((member) => member.nodeId === nodeId);
+    const memberships = members.map((member) => `${member.role} ${String(member.raftId)}`).join(', ');
+    const runs = manager.process.isUp ? String(manager.member?.raftId) : 'nothing';
+    const expected = desired === 'manager' ? `voter ${runs}` : '';
+    if (role !== desired || memberships !== expected || manager.process.isUp !== (desired === 'manager')) {
+      return `${nodeId} is to be ${String(desired)}, has a certificate as ${role}, runs ${runs}, and is in the group as: ${memberships}`;
+    }
+  }
+  return undefined;
 }

@@ -1,6 +1,6 @@
 import type { Prng } from '@skep/kernel';
 
-import type { EventQueue } from '../event-queue.ts';
+import type { EventQueue } from '../core/event-queue.ts';
 import type { SimHost } from './sim-host.ts';
 import { addressOf } from './sim-manager.ts';
 

@@ -1,4 +1,4 @@
-import { schedulePoisson } from '../poisson.ts';
+import { schedulePoisson } from '../core/poisson.ts';
 import type { ManagerProcess } from './manager-process.ts';
 import { changeRole } from './roles.ts';
 import type { SimHost } from './sim-host.ts';

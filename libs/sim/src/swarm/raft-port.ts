@@ -8,7 +8,7 @@ import {
 import { SwarmError } from '@skep/kernel';
 import type { Entry, RaftNode, Snapshot } from '@skep/raft';
 
-import type { SimProcess } from '../sim-process.ts';
+import type { SimProcess } from '../core/sim-process.ts';
 
 /** Ticks without leadership after which pending proposals are in doubt. Equals two election timeouts. */
 const LOST_TICKS = 20;

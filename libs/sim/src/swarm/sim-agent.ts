@@ -4,8 +4,8 @@ import type { NodeDescription, NodeRole } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 
 import type { AssignedNetworks } from '../checkers/anytime-network-outlives-task.ts';
-import type { SwarmPlant } from '../plants.ts';
-import type { SimProcess } from '../sim-process.ts';
+import type { SwarmPlant } from '../core/plants.ts';
+import type { SimProcess } from '../core/sim-process.ts';
 import type { SimEngine } from './sim-engine.ts';
 import { SimWorkerStorage } from './sim-worker-storage.ts';
 import { silentLog } from './silent-log.ts';

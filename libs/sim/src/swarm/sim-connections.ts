@@ -5,8 +5,8 @@ import type { Prng } from '@skep/kernel';
 import type { NodeRole } from '@skep/model';
 import type { RpcSocket } from '@skep/wire';
 
-import type { EventQueue } from '../event-queue.ts';
-import type { SimProcess } from '../sim-process.ts';
+import type { EventQueue } from '../core/event-queue.ts';
+import type { SimProcess } from '../core/sim-process.ts';
 
 const CONNECT_TIMEOUT_MS = 3_000;
 const RETRANSMIT_MS = 200;

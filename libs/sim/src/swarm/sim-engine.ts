@@ -1,9 +1,9 @@
 import { TASK_ID_LABEL, type WorkerOptions } from '@skep/agent/worker';
 import { SwarmError, type Prng } from '@skep/kernel';
 
-import type { EventQueue } from '../event-queue.ts';
-import type { SwarmPlant } from '../plants.ts';
-import type { SimProcess } from '../sim-process.ts';
+import type { EventQueue } from '../core/event-queue.ts';
+import type { SwarmPlant } from '../core/plants.ts';
+import type { SimProcess } from '../core/sim-process.ts';
 
 type EngineApi = WorkerOptions['engine'];
 type ContainerApi = EngineApi['containers'];

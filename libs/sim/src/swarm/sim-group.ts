@@ -8,7 +8,7 @@ import {
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { Member, RaftNode } from '@skep/raft';
 
-import type { SimProcess } from '../sim-process.ts';
+import type { SimProcess } from '../core/sim-process.ts';
 import { silentLog } from './silent-log.ts';
 
 export interface SimGroupOptions {

@@ -1,7 +1,7 @@
 import type { Prng } from '@skep/kernel';
 import type { NodeRole } from '@skep/model';
 
-import type { SimProcess } from '../sim-process.ts';
+import type { SimProcess } from '../core/sim-process.ts';
 import type { ManagerProcess } from './manager-process.ts';
 import type { SimAgent } from './sim-agent.ts';
 

@@ -16,9 +16,9 @@ import { MANAGER_LEVEL } from '@skep/model';
 import type { Entry, Member, Membership, RaftNode, Snapshot } from '@skep/raft';
 import { decodeEntry, encodeEntry, type AppliedEntry, type ReadTx, type WriteTx } from '@skep/store';
 
-import type { SwarmPlant } from '../plants.ts';
-import type { MemberApplication } from '../sim-member.ts';
-import type { SimProcess } from '../sim-process.ts';
+import type { SwarmPlant } from '../core/plants.ts';
+import type { MemberApplication } from '../raft/sim-member.ts';
+import type { SimProcess } from '../core/sim-process.ts';
 import { RaftPort } from './raft-port.ts';
 import { silentLog } from './silent-log.ts';
 import { SimGroup } from './sim-group.ts';

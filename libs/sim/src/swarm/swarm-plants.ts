@@ -2,7 +2,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 import { isTerminalState, type Service, type Task } from '@skep/model';
 import { AgentMessage, ManagerMessage, decodeFrame, encodeFrame } from '@skep/wire';
 
-import type { SwarmPlant } from '../plants.ts';
+import type { SwarmPlant } from '../core/plants.ts';
 
 /** Wraps the control loops' transaction so that they exhibit the planted bug. */
 export function plantedTx(plant: SwarmPlant | undefined, tx: WriteTx): WriteTx {

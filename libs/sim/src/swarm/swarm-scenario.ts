@@ -1,6 +1,6 @@
 import type { Prng } from '@skep/kernel';
 
-import type { MemberScenario } from '../sim-member.ts';
+import type { MemberScenario } from '../raft/sim-member.ts';
 
 /** The parameters that a cluster simulation derives from its seed. */
 export interface SwarmScenario extends MemberScenario {

@@ -4,7 +4,7 @@ import type { NodeDescription } from '@skep/model';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 import type { RpcSocket } from '@skep/wire';
 
-import type { SimProcess } from '../sim-process.ts';
+import type { SimProcess } from '../core/sim-process.ts';
 import type { Problem } from './convergence.ts';
 import type { SimContainer } from './sim-engine.ts';
 import type { SimHost } from './sim-host.ts';

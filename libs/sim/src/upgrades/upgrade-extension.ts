@@ -12,7 +12,7 @@ import {
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AnytimeUpgradeLimitHolds } from '../checkers/anytime-upgrade-limit-holds.ts';
-import type { ControllersExtension, ExtensionContext } from '../controllers/extension.ts';
+import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
 import type { Duties, ManagerParts } from '../swarm/world-extension.ts';

@@ -2,20 +2,20 @@ import { Prng } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 import { bootstrapState, type Member, type MemberChange, type Message, type RaftNode } from '@skep/raft';
 
-import { startUnlessDamaged } from './checkers/anytime-damage-is-refused.ts';
-import { checkOneGroup } from './checkers/eventually-one-group.ts';
-import { EventQueue } from './event-queue.ts';
+import { startUnlessDamaged } from '../checkers/anytime-damage-is-refused.ts';
+import { checkOneGroup } from '../checkers/eventually-one-group.ts';
+import { EventQueue } from '../core/event-queue.ts';
 import { recoverByForce } from './forced-recovery.ts';
 import { GroupHistory } from './group-history.ts';
-import { schedulePoisson } from './poisson.ts';
+import { schedulePoisson } from '../core/poisson.ts';
 import type { RaftRun } from './raft-run.ts';
 import { drawScenario, type Scenario } from './scenario.ts';
 import { drawMemberChange } from './member-change.ts';
-import { SimApplication } from './sim-application.ts';
+import { SimApplication } from '../core/sim-application.ts';
 import { SimMember } from './sim-member.ts';
 import { SimNetwork } from './sim-network.ts';
-import type { RaftPlant } from './plants.ts';
-import { TraceHash } from './trace-hash.ts';
+import type { RaftPlant } from '../core/plants.ts';
+import { TraceHash } from '../core/trace-hash.ts';
 
 const MEMBERS_MAX = 14;
 const LOG_CHECK_MS = 500;

@@ -1,7 +1,7 @@
 import type { Prng } from '@skep/kernel';
 import type { Message } from '@skep/raft';
 
-import type { EventQueue } from './event-queue.ts';
+import type { EventQueue } from '../core/event-queue.ts';
 import type { Scenario } from './scenario.ts';
 
 type Faults = Pick<Scenario, 'latencyMs' | 'lossShare' | 'duplicateShare' | 'reorderShare'>;

@@ -1,8 +1,8 @@
 import type { Prng } from '@skep/kernel';
 
-import type { ControllersPlant } from '../plants.ts';
-import type { SwarmWorld } from '../swarm/swarm-world.ts';
-import type { WorldExtension } from '../swarm/world-extension.ts';
+import type { ControllersPlant } from '../core/plants.ts';
+import type { SwarmWorld } from './swarm-world.ts';
+import type { WorldExtension } from './world-extension.ts';
 
 export interface ExtensionContext {
   readonly world: SwarmWorld;

@@ -10,12 +10,12 @@ import {
   type Snapshot,
 } from '@skep/raft';
 
-import type { EventQueue } from './event-queue.ts';
-import type { RaftPlant } from './plants.ts';
+import type { EventQueue } from '../core/event-queue.ts';
+import type { RaftPlant } from '../core/plants.ts';
 import { plantedInput, plantedReady } from './raft-plants.ts';
 import type { Scenario } from './scenario.ts';
 import { SimDisk } from './sim-disk.ts';
-import { SimProcess } from './sim-process.ts';
+import { SimProcess } from '../core/sim-process.ts';
 
 /** The state machine of a member. */
 export interface MemberApplication {

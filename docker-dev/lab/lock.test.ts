@@ -6,10 +6,10 @@ import { promisify } from 'node:util';
 
 import { expect, test } from 'vitest';
 
-const TURN = new URL('turn.ts', import.meta.url).href;
+const LOCK_MODULE = new URL('lock.ts', import.meta.url).href;
 
 test('serializes commands and releases the lock when its holder is killed', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'skep-turn-'));
+  const folder = mkdtempSync(join(tmpdir(), 'skep-lock-'));
   const notes = join(folder, 'notes');
   const command = (name: string): Promise<unknown> =>
     promisify(execFile)(process.execPath, [
@@ -17,8 +17,8 @@ test('serializes commands and releases the lock when its holder is killed', asyn
       '--input-type=module',
       '--eval',
       `import { appendFileSync } from 'node:fs';
-       import { takeTurn } from '${TURN}';
-       await takeTurn('${folder}');
+       import { acquireLock } from '${LOCK_MODULE}';
+       await acquireLock('${folder}');
        appendFileSync('${notes}', '${name} begins ');
        await new Promise((resolve) => setTimeout(resolve, 200));
        appendFileSync('${notes}', '${name} ends ');

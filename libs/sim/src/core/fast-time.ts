@@ -1,6 +1,6 @@
 import type { ControllerPorts } from '@skep/controlplane';
 
-import type { EventQueue } from '../event-queue.ts';
+import type { EventQueue } from './event-queue.ts';
 
 type TimePorts = Pick<ControllerPorts, 'clock' | 'timers'>;
 

@@ -1,6 +1,6 @@
 import type { Message, RaftNode, Ready } from '@skep/raft';
 
-import type { RaftPlant } from './plants.ts';
+import type { RaftPlant } from '../core/plants.ts';
 
 /** Alters an incoming message so that the node exhibits the planted bug. */
 export function plantedInput(plant: RaftPlant | undefined, node: RaftNode, message: Message): Message {

@@ -7,7 +7,7 @@ import { SwarmError } from '@skep/kernel';
  * Acquires an exclusive lock that is held until this process exits or is killed. Lab commands need it because they
  * read, modify and write the state file.
  */
-export async function takeTurn(folder: string): Promise<void> {
+export async function acquireLock(folder: string): Promise<void> {
   mkdirSync(folder, { recursive: true });
   // `cat` exits when the pipe closes, which releases the lock.
   const holder = spawn('flock', [folder, 'sh', '-c', 'echo mine; exec cat >/dev/null'], {

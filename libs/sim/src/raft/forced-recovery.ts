@@ -2,7 +2,7 @@ import { membershipAtEnd, soleSurvivorEntries } from '@skep/controlplane/parts';
 import { isSwarmError, type Prng } from '@skep/kernel';
 import type { Entry, HardState, Member, StoredState } from '@skep/raft';
 
-import type { SimApplication } from './sim-application.ts';
+import type { SimApplication } from '../core/sim-application.ts';
 import type { SimMember } from './sim-member.ts';
 
 type AnyMember = SimMember<SimApplication>;

@@ -2,9 +2,9 @@ import { CLOSE_REMOVED, RAFT_WIRE_VERSION, admit } from '@skep/controlplane/part
 import { present } from '@skep/kernel';
 import type { Message } from '@skep/raft';
 
-import { RaftSafety } from './checkers/raft-safety.ts';
-import type { RaftPlant } from './plants.ts';
-import type { SimApplication } from './sim-application.ts';
+import { RaftSafety } from '../checkers/raft-safety.ts';
+import type { RaftPlant } from '../core/plants.ts';
+import type { SimApplication } from '../core/sim-application.ts';
 import type { SimMember } from './sim-member.ts';
 
 type Route = Pick<Message, 'from' | 'to'>;
