@@ -70,7 +70,7 @@ describe('a rollout', () => {
     const world = rollOut('web:2', { parallelism: 2 });
     advanceUntil(world, () => currentReport(world).fresh.length > 0);
     const report = currentReport(world);
-    expect(report).toMatchObject({ done: 0, batch: { at: 1, of: 3 }, isBack: false, isOver: false });
+    expect(report).toMatchObject({ done: 0, batch: { at: 1, of: 3 }, isRollback: false, isFinished: false });
     expect(['starting', 'stopping']).toContain(report.wait?.kind);
     expect(report.failure).toBeUndefined();
   });
@@ -106,7 +106,7 @@ describe('a rollout', () => {
     world.advance(1_500);
     expect(stateOf(world)).toBe('completed');
     expect(world.nowMs).toBeGreaterThanOrEqual(earliestEndMs);
-    expect(currentReport(world)).toMatchObject({ isOver: true, done: 6 });
+    expect(currentReport(world)).toMatchObject({ isFinished: true, done: 6 });
     expect(currentReport(world).wait).toBeUndefined();
   });
 
@@ -132,10 +132,10 @@ describe('a rollout', () => {
     const world = rollOut('crash/web:2', { failureAction: 'rollback' });
     advanceUntil(world, () => stateOf(world) !== 'updating');
     // The failed task does not count as rolled back.
-    expect(currentReport(world)).toMatchObject({ isAutomatic: true, isOver: false, done: 5 });
+    expect(currentReport(world)).toMatchObject({ isAutomatic: true, isFinished: false, done: 5 });
     world.advance(60_000);
     const report = currentReport(world);
-    expect(report).toMatchObject({ isAutomatic: true, isBack: true, isOver: true, done: 6 });
+    expect(report).toMatchObject({ isAutomatic: true, isRollback: true, isFinished: true, done: 6 });
     expect(report.cause?.first.image).toBe('crash/web:2');
     expect(report.failure).toBeUndefined();
   });
@@ -152,7 +152,7 @@ test('a rollout names the dependency that it waits for', () => {
     nodeOf: () => undefined,
     nowMs: world.nowMs,
   });
-  expect(report).toMatchObject({ wait: { kind: 'blocked', service: 'db' }, leastLeftMs: undefined });
+  expect(report).toMatchObject({ wait: { kind: 'blocked', service: 'db' }, minRemainingMs: undefined });
 });
 
 test('a one-shot task that exits with 0 does not fail its rollout', () => {

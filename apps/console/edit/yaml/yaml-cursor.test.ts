@@ -52,9 +52,9 @@ describe('cursor in a key', () => {
       'services.web.deploy',
       [],
     ],
-  ])('%s', (_name, marked, path, beside) => {
+  ])('%s', (_name, marked, path, siblings) => {
     const context = contextIn(marked);
-    expect(context).toMatchObject({ kind: 'key', beside });
+    expect(context).toMatchObject({ kind: 'key', siblings });
     expect(context?.path.join('.')).toBe(path);
   });
 
