@@ -1,6 +1,5 @@
-# A host with processes, network and files of its own: those of this machine as they are, but for the folder $1, the
-# repository, which it does not have. What changes is kept in memory and goes with it. It has the folder $2, and runs
-# the script $3 with that folder as its argument.
+# Starts a throwaway host with its own processes and network. Its root is an in-memory overlay of this machine's root.
+# It hides the repository $1, shares the directory $2, and runs the script $3 with that directory as its argument.
 set -e
 hidden=$1
 place=$2
@@ -14,14 +13,14 @@ for folder in dev sys; do
   mount --rbind "/$folder" "/mnt/root/$folder"
 done
 mount -t proc proc /mnt/root/proc
-# What programs of this machine have there is not this host's.
+# Hide this machine's temporary files.
 mount -t tmpfs -o mode=1777 tmpfs /mnt/root/tmp
 mount -t tmpfs -o mode=1777 tmpfs /mnt/root/var/tmp
 mkdir -p "/mnt/root$hidden" "/mnt/root$place" /mnt/root/var/lib/skep
 mount -t tmpfs tmpfs "/mnt/root$hidden"
 mount --bind "$place" "/mnt/root$place"
 mount -t tmpfs tmpfs /mnt/root/run
-# The layers of containers cannot lie on an overlay.
+# Container layers cannot be stored on overlayfs.
 mount -t tmpfs tmpfs /mnt/root/var/lib/skep
 cd /mnt/root
 pivot_root . mnt

@@ -1,4 +1,4 @@
-# The first host of a swarm, which adds the one at 10.9.8.2 and takes it away again. The folder $1 has the package and the keys.
+# First host of a swarm. It adds the host at 10.9.8.2 and removes it again. The directory $1 has the package and the keys.
 place=$1
 target=ssh://root@10.9.8.2
 ip link delete eth0
@@ -29,7 +29,7 @@ echo "stranger: $(add 2>&1 | grep -o 'Host key verification failed.*')"
 echo "10.9.8.2 $(cut -d' ' -f1,2 "$place/host-key.pub")" >/root/.ssh/known_hosts
 echo "refused: $(add 2>&1 | grep 'start-command')"
 
-# The package is made of what is installed here.
+# The package is rebuilt from the local installation.
 echo "added: $(add --start-command start-swarmd 2>/run/progress | tail -n 1)"
 echo "progress: $(tr '\n' '|' </run/progress)"
 echo "again: $(add --start-command start-swarmd 2>&1 | tail -n 1)"

@@ -22,7 +22,7 @@ has_database() {
   health | grep -q '"db":"ok"'
 }
 
-# Everything that a first user does, and what it shows. Takes flags for swarmd.
+# Runs a new user's first steps and prints their results. The arguments are flags for swarmd.
 run_swarm() {
   echo "swarm: $(swarm --version)"
   echo "swarmd: $(swarmd --version)"
