@@ -58,7 +58,9 @@ const TOOLS: Readonly<Record<string, Tool>> = {
   'docker compose config': {
     argv: [compose, '--project-name', 'shop', '--file'],
     // Skep treats an empty `networks:` as absent.
-    ...{ refuses: ['empty-values.yaml'], weakens: [], isFinal: false },
+    refuses: ['empty-values.yaml'],
+    weakens: [],
+    isFinal: false,
   },
 };
 
@@ -104,7 +106,8 @@ describe.each(Object.entries(TOOLS))('%s', (name, { argv, refuses, weakens, isFi
     const [program = '', ...args] = argv;
     const subcommand = name.includes('compose') ? ['config'] : [];
     const result = spawnSync(program, [...args, file, ...subcommand], {
-      ...{ cwd: FOLDER, encoding: 'utf8' },
+      cwd: FOLDER,
+      encoding: 'utf8',
       env: { PATH: process.env['PATH'], ...VARIABLES },
     });
     if (result.status !== 0) {
@@ -130,7 +133,10 @@ test.each(NAMES)('%s round-trips through a stack export', (file) => {
   const withData = <T extends { readonly data?: Uint8Array }>(payloads: readonly T[]): T[] =>
     payloads.filter(({ data }) => data !== undefined);
   const text = exportStack({
-    ...{ name, services, secrets: withData(secrets), configs: withData(configs) },
+    name,
+    services,
+    secrets: withData(secrets),
+    configs: withData(configs),
     networks: networks.filter(({ isExternal }) => !isExternal).map(({ spec }) => spec),
   });
   const reimported = readStack(text);

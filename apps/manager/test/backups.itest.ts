@@ -108,7 +108,10 @@ test('backs up without history while the database is unavailable, and reports it
   const reason = 'the history database is still starting';
   const url = 'postgresql://never-asked';
   const database = new Database({
-    ...{ mode: 'external', url, dataDir: '', runDir: '' },
+    mode: 'external',
+    url,
+    dataDir: '',
+    runDir: '',
     logger: pino({ enabled: false }),
   });
   await server.stop();
@@ -238,8 +241,12 @@ test('rejects requests for a missing job, backup or image', async () => {
 test('lists images that exist only on nodes in the backup', async () => {
   const digest = (char: string): string => `sha256:${char.repeat(64)}`;
   const image = (name: string, char: string, digests: string[]) => ({
-    ...{ id: digest(char), manifest: digest(char), platform: 'linux/amd64', sizeBytes: 1 },
-    ...{ names: [`docker.io/library/${name}:latest`], digests },
+    id: digest(char),
+    manifest: digest(char),
+    platform: 'linux/amd64',
+    sizeBytes: 1,
+    names: [`docker.io/library/${name}:latest`],
+    digests,
   });
   const images = [image('built', 'a', []), image('pulled', 'b', [`docker.io/library/pulled@${digest('c')}`])];
   cluster.first.imageBook.record(cluster.first.nodeId, {

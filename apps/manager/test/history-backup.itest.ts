@@ -95,21 +95,41 @@ class Log {
 const isRestoring = (): boolean => readdirSync(restoreDir).length > 0;
 
 const audit = (name: string): HistoryRecord => ({
-  ...{ type: 'audit', atMs: 1000, actor: ACTOR, action: 'service.update', outcome: 'ok', requestId: 'r' },
+  type: 'audit',
+  atMs: 1000,
+  actor: ACTOR,
+  action: 'service.update',
+  outcome: 'ok',
+  requestId: 'r',
   target: { kind: 'service', name },
   detail: 'mode.replicas 1 -> 4',
 });
 const event = (name: string): HistoryRecord => ({
-  ...{ type: 'event', atMs: 2000, action: 'service.updated', severity: 'info', message: 'changed' },
+  type: 'event',
+  atMs: 2000,
+  action: 'service.updated',
+  severity: 'info',
+  message: 'changed',
   target: { kind: 'service', id: 's1', name },
   attributes: { to: '4' },
 });
 const service = (revision: number, replicas: number): HistoryRecord => ({
-  ...{ type: 'serviceRevision', atMs: 3000, actor: ACTOR, serviceId: 's1', revision, message: 'why' },
+  type: 'serviceRevision',
+  atMs: 3000,
+  actor: ACTOR,
+  serviceId: 's1',
+  revision,
+  message: 'why',
   spec: { name: 'web', task: { container: { image: 'a' } }, mode: { type: 'replicated', replicas } },
 });
 const stack = (revision: number, deployedBy: string, source = ''): HistoryRecord => ({
-  ...{ type: 'stackRevision', atMs: 4000, stackId: 't1', stackName: 'shop', revision, source, deployedBy },
+  type: 'stackRevision',
+  atMs: 4000,
+  stackId: 't1',
+  stackName: 'shop',
+  revision,
+  source,
+  deployedBy,
 });
 
 function copy(database: Database): ReturnType<typeof copyHistory> {

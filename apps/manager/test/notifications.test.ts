@@ -195,7 +195,9 @@ describe('notification channel API', () => {
       const { port } = server.server.address() as AddressInfo;
       const place = {
         ...({ type: 'email', host: '127.0.0.1', port, security: 'starttls', username: 'skep' } as const),
-        ...{ from: 'skep@example.com', to: ['ops@example.com'], caPem: tls.cert.toString() },
+        from: 'skep@example.com',
+        to: ['ops@example.com'],
+        caPem: tls.cert.toString(),
       };
       await expect(put({ place, ...filter })).rejects.toThrow(/place\.password is required for skep/);
       await expect(

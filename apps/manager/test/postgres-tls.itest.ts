@@ -64,8 +64,14 @@ beforeAll(async () => {
   port = await listen(probe);
   probe.close();
   const settings = {
-    ...{ listen_addresses: '127.0.0.1', port, unix_socket_directories: '', ssl: 'on', fsync: 'off' },
-    ...{ ssl_cert_file: file('server.crt'), ssl_key_file: file('server.key'), ssl_ca_file: file('ca.crt') },
+    listen_addresses: '127.0.0.1',
+    port,
+    unix_socket_directories: '',
+    ssl: 'on',
+    fsync: 'off',
+    ssl_cert_file: file('server.crt'),
+    ssl_key_file: file('server.key'),
+    ssl_ca_file: file('ca.crt'),
   };
   for (const [name, value] of Object.entries(settings)) {
     appendFileSync(join(fixture.dataDir, 'postgresql.conf'), `${name} = '${String(value)}'\n`);

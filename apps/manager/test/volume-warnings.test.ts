@@ -66,7 +66,10 @@ const specOf = (image: string, more: Partial<ServiceSpec['task']['container']> =
 const addCopy = (name: string, service?: string): unknown =>
   cluster.commit((tx) =>
     tx.create('volume', {
-      ...{ id: `one/${name}`, name, nodeId: 'one', nodeName: 'one' },
+      id: `one/${name}`,
+      name,
+      nodeId: 'one',
+      nodeName: 'one',
       users: service === undefined ? [] : [{ service, slot: 1 }],
     }),
   );
@@ -112,8 +115,16 @@ test('a deploy reports shared volumes once, and the volumes of services that it 
 });
 
 const builtImage = (name: string) => ({
-  ...{ id: `sha256:${name}`, tags: [`${name}:1`], digests: [], isInRegistry: false, layers: [], usedBy: [] },
-  ...{ createdAtMs: 1, architecture: 'amd64', os: 'linux', labels: {} },
+  id: `sha256:${name}`,
+  tags: [`${name}:1`],
+  digests: [],
+  isInRegistry: false,
+  layers: [],
+  usedBy: [],
+  createdAtMs: 1,
+  architecture: 'amd64',
+  os: 'linux',
+  labels: {},
 });
 
 async function useImages(holders: readonly string[]): Promise<void> {

@@ -86,8 +86,15 @@ export class Actor {
     const exitCode = role === 'ender' ? 1 + prng.nextInt(9) : 0;
     const name = `${this.#name}-${String(this.#count)}`;
     const container: ExpectedContainer = {
-      ...{ name, role, exitCode, pid: 0, isEndUnknown: false },
-      ...{ created: 'no', started: 'no', stopped: 'no', removed: 'no' },
+      name,
+      role,
+      exitCode,
+      pid: 0,
+      isEndUnknown: false,
+      created: 'no',
+      started: 'no',
+      stopped: 'no',
+      removed: 'no',
     };
     this.containers.push(container);
     const restart = { sleeper: 'no', ender: 'no', keeper: 'always', finisher: 'on-failure' }[role];

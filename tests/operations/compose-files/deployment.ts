@@ -50,9 +50,9 @@ export class Deployment {
     this.#name = file.replace(/\.yaml$/, '');
     const text = textOf(file);
     const options = { name: this.#name, bringsMounted: true };
-    const serviceTasks = readStack(text, options);
-    expect(serviceTasks.errors).toEqual([]);
-    this.#source = `${text}\n---\n${stubOverrides(serviceTasks.stack!, cluster.image, cluster.machine)}\n`;
+    const original = readStack(text, options);
+    expect(original.errors).toEqual([]);
+    this.#source = `${text}\n---\n${stubOverrides(original.stack!, cluster.image, cluster.machine)}\n`;
     const { stack, errors, files } = readStack(this.#source, options);
     expect(errors).toEqual([]);
     this.#stack = stack!;

@@ -8,7 +8,13 @@ import type { TaskReport } from './task-report.ts';
 import { STUB_ARG_COUNT, ULIMITS, payloadFiles, sysctlFile } from './stub.ts';
 
 const CAPABILITIES: Readonly<Record<string, number>> = {
-  ...{ CHOWN: 0, SETGID: 6, SETUID: 7, NET_ADMIN: 12, IPC_LOCK: 14, SYS_MODULE: 16, SYS_PTRACE: 19 },
+  CHOWN: 0,
+  SETGID: 6,
+  SETUID: 7,
+  NET_ADMIN: 12,
+  IPC_LOCK: 14,
+  SYS_MODULE: 16,
+  SYS_PTRACE: 19,
   MKNOD: 27,
 };
 

@@ -21,8 +21,10 @@ const REPORTED_FILES = [
 
 /** Names of the ulimits in /proc/self/limits. */
 export const ULIMITS: Readonly<Record<string, string>> = {
-  ...{ nofile: 'Max open files', nproc: 'Max processes' },
-  ...{ memlock: 'Max locked memory', core: 'Max core file size' },
+  nofile: 'Max open files',
+  nproc: 'Max processes',
+  memlock: 'Max locked memory',
+  core: 'Max core file size',
 };
 
 /** The test creates paths below these, on file systems that only the lab's hosts see. */
