@@ -6,7 +6,7 @@ import type { ReadTx } from '@skep/store';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Reports whether responses to `role` are masked. Whoever may deploy services can read every value anyway. */
+/** Reports whether responses to `role` are masked. A role that may deploy services can read every value anyway. */
 export function isMaskedFor(tx: ReadTx, role: Role): boolean {
   return tx.cluster()?.maskSensitiveValues === true && !roleHolds(role, 'service.write');
 }
@@ -108,8 +108,8 @@ function maskAtPath(value: unknown, path: string): unknown {
 }
 
 /**
- * Returns `wanted` with the sensitive values of `current` wherever both have the field, and masks elsewhere. The result
- * does not depend on the sensitive values in `wanted`, so a plan for it cannot confirm a guess.
+ * Returns `desired` with the sensitive values of `current` wherever both have the field, and masks elsewhere. The
+ * result does not depend on the sensitive values in `desired`, so a plan for it cannot confirm a guess.
  */
 export function withCurrentValues<T>(wanted: T, current: T | undefined): T {
   return restore(mask(wanted), mask(current), current) as T;

@@ -19,7 +19,7 @@ import { VolumeChecks } from './volume-checks.ts';
 
 const imageOf = (spec: ServiceSpec): string => spec.task.container.image;
 
-/** Gives images that only nodes have their digest when a service is written, so that all its tasks run the same one. */
+/** Pins locally built images to their digest when a service is written, so that all its tasks run the same image. */
 @Injectable()
 export class ImagePins {
   /** One instance for all plans and writes, because it caches the configs of images. */
@@ -34,7 +34,7 @@ export class ImagePins {
   }
 
   /**
-   * To be awaited before the change: a leader that has just begun hears from the nodes what they have.
+   * Await this before the change: a new leader must first learn which images the nodes have.
    * @throws SwarmError `permission_denied` for a registry that the caller may not use, before any node contacts it.
    */
   async settle(
@@ -50,8 +50,9 @@ export class ImagePins {
   }
 
   /**
-   * A service keeps the image that it has under the same name: who scales it does not mean another build.
-   * @throws SwarmError `failed_precondition` for a name of several images.
+   * Returns the spec with its image pinned. An unchanged reference is kept, so that scaling does not select another
+   * build.
+   * @throws SwarmError `failed_precondition` for an ambiguous name.
    */
   pinned(tx: ReadTx, spec: ServiceSpec, before?: ServiceSpec): ServiceSpec {
     const { container } = spec.task;
@@ -64,14 +65,14 @@ export class ImagePins {
       : { ...spec, task: { ...spec.task, container: { ...container, image } } };
   }
 
-  /** The images of a stack's services, by service: a deploy brings what their names mean now. */
+  /** Returns the image of each service of a stack. A deploy resolves every name again. */
   ofStack(tx: ReadTx, specs: readonly ServiceSpec[]): ReadonlyMap<string, string> {
     return new Map(
       specs.map((spec) => [spec.name, this.#imageNow(tx, spec, tx.byName('service', spec.name)?.spec)]),
     );
   }
 
-  /** An image that only nodes have, with the digest of the latest build. @throws as `pinned` does. */
+  /** Returns a locally built image with the digest of its latest build. @throws as `pinned` does. */
   builtNow(image: string): string | undefined {
     const pinned = this.controlPlane.view((tx) => this.controlPlane.images.pinned(tx, image));
     return pinned === image ? undefined : pinned;

@@ -8,7 +8,7 @@ import type { ReadTx } from '@skep/store';
 
 import type { HostsService } from '../agents/hosts.service.ts';
 
-/** How long a request waits for the config of an image. The lookup goes on, so a later request finds the result. */
+/** How long a request waits for the config of an image. The lookup continues, so a later request finds the result. */
 const WAIT_MS = { plan: 1_500, write: 500 } as const;
 const LOCAL_TIMEOUT_MS = 500;
 const REGISTRY_TIMEOUT_MS = 10_000;

@@ -10,12 +10,12 @@ import { endpointOf } from './endpoint-match.ts';
 import { shapeProblem } from './json-shape.ts';
 import { contextOf } from './request-context.ts';
 
-/** Largest body of those who may do what they ask for. */
+/** Body limit for authorized requests. */
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
-/** Largest body of everybody else, and of requests about oneself: names and passwords. */
+/** Body limit for all other requests, and for account requests, which hold only names and passwords. */
 const SMALL_BODY_BYTES_MAX = 16 * 1024;
 
-/** Type of what managers tell each other in bytes. */
+/** The media type of binary requests between managers. */
 export const CBOR_TYPE = 'application/cbor';
 
 const SMALL: ReadonlySet<Access> = new Set(['public', 'signed-in', 'token.own', 'setup.write']);
@@ -24,7 +24,8 @@ const parserOf = (limit: number): RequestHandler =>
   express.json({
     limit,
     strict: false,
-    // curl sends JSON as a form unless told otherwise; cookies are guarded by a header of their own (auth.guard.ts).
+    // curl sends JSON with the form content type by default. CSRF protection relies on a separate header
+    // (auth.guard.ts).
     type: () => true,
     verify: (_request, _response, body, encoding) => {
       const problem = encoding === 'utf-8' ? shapeProblem(body) : 'the request body must be UTF-8';
@@ -49,18 +50,18 @@ function isBodyParserError(error: unknown): error is BodyParserError {
 
 interface Callers {
   readonly identify: (request: Request) => Principal | undefined;
-  /** What the cluster gives deployers besides. */
+  /** Returns the host permissions granted to deployers. */
   readonly deployerRights: () => readonly HostPermission[];
 }
 
 /**
- * Parses JSON bodies, once it is known whose they are: strangers send no body but to public operations, and only who may
- * do what they ask for sends a large one. Errors say what is wrong and where.
+ * Middleware that parses JSON bodies after authentication. Anonymous clients may send a body only to public operations,
+ * and only authorized clients may send a large one. Errors name the problem and its position.
  */
 export function jsonBody({ identify, deployerRights }: Callers): RequestHandler {
   return (request: Request, response: Response, next: NextFunction) => {
     if (endpointOf(request.method, request.path)?.body === Bytes) {
-      // Its handler reads it, once the guard has let the request in.
+      // The handler streams the body after the guard has admitted the request.
       next();
       return;
     }
@@ -79,7 +80,7 @@ export function jsonBody({ identify, deployerRights }: Callers): RequestHandler 
     if (refusal?.code === 'unauthenticated') {
       throw refusal;
     }
-    // A refused request is read all the same when it is small: the guard notes what it was about.
+    // A small body is parsed even if the request is denied, so that the guard can audit its target.
     const isSmall = refusal !== undefined || SMALL.has(access);
     (isSmall ? parseSmall : parseLarge)(request, response, (error?: unknown) => {
       const limit = isSmall ? SMALL_BODY_BYTES_MAX : BODY_BYTES_MAX;
@@ -108,7 +109,10 @@ function refusalOf(
   }
 }
 
-/** What a request needs; undefined where no body is read. Beside the table there is only what managers tell each other. */
+/**
+ * Returns the access that a request requires, or undefined if its body is not read. The only routes outside the
+ * endpoint table are those between managers.
+ */
 function accessOf(request: Request): Access | undefined {
   const endpoint = endpointOf(request.method, request.path);
   return endpoint?.access ?? (contextOf(request).door === 'local' ? 'signed-in' : undefined);
@@ -135,7 +139,10 @@ function toSwarmError(error: unknown, limit: number): SwarmError {
   }
 }
 
-/** V8 says `... in JSON at position 7 (line 1 column 8)`; it quotes the text, which may hold a secret: only the place is kept. */
+/**
+ * Extracts the position from V8's `... in JSON at position 7 (line 1 column 8)`. The rest quotes the body, which may
+ * hold a secret.
+ */
 function jsonMessage(error: unknown): string {
   const message = errorMessage(error);
   const place = /at position (\d+)(?: \(line (\d+) column (\d+)\))?/.exec(message);

@@ -5,13 +5,13 @@ interface Route {
   readonly pattern: RegExp;
 }
 
-/** Express takes any case and a slash at the end: what it would route must be found here. */
+/** Express ignores case and a trailing slash. These patterns must match everything that it routes. */
 const ROUTES: readonly Route[] = Object.values<Endpoint>(ENDPOINTS).map((endpoint) => ({
   endpoint,
   pattern: new RegExp(`^${API_PREFIX}${endpoint.path.replace(/:\w+/g, '[^/]+')}/?$`, 'i'),
 }));
 
-/** The row of the table that a request is for, before anything else is known of it. */
+/** Returns the endpoint of a request before Nest has routed it. */
 export function endpointOf(method: string, path: string): Endpoint | undefined {
   return ROUTES.find(({ endpoint, pattern }) => endpoint.method === method && pattern.test(path))?.endpoint;
 }

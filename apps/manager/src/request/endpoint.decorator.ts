@@ -31,7 +31,7 @@ const METHODS = {
   DELETE: RequestMethod.DELETE,
 } as const;
 
-/** Makes a method the handler of one row of the contract's table: method, path, status, permission and schemas. */
+/** Binds a method to an operation of the contract's endpoint table: method, path, status, permission and schemas. */
 export function Handles(operation: Operation): MethodDecorator {
   const row: TableRow = ENDPOINTS[operation];
   return applyDecorators(
@@ -41,7 +41,7 @@ export function Handles(operation: Operation): MethodDecorator {
   );
 }
 
-/** The operation a handler stands for; undefined for handlers outside the table (health checks, metrics). */
+/** Returns the operation of a handler, or undefined for handlers outside the table (health checks, metrics). */
 export function operationOf(context: ExecutionContext): Operation | undefined {
   return Reflect.getMetadata(OPERATION_KEY, context.getHandler()) as Operation | undefined;
 }
@@ -56,7 +56,7 @@ export const Input = createParamDecorator((_: unknown, context: ExecutionContext
   return validate(ENDPOINTS[operation], request) as RequestOf<Operation>;
 });
 
-/** Who asks. */
+/** Parameter decorator that injects the authenticated {@link Caller}. */
 export const From = createParamDecorator((_: unknown, context: ExecutionContext): Caller => {
   const { principal, requestId } = contextOf(context.switchToHttp().getRequest<Request>());
   const operation = operationOf(context);

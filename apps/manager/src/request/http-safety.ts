@@ -8,12 +8,13 @@ import { SwarmError } from '@skep/kernel';
 import { contextOf } from './request-context.ts';
 
 /**
- * A year; for this name only. Said where a proxy of one's own brings a public certificate. With the cluster's own one it
- * would do harm to whoever trusts it: browsers apply it to all ports of a host, published services without TLS included.
+ * HSTS for one year, without subdomains. It is sent only behind a TLS proxy with a public certificate. With the
+ * cluster's own certificate it would do harm: browsers apply it to all ports of a host, including published services
+ * without TLS.
  */
 const STRICT_TRANSPORT = 'max-age=31536000';
 
-/** Tells browsers how to treat every answer, and refuses requests of pages that only pretend to be at this address. */
+/** Middleware that sets security headers and rejects DNS rebinding. */
 export function httpSafety(hostname: string): RequestHandler {
   return (request: Request, response: Response, next: NextFunction) => {
     const { door, isSecure } = contextOf(request);
@@ -27,10 +28,10 @@ export function httpSafety(hostname: string): RequestHandler {
 }
 
 /**
- * Whether a request over plain HTTP may come from a page whose name somebody pointed at this host (DNS rebinding). With
- * TLS the certificate rules that out. So it does where a browser sends `Sec-Fetch-Site`, which it does to `https://`
- * only: a proxy stands before. Whoever brings a token is no such page. Headers of proxies without TLS are believed: such
- * a page has no session, so it could only ask what anybody may.
+ * Reports whether a plain HTTP request may be DNS rebinding. With TLS the certificate rules that out. `Sec-Fetch-Site`
+ * does too: browsers send it only to `https://`, so a proxy is in front. A request with a token is no attack either.
+ * Headers of proxies without TLS are trusted, because the attacking page has no session and could reach only public
+ * operations.
  */
 export function isForeignHost(headers: IncomingHttpHeaders, hostname: string): boolean {
   const name = nameOf(headers.host);
@@ -50,7 +51,7 @@ export function isForeignHost(headers: IncomingHttpHeaders, hostname: string): b
   return !isOwn && !isVouchedFor.some((header) => headers[header] !== undefined);
 }
 
-/** The name in a Host header, without port and brackets. */
+/** Returns the name in a Host header, without port and brackets. */
 function nameOf(host: string | undefined): string {
   const match = /^(?:\[([^\]]*)\]|([^:]*))(?::\d*)?$/.exec(host ?? '');
   return match === null ? 'invalid' : (match[1] ?? match[2] ?? '').toLowerCase().replace(/\.$/, '');

@@ -1,6 +1,6 @@
-/** Deepest nesting of a body; specs have about ten levels. */
+/** Maximum nesting depth of a body. Specs have about ten levels. */
 const DEPTH_MAX = 64;
-/** Most values of a body: checking it makes a remark of each that is wrong. */
+/** Maximum number of values in a body. Validation allocates an issue for each invalid one. */
 const VALUES_MAX = 50_000;
 
 const QUOTE = 0x22;
@@ -9,7 +9,7 @@ const COMMA = 0x2c;
 const OPENING: ReadonlySet<number> = new Set([0x5b, 0x7b]);
 const CLOSING: ReadonlySet<number> = new Set([0x5d, 0x7d]);
 
-/** What is wrong with the shape of a JSON text in UTF-8, found before it is parsed; undefined when nothing is. */
+/** Checks the depth and value count of UTF-8 JSON before it is parsed. Returns the problem, if any. */
 export function shapeProblem(json: Uint8Array): string | undefined {
   let depth = 0;
   let values = 1;

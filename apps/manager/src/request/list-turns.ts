@@ -1,17 +1,17 @@
 import { SwarmError } from '@skep/kernel';
 
 export interface ListTurnLimits {
-  /** Answers that are made or sent at one time. */
+  /** Maximum number of responses that are built or sent concurrently. */
   readonly running: number;
-  /** Requests that wait for their turn; more are refused. */
+  /** Maximum number of queued requests. Further ones are rejected. */
   readonly waiting: number;
 }
 
 const RETRY_AFTER_SECONDS = 2;
 
 /**
- * Turns for lists that are large: each stops everything else for a moment and fills memory until it is sent, so few are
- * made at a time, and what is short comes in between.
+ * Limits the concurrency of large list responses. Each one blocks the event loop briefly and holds memory until it is
+ * sent, so the limit keeps short requests responsive.
  */
 export class ListTurns {
   readonly #limits: ListTurnLimits;
@@ -23,8 +23,8 @@ export class ListTurns {
   }
 
   /**
-   * Resolves when it is this request's turn, with the function that ends it.
-   * @throws SwarmError `resource_exhausted` (with `retryAfterSeconds`) when too many wait.
+   * Waits for a slot and returns the function that releases it.
+   * @throws SwarmError `resource_exhausted` (with `retryAfterSeconds`) if the queue is full.
    */
   async take(): Promise<() => void> {
     if (this.#running >= this.#limits.running) {
@@ -52,7 +52,7 @@ export class ListTurns {
     };
   }
 
-  /** The next one takes over the place. */
+  /** Hands the slot to the next request in the queue. */
   #end(): void {
     const next = this.#waiting.shift();
     if (next === undefined) {

@@ -10,16 +10,16 @@ export interface ListQuery {
   readonly cursor?: string | undefined;
 }
 
-/** What lists filter and sort by. */
+/** The fields by which lists filter and sort. */
 export interface ListFacts {
   readonly id: string;
   readonly name: string;
   readonly labels?: Readonly<Record<string, string>> | undefined;
-  /** Sorted by this; by the name when absent. */
+  /** Default: the name. */
   readonly sortKey?: string;
 }
 
-/** Items of a page when the client names no limit. */
+/** The default page size. */
 export const PAGE_MAX = 10_000;
 
 export interface Page<T> {
@@ -27,7 +27,9 @@ export interface Page<T> {
   readonly next?: string;
 }
 
-/** Filters, sorts by name and id, and cuts one page. @throws SwarmError `invalid_argument` for a cursor of another form. */
+/**
+ * Filters, sorts by name and ID, and returns one page. @throws SwarmError `invalid_argument` for a malformed cursor.
+ */
 export function toPage<T>(items: readonly T[], query: ListQuery, facts: (item: T) => ListFacts): Page<T> {
   const after = query.cursor === undefined ? undefined : decodeCursor(query.cursor);
   const rows: { readonly item: T; readonly key: Key }[] = [];
@@ -46,7 +48,9 @@ export function toPage<T>(items: readonly T[], query: ListQuery, facts: (item: T
   return { items: page.map(({ item }) => item), ...(hasMore ? { next: encodeCursor(last.key) } : {}) };
 }
 
-/** Alternatives within one filter, all filters together. Names and ids match by their beginning, `=name` exactly. */
+/**
+ * Combines the values of one filter with OR, and the filters with AND. Names and IDs match by prefix, `=name` exactly.
+ */
 export function matches(facts: ListFacts, query: ListQuery): boolean {
   const { id, name, label, q } = query;
   return (
@@ -57,12 +61,12 @@ export function matches(facts: ListFacts, query: ListQuery): boolean {
   );
 }
 
-/** True without a filter, or when one of its alternatives holds. */
+/** Returns true if there is no filter or one of its values matches. */
 export function isAny<T>(wanted: readonly T[] | undefined, holds: (one: T) => boolean): boolean {
   return wanted === undefined || wanted.length === 0 || wanted.some(holds);
 }
 
-/** `key` or `key=value`. */
+/** Matches the filter `key` or `key=value`. */
 export function hasLabel(labels: Readonly<Record<string, string>> | undefined, wanted: string): boolean {
   const equals = wanted.indexOf('=');
   const key = equals < 0 ? wanted : wanted.slice(0, equals);
@@ -95,7 +99,7 @@ function decodeCursor(text: string): Key {
       return [key[0], key[1]];
     }
   } catch {
-    // Told below.
+    // Reported below.
   }
   throw new SwarmError('invalid_argument', 'invalid cursor; use the value of "next" from the previous page');
 }

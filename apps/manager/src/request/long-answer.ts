@@ -4,7 +4,7 @@ import { StreamableFile } from '@nestjs/common';
 
 import type { Page } from './list.ts';
 
-/** Items that are made in one go: a few milliseconds. */
+/** Items per chunk. Serializing one chunk takes a few milliseconds. */
 const PIECE = 250;
 
 const nextTurn = (): Promise<void> =>
@@ -12,10 +12,7 @@ const nextTurn = (): Promise<void> =>
     setImmediate(resolve);
   });
 
-/**
- * A page as JSON, `{"items":[...],"next":"...","rev":1}`, made piece by piece of the texts of its items. What comes in between is
- * served between two pieces.
- */
+/** Serializes a page as `{"items":[...],"next":"...","rev":1}` in chunks, and yields to the event loop between them. */
 export async function jsonPieces<T>(
   { items, ...rest }: Page<T> & { readonly rev: number },
   toText: (item: T) => string,
@@ -36,7 +33,7 @@ export async function jsonPieces<T>(
   return pieces;
 }
 
-/** The answer with a page of a list. A long one holds up nobody. */
+/** Returns the response for a page of a list, without blocking the event loop. */
 export async function listAnswer<T>(
   page: Page<T> & { readonly rev: number },
   toText: (item: T) => string,
@@ -44,7 +41,7 @@ export async function listAnswer<T>(
   return new JsonList(await jsonPieces(page, toText));
 }
 
-/** A response that consists of the result of {@link jsonPieces}. */
+/** A response that consists of the result of {@link jsonChunks}. */
 export class JsonList extends StreamableFile {
   readonly #pieces: readonly Buffer[];
 
@@ -54,7 +51,7 @@ export class JsonList extends StreamableFile {
     this.#pieces = pieces;
   }
 
-  /** Returns the list with each item transformed. Other requests are served between two pieces. */
+  /** Returns the list with each item transformed. It yields to the event loop between chunks. */
   async mapItems(map: (item: unknown) => unknown): Promise<JsonList> {
     const mapped: Buffer[] = [];
     for (const [index, piece] of this.#pieces.slice(1, -1).entries()) {

@@ -14,12 +14,12 @@ import { CONTROL_PLANE } from '../core/tokens.ts';
 import { operationOf } from './endpoint.decorator.ts';
 import { ListTurns } from './list-turns.ts';
 
-/** From so many tasks on, a list of them takes a turn. */
+/** From this number of tasks, a list of them needs a slot. */
 const LONG_TASKS = 2000;
-/** A client that reads slowly holds up the next one no longer than this. */
+/** A slow client holds its slot for at most this long. */
 const TURN_MS = 5000;
 
-/** Gives lists of many tasks one after the other to those who ask: the only lists that grow with the cluster's work. */
+/** Limits the concurrency of large task lists, the only lists that grow with the cluster's workload. */
 @Injectable()
 export class LongListInterceptor implements NestInterceptor {
   readonly #turns = new ListTurns({ running: 2, waiting: 100 });
@@ -50,7 +50,7 @@ export class LongListInterceptor implements NestInterceptor {
   }
 }
 
-/** Whether an index finds the few tasks that are asked for. */
+/** Reports whether the query selects few tasks by index. */
 function isNarrow({ query }: Request): boolean {
   return query['slot'] !== undefined || query['node'] !== undefined || query['id'] !== undefined;
 }

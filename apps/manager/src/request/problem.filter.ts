@@ -10,7 +10,9 @@ import { RelayedRefusal } from './relayed-refusal.ts';
 import { contextOf } from './request-context.ts';
 import { unknownRoute } from './unknown-route.ts';
 
-/** Turns everything that is thrown into `application/problem+json`. What is not understood is logged whole and told as `internal`. */
+/**
+ * Converts every exception to `application/problem+json`. Unknown errors are logged in full and reported as `internal`.
+ */
 @Catch()
 export class ProblemFilter implements ExceptionFilter {
   constructor(@Inject(LOGGER) private readonly logger: Logger) {}
@@ -25,7 +27,7 @@ export class ProblemFilter implements ExceptionFilter {
   }
 }
 
-/** The leader's own words, as they came. */
+/** Sends the leader's error response unchanged. */
 function relay(response: Response, { answer }: RelayedRefusal): void {
   for (const name of ['content-type', 'retry-after', 'set-cookie']) {
     const value = answer.headers[name];
@@ -36,7 +38,7 @@ function relay(response: Response, { answer }: RelayedRefusal): void {
   response.status(answer.status).send(Buffer.from(answer.body));
 }
 
-/** Answers a request with the problem that `thrown` stands for. */
+/** Responds with the problem document for `thrown`. */
 export function sendProblem(
   request: Request,
   response: Response,
@@ -61,7 +63,7 @@ export function sendProblem(
   response.status(problem.status).type(PROBLEM_MEDIA_TYPE).send(JSON.stringify(problem));
 }
 
-/** The error that something thrown stands for. The text of unknown errors stays in the log. */
+/** Converts a thrown value to a SwarmError. The message of an unknown error goes only to the log. */
 export function toSwarmError(thrown: unknown): SwarmError {
   if (isSwarmError(thrown)) {
     return thrown;

@@ -1,7 +1,7 @@
 const MINUTE_MS = 60_000;
 const KEYS_MAX = 10_000;
 
-/** Counts refused calls by sender, minute by minute: who guesses is told to wait, and nothing more is read of them. */
+/** Fixed-window rate limiter that counts requests per sender and minute. */
 export class CallLimit {
   readonly #perMinute: number;
   #minute = 0;
@@ -11,7 +11,7 @@ export class CallLimit {
     this.#perMinute = perMinute;
   }
 
-  /** Seconds until this sender may call again; undefined when it may now. */
+  /** Returns the seconds until the sender may retry, or undefined if it is below the limit. */
   waitSeconds(sender: string, nowMs: number): number | undefined {
     this.#turn(nowMs);
     return (this.#counts.get(sender) ?? 0) < this.#perMinute

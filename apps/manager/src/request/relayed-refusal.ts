@@ -1,6 +1,6 @@
 import type { ForwardedResponse } from '@skep/controlplane';
 
-/** An answer of the leader that refuses: it goes to the client as it is. */
+/** An error response of the leader, which is relayed to the client unchanged. */
 export class RelayedRefusal extends Error {
   constructor(readonly answer: ForwardedResponse) {
     super('the leader rejected the request');

@@ -7,44 +7,44 @@ import type { Actor } from '@skep/model';
 
 import type { Principal } from '../access/principal.ts';
 
-/** Which door a request came through. `local` is the unix socket, whose users are administrators. */
+/** The listener that received a request. `local` is the Unix socket, whose users are administrators. */
 export type Door = 'local' | 'network';
 
-/** What is known of a request beside its content. */
+/** The metadata of a request. */
 export interface RequestContext {
   readonly requestId: string;
   readonly door: Door;
   readonly isSecure: boolean;
-  /** A follower sent it on to this manager, the leader. */
+  /** Whether a follower forwarded it to this manager, the leader. */
   readonly isForwarded: boolean;
-  /** Address of the client; the host's name on the local socket. */
+  /** The client's address, or the hostname on the local socket. */
   readonly from: string;
   principal?: Principal;
-  /** The code of the problem that the request was answered with. */
+  /** The error code of the response. */
   problem?: ErrorCode;
 }
 
 /**
- * Headers that go with a forwarded request. They count only with the key of this process, so that no other user of the
- * local socket can speak in somebody else's name.
+ * Headers of a forwarded request. They are trusted only together with this process's key, so that other users of the
+ * local socket cannot impersonate a principal.
  */
 export const FORWARD_KEY_HEADER = 'x-skep-forward-key';
 export const FORWARD_KEY = randomBytes(32).toString('hex');
 export const FROM_HEADER = 'x-skep-from';
 export const SECURE_HEADER = 'x-skep-secure';
 
-/** The caller of an operation: who, and the id that ties logs, audit and tasks together. */
+/** The caller of an operation, and the request ID that correlates logs, audit entries and tasks. */
 export interface Caller {
   readonly principal: Principal;
   readonly actor: Actor;
   readonly requestId: string;
-  /** What the operation asks of them, which must still hold when the change is made. */
+  /** The access that the operation requires. It is checked again when the change is written. */
   readonly access: Access;
 }
 
 const contexts = new WeakMap<IncomingMessage, RequestContext>();
 
-/** Remembers what is known of a request; called once, where it arrives. */
+/** Creates the context of a request. Call it once, when the request arrives. */
 export function openContext(
   request: IncomingMessage,
   door: { readonly door: Door; readonly isSecure: boolean; readonly hostname: string },
@@ -68,12 +68,12 @@ export function openContext(
   return context;
 }
 
-/** An IPv4 address that arrived on an IPv6 socket in its usual form. */
+/** Converts an IPv4-mapped IPv6 address to IPv4. */
 function plainAddress(address: string | undefined): string {
   return address?.replace(/^::ffff:(?=\d+\.)/, '') ?? 'unknown';
 }
 
-/** @throws Error when the request did not come through one of the doors: a programming error. */
+/** @throws Error if the request has no context, which is a programming error. */
 export function contextOf(request: IncomingMessage): RequestContext {
   const context = contexts.get(request);
   if (context === undefined) {
@@ -84,7 +84,7 @@ export function contextOf(request: IncomingMessage): RequestContext {
 
 const REQUEST_ID_PATTERN = /^[A-Za-z0-9_-]{8,64}$/;
 
-/** Trace id of a W3C `traceparent`, an `x-request-id` of sane form, or a new id of 16 hexadecimal digits. */
+/** Returns the trace ID of a W3C `traceparent`, a well-formed `x-request-id`, or a new ID of 16 hexadecimal digits. */
 function requestIdOf(request: IncomingMessage): string {
   const traceparent = request.headers['traceparent'];
   const trace = typeof traceparent === 'string' ? /^00-([0-9a-f]{32})-/.exec(traceparent)?.[1] : undefined;

@@ -4,9 +4,9 @@ import { SwarmError, type FieldError } from '@skep/kernel';
 import { withStandardNames, type Endpoint } from '@skep/contract';
 import { PLAIN_LIMITS } from '@skep/model';
 
-/** Remarks told of one request at most. */
+/** Maximum number of field errors reported for one request. */
 const REMARKS_MAX = 100;
-/** A name that a client made up is told this far. */
+/** Unknown keys are truncated to this length in errors. */
 const KEY_CHARS_MAX = 100;
 
 /** With `reportInput` an issue shows whether the value was missing. */
@@ -26,8 +26,8 @@ interface Validated {
 }
 
 /**
- * Validates a request against its row of the table. Every refused field is named by its path; unknown keys too.
- * `If-Match: "<version>"` counts as the query's `version` where the operation has one.
+ * Validates a request against its endpoint. Errors name the path of every invalid field and unknown key. `If-Match:
+ * "<version>"` sets the query's `version` if the operation has one.
  * @throws SwarmError `invalid_argument`.
  */
 export function validate(endpoint: Endpoint, request: RawRequest): Validated {
@@ -47,7 +47,7 @@ export function validate(endpoint: Endpoint, request: RawRequest): Validated {
   return { params, query: parsedQuery, body };
 }
 
-/** Validates one value, for merge patches whose result must still fit. @throws SwarmError `invalid_argument`. */
+/** Validates one value, such as the result of a merge patch. @throws SwarmError `invalid_argument`. */
 export function validateValue<S extends z.ZodType>(schema: S, value: unknown): z.output<S> {
   const result = schema.safeParse(value, PARSE_OPTIONS);
   if (!result.success) {
@@ -78,7 +78,7 @@ function withIfMatch(endpoint: Endpoint, request: RawRequest): unknown {
   return { version: header.replace(/^(?:W\/)?"(.*)"$/, '$1'), ...request.query };
 }
 
-/** Field errors in the words of people: the deepest alternative of a union, one error for each unknown key. */
+/** Converts Zod issues to field errors: the closest branch of a union, and one error per unknown key. */
 function toFieldErrors(error: z.ZodError, root: string): FieldError[] {
   const errors: FieldError[] = [];
   for (const issue of error.issues) {
@@ -116,7 +116,7 @@ function* issueErrors(issue: z.core.$ZodIssue, before: readonly PropertyKey[]): 
   };
 }
 
-/** The issues of the alternative that got furthest; none when no alternative got anywhere. */
+/** Returns the issues of the union branch that matched deepest, or none if no branch matched at all. */
 function closestBranch(branches: readonly (readonly z.core.$ZodIssue[])[]): readonly z.core.$ZodIssue[] {
   let closest: readonly z.core.$ZodIssue[] = [];
   let deepest = 0;

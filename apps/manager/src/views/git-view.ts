@@ -5,7 +5,7 @@ import { nextPollMs, type PollState } from '@skep/controlplane/gitops';
 import { defined } from '@skep/kernel';
 import type { Stack, StackGit } from '@skep/model';
 
-/** What everybody who sees the stack may know of its repository. */
+/** Returns the Git settings that every reader of the stack may see. */
 export function toGitSummary({ address, ref, commit, error }: StackGit): StackGitSummary {
   return defined({ address, ref, commit, error });
 }
@@ -38,7 +38,7 @@ export function toGitView(
   });
 }
 
-/** Lines of `known_hosts` as `ssh-keygen -l` shows them. */
+/** Formats `known_hosts` lines as `ssh-keygen -l` does. */
 function fingerprintsOf(hostKeys: string): string[] {
   return hostKeys.split('\n').flatMap((line) => {
     const [, type, key] = line.split(' ');

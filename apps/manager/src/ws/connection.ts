@@ -17,29 +17,29 @@ import { toSwarmError } from '../request/problem.filter.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import { validateValue } from '../request/validate.ts';
 
-/** What a gateway says of its socket. The table of them is `SOCKETS` in the contract. */
+/** The options of a gateway's socket. See `SOCKETS` in the contract. */
 export interface SocketOptions {
   /** Under `/api/v1`, with `:name` parts. */
   readonly path: string;
   readonly access: Access;
   /** Compression is worth it for JSON state, not for terminals. */
   readonly isCompressed: boolean;
-  /** The frame that tells a client why its socket is closed. */
+  /** Builds the last frame, which reports why the socket is closed. */
   readonly farewell: (error: SwarmError) => unknown;
-  /** The frame that answers one that was wrong; as the farewell when absent. */
+  /** Builds the response to an invalid frame. Default: the closing frame. */
   readonly refusal?: (error: SwarmError) => unknown;
   readonly refusalCode: number;
 }
 
-/** Resolves when the frame has been dealt with; what it throws has been told to the client by then. */
+/** Resolves when the frame is handled. Any error has been sent to the client by then. */
 type Handler = (frame: unknown) => Promise<void>;
 
-/** Frames that wait for the one before them. */
+/** Maximum number of queued frames. */
 const FRAMES_WAITING_MAX = 1000;
 
 /**
- * An accepted socket with what is known of who opened it. Frames go to the gateway's handlers by their type, one after
- * the other. Two kinds go by themselves, for they come by the thousand: bytes, and acknowledgements of what was sent.
+ * An accepted WebSocket and its principal. Frames are dispatched by type to the gateway's handlers, one at a time.
+ * Binary frames and acknowledgements bypass the queue, because they are frequent.
  */
 export class Connection {
   readonly socket: WebSocket;
@@ -53,7 +53,7 @@ export class Connection {
   #isEnded = false;
   readonly #handling = new Mutex();
   #waiting = 0;
-  /** The client has dealt with so many bytes. */
+  /** Called when the client acknowledges bytes. */
   onAck: ((bytes: number) => void) | undefined;
   onBytes: ((data: Uint8Array) => void) | undefined;
 
@@ -85,14 +85,14 @@ export class Connection {
     this.#end = end;
   }
 
-  /** Ends what runs for the socket. */
+  /** Stops the work that runs for the socket. */
   end(): void {
     this.#isEnded = true;
     this.#end?.();
     this.#end = undefined;
   }
 
-  /** Answers a frame that cannot be served, and closes the socket. */
+  /** Sends an error frame and closes the socket. */
   refuse(thrown: unknown): void {
     const error = toSwarmError(thrown);
     const { refusal, farewell, refusalCode } = this.#options;
@@ -160,7 +160,7 @@ function toBytes(data: RawData): Uint8Array {
   return data instanceof ArrayBuffer ? new Uint8Array(data) : data;
 }
 
-/** Validates a frame, as bodies over HTTP are. */
+/** Validates a frame in the same way as an HTTP body. */
 class FramePipe implements PipeTransform {
   readonly #schema: z.ZodType;
 
@@ -173,13 +173,13 @@ class FramePipe implements PipeTransform {
   }
 }
 
-/** The frame of a gateway's method, validated. */
+/** Parameter decorator that injects the validated frame. */
 export const Frame = (schema: z.ZodType): ParameterDecorator => MessageBody(new FramePipe(schema));
 
-/** The connection that a frame came by. */
+/** Parameter decorator that injects the frame's {@link Connection}. */
 export const By = ConnectedSocket;
 
-/** What a gateway's method throws is told to its client, as over HTTP. */
+/** Sends the exceptions of gateway methods to the client. */
 @Catch()
 @Injectable()
 export class FrameFilter implements ExceptionFilter {

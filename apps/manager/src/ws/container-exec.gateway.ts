@@ -14,7 +14,7 @@ import { shellWish } from './shell-wish.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.containerExec, ...EXEC_SOCKET };
 
-/** A command inside a running container of a node, of a service or not, with the frames of the exec socket. */
+/** Runs a command in any running container of a node. It uses the frames of the exec socket. */
 @WebSocketGateway(0, OPTIONS)
 @UseFilters(FrameFilter)
 export class ContainerExecGateway extends ExecSockets {

@@ -12,7 +12,7 @@ import { LOG_SOCKET, LogSockets } from './log-sockets.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.containerLogs, ...LOG_SOCKET };
 
-/** The logs of one container of a node, of a service or not, with the frames of the log socket. */
+/** Streams the logs of any container of a node. It uses the frames of the log socket. */
 @WebSocketGateway(0, OPTIONS)
 @UseFilters(FrameFilter)
 export class ContainerLogsGateway extends LogSockets {

@@ -4,7 +4,7 @@ import { SwarmError } from '@skep/kernel';
 import type { NodeRef } from '../agents/hosts.service.ts';
 import type { LogParts } from './log-reader.ts';
 
-/** A container of a node as the one source of a {@link LogReader}, which takes it for a task. */
+/** Adapts a container to a {@link LogReader}, which treats it as a single task. */
 export function containerLogs(hosts: HostClient, place: NodeRef, container: string): LogParts {
   const { nodeId, node } = place;
   return {
@@ -28,7 +28,7 @@ export function containerLogs(hosts: HostClient, place: NodeRef, container: stri
   };
 }
 
-/** Lines from a host name no task, and its errors are wrapped. */
+/** Adds the task ID to the lines from a host, and unwraps its errors. */
 function named(
   channel: StreamChannel,
   taskId: string,

@@ -9,7 +9,7 @@ import { LeaderClient } from '../core/leader-client.ts';
 import { FROM_HEADER, type RequestContext } from '../request/request-context.ts';
 import { CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 
-/** Where followers send what is to be audited of an exec; reached over the local socket only. */
+/** The route to which followers forward exec audit entries. It is served on the local socket only. */
 export const EXEC_AUDIT_PATH = '/internal/v1/audit/exec';
 
 const WAIT_MS = 2000;
@@ -20,7 +20,9 @@ interface Who {
   readonly context: RequestContext;
 }
 
-/** Puts on record who opened a shell where, before it opens. Without a quorum that cannot be written: the shell opens all the same. */
+/**
+ * Audits an exec session before it opens. Without a quorum the entry cannot be written, and the session still opens.
+ */
 @Injectable()
 export class ExecAuditor {
   constructor(
@@ -71,12 +73,12 @@ export class ExecAuditor {
   }
 }
 
-/** Of a command only its program is told: arguments may be secret. */
+/** Returns the audit detail of a command. Only the program is recorded, because arguments may be secret. */
 export function whatRan(program: string | undefined): AuditDetail {
   return program === undefined || program === '' ? coded('shell') : coded('program', told(program));
 }
 
-/** A name may be as long as a path can be, and need not be proper Unicode: none may keep a shell out of the audit. */
+/** Truncates the name and replaces invalid Unicode, so that no name can keep a session out of the audit log. */
 function told(program = ''): string {
   return Buffer.from(program.slice(0, PROGRAM_MAX)).toString();
 }

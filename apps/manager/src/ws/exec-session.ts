@@ -6,21 +6,21 @@ import type { WebSocket } from 'ws';
 import { closeWhenRead } from './close-when-read.ts';
 
 const BUFFERED_MAX = 1024 * 1024;
-/** Input that may wait for its command; then the client waits. */
+/** Limits on input that is buffered before the command starts. Above them the socket is paused. */
 const EARLY_FRAMES_MAX = 256;
 const EARLY_BYTES_MAX = 1024 * 1024;
 
-/** A command that a node was asked to run, and what its client is told of it. */
+/** An exec stream to a node, and the `started` frame for its client. */
 export interface OpenedExec {
   readonly channel: StreamChannel;
-  /** Its terminal goes on without the socket. */
+  /** Whether the session is resumable: its terminal outlives the socket. */
   readonly isKept: boolean;
-  /** Errors are told by the node's own codes. */
+  /** Whether errors carry the node's own error codes. */
   readonly hasOwnCodes: boolean;
   readonly started: Extract<ExecServerFrame, { t: 'started' }>;
 }
 
-/** The two ends of one exec: the client's socket and the stream to the agent. */
+/** Relays one exec session between the client's socket and the stream to the agent. */
 export class ExecSession {
   readonly #socket: WebSocket;
   readonly #saidStart: () => void;
@@ -30,11 +30,11 @@ export class ExecSession {
   #opened: OpenedExec | undefined;
   #hasExited = false;
   #unacked = 0;
-  /** Output that counted as acknowledged before its acknowledgement could be read. */
+  /** Output that was counted as acknowledged before its acknowledgement could be read. */
   #advanced = 0;
   #hasAcked = false;
   #isPaused = false;
-  /** What was typed before the command ran. */
+  /** Input received before the command started. */
   #early: Uint8Array[] = [];
   #earlyBytes = 0;
 
@@ -43,12 +43,11 @@ export class ExecSession {
     this.#saidStart = saidStart;
   }
 
-  /** Its terminal goes on without the socket. */
   get isKept(): boolean {
     return this.#opened?.isKept === true;
   }
 
-  /** @throws SwarmError `failed_precondition` the second time. */
+  /** @throws SwarmError `failed_precondition` if called twice. */
   begin(): void {
     if (this.#isStarted) {
       throw new SwarmError('failed_precondition', 'start was already sent');
@@ -57,7 +56,7 @@ export class ExecSession {
     this.#saidStart();
   }
 
-  /** `started` is told at once, and of a kept terminal when its node has said where it is. */
+  /** Sends `started` at once or, for a resumable session, when the node has reported the session's position. */
   attach(opened: OpenedExec, isTty: boolean): void {
     const { channel, isKept, started } = opened;
     if (this.#socket.readyState !== this.#socket.OPEN) {
@@ -85,7 +84,7 @@ export class ExecSession {
     if (!isKept) {
       this.tell(started);
     }
-    // Early input may have held it up.
+    // Early input may have paused the socket.
     this.#socket.resume();
     const early = this.#early;
     this.#early = [];

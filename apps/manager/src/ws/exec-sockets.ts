@@ -11,7 +11,7 @@ import { awaitFirstFrame } from './open-sockets.ts';
 export type ExecStart = Extract<ExecClientFrame, { t: 'start' }>;
 type Resize = Extract<ExecClientFrame, { t: 'resize' }>;
 
-/** What the sockets of commands have in common. */
+/** The options that all exec sockets share. */
 export const EXEC_SOCKET: Omit<SocketOptions, 'path' | 'access'> = {
   isCompressed: false,
   farewell: ({ code, message }): ExecServerFrame => ({ t: 'err', code, message }),
@@ -21,11 +21,11 @@ export const EXEC_SOCKET: Omit<SocketOptions, 'path' | 'access'> = {
 interface Parts {
   readonly controlPlane: ControlPlane;
   readonly clock: Clock;
-  /** The right to the socket. */
+  /** The access that the socket requires. */
   readonly access: Access;
 }
 
-/** Sockets of commands. Where a command runs is the business of each gateway; all frames after that are dealt with here. */
+/** Base class of the exec gateways. A subclass opens the stream, and this class handles all later frames. */
 export abstract class ExecSockets
   implements OnGatewayConnection<Connection>, OnGatewayDisconnect<Connection>
 {
@@ -36,7 +36,7 @@ export abstract class ExecSockets
     this.#parts = parts;
   }
 
-  /** Puts on record who wants a command where, and has the node run it, or go on with it. */
+  /** Audits the exec, and starts or resumes the command on its node. */
   protected abstract open(connection: Connection, frame: ExecStart): Promise<OpenedExec>;
 
   handleConnection(connection: Connection): void {
@@ -89,13 +89,13 @@ export abstract class ExecSockets
     }
     session.begin();
     const opened = await this.open(connection, frame).finally(() => {
-      // Early input may have held it up, and who is refused must still be able to close it.
+      // Early input may have paused the socket, and a rejected client must still be able to close it.
       connection.socket.resume();
     });
     session.attach(opened, frame.tty ?? true);
   }
 
-  /** Who has lost the right to a shell has none that waits for them. */
+  /** A resumable session ends with its socket if the user has lost access. */
   #mayStill({ principal }: Connection): boolean {
     const { controlPlane, clock, access } = this.#parts;
     const asked = { access, nowMs: clock.nowMs() };
@@ -119,7 +119,7 @@ interface Command {
   readonly workingDir: string | undefined;
 }
 
-/** What a start asks for, as nodes are told of it. */
+/** Converts a start frame to the command that is sent to the node. */
 export function commandOf({ cmd = [], tty = true, cols, rows, user, env, workingDir }: ExecStart): Command {
   return { command: cmd, tty, cols, rows, user, env, workingDir };
 }

@@ -15,7 +15,7 @@ import { shellWish } from './shell-wish.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.exec, ...EXEC_SOCKET };
 
-/** A command inside a running task, wherever it runs. */
+/** Runs a command in a running task on any node. */
 @WebSocketGateway(0, OPTIONS)
 @UseFilters(FrameFilter)
 export class ExecGateway extends ExecSockets {
@@ -31,7 +31,7 @@ export class ExecGateway extends ExecSockets {
   protected override async open(connection: Connection, frame: ExecStart): Promise<OpenedExec> {
     const ref = connection.params['task'] ?? '';
     const task = this.controlPlane.view((tx) => resolveTask(tx, ref));
-    // Who comes back hears the last words of a shell that ended with its task.
+    // A resuming client still receives the last output of a shell that ended with its task.
     if (task.status.state !== 'running' && frame.resume === undefined) {
       throw new SwarmError(
         'failed_precondition',
@@ -50,7 +50,7 @@ export class ExecGateway extends ExecSockets {
     return {
       channel,
       isKept,
-      // Clients of kept terminals must know whether to come back.
+      // Clients of resumable sessions need the code to decide whether to reconnect.
       hasOwnCodes: isKept,
       started: { t: 'started', taskId: task.id, node: this.sources.task(task.id).node },
     };

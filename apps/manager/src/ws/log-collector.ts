@@ -9,12 +9,12 @@ import { LogSources, type LogSource, type LogTask } from './log-sources.ts';
 type Line = ResponseOf<'getLogs'>['lines'][number];
 
 const TAIL_DEFAULT = 100;
-/** A source that does not end in this time is answered as far as it came. */
+/** A source that does not end within this time contributes the lines received so far. */
 const COLLECT_MS = 10_000;
 const LINES_MAX = 100_000;
 const CHARS_MAX = 64 * 1024 * 1024;
 
-/** Reads the last lines of many tasks once, in order of time. */
+/** Collects the last lines of many tasks, in timestamp order. */
 @Injectable()
 export class LogCollector {
   constructor(
@@ -143,7 +143,7 @@ class LogBatch {
   }
 }
 
-/** Nanosecond times as decimal text: the longer is the later. */
+/** Timestamps are decimal nanoseconds, so the longer text is the later time. */
 function byTime(a: Line, b: Line): number {
   return a.tsNs.length - b.tsNs.length || (a.tsNs < b.tsNs ? -1 : a.tsNs > b.tsNs ? 1 : 0);
 }

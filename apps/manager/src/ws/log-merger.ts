@@ -10,8 +10,8 @@ interface Waiting {
 }
 
 /**
- * Puts lines of many tasks in the order of their times. Each line is held for 250 ms, so that lines of other hosts
- * written before it may still overtake it; one that comes later than that is passed on at once, marked as late.
+ * Merges the lines of many tasks in timestamp order. Each line is buffered for 250 ms, so that earlier lines from other
+ * hosts can overtake it. A line that arrives after that window is marked as late.
  */
 export class LogMerger {
   #waiting: Waiting[] = [];
@@ -34,13 +34,13 @@ export class LogMerger {
     return this.#waiting.length;
   }
 
-  /** Lines that may go now, in order: all when `isEnd`. */
+  /** Removes and returns the lines that are due, in order. With `isEnd` it returns all. */
   take(nowMs: number, isEnd: boolean): LogsLine[] {
     if (!this.#isSorted) {
       this.#waiting.sort((a, b) => (a.tsNs < b.tsNs ? -1 : a.tsNs > b.tsNs ? 1 : a.arrivedMs - b.arrivedMs));
       this.#isSorted = true;
     }
-    // Everything up to the last line that has waited long enough goes: what stands before it is earlier.
+    // Emit everything up to the last line that has waited long enough: the lines before it are older.
     let count = isEnd ? this.#waiting.length : 0;
     if (!isEnd) {
       for (let index = this.#waiting.length - 1; index >= 0; index -= 1) {

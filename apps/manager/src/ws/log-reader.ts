@@ -15,24 +15,24 @@ import { closeWhenRead } from './close-when-read.ts';
 import { LogMerger } from './log-merger.ts';
 import type { LogSource, LogSources } from './log-sources.ts';
 
-/** Output is gathered this long, and up to this size, into one frame. */
+/** Output is batched into one frame for this long, and up to this size. */
 const FLUSH_MS = 50;
 const FRAME_CHARS_MAX = 64 * 1024;
 /** Un-acked bytes at which the sources are paused, for clients that ack. */
 const UNACKED_MAX = 1024 * 1024;
-/** Bytes waiting in the socket at which a client is paused, and cut. */
+/** Socket buffer sizes at which the sources are paused and the client is disconnected. */
 const BUFFERED_PAUSE = 1024 * 1024;
 const BUFFERED_MAX = 32 * 1024 * 1024;
-/** Lines, and their text, that wait in the merger before the sources are paused. */
+/** Limits on the lines and text in the merger, above which the sources are paused. */
 const MERGING_LINES_MAX = 20_000;
 const MERGING_CHARS_MAX = 3 * 1024 * 1024;
 const POSITION_MS = 2000;
-/** How often a followed selection is looked at anew, for tasks and services that it has got since. */
+/** How often a followed selection is resolved again to find new tasks and services. */
 const JOIN_MS = 2000;
 
 export type Start = Extract<LogsClientFrame, { t: 'start' }>;
 
-/** What is read, and the way to it. */
+/** The log sources and the means to open their streams. */
 export interface LogParts {
   readonly controlPlane: Pick<ControlPlane, 'openStream'>;
   readonly sources: Pick<LogSources, 'find' | 'request' | 'task'>;
@@ -47,7 +47,7 @@ function idOf(source: LogSource): string {
   return 'taskId' in source ? source.taskId : source.serviceId;
 }
 
-/** One client's reading: opens the sources, merges, batches, holds the sources back when the client is slow. */
+/** Streams logs to one client. It opens the sources, merges and batches their lines, and applies backpressure. */
 export class LogReader {
   readonly #parts: ReaderParts;
   readonly #channels = new Set<StreamChannel>();
@@ -56,7 +56,7 @@ export class LogReader {
   readonly #levels = new Map<number, LogsLine[3]>();
   readonly #merger = new LogMerger();
   readonly #timers: (() => void)[] = [];
-  /** Ids of the services and tasks that are or were read. */
+  /** The IDs of the services and tasks that have been opened. */
   readonly #known = new Set<string>();
   #open = 0;
   #unacked = 0;
@@ -104,20 +104,23 @@ export class LogReader {
         } else {
           this.#send({ t: 'error', code, message });
         }
-        // Who has lost a source comes back for it; a task that is gone by now is no loss.
+        // After losing a source the stream must end, so that the client reconnects. A removed task is not a loss.
         this.#isWaitingForTasks &&= code === 'not_found';
         this.#sourceEnded();
       });
     }
   }
 
-  /** A service brings its new tasks itself; those of a node and new services of a stack are sources of their own. */
+  /**
+   * Opens new sources. A service's stream includes its new tasks, but new tasks of a node and new services of a stack
+   * need streams.
+   */
   #join(start: Start): void {
     let sources: readonly LogSource[];
     try {
       sources = this.#parts.sources.find(start.select);
     } catch (error: unknown) {
-      // A name has gone, or the selection has grown too large: what is read already goes on.
+      // A name no longer resolves, or the selection has grown too large. The open sources continue.
       if (!(error instanceof SwarmError)) {
         throw error;
       }
@@ -127,7 +130,7 @@ export class LogReader {
       }
       return;
     }
-    // What begins now is read from its beginning.
+    // New sources are read from their beginning.
     this.#add(sources, { ...start, tail: undefined, sinceMs: undefined });
   }
 
@@ -203,7 +206,7 @@ export class LogReader {
     }
   }
 
-  /** Lines that go on with the one before have its level, so that a stack stays with its error. */
+  /** A continuation line inherits the level of the previous line, so that a stack trace stays with its error. */
   #levelOf(taskIndex: number, text: string): LogsLine[3] {
     const own = logLevelOf(text);
     const level = own ?? (isContinuation(text) ? (this.#levels.get(taskIndex) ?? null) : null);
@@ -282,7 +285,7 @@ export class LogReader {
     socket.send(text);
   }
 
-  /** Holds the sources back while the client is behind. Lines are not dropped: the agents keep them. */
+  /** Pauses the sources while the client is behind. No lines are dropped, because the agents store them. */
   #throttle(): void {
     const isBehind =
       (this.#hasAcked && this.#unacked > UNACKED_MAX) ||

@@ -6,7 +6,7 @@ import { By, Frame, type Connection, type SocketOptions } from './connection.ts'
 import type { LogReader, Start } from './log-reader.ts';
 import { awaitFirstFrame } from './open-sockets.ts';
 
-/** What the sockets of logs have in common. */
+/** The options that all log sockets share. */
 export const LOG_SOCKET: Omit<SocketOptions, 'path' | 'access'> = {
   isCompressed: true,
   farewell: ({ code, message }): LogsServerFrame => ({ t: 'error', code, message }),
@@ -18,11 +18,11 @@ interface Session {
   reader: LogReader | undefined;
 }
 
-/** Sockets of logs. Whose logs are read is the business of each gateway; the frames are dealt with here. */
+/** Base class of the log gateways. A subclass selects the sources, and this class handles the frames. */
 export abstract class LogSockets implements OnGatewayConnection<Connection>, OnGatewayDisconnect<Connection> {
   readonly #sessions = new Map<Connection, Session>();
 
-  /** Finds what the frame selects, and begins to read it; `opened` gets the reader before its first line. */
+  /** Resolves the frame's selection and starts reading. `opened` receives the reader before its first line. */
   protected abstract read(connection: Connection, frame: Start, opened: (reader: LogReader) => void): void;
 
   handleConnection(connection: Connection): void {

@@ -10,13 +10,13 @@ import { findNode, nodeName } from '../core/lookup.ts';
 import { servicesOfStack } from '../views/views.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 
-/** Streams one reader may open at a time. */
+/** Maximum number of streams per reader. */
 const SOURCES_MAX = 200;
 
-/** Where lines come from: a whole service (new tasks join by themselves) or one task. */
+/** A service, including its future tasks, or one task. */
 export type LogSource = { readonly serviceId: string } | { readonly taskId: string };
 
-/** What is told of a task beside its lines. */
+/** The task metadata that accompanies log lines. */
 export interface LogTask {
   readonly id: string;
   readonly service: string;
@@ -28,12 +28,12 @@ export interface LogTask {
 
 export type LogOptions = Omit<Extract<StreamRequest, { kind: 'logs' }>, 'kind' | 'taskId' | 'serviceId'>;
 
-/** Finds the sources that a selection of names and ids means. */
+/** Resolves a selection of names and IDs to log sources. */
 @Injectable()
 export class LogSources {
   constructor(@Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane) {}
 
-  /** @throws SwarmError `not_found` for a name that fits nothing, `invalid_argument` for an empty selection. */
+  /** @throws SwarmError `not_found` for an unknown name, `invalid_argument` for an empty selection. */
   find(select: LogsSelect): LogSource[] {
     return this.controlPlane.view((tx) => {
       const services = [

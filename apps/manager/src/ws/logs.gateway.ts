@@ -12,7 +12,7 @@ import { LogSources } from './log-sources.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.logs, ...LOG_SOCKET };
 
-/** Logs of many tasks as one stream, wherever they run. */
+/** Streams the merged logs of many tasks from any node. */
 @WebSocketGateway(0, OPTIONS)
 @UseFilters(FrameFilter)
 export class LogsGateway extends LogSockets {

@@ -12,30 +12,30 @@ import { authorize } from '../access/authorization.ts';
 import { toSwarmError } from '../request/problem.filter.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 
-/** Sockets of one manager; the last of them are for administrators, who must be able to put things right. */
+/** Maximum number of sockets per manager. The last ones are reserved, so that administrators can always connect. */
 export const SOCKETS_MAX = 1000;
 const KEPT_FOR_ADMINS = 100;
 export const SOCKETS_PER_PERSON_MAX = 100;
 
-/** Sessions and tokens also end by the clock, which no entry tells. */
+/** Sessions and tokens also expire without a log entry. */
 const CLOCK_CHECK_MS = 1000;
-/** A client that does not answer a close is cut after this. */
+/** A client that does not complete the closing handshake is terminated after this time. */
 const GOODBYE_MS = 1000;
 
-/** What rights depend on. */
+/** The kinds of objects that permissions depend on. */
 const KINDS_OF_RIGHTS: ReadonlySet<Kind> = new Set(['user', 'session', 'apiToken', 'cluster']);
 
 export interface OpenSocket {
   readonly socket: WebSocket;
   readonly principal: Principal;
   readonly access: Access;
-  /** The frame that tells the client why it is closed. */
+  /** Builds the last frame, which reports why the socket is closed. */
   readonly farewell: (error: SwarmError) => unknown;
-  /** Ends what runs for the socket. Called once, as soon as it is closed from either side. */
+  /** Stops the work that runs for the socket. Called once, when either side closes it. */
   readonly release: () => void;
 }
 
-/** Every open socket of this manager and whose it is. What changes somebody's rights closes what they may no longer have. */
+/** Tracks this manager's open sockets, and closes those whose principal has lost access. */
 @Injectable()
 export class OpenSockets implements OnApplicationShutdown {
   readonly #sockets = new Set<OpenSocket>();
@@ -51,7 +51,7 @@ export class OpenSockets implements OnApplicationShutdown {
   start(): void {
     this.#subscription = this.controlPlane.watch({
       onReady: () => {
-        // Not inside the application of the entry.
+        // Deferred, so that it does not run while the entry is being applied.
         setImmediate(() => {
           this.#readChanges();
         });
@@ -68,7 +68,7 @@ export class OpenSockets implements OnApplicationShutdown {
     this.#subscription = undefined;
   }
 
-  /** @throws SwarmError `resource_exhausted` when there is no place for one more. */
+  /** @throws SwarmError `resource_exhausted` if a socket limit is reached. */
   assertPlace(principal: Principal): void {
     const own = [...this.#sockets].filter((open) => personOf(open.principal) === personOf(principal)).length;
     const reason = whyNoPlace(principal, { all: this.#sockets.size, own });
@@ -124,7 +124,7 @@ export class OpenSockets implements OnApplicationShutdown {
   #lostRight({ principal, access }: OpenSocket, nowMs: number): SwarmError | undefined {
     try {
       const { role } = this.controlPlane.view((tx) => authorize(tx, principal, { access, nowMs }));
-      // What is shown to everybody who is signed in depends on the role.
+      // The content of a `signed-in` socket depends on the role.
       return access === 'signed-in' && role !== principal.role
         ? new SwarmError('permission_denied', 'the role has changed; reconnect')
         : undefined;
@@ -134,7 +134,7 @@ export class OpenSockets implements OnApplicationShutdown {
   }
 }
 
-/** Why one more socket is refused; undefined when there is a place. */
+/** Returns why another socket would exceed a limit, or undefined if it would not. */
 export function whyNoPlace(
   principal: Pick<Principal, 'kind' | 'role'>,
   count: { readonly all: number; readonly own: number },
@@ -148,12 +148,15 @@ export function whyNoPlace(
     : undefined;
 }
 
-/** A person with all their sessions and tokens; a token that nobody owns stands for itself. */
+/**
+ * Returns the key for per-user limits. All sessions and tokens of a user share it, and a token without an owner has its
+ * own.
+ */
 export function personOf({ userId, tokenId, id }: Principal): string {
   return userId ?? tokenId ?? id;
 }
 
-/** Tells a client why and closes its socket. Nothing it still sends is listened to. */
+/** Sends the reason and closes the socket. Further messages from the client are ignored. */
 export function dismiss(
   { socket, farewell }: Pick<OpenSocket, 'socket' | 'farewell'>,
   error: SwarmError,
@@ -171,7 +174,7 @@ const CLOSINGS: Readonly<Partial<Record<SwarmError['code'], { code: number; reas
   resource_exhausted: { code: SOCKET_CLOSE.full, reason: 'too many sockets are open' },
 };
 
-/** Closes a socket, whether its client answers or not. */
+/** Closes a socket, and terminates it if the client does not respond. */
 function cut(socket: WebSocket, { code, reason }: { readonly code: number; readonly reason: string }): void {
   socket.close(code, reason);
   const timer = setTimeout(() => {
@@ -182,10 +185,10 @@ function cut(socket: WebSocket, { code, reason }: { readonly code: number; reado
   });
 }
 
-/** A socket says what it is for within this time. */
+/** Timeout for a client's first frame. */
 const FIRST_FRAME_MS = 10_000;
 
-/** Closes a socket whose client says nothing. Answers what to call when it has. */
+/** Closes a socket whose client sends nothing. Returns the function to call on the first frame. */
 export function awaitFirstFrame(socket: WebSocket, reason: string): () => void {
   const timer = setTimeout(() => {
     cut(socket, { code: 1002, reason });

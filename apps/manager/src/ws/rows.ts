@@ -12,7 +12,7 @@ import { toClusterView, toConfigView, toSecretView, toStackRow } from '../views/
 
 type Row = Readonly<Record<string, unknown>>;
 
-/** Kinds of the store that are shown on the stream, with their topic. Users, tokens and sessions are not. */
+/** The topic of each kind that the stream publishes. Users, tokens and sessions are not published. */
 export const TOPIC_OF_KIND: Readonly<Partial<Record<Kind, StreamTopic>>> = {
   cluster: 'cluster',
   node: 'nodes',
@@ -51,14 +51,14 @@ function toTaskRow(task: ObjectOf['task']): TaskRow {
   return { ...row, image: spec.container.image };
 }
 
-/** The row of a stored object, with nothing that must not leave the managers. */
+/** Returns the row of a stored object, without its secrets. */
 export function toRow(kind: keyof typeof TO_ROW, object: ObjectOf[Kind]): Row {
   return TO_ROW[kind](object as never) as Row;
 }
 
 /**
- * What a store event means for readers of the stream; undefined for kinds they do not see. An update names only the
- * columns that changed, with null for those that are gone.
+ * Converts a store event to a stream operation, or to undefined for unpublished kinds. An update has only the changed
+ * columns, with null for removed ones.
  */
 export function toOp(event: StoreEvent): StreamOp | undefined {
   const topic = TOPIC_OF_KIND[event.kind];
@@ -79,7 +79,7 @@ export function toOp(event: StoreEvent): StreamOp | undefined {
 function changedColumns(before: Row, after: Row): Row {
   const changed: Record<string, unknown> = {};
   for (const key of new Set([...Object.keys(before), ...Object.keys(after)])) {
-    // Stored objects are immutable: what did not change is the same object.
+    // Stored objects are immutable, so an unchanged value has the same identity.
     if (before[key] !== after[key] && JSON.stringify(before[key]) !== JSON.stringify(after[key])) {
       changed[key] = after[key] ?? null;
     }

@@ -10,9 +10,9 @@ type Start = Extract<ExecClientFrame, { t: 'start' }>;
 type ShellWish = Extract<StreamRequest, { kind: 'exec' }>['shell'];
 
 /**
- * What the node is told of a terminal that is to wait for its person; undefined for a plain command, also where the node
- * or the leader is too old to keep one. The leader's own `swarmd` is as old as its manager.
- * @throws SwarmError `invalid_argument` without a terminal, `unavailable` when one cannot be gone on with now.
+ * Returns the options of a resumable exec session. Returns undefined for a plain command, and if the node or the leader
+ * is too old for one. The leader's `swarmd` has the same version as its manager.
+ * @throws SwarmError `invalid_argument` without a terminal, `unavailable` if the session cannot be resumed now.
  */
 export function shellWish(
   controlPlane: Pick<ControlPlane, 'view' | 'status'>,

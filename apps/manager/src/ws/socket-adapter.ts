@@ -22,28 +22,25 @@ import { OpenSockets, dismiss } from './open-sockets.ts';
 
 /** Largest frame a client may send. */
 const PAYLOAD_BYTES_MAX = 1024 * 1024;
-/** Sockets that did not answer a ping in this time are cut. */
+/** A socket that does not respond to a ping within this time is terminated. */
 const PING_MS = 15_000;
 
 /**
- * Whether a client is to be taken for gone. One that we do not read has no way to answer: it sends a command more than that
- * takes. If it goes away, the next pings fail.
+ * Reports whether a client is dead. The pong of a paused socket cannot be read: its client sends input faster than the
+ * command consumes it. If that client disconnects, the next pings fail.
  */
 export function isGone({ isPaused }: Pick<WebSocket, 'isPaused'>, hasAnswered: boolean): boolean {
   return !hasAnswered && !isPaused;
 }
 
-/** Where the clients of one gateway come in. */
+/** The route of one gateway. */
 interface Door {
   readonly options: SocketOptions;
   readonly pattern: RegExp;
   accept: (connection: Connection) => void;
 }
 
-/**
- * Nest's gateways over the manager's own listeners. Takes their WebSocket upgrades: who asks, may they, and which gateway
- * is meant.
- */
+/** Nest WebSocket adapter for the manager's listeners. It authenticates, authorizes and routes upgrade requests. */
 @Injectable()
 export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketOptions> {
   readonly #doors: Door[] = [];
@@ -97,7 +94,7 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
 
   bindMessageHandlers(connection: Connection, handlers: readonly WsMessageHandler[]): void {
     const listeners = handlers.map(({ message, callback }) => {
-      // Gateways answer by the socket, never by a result. That of interceptors begins when somebody subscribes.
+      // Gateways respond through the socket, not with a result. An interceptor's observable runs only when subscribed.
       const listen = async (frame: unknown): Promise<void> => {
         const result: unknown = await callback(frame);
         if (isObservable(result)) {
@@ -113,7 +110,7 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
     connection.socket.terminate();
   }
 
-  /** Nest closes gateways before they have said good-bye: {@link closeAll} does it after. */
+  /** Nest calls this before the gateways have sent their last frames, so {@link closeAll} closes the sockets later. */
   close(): void {
     this.#stopTimer?.();
   }
@@ -128,7 +125,7 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
     }
   }
 
-  /** Answers one upgrade request. Refusals are problem documents with the status they would have over HTTP. */
+  /** Handles one upgrade request. A rejection is a problem document with the usual HTTP status. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     socket.on('error', () => {
       socket.destroy();
@@ -205,7 +202,7 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
         socket.terminate();
         continue;
       }
-      // Held back now, it may be read again just before the next round.
+      // A paused socket counts as alive, because it may resume just before the next check.
       this.#alive.set(socket, socket.isPaused);
       socket.ping();
     }

@@ -7,7 +7,7 @@ import type { Subscription } from '@skep/store';
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { KIND_OF_TOPIC, toOp, toRow } from './rows.ts';
 
-/** What one applied log entry (or several that came at once) means for readers of the stream. */
+/** The stream operations of one or more applied log entries. */
 export interface FeedDelta {
   /** Log index of the last entry in it. */
   readonly rev: number;
@@ -15,9 +15,12 @@ export interface FeedDelta {
   readonly ops: readonly StreamOp[];
 }
 
-/** Removed objects that are remembered for clients that come back; those that are there tell by their version when they changed. */
+/**
+ * Maximum number of tombstones kept for resuming clients. Existing objects need none: their version shows when they
+ * changed.
+ */
 const REMOVALS_MAX = 10_000;
-/** Entries are gathered this long before they are sent on: one delta instead of many under load. */
+/** Entries are batched for this long, so that load produces one delta instead of many. */
 const GATHER_MS = 20;
 const POLL_ENTRIES_MAX = 500;
 
@@ -28,17 +31,16 @@ interface Removal {
 }
 
 export interface FeedReader {
-  /** New deltas are there. */
   onDelta(delta: FeedDelta): void;
-  /** Deltas were lost: the state has to be read anew. */
+  /** Called when deltas were lost. The reader must reload the state. */
   onReset(): void;
 }
 
-/** One reading of the store's changes for all stream clients. */
+/** A single watch on the store that feeds all stream clients. */
 @Injectable()
 export class StateFeed implements OnApplicationShutdown {
   #removals: Removal[] = [];
-  /** Log index from which on all removals are known. */
+  /** The log index from which all removals are recorded. */
   #floor = 0;
   #rev = 0;
   #subscription: Subscription | undefined;
@@ -67,7 +69,7 @@ export class StateFeed implements OnApplicationShutdown {
     this.#subscription = undefined;
   }
 
-  /** Log index that readers have been told of. */
+  /** The log index that has been published to readers. */
   get rev(): number {
     return this.#rev;
   }
@@ -77,12 +79,12 @@ export class StateFeed implements OnApplicationShutdown {
     return () => this.#readers.delete(reader);
   }
 
-  /** Whether it is known what changed after `rev`. */
+  /** Reports whether a client can resume from `rev`. */
   reaches(rev: number): boolean {
     return rev >= this.#floor && rev <= this.#rev;
   }
 
-  /** Ids of what was made, changed or removed after a log index that the feed {@link reaches}. */
+  /** Returns the IDs of the objects created, changed or removed after a log index that the feed {@link reaches}. */
   changedSince(rev: number, topic: StreamTopic): string[] {
     const there = this.controlPlane.view((tx) => tx.list(KIND_OF_TOPIC[topic]));
     return [
@@ -91,7 +93,7 @@ export class StateFeed implements OnApplicationShutdown {
     ].map(({ id }) => id);
   }
 
-  /** Brings the feed up to the state as it is, so that a snapshot read now belongs to {@link rev}. */
+  /** Publishes all pending changes, so that a snapshot read next matches {@link rev}. */
   flush(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -109,7 +111,7 @@ export class StateFeed implements OnApplicationShutdown {
       }
       for (const entry of result.entries) {
         for (const event of entry.events) {
-          // Without readers it is enough to know what is gone.
+          // Without readers, only removals need recording.
           const op = this.#readers.size > 0 || event.op === 'remove' ? toOp(event) : undefined;
           if (op !== undefined) {
             ops.push(op);
@@ -130,13 +132,13 @@ export class StateFeed implements OnApplicationShutdown {
     }
   }
 
-  /** What makes the rows of a topic as they are now, whenever it is called. */
+  /** Returns a lazy row for each current object of a topic. Later changes do not affect them. */
   snapshot(topic: StreamTopic): readonly (() => Readonly<Record<string, unknown>>)[] {
     const kind = KIND_OF_TOPIC[topic];
     return this.controlPlane.view((tx) => tx.list(kind).map((object) => () => toRow(kind, object)));
   }
 
-  /** One row now; undefined when it is gone. */
+  /** Returns the current row of an object, or undefined if it was removed. */
   row(topic: StreamTopic, id: string): Readonly<Record<string, unknown>> | undefined {
     const kind = KIND_OF_TOPIC[topic];
     return this.controlPlane.view((tx) => {

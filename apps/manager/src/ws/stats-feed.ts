@@ -5,7 +5,7 @@ import { resolveService } from '@skep/orchestrator/control/resolve';
 import { findNode } from '../core/lookup.ts';
 import { toSwarmError } from '../request/problem.filter.ts';
 
-/** Subscriptions of one client. */
+/** Maximum number of subscriptions per client. */
 const SUBSCRIPTIONS_MAX = 8;
 
 type Subscribe = Extract<StreamClientFrame, { t: 'sub' }>;

@@ -30,7 +30,7 @@ test('a large snapshot goes on as soon as the socket has written, two frames ahe
   };
   const whole = new StreamClient(socket, feed, ['tasks'], () => false).sendSnapshot();
   for (let done = 0; done < FRAMES; done += 1) {
-    // A few turns of the program, and no clock.
+    // Waits for event loop iterations, not for a timer.
     await nextTurn();
     await nextTurn();
     await nextTurn();

@@ -5,36 +5,36 @@ import type { StreamOp, StreamServerFrame, StreamTopic } from '@skep/contract';
 import { mask } from '../masking/mask.ts';
 import type { FeedDelta, FeedReader, StateFeed } from './state-feed.ts';
 
-/** Bytes that may wait in the socket before the client counts as slow. */
+/** The socket buffer size above which a client counts as slow. */
 const BUFFERED_MAX = 512 * 1024;
 const SLOW_CHECK_MS = 50;
 const SNAPSHOT_ROWS = 2000;
 
 export interface StreamSocket {
   readonly bufferedAmount: number;
-  /** `written`: the text has left for the network, or never will. */
+  /** `written` is called when the text has been sent or has failed. */
   send(text: string, written?: () => void): void;
 }
 
-/** Text of a delta's ops, made once for all clients that see the same topics. */
+/** Caches the JSON of a delta's operations for all clients with the same topics. */
 const opsTexts = new WeakMap<FeedDelta, Map<string, string>>();
 
 /**
- * One client of the state stream: what it was told last, and what it has missed. A client that does not keep up is not
- * buffered for: the keys that changed are remembered, and when its socket has drained it gets their present values in
- * one delta. So its memory is bounded by the number of objects, and it is late but never wrong.
+ * One client of the state stream. Deltas are not buffered for a slow client. Instead the changed keys are recorded, and
+ * their current values are sent in one delta when the socket has drained. Memory is therefore bounded by the number of
+ * objects, and the client's state may lag but stays consistent.
  */
 export class StreamClient implements FeedReader {
   readonly #socket: StreamSocket;
   readonly #feed: StateFeed;
   readonly #topics: ReadonlySet<StreamTopic>;
   readonly #topicsKey: string;
-  /** Changes that the client has not been told of: topic and id. */
+  /** The IDs with unsent changes, by topic. */
   readonly #dirty = new Map<StreamTopic, Set<string>>();
   #rev = 0;
   #isSlow = false;
   #isIdle = false;
-  /** Names the snapshot that is being sent. */
+  /** Identifies the snapshot that is being sent. */
   #sending: object | undefined;
   #timer: NodeJS.Timeout | undefined;
   readonly #unsubscribe: () => void;
@@ -67,7 +67,7 @@ export class StreamClient implements FeedReader {
     this.#socket.send(JSON.stringify(frame));
   }
 
-  /** Sends what came after `rev`; false when that is not known any more, and a snapshot is needed. */
+  /** Sends the changes after `rev`. Returns false if they are no longer available and a snapshot is needed. */
   resume(rev: number): boolean {
     if (!this.#feed.reaches(rev)) {
       return false;
@@ -84,8 +84,8 @@ export class StreamClient implements FeedReader {
   }
 
   /**
-   * Sends the whole state of the topics as it is now. Of a large one others get their turn between two frames, and no frame
-   * is made before the last but one has left; what changes meanwhile follows when it is through.
+   * Sends a snapshot of the topics. A large one yields to the event loop between frames and stays at most two frames
+   * ahead of the socket. Changes in the meantime are sent afterwards.
    */
   async sendSnapshot(): Promise<void> {
     this.#dirty.clear();
@@ -137,7 +137,7 @@ export class StreamClient implements FeedReader {
     });
   }
 
-  /** A hidden tab gets marks only, until it is active again. */
+  /** A hidden tab receives only marks until it is active again. */
   setIdle(isIdle: boolean): void {
     this.#isIdle = isIdle;
     if (!isIdle) {
@@ -145,7 +145,7 @@ export class StreamClient implements FeedReader {
     }
   }
 
-  /** Tells the client that it is up to date, as a sign of life and a newer place to resume from. */
+  /** Sends a heartbeat with the latest revision from which the client can resume. */
   mark(nowMs: number): void {
     if (this.#sending !== undefined) {
       return;

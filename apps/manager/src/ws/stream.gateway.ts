@@ -50,7 +50,7 @@ const OPTIONS: SocketOptions = {
   refusalCode: 1007,
 };
 
-/** The state stream: welcome, snapshot or missed deltas, then every change as it is applied here. */
+/** Serves the state stream: a welcome, a snapshot or the missed deltas, then every change that this manager applies. */
 @WebSocketGateway(0, OPTIONS)
 @UseFilters(FrameFilter)
 export class StreamGateway
@@ -99,7 +99,7 @@ export class StreamGateway
   handleConnection(connection: Connection): void {
     const { socket } = connection;
     const stats = new StatsFeed(this.controlPlane, (frame) => {
-      // Samples are worth nothing later: a socket that is behind goes without.
+      // Stale samples are useless, so they are dropped for a slow socket.
       if (socket.bufferedAmount < 64 * 1024) {
         socket.send(JSON.stringify(frame satisfies StreamServerFrame));
       }
@@ -199,7 +199,7 @@ export class StreamGateway
     }
     const { quorum, leader, lagMs, managers, deps } = this.health.view();
     const shown = { quorum, leader, managers, deps: { db: deps.db, metrics: deps.metrics } };
-    // Lag is told when it begins to matter and when it is over, not each time it moves.
+    // Lag is reported when it crosses the threshold, not on every change.
     const key = JSON.stringify([shown, lagMs > 2000]);
     if (key !== this.#lastHealth) {
       this.#lastHealth = key;

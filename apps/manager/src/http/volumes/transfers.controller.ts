@@ -18,7 +18,7 @@ import { Writer } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { startedResponse, toTransferView, transferResponse } from './volume-views.ts';
 
-/** Moves of volumes, and the progress of moves and restores. */
+/** REST endpoints that move volumes and report the progress of moves and restores. */
 @Controller()
 export class TransfersController {
   constructor(
