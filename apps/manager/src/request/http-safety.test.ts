@@ -8,7 +8,7 @@ test.each([
   [{ 'x-forwarded-proto': 'https' }, 'max-age=31536000'],
   [{ 'x-forwarded-proto': 'http' }, undefined],
   [{}, undefined],
-])('behind a proxy with TLS browsers are told to keep to it: %j', (forwarded, expected) => {
+])('sends HSTS only behind a TLS proxy: %j', (forwarded, expected) => {
   const headersIn = { host: 'any.example', ...forwarded };
   const request = { headers: headersIn, path: '/', socket: {} } as unknown as Request;
   openContext(request, { door: 'network', isSecure: true, hostname: 'manager-1' });
@@ -29,12 +29,12 @@ test.each([
   ['swarm.example.org', { 'sec-fetch-site': 'same-origin' }],
   ['swarm.example.org', { 'x-forwarded-for': '192.0.2.1' }],
   ['swarm.example.org:8377', { authorization: 'Bearer SKEP-x' }],
-])('%s with %j is served', (host, headers) => {
+])('accepts the host %s with %j', (host, headers) => {
   expect(isForeignHost({ host, ...headers }, 'manager-1')).toBe(false);
 });
 
 test.each(['rebound.example:8377', '127.0.0.1.rebound.example', 'localhost.example', 'a:b:c', 'manager-12'])(
-  'a page at %s is not',
+  'rejects the host %s as DNS rebinding',
   (host) => {
     expect(isForeignHost({ host, origin: `http://${host}` }, 'manager-1')).toBe(true);
   },

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { ListTurns } from './list-turns.ts';
 
-test('few lists are made at a time, the others in their order, and too many are refused', async () => {
+test('limits concurrency, queues in FIFO order and rejects when the queue is full', async () => {
   const turns = new ListTurns({ running: 1, waiting: 2 });
   const endFirst = await turns.take();
   const order: string[] = [];

@@ -16,7 +16,7 @@ function page(
   return toPage(items, query, (one) => one);
 }
 
-test('pages put together are the whole list, in order, with nothing twice', () => {
+test('concatenated pages equal the complete list, in order and without duplicates', () => {
   fc.assert(
     fc.property(
       fc.uniqueArray(item, { selector: ({ id }) => id, maxLength: 30 }),
@@ -37,7 +37,7 @@ test('pages put together are the whole list, in order, with nothing twice', () =
   );
 });
 
-test('filters of one kind are alternatives, labels must all hold', () => {
+test('combines the values of a filter with OR, and labels with AND', () => {
   const items = [
     { id: '1', name: 'web', labels: { tier: 'front', zone: 'a' } },
     { id: '2', name: 'webhook', labels: { tier: 'front' } },

@@ -5,7 +5,7 @@ import { jsonPieces, listAnswer } from './long-answer.ts';
 const view = (value: number): object => ({ value, text: 'ä"', gone: undefined });
 const toText = (value: number): string => JSON.stringify(view(value));
 
-test('a page in pieces has the bytes of the page in one, and gives up its turn between them', async () => {
+test('a chunked page equals its JSON, and yields to the event loop between chunks', async () => {
   for (const [count, wanted] of [
     [0, 0],
     [1, 0],
@@ -26,7 +26,7 @@ test('a page in pieces has the bytes of the page in one, and gives up its turn b
   }
 });
 
-test('the answer tells its length in bytes', async () => {
+test('the response has its length in bytes', async () => {
   const answer = await listAnswer({ items: [1, 2], rev: 7 }, toText);
   expect(answer.getHeaders()).toMatchObject({
     type: 'application/json; charset=utf-8',

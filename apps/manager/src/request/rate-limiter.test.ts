@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { CallLimit } from './rate-limiter.ts';
 
-test('those who guess wait for the next minute, and nobody else does', () => {
+test('blocks only the sender over the limit, until the next minute', () => {
   const limit = new CallLimit(2);
   const refuse = (nowMs: number) => {
     limit.refused('a', nowMs);

@@ -6,7 +6,7 @@ import { LogMerger, REORDER_MS } from './log-merger.ts';
 
 const line = (tsNs: number): LogsLine => [String(tsNs), 0, 1, null, `line ${String(tsNs)}`, 0];
 
-test('nothing is lost or doubled; what is not late is in order; what arrives in time is never late', () => {
+test('emits every line once and in order, and marks none as late within the reorder window', () => {
   const arrivals = fc.array(
     fc.record({
       writtenMs: fc.integer({ min: 0, max: 5000 }),

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { isGone } from './socket-adapter.ts';
 
-test('a client that does not answer is gone, unless it is we who do not read', () => {
+test('treats a missing pong as a dead client, unless the socket is paused', () => {
   expect(isGone({ isPaused: false }, false)).toBe(true);
   expect(isGone({ isPaused: false }, true)).toBe(false);
   expect(isGone({ isPaused: true }, false)).toBe(false);

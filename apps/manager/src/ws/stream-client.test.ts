@@ -8,7 +8,7 @@ import { StreamClient } from './stream-client.ts';
 const TASKS = 20_000;
 const FRAMES = TASKS / 2_000;
 
-test('a large snapshot goes on as soon as the socket has written, two frames ahead and no more', async () => {
+test('a large snapshot proceeds as the socket drains, at most two frames ahead', async () => {
   let made = 0;
   const rows = Array.from({ length: TASKS }, (_, index) => () => {
     made += 1;
