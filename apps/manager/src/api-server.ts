@@ -26,7 +26,7 @@ import { endpointOf } from './request/endpoint-match.ts';
 import { httpSafety } from './request/http-safety.ts';
 import { NestLogger } from './core/logger.ts';
 import { sendProblem } from './request/problem.filter.ts';
-import { contextOf, openContext, type Door } from './request/request-context.ts';
+import { contextOf, openContext, type ListenerKind } from './request/request-context.ts';
 import { BUILD, listenAddress } from './core/config.ts';
 import { ConsoleFiles } from './console-files.ts';
 import { handleForwarded } from './forwarding/forwarded.ts';
@@ -167,7 +167,7 @@ export class ApiServer {
 
   #serve(
     server: AnyServer,
-    listener: { readonly door: Door; readonly isSecure: boolean },
+    listener: { readonly door: ListenerKind; readonly isSecure: boolean },
     handler: express.Express,
   ): AnyServer {
     const { hostname } = this.#parts.config;

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { SOCKET_CLOSE } from '@skep/contract';
 
-import { SOCKETS_MAX, SOCKETS_PER_PERSON_MAX, whyNoPlace } from '../src/ws/open-sockets.ts';
+import { SOCKETS_MAX, SOCKETS_PER_USER_MAX, socketLimitReason } from '../src/ws/open-sockets.ts';
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
 import { TestApiServer, type TestSocket } from './test-api-server.ts';
 
@@ -145,19 +145,19 @@ describe('connection limits', () => {
   test('apply per user and reserve the last slots for administrators', () => {
     const viewer = { kind: 'token', role: 'viewer' } as const;
     const admin = { kind: 'user', role: 'admin' } as const;
-    expect(whyNoPlace(viewer, { all: 500, own: SOCKETS_PER_PERSON_MAX - 1 })).toBeUndefined();
-    expect(whyNoPlace(viewer, { all: 500, own: SOCKETS_PER_PERSON_MAX })).toContain('close some first');
-    expect(whyNoPlace(viewer, { all: SOCKETS_MAX - 100, own: 0 })).toContain('already');
-    expect(whyNoPlace(admin, { all: SOCKETS_MAX - 1, own: 0 })).toBeUndefined();
-    expect(whyNoPlace(admin, { all: SOCKETS_MAX, own: 0 })).toContain('already');
+    expect(socketLimitReason(viewer, { all: 500, own: SOCKETS_PER_USER_MAX - 1 })).toBeUndefined();
+    expect(socketLimitReason(viewer, { all: 500, own: SOCKETS_PER_USER_MAX })).toContain('close some first');
+    expect(socketLimitReason(viewer, { all: SOCKETS_MAX - 100, own: 0 })).toContain('already');
+    expect(socketLimitReason(admin, { all: SOCKETS_MAX - 1, own: 0 })).toBeUndefined();
+    expect(socketLimitReason(admin, { all: SOCKETS_MAX, own: 0 })).toContain('already');
     const local = { kind: 'local', role: 'admin' } as const;
-    expect(whyNoPlace(local, { all: 500, own: 400 })).toBeUndefined();
+    expect(socketLimitReason(local, { all: 500, own: 400 })).toBeUndefined();
   });
 
   test('a user at the limit gets an error frame and does not block others', async () => {
     const headers = await signIn(leader);
     await Promise.all(
-      Array.from({ length: SOCKETS_PER_PERSON_MAX }, () => leader.socket('/logs/stream', headers).open()),
+      Array.from({ length: SOCKETS_PER_USER_MAX }, () => leader.socket('/logs/stream', headers).open()),
     );
     const extra = leader.socket('/logs/stream', headers);
     await waitForClose([extra]);

@@ -23,7 +23,7 @@ import { operationOf } from '../request/endpoint.decorator.ts';
 import { FailureAudit } from '../audit/failure-audit.ts';
 import { LeaderClient } from '../core/leader-client.ts';
 import { nodeName } from '../core/lookup.ts';
-import { RelayedRefusal } from '../request/relayed-refusal.ts';
+import { RelayedError } from '../request/relayed-refusal.ts';
 import { FROM_HEADER, SECURE_HEADER, contextOf } from '../request/request-context.ts';
 import { isUnknownRoute } from '../request/unknown-route.ts';
 
@@ -147,7 +147,7 @@ function setRev(response: Response, body: unknown): void {
 
 function relay(response: Response, reply: ForwardedResponse): Observable<unknown> {
   if (reply.status > 299) {
-    return throwError(() => new RelayedRefusal(reply));
+    return throwError(() => new RelayedError(reply));
   }
   for (const name of ['set-cookie', REV_HEADER]) {
     const value = reply.headers[name];

@@ -13,7 +13,7 @@ import type { ReadTx } from '@skep/store';
 import { LeaderClient } from '../core/leader-client.ts';
 import { nodeName } from '../core/lookup.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
-import { asKnownNow, type Knowledge } from '../views/node-knowledge.ts';
+import { markStale, type Freshness } from '../views/node-knowledge.ts';
 
 /** Reports the state of the Raft group as this manager sees it. */
 @Injectable()
@@ -93,10 +93,10 @@ function diskAdvice(disk: ControlPlaneStatus['disk']): string[] {
 function toMember(
   tx: ReadTx,
   manager: ManagerInfo,
-  { leaderId, knowledge }: { readonly leaderId: string | undefined; readonly knowledge: Knowledge },
+  { leaderId, knowledge }: { readonly leaderId: string | undefined; readonly knowledge: Freshness },
 ): RaftMemberView {
   const stored = tx.get('node', manager.nodeId);
-  const node = stored === undefined ? undefined : asKnownNow(stored, knowledge);
+  const node = stored === undefined ? undefined : markStale(stored, knowledge);
   return defined({
     raftId: manager.raftId,
     nodeId: manager.nodeId,

@@ -111,24 +111,24 @@ function maskAtPath(value: unknown, path: string): unknown {
  * Returns `desired` with the sensitive values of `current` wherever both have the field, and masks elsewhere. The
  * result does not depend on the sensitive values in `desired`, so a plan for it cannot confirm a guess.
  */
-export function withCurrentValues<T>(wanted: T, current: T | undefined): T {
-  return restore(mask(wanted), mask(current), current) as T;
+export function withCurrentValues<T>(desired: T, current: T | undefined): T {
+  return restore(mask(desired), mask(current), current) as T;
 }
 
-function restore(wanted: unknown, masked: unknown, current: unknown): unknown {
-  if (isDeepStrictEqual(wanted, masked)) {
+function restore(desired: unknown, masked: unknown, current: unknown): unknown {
+  if (isDeepStrictEqual(desired, masked)) {
     return current;
   }
-  if (Array.isArray(wanted) && Array.isArray(masked) && Array.isArray(current)) {
-    return wanted.map((item: unknown, position) => {
+  if (Array.isArray(desired) && Array.isArray(masked) && Array.isArray(current)) {
+    return desired.map((item: unknown, position) => {
       const found = masked.findIndex((other) => isDeepStrictEqual(item, other));
       const index = found === -1 ? position : found;
       return restore(item, masked[index], current[index]);
     });
   }
-  return isFields(wanted) && isFields(masked) && isFields(current)
-    ? mapFields(wanted, (field, name) => restore(field, masked[name], current[name]))
-    : wanted;
+  return isFields(desired) && isFields(masked) && isFields(current)
+    ? mapFields(desired, (field, name) => restore(field, masked[name], current[name]))
+    : desired;
 }
 
 function mapFields(fields: Fields, map: (value: unknown, name: string) => unknown): Fields {

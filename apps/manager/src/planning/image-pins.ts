@@ -59,7 +59,7 @@ export class ImagePins {
     if (before !== undefined && imageOf(before) === container.image) {
       return spec;
     }
-    const image = this.#imageNow(tx, spec, before);
+    const image = this.#resolve(tx, spec, before);
     return image === container.image
       ? spec
       : { ...spec, task: { ...spec.task, container: { ...container, image } } };
@@ -68,7 +68,7 @@ export class ImagePins {
   /** Returns the image of each service of a stack. A deploy resolves every name again. */
   ofStack(tx: ReadTx, specs: readonly ServiceSpec[]): ReadonlyMap<string, string> {
     return new Map(
-      specs.map((spec) => [spec.name, this.#imageNow(tx, spec, tx.byName('service', spec.name)?.spec)]),
+      specs.map((spec) => [spec.name, this.#resolve(tx, spec, tx.byName('service', spec.name)?.spec)]),
     );
   }
 
@@ -103,7 +103,7 @@ export class ImagePins {
     }
   }
 
-  #imageNow(tx: ReadTx, spec: ServiceSpec, before: ServiceSpec | undefined): string {
+  #resolve(tx: ReadTx, spec: ServiceSpec, before: ServiceSpec | undefined): string {
     return this.controlPlane.images.pinned(tx, imageOf(spec), before && imageOf(before));
   }
 }

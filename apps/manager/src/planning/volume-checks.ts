@@ -51,7 +51,7 @@ export class VolumeChecks {
 
   async #loadImages(specs: readonly ServiceSpec[], waitMs: number): Promise<void> {
     const nowMs = performance.now();
-    const wanted = this.#hosts.view((tx) =>
+    const references = this.#hosts.view((tx) =>
       specs
         .filter(({ labels }) => !isLabelSet(labels, DISPOSABLE_LABEL))
         .flatMap((spec) => {
@@ -60,7 +60,7 @@ export class VolumeChecks {
           return both.map(({ task }) => [task.container.image, service?.id ?? ''] as const);
         }),
     );
-    const images = new Map(wanted);
+    const images = new Map(references);
     [...images]
       .filter(([image]) => !this.#isCached(image, nowMs))
       .slice(0, LOOKUPS_PER_REQUEST_MAX)
@@ -80,18 +80,18 @@ export class VolumeChecks {
   }
 
   #start(image: string, serviceId: string, nowMs: number): void {
-    const nodeIds = this.#hosts.view((tx) => nodesToAsk(tx, serviceId));
+    const nodeIds = this.#hosts.view((tx) => candidateNodes(tx, serviceId));
     const [first] = nodeIds;
     if (first === undefined) {
       return;
     }
-    const question = { ask: 'imageVolumes', image } as const;
+    const request = { ask: 'imageVolumes', image } as const;
     const local = nodeIds.map((id) =>
-      this.#hosts.send(id, { ...question, logins: [], isLocalOnly: true }, LOCAL_TIMEOUT_MS),
+      this.#hosts.send(id, { ...request, logins: [], isLocalOnly: true }, LOCAL_TIMEOUT_MS),
     );
     const fromRegistry = (): Promise<{ paths: string[] }> => {
       const logins = this.#hosts.credentialsFor(image, serviceId);
-      return this.#hosts.send(first, { ...question, logins }, REGISTRY_TIMEOUT_MS);
+      return this.#hosts.send(first, { ...request, logins }, REGISTRY_TIMEOUT_MS);
     };
     const lookup: Lookup = {
       startedAtMs: nowMs,
@@ -129,7 +129,7 @@ export class VolumeChecks {
 }
 
 /** The nodes most likely to have the image of a service: those that run it, then managers, where stacks are built. */
-function nodesToAsk(tx: ReadTx, serviceId: string): string[] {
+function candidateNodes(tx: ReadTx, serviceId: string): string[] {
   const running = new Set(tx.tasksByService(serviceId).map(({ nodeId }) => nodeId));
   return tx
     .list('node')

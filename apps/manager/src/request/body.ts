@@ -48,7 +48,7 @@ function isBodyParserError(error: unknown): error is BodyParserError {
   return typeof error === 'object' && error !== null && 'type' in error && typeof error.type === 'string';
 }
 
-interface Callers {
+interface AuthPorts {
   readonly identify: (request: Request) => Principal | undefined;
   /** Returns the host permissions granted to deployers. */
   readonly deployerRights: () => readonly HostPermission[];
@@ -58,7 +58,7 @@ interface Callers {
  * Middleware that parses JSON bodies after authentication. Anonymous clients may send a body only to public operations,
  * and only authorized clients may send a large one. Errors name the problem and its position.
  */
-export function jsonBody({ identify, deployerRights }: Callers): RequestHandler {
+export function jsonBody({ identify, deployerRights }: AuthPorts): RequestHandler {
   return (request: Request, response: Response, next: NextFunction) => {
     if (endpointOf(request.method, request.path)?.body === Bytes) {
       // The handler streams the body after the guard has admitted the request.
@@ -76,15 +76,15 @@ export function jsonBody({ identify, deployerRights }: Callers): RequestHandler 
       next();
       return;
     }
-    const refusal = access === 'public' ? undefined : refusalOf(identify(request), access, deployerRights());
-    if (refusal?.code === 'unauthenticated') {
-      throw refusal;
+    const denial = access === 'public' ? undefined : denialOf(identify(request), access, deployerRights());
+    if (denial?.code === 'unauthenticated') {
+      throw denial;
     }
     // A small body is parsed even if the request is denied, so that the guard can audit its target.
-    const isSmall = refusal !== undefined || SMALL.has(access);
+    const isSmall = denial !== undefined || SMALL.has(access);
     (isSmall ? parseSmall : parseLarge)(request, response, (error?: unknown) => {
       const limit = isSmall ? SMALL_BODY_BYTES_MAX : BODY_BYTES_MAX;
-      next(error === undefined ? undefined : (refusal ?? toSwarmError(error, limit)));
+      next(error === undefined ? undefined : (denial ?? toSwarmError(error, limit)));
     });
   };
 }
@@ -93,7 +93,7 @@ function hasBody({ headers }: Request): boolean {
   return headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
 }
 
-function refusalOf(
+function denialOf(
   principal: Principal | undefined,
   access: Access,
   deployerRights: readonly HostPermission[],
@@ -145,11 +145,11 @@ function toSwarmError(error: unknown, limit: number): SwarmError {
  */
 function jsonMessage(error: unknown): string {
   const message = errorMessage(error);
-  const place = /at position (\d+)(?: \(line (\d+) column (\d+)\))?/.exec(message);
-  if (place === null) {
+  const position = /at position (\d+)(?: \(line (\d+) column (\d+)\))?/.exec(message);
+  if (position === null) {
     return 'unexpected end of input';
   }
-  return place[2] === undefined
-    ? `at position ${place[1] ?? ''}`
-    : `line ${place[2]}, column ${place[3] ?? ''} (position ${place[1] ?? ''})`;
+  return position[2] === undefined
+    ? `at position ${position[1] ?? ''}`
+    : `line ${position[2]}, column ${position[3] ?? ''} (position ${position[1] ?? ''})`;
 }

@@ -41,14 +41,14 @@ export function isForeignHost(headers: IncomingHttpHeaders, hostname: string): b
     name === 'localhost' ||
     name.endsWith('.localhost') ||
     name.split('.')[0] === hostname.toLowerCase().split('.')[0];
-  const isVouchedFor = [
+  const trustedHeaders = [
     'authorization',
     'sec-fetch-site',
     'forwarded',
     'x-forwarded-for',
     'x-forwarded-host',
   ];
-  return !isOwn && !isVouchedFor.some((header) => headers[header] !== undefined);
+  return !isOwn && !trustedHeaders.some((header) => headers[header] !== undefined);
 }
 
 /** Returns the name in a Host header, without port and brackets. */

@@ -13,17 +13,17 @@ const CLOSING: ReadonlySet<number> = new Set([0x5d, 0x7d]);
 export function shapeProblem(json: Uint8Array): string | undefined {
   let depth = 0;
   let values = 1;
-  let isText = false;
+  let isInString = false;
   for (let index = 0; index < json.length; index += 1) {
     const byte = json[index] ?? 0;
-    if (isText) {
+    if (isInString) {
       if (byte === BACKSLASH) {
         index += 1;
       } else if (byte === QUOTE) {
-        isText = false;
+        isInString = false;
       }
     } else if (byte === QUOTE) {
-      isText = true;
+      isInString = true;
     } else if (byte === COMMA) {
       values += 1;
     } else if (OPENING.has(byte)) {

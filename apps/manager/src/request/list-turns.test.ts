@@ -1,30 +1,30 @@
 import { expect, test } from 'vitest';
 
-import { ListTurns } from './list-turns.ts';
+import { ListLimiter } from './list-turns.ts';
 
 test('limits concurrency, queues in FIFO order and rejects when the queue is full', async () => {
-  const turns = new ListTurns({ running: 1, waiting: 2 });
-  const endFirst = await turns.take();
+  const limiter = new ListLimiter({ running: 1, waiting: 2 });
+  const releaseFirst = await limiter.take();
   const order: string[] = [];
-  const second = turns.take().then((end) => {
+  const second = limiter.take().then((release) => {
     order.push('second');
-    return end;
+    return release;
   });
-  const third = turns.take().then((end) => {
+  const third = limiter.take().then((release) => {
     order.push('third');
-    return end;
+    return release;
   });
-  await expect(turns.take()).rejects.toMatchObject({
+  await expect(limiter.take()).rejects.toMatchObject({
     code: 'resource_exhausted',
     details: { retryAfterSeconds: 2 },
   });
   expect(order).toEqual([]);
-  endFirst();
-  endFirst();
-  const endSecond = await second;
+  releaseFirst();
+  releaseFirst();
+  const releaseSecond = await second;
   expect(order).toEqual(['second']);
-  endSecond();
+  releaseSecond();
   (await third)();
   expect(order).toEqual(['second', 'third']);
-  (await turns.take())();
+  (await limiter.take())();
 });

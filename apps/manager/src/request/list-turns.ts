@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-export interface ListTurnLimits {
+export interface ListLimits {
   /** Maximum number of responses that are built or sent concurrently. */
   readonly running: number;
   /** Maximum number of queued requests. Further ones are rejected. */
@@ -13,12 +13,12 @@ const RETRY_AFTER_SECONDS = 2;
  * Limits the concurrency of large list responses. Each one blocks the event loop briefly and holds memory until it is
  * sent, so the limit keeps short requests responsive.
  */
-export class ListTurns {
-  readonly #limits: ListTurnLimits;
+export class ListLimiter {
+  readonly #limits: ListLimits;
   readonly #waiting: (() => void)[] = [];
   #running = 0;
 
-  constructor(limits: ListTurnLimits) {
+  constructor(limits: ListLimits) {
     this.#limits = limits;
   }
 
@@ -43,17 +43,17 @@ export class ListTurns {
     } else {
       this.#running += 1;
     }
-    let isOver = false;
+    let isReleased = false;
     return () => {
-      if (!isOver) {
-        isOver = true;
-        this.#end();
+      if (!isReleased) {
+        isReleased = true;
+        this.#release();
       }
     };
   }
 
   /** Hands the slot to the next request in the queue. */
-  #end(): void {
+  #release(): void {
     const next = this.#waiting.shift();
     if (next === undefined) {
       this.#running -= 1;

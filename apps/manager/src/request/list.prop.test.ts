@@ -22,7 +22,7 @@ test('concatenated pages equal the complete list, in order and without duplicate
       fc.uniqueArray(item, { selector: ({ id }) => id, maxLength: 30 }),
       fc.integer({ min: 1, max: 7 }),
       (items, limit) => {
-        const whole = page(items, {}).items;
+        const all = page(items, {}).items;
         const parts: ListFacts[] = [];
         let cursor: string | undefined;
         do {
@@ -30,8 +30,8 @@ test('concatenated pages equal the complete list, in order and without duplicate
           parts.push(...next.items);
           cursor = next.next;
         } while (cursor !== undefined);
-        expect(parts).toEqual(whole);
-        expect(whole).toHaveLength(items.length);
+        expect(parts).toEqual(all);
+        expect(all).toHaveLength(items.length);
       },
     ),
   );

@@ -54,28 +54,28 @@ export function toPage<T>(items: readonly T[], query: ListQuery, facts: (item: T
 export function matches(facts: ListFacts, query: ListQuery): boolean {
   const { id, name, label, q } = query;
   return (
-    isAny(id, (wanted) => facts.id.startsWith(wanted)) &&
-    isAny(name, (wanted) => matchesName(facts.name, wanted)) &&
-    (label === undefined || label.every((wanted) => hasLabel(facts.labels, wanted))) &&
+    isAny(id, (filter) => facts.id.startsWith(filter)) &&
+    isAny(name, (filter) => matchesName(facts.name, filter)) &&
+    (label === undefined || label.every((filter) => hasLabel(facts.labels, filter))) &&
     (q === undefined || facts.name.toLowerCase().includes(q.toLowerCase()) || facts.id.startsWith(q))
   );
 }
 
 /** Returns true if there is no filter or one of its values matches. */
-export function isAny<T>(wanted: readonly T[] | undefined, holds: (one: T) => boolean): boolean {
-  return wanted === undefined || wanted.length === 0 || wanted.some(holds);
+export function isAny<T>(filter: readonly T[] | undefined, predicate: (one: T) => boolean): boolean {
+  return filter === undefined || filter.length === 0 || filter.some(predicate);
 }
 
 /** Matches the filter `key` or `key=value`. */
-export function hasLabel(labels: Readonly<Record<string, string>> | undefined, wanted: string): boolean {
-  const equals = wanted.indexOf('=');
-  const key = equals < 0 ? wanted : wanted.slice(0, equals);
+export function hasLabel(labels: Readonly<Record<string, string>> | undefined, filter: string): boolean {
+  const equals = filter.indexOf('=');
+  const key = equals < 0 ? filter : filter.slice(0, equals);
   const value = labels?.[key];
-  return value !== undefined && (equals < 0 || value === wanted.slice(equals + 1));
+  return value !== undefined && (equals < 0 || value === filter.slice(equals + 1));
 }
 
-function matchesName(name: string, wanted: string): boolean {
-  return wanted.startsWith('=') ? name === wanted.slice(1) : name.startsWith(wanted);
+function matchesName(name: string, filter: string): boolean {
+  return filter.startsWith('=') ? name === filter.slice(1) : name.startsWith(filter);
 }
 
 type Key = readonly [name: string, id: string];

@@ -12,17 +12,17 @@ import type { ControlPlane } from '@skep/controlplane';
 
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { operationOf } from './endpoint.decorator.ts';
-import { ListTurns } from './list-turns.ts';
+import { ListLimiter } from './list-turns.ts';
 
 /** From this number of tasks, a list of them needs a slot. */
 const LONG_TASKS = 2000;
 /** A slow client holds its slot for at most this long. */
-const TURN_MS = 5000;
+const SLOT_MS = 5000;
 
 /** Limits the concurrency of large task lists, the only lists that grow with the cluster's workload. */
 @Injectable()
 export class LongListInterceptor implements NestInterceptor {
-  readonly #turns = new ListTurns({ running: 2, waiting: 100 });
+  readonly #limiter = new ListLimiter({ running: 2, waiting: 100 });
 
   constructor(@Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane) {}
 
@@ -33,19 +33,19 @@ export class LongListInterceptor implements NestInterceptor {
       return next.handle();
     }
     const response = context.switchToHttp().getResponse<Response>();
-    return from(this.#take(response)).pipe(switchMap(() => next.handle()));
+    return from(this.#acquire(response)).pipe(switchMap(() => next.handle()));
   }
 
-  async #take(response: Response): Promise<void> {
-    const end = await this.#turns.take();
+  async #acquire(response: Response): Promise<void> {
+    const release = await this.#limiter.take();
     if (response.destroyed) {
-      end();
+      release();
       return;
     }
-    const timer = setTimeout(end, TURN_MS);
+    const timer = setTimeout(release, SLOT_MS);
     response.once('close', () => {
       clearTimeout(timer);
-      end();
+      release();
     });
   }
 }

@@ -6,7 +6,7 @@ import { PROBLEM_MEDIA_TYPE, toProblem } from '@skep/contract';
 import { InvariantError, SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import { LOGGER } from '../core/tokens.ts';
-import { RelayedRefusal } from './relayed-refusal.ts';
+import { RelayedError } from './relayed-refusal.ts';
 import { contextOf } from './request-context.ts';
 import { unknownRoute } from './unknown-route.ts';
 
@@ -19,7 +19,7 @@ export class ProblemFilter implements ExceptionFilter {
 
   catch(thrown: unknown, host: ArgumentsHost): void {
     const http = host.switchToHttp();
-    if (thrown instanceof RelayedRefusal) {
+    if (thrown instanceof RelayedError) {
       relay(http.getResponse<Response>(), thrown);
       return;
     }
@@ -28,7 +28,7 @@ export class ProblemFilter implements ExceptionFilter {
 }
 
 /** Sends the leader's error response unchanged. */
-function relay(response: Response, { answer }: RelayedRefusal): void {
+function relay(response: Response, { answer }: RelayedError): void {
   for (const name of ['content-type', 'retry-after', 'set-cookie']) {
     const value = answer.headers[name];
     if (value !== undefined) {

@@ -2,7 +2,7 @@ const MINUTE_MS = 60_000;
 const KEYS_MAX = 10_000;
 
 /** Fixed-window rate limiter that counts requests per sender and minute. */
-export class CallLimit {
+export class RateLimiter {
   readonly #perMinute: number;
   #minute = 0;
   readonly #counts = new Map<string, number>();
@@ -13,20 +13,20 @@ export class CallLimit {
 
   /** Returns the seconds until the sender may retry, or undefined if it is below the limit. */
   waitSeconds(sender: string, nowMs: number): number | undefined {
-    this.#turn(nowMs);
+    this.#advanceWindow(nowMs);
     return (this.#counts.get(sender) ?? 0) < this.#perMinute
       ? undefined
       : Math.ceil(((this.#minute + 1) * MINUTE_MS - nowMs) / 1000);
   }
 
   refused(sender: string, nowMs: number): void {
-    this.#turn(nowMs);
+    this.#advanceWindow(nowMs);
     if (this.#counts.size < KEYS_MAX || this.#counts.has(sender)) {
       this.#counts.set(sender, (this.#counts.get(sender) ?? 0) + 1);
     }
   }
 
-  #turn(nowMs: number): void {
+  #advanceWindow(nowMs: number): void {
     const minute = Math.floor(nowMs / MINUTE_MS);
     if (minute !== this.#minute) {
       this.#minute = minute;

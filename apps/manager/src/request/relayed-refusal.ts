@@ -1,7 +1,7 @@
 import type { ForwardedResponse } from '@skep/controlplane';
 
 /** An error response of the leader, which is relayed to the client unchanged. */
-export class RelayedRefusal extends Error {
+export class RelayedError extends Error {
   constructor(readonly answer: ForwardedResponse) {
     super('the leader rejected the request');
   }

@@ -8,12 +8,12 @@ import type { Actor } from '@skep/model';
 import type { Principal } from '../access/principal.ts';
 
 /** The listener that received a request. `local` is the Unix socket, whose users are administrators. */
-export type Door = 'local' | 'network';
+export type ListenerKind = 'local' | 'network';
 
 /** The metadata of a request. */
 export interface RequestContext {
   readonly requestId: string;
-  readonly door: Door;
+  readonly door: ListenerKind;
   readonly isSecure: boolean;
   /** Whether a follower forwarded it to this manager, the leader. */
   readonly isForwarded: boolean;
@@ -47,21 +47,21 @@ const contexts = new WeakMap<IncomingMessage, RequestContext>();
 /** Creates the context of a request. Call it once, when the request arrives. */
 export function openContext(
   request: IncomingMessage,
-  door: { readonly door: Door; readonly isSecure: boolean; readonly hostname: string },
+  source: { readonly door: ListenerKind; readonly isSecure: boolean; readonly hostname: string },
 ): RequestContext {
-  const isLocal = door.door === 'local';
+  const isLocal = source.door === 'local';
   const isForwarded = isLocal && request.headers[FORWARD_KEY_HEADER] === FORWARD_KEY;
   const forwardedFrom = isForwarded ? request.headers[FROM_HEADER] : undefined;
   const context: RequestContext = {
     requestId: requestIdOf(request),
-    door: door.door,
-    isSecure: isForwarded ? request.headers[SECURE_HEADER] === '1' : door.isSecure,
+    door: source.door,
+    isSecure: isForwarded ? request.headers[SECURE_HEADER] === '1' : source.isSecure,
     isForwarded,
     from:
       typeof forwardedFrom === 'string'
         ? forwardedFrom
         : isLocal
-          ? door.hostname
+          ? source.hostname
           : plainAddress(request.socket.remoteAddress),
   };
   contexts.set(request, context);
@@ -91,6 +91,8 @@ function requestIdOf(request: IncomingMessage): string {
   if (trace !== undefined) {
     return trace;
   }
-  const given = request.headers['x-request-id'];
-  return typeof given === 'string' && REQUEST_ID_PATTERN.test(given) ? given : randomBytes(8).toString('hex');
+  const header = request.headers['x-request-id'];
+  return typeof header === 'string' && REQUEST_ID_PATTERN.test(header)
+    ? header
+    : randomBytes(8).toString('hex');
 }

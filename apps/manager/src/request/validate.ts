@@ -5,7 +5,7 @@ import { withStandardNames, type Endpoint } from '@skep/contract';
 import { PLAIN_LIMITS } from '@skep/model';
 
 /** Maximum number of field errors reported for one request. */
-const REMARKS_MAX = 100;
+const FIELD_ERRORS_MAX = 100;
 /** Unknown keys are truncated to this length in errors. */
 const KEY_CHARS_MAX = 100;
 
@@ -61,11 +61,12 @@ function invalid(errors: readonly FieldError[], isBodyMissing: boolean): SwarmEr
     return new SwarmError('invalid_argument', 'the request needs a JSON body', { fields: errors });
   }
   const [first] = errors;
-  const others = errors.length > REMARKS_MAX ? `at least ${String(REMARKS_MAX)}` : String(errors.length - 1);
+  const others =
+    errors.length > FIELD_ERRORS_MAX ? `at least ${String(FIELD_ERRORS_MAX)}` : String(errors.length - 1);
   const more = errors.length > 1 ? ` (and ${others} more)` : '';
   const where = first === undefined || first.path === '' ? '' : `${first.path}: `;
   return new SwarmError('invalid_argument', `${where}${first?.message ?? 'invalid'}${more}`, {
-    fields: errors.slice(0, REMARKS_MAX),
+    fields: errors.slice(0, FIELD_ERRORS_MAX),
   });
 }
 
@@ -82,9 +83,9 @@ function withIfMatch(endpoint: Endpoint, request: RawRequest): unknown {
 function toFieldErrors(error: z.ZodError, root: string): FieldError[] {
   const errors: FieldError[] = [];
   for (const issue of error.issues) {
-    for (const remark of issueErrors(issue, root === '' ? [] : [root])) {
-      errors.push(remark);
-      if (errors.length > REMARKS_MAX) {
+    for (const fieldError of issueErrors(issue, root === '' ? [] : [root])) {
+      errors.push(fieldError);
+      if (errors.length > FIELD_ERRORS_MAX) {
         return errors;
       }
     }

@@ -1,7 +1,7 @@
 import type { Node } from '@skep/model';
 
 /** Whether this manager's information about the nodes is current. */
-export interface Knowledge {
+export interface Freshness {
   /** This manager's node, whose state it always knows. */
   readonly selfId: string;
   readonly leaderlessSinceMs: number | undefined;
@@ -11,7 +11,7 @@ export interface Knowledge {
  * Returns a node as it may be shown. Only the leader receives heartbeats, so without a leader the stored state is stale
  * and is shown as unknown.
  */
-export function asKnownNow(node: Node, { selfId, leaderlessSinceMs }: Knowledge): Node {
+export function markStale(node: Node, { selfId, leaderlessSinceMs }: Freshness): Node {
   if (leaderlessSinceMs === undefined) {
     return node;
   }

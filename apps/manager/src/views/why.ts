@@ -13,7 +13,7 @@ import {
 import type { ReadTx } from '@skep/store';
 
 /** The language and the time for which findings are explained. */
-export interface Reading {
+export interface ExplainContext {
   readonly reader: Reader;
   readonly nowMs: number;
 }
@@ -31,15 +31,15 @@ export function nodesOf(tx: ReadTx): NodeLookup {
 }
 
 /** Returns a lookup over a copy of the nodes, which stays valid after the transaction. */
-export function nodesNow(tx: ReadTx): NodeLookup {
+export function snapshotNodes(tx: ReadTx): NodeLookup {
   const nodes = new Map(tx.list('node').map((node) => [node.id, node]));
   return (id) => nodes.get(id);
 }
 
-export function troubleOfTask(tx: ReadTx, task: Task, nowMs: number): Finding | undefined {
+export function problemOfTask(tx: ReadTx, task: Task, nowMs: number): Finding | undefined {
   return taskProblem(taskFacts(task), nodesOf(tx), nowMs);
 }
 
-export function troubleOfService(tx: ReadTx, service: Service, nowMs: number): Finding | undefined {
+export function problemOfService(tx: ReadTx, service: Service, nowMs: number): Finding | undefined {
   return serviceProblem(service, serviceSummary(tx, service, nowMs), nodesOf(tx));
 }

@@ -59,13 +59,13 @@ export class Connection {
 
   constructor(
     socket: WebSocket,
-    who: Pick<Connection, 'context' | 'principal' | 'params'>,
+    client: Pick<Connection, 'context' | 'principal' | 'params'>,
     options: SocketOptions,
   ) {
     this.socket = socket;
-    this.context = who.context;
-    this.principal = who.principal;
-    this.params = who.params;
+    this.context = client.context;
+    this.principal = client.principal;
+    this.params = client.params;
     this.#options = options;
   }
 
@@ -117,8 +117,8 @@ export class Connection {
     }
     const handler = this.#handlers.get(String(frame['t']));
     if (handler === undefined) {
-      const known = [...this.#handlers.keys()].join(', ');
-      throw new SwarmError('invalid_argument', `t: must be one of ${known}`);
+      const types = [...this.#handlers.keys()].join(', ');
+      throw new SwarmError('invalid_argument', `t: must be one of ${types}`);
     }
     this.#waiting += 1;
     if (this.#waiting > FRAMES_WAITING_MAX) {

@@ -7,17 +7,17 @@ import { defined, type Clock } from '@skep/kernel';
 import { HostsService } from '../agents/hosts.service.ts';
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
-import { whatRan } from './exec-auditor.ts';
+import { execDetail } from './exec-auditor.ts';
 import type { OpenedExec } from './exec-session.ts';
-import { EXEC_SOCKET, ExecSockets, commandOf, type ExecStart } from './exec-sockets.ts';
-import { shellWish } from './shell-wish.ts';
+import { EXEC_SOCKET, BaseExecGateway, commandOf, type ExecStart } from './exec-sockets.ts';
+import { resumableExecOptions } from './shell-wish.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.containerExec, ...EXEC_SOCKET };
 
 /** Runs a command in any running container of a node. It uses the frames of the exec socket. */
 @WebSocketGateway(0, OPTIONS)
 @UseFilters(FrameFilter)
-export class ContainerExecGateway extends ExecSockets {
+export class ContainerExecGateway extends BaseExecGateway {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(HostsService) private readonly hosts: HostsService,
@@ -29,24 +29,24 @@ export class ContainerExecGateway extends ExecSockets {
   protected override async open(connection: Connection, frame: ExecStart): Promise<OpenedExec> {
     const { node = '', container = '' } = connection.params;
     const { principal, context } = connection;
-    const place = this.hosts.resolveNode(node);
-    const shell = shellWish(this.controlPlane, frame, { principal, nodeId: place.nodeId });
+    const host = this.hosts.resolveNode(node);
+    const shell = resumableExecOptions(this.controlPlane, frame, { principal, nodeId: host.nodeId });
     if (frame.resume === undefined) {
-      await this.hosts.audit({ principal, requestId: context.requestId }, place, {
+      await this.hosts.audit({ principal, requestId: context.requestId }, host, {
         action: 'container.exec',
         target: { kind: 'container', name: container },
-        detail: whatRan(frame.cmd?.[0]),
+        detail: execDetail(frame.cmd?.[0]),
       });
     }
     const channel = await this.hosts.client.open(
-      place.nodeId,
+      host.nodeId,
       defined({ kind: 'containerExec', container, ...commandOf(frame), shell }),
     );
     return {
       channel,
       isKept: shell !== undefined,
       hasOwnCodes: true,
-      started: { t: 'started', container, node: place.node },
+      started: { t: 'started', container, node: host.node },
     };
   }
 }

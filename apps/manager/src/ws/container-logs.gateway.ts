@@ -8,14 +8,14 @@ import { CLOCK } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { containerLogs } from './container-logs.ts';
 import { LogReader, type Start } from './log-reader.ts';
-import { LOG_SOCKET, LogSockets } from './log-sockets.ts';
+import { LOG_SOCKET, BaseLogsGateway } from './log-sockets.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.containerLogs, ...LOG_SOCKET };
 
 /** Streams the logs of any container of a node. It uses the frames of the log socket. */
 @WebSocketGateway(0, OPTIONS)
 @UseFilters(FrameFilter)
-export class ContainerLogsGateway extends LogSockets {
+export class ContainerLogsGateway extends BaseLogsGateway {
   constructor(
     @Inject(HostsService) private readonly hosts: HostsService,
     @Inject(CLOCK) private readonly clock: Clock,

@@ -5,8 +5,8 @@ import type { NodeRef } from '../agents/hosts.service.ts';
 import type { LogParts } from './log-reader.ts';
 
 /** Adapts a container to a {@link LogReader}, which treats it as a single task. */
-export function containerLogs(hosts: HostClient, place: NodeRef, container: string): LogParts {
-  const { nodeId, node } = place;
+export function containerLogs(hosts: HostClient, host: NodeRef, container: string): LogParts {
+  const { nodeId, node } = host;
   return {
     sources: {
       find: () => [{ taskId: container }],
@@ -22,17 +22,19 @@ export function containerLogs(hosts: HostClient, place: NodeRef, container: stri
         if (request.kind !== 'host') {
           throw new SwarmError('internal', 'only a host is asked for the logs of a container');
         }
-        return named(await hosts.open(nodeId, request.open), container, (error) => hosts.toNodeError(error));
+        return withTaskId(await hosts.open(nodeId, request.open), container, (error) =>
+          hosts.toNodeError(error),
+        );
       },
     },
   };
 }
 
 /** Adds the task ID to the lines from a host, and unwraps its errors. */
-function named(
+function withTaskId(
   channel: StreamChannel,
   taskId: string,
-  toldBy: (error: SwarmError) => SwarmError,
+  unwrapError: (error: SwarmError) => SwarmError,
 ): StreamChannel {
   return {
     onItem: (callback) => {
@@ -42,7 +44,7 @@ function named(
     },
     onClose: (callback) => {
       channel.onClose((error) => {
-        callback(error === undefined ? undefined : toldBy(error));
+        callback(error === undefined ? undefined : unwrapError(error));
       });
     },
     onDrain: (callback) => {

@@ -15,7 +15,7 @@ export const EXEC_AUDIT_PATH = '/internal/v1/audit/exec';
 const WAIT_MS = 2000;
 const PROGRAM_MAX = 256;
 
-interface Who {
+interface Requester {
   readonly principal: Principal;
   readonly context: RequestContext;
 }
@@ -31,7 +31,7 @@ export class ExecAuditor {
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
-  async note({ principal, context }: Who, taskId: string, program: string | undefined): Promise<void> {
+  async note({ principal, context }: Requester, taskId: string, program: string | undefined): Promise<void> {
     try {
       if (!this.door.hasLeader()) {
         throw new Error('no leader');
@@ -42,7 +42,7 @@ export class ExecAuditor {
       }
       await this.controlPlane.forward({
         method: 'POST',
-        path: `${EXEC_AUDIT_PATH}/${taskId}?program=${encodeURIComponent(told(program))}`,
+        path: `${EXEC_AUDIT_PATH}/${taskId}?program=${encodeURIComponent(sanitizeProgram(program))}`,
         headers: { 'x-request-id': context.requestId, [FROM_HEADER]: context.from },
         principal,
       });
@@ -54,7 +54,7 @@ export class ExecAuditor {
     }
   }
 
-  async write({ principal, context }: Who, taskId: string, program: string | undefined): Promise<void> {
+  async write({ principal, context }: Requester, taskId: string, program: string | undefined): Promise<void> {
     const task = this.controlPlane.view((tx) => tx.get('task', taskId));
     const name = task === undefined ? undefined : `${task.serviceName}.${String(task.slot)}`;
     await this.controlPlane.update(
@@ -65,7 +65,7 @@ export class ExecAuditor {
         audit: {
           action: 'task.exec',
           target: defined({ kind: 'task', id: taskId, name }),
-          ...detailFields(whatRan(program)),
+          ...detailFields(execDetail(program)),
         },
       },
       () => undefined,
@@ -74,11 +74,13 @@ export class ExecAuditor {
 }
 
 /** Returns the audit detail of a command. Only the program is recorded, because arguments may be secret. */
-export function whatRan(program: string | undefined): AuditDetail {
-  return program === undefined || program === '' ? coded('shell') : coded('program', told(program));
+export function execDetail(program: string | undefined): AuditDetail {
+  return program === undefined || program === ''
+    ? coded('shell')
+    : coded('program', sanitizeProgram(program));
 }
 
 /** Truncates the name and replaces invalid Unicode, so that no name can keep a session out of the audit log. */
-function told(program = ''): string {
+function sanitizeProgram(program = ''): string {
   return Buffer.from(program.slice(0, PROGRAM_MAX)).toString();
 }

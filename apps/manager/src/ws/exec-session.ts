@@ -23,7 +23,7 @@ export interface OpenedExec {
 /** Relays one exec session between the client's socket and the stream to the agent. */
 export class ExecSession {
   readonly #socket: WebSocket;
-  readonly #saidStart: () => void;
+  readonly #onStart: () => void;
   #isStarted = false;
   #channel: StreamChannel | undefined;
   #isTty = true;
@@ -38,9 +38,9 @@ export class ExecSession {
   #early: Uint8Array[] = [];
   #earlyBytes = 0;
 
-  constructor(socket: WebSocket, saidStart: () => void) {
+  constructor(socket: WebSocket, onStart: () => void) {
     this.#socket = socket;
-    this.#saidStart = saidStart;
+    this.#onStart = onStart;
   }
 
   get isKept(): boolean {
@@ -53,7 +53,7 @@ export class ExecSession {
       throw new SwarmError('failed_precondition', 'start was already sent');
     }
     this.#isStarted = true;
-    this.#saidStart();
+    this.#onStart();
   }
 
   /** Sends `started` at once or, for a resumable session, when the node has reported the session's position. */
@@ -157,8 +157,8 @@ export class ExecSession {
   }
 
   #codeOf({ code, details }: SwarmError): string {
-    const own = details['code'];
-    return this.#opened?.hasOwnCodes === true && typeof own === 'string' ? own : code;
+    const nodeCode = details['code'];
+    return this.#opened?.hasOwnCodes === true && typeof nodeCode === 'string' ? nodeCode : code;
   }
 
   #throttle(): void {

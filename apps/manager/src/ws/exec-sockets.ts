@@ -26,7 +26,7 @@ interface Parts {
 }
 
 /** Base class of the exec gateways. A subclass opens the stream, and this class handles all later frames. */
-export abstract class ExecSockets
+export abstract class BaseExecGateway
   implements OnGatewayConnection<Connection>, OnGatewayDisconnect<Connection>
 {
   readonly #sessions = new Map<Connection, ExecSession>();
@@ -53,7 +53,7 @@ export abstract class ExecSockets
   handleDisconnect(connection: Connection): void {
     const session = this.#sessions.get(connection);
     this.#sessions.delete(connection);
-    if (session?.isKept === true && !this.#mayStill(connection)) {
+    if (session?.isKept === true && !this.#isAuthorized(connection)) {
       session.send({ type: 'hangUp' });
     }
     session?.close();
@@ -96,11 +96,11 @@ export abstract class ExecSockets
   }
 
   /** A resumable session ends with its socket if the user has lost access. */
-  #mayStill({ principal }: Connection): boolean {
+  #isAuthorized({ principal }: Connection): boolean {
     const { controlPlane, clock, access } = this.#parts;
-    const asked = { access, nowMs: clock.nowMs() };
+    const request = { access, nowMs: clock.nowMs() };
     try {
-      controlPlane.view((tx) => authorize(tx, principal, asked));
+      controlPlane.view((tx) => authorize(tx, principal, request));
       return true;
     } catch {
       return false;

@@ -9,16 +9,16 @@ import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { ExecAuditor } from './exec-auditor.ts';
 import type { OpenedExec } from './exec-session.ts';
-import { EXEC_SOCKET, ExecSockets, commandOf, type ExecStart } from './exec-sockets.ts';
+import { EXEC_SOCKET, BaseExecGateway, commandOf, type ExecStart } from './exec-sockets.ts';
 import { LogSources } from './log-sources.ts';
-import { shellWish } from './shell-wish.ts';
+import { resumableExecOptions } from './shell-wish.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.exec, ...EXEC_SOCKET };
 
 /** Runs a command in a running task on any node. */
 @WebSocketGateway(0, OPTIONS)
 @UseFilters(FrameFilter)
-export class ExecGateway extends ExecSockets {
+export class ExecGateway extends BaseExecGateway {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(LogSources) private readonly sources: LogSources,
@@ -39,7 +39,7 @@ export class ExecGateway extends ExecSockets {
       );
     }
     const { principal } = connection;
-    const shell = shellWish(this.controlPlane, frame, { principal, nodeId: task.nodeId });
+    const shell = resumableExecOptions(this.controlPlane, frame, { principal, nodeId: task.nodeId });
     if (frame.resume === undefined) {
       await this.auditor.note(connection, task.id, frame.cmd?.[0]);
     }

@@ -137,9 +137,9 @@ class LogBatch {
   }
 
   #task(taskId: string): LogTask & { problem?: string } {
-    const known = this.#tasks.get(taskId) ?? { ...this.#sources.task(taskId) };
-    this.#tasks.set(taskId, known);
-    return known;
+    const task = this.#tasks.get(taskId) ?? { ...this.#sources.task(taskId) };
+    this.#tasks.set(taskId, task);
+    return task;
   }
 }
 

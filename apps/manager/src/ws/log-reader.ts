@@ -28,7 +28,7 @@ const MERGING_LINES_MAX = 20_000;
 const MERGING_CHARS_MAX = 3 * 1024 * 1024;
 const POSITION_MS = 2000;
 /** How often a followed selection is resolved again to find new tasks and services. */
-const JOIN_MS = 2000;
+const REFRESH_MS = 2000;
 
 export type Start = Extract<LogsClientFrame, { t: 'start' }>;
 
@@ -57,7 +57,7 @@ export class LogReader {
   readonly #merger = new LogMerger();
   readonly #timers: (() => void)[] = [];
   /** The IDs of the services and tasks that have been opened. */
-  readonly #known = new Set<string>();
+  readonly #seen = new Set<string>();
   #open = 0;
   #unacked = 0;
   #hasAcked = false;
@@ -66,7 +66,7 @@ export class LogReader {
   /** A followed node may get its next task after the last one has ended. */
   #isWaitingForTasks = false;
   #lastTsNs: string | undefined;
-  #toldTsNs: string | undefined;
+  #reportedTsNs: string | undefined;
 
   constructor(parts: ReaderParts) {
     this.#parts = parts;
@@ -80,23 +80,23 @@ export class LogReader {
         this.#flush(false);
       }),
       every(processTimers, POSITION_MS, () => {
-        this.#tellPosition();
+        this.#reportPosition();
       }),
     );
     if (start.follow && (start.select.nodes ?? start.select.stacks) !== undefined) {
       this.#timers.push(
-        every(processTimers, JOIN_MS, () => {
-          this.#join(start);
+        every(processTimers, REFRESH_MS, () => {
+          this.#refreshSources(start);
         }),
       );
     }
   }
 
   #add(sources: readonly LogSource[], start: Start): void {
-    const added = sources.filter((source) => !this.#known.has(idOf(source)));
+    const added = sources.filter((source) => !this.#seen.has(idOf(source)));
     this.#open += added.length;
     for (const source of added) {
-      this.#known.add(idOf(source));
+      this.#seen.add(idOf(source));
       this.#openSource(source, start).catch((error: unknown) => {
         const { code, message } = toSwarmError(error);
         if ('taskId' in source) {
@@ -115,7 +115,7 @@ export class LogReader {
    * Opens new sources. A service's stream includes its new tasks, but new tasks of a node and new services of a stack
    * need streams.
    */
-  #join(start: Start): void {
+  #refreshSources(start: Start): void {
     let sources: readonly LogSource[];
     try {
       sources = this.#parts.sources.find(start.select);
@@ -208,16 +208,16 @@ export class LogReader {
 
   /** A continuation line inherits the level of the previous line, so that a stack trace stays with its error. */
   #levelOf(taskIndex: number, text: string): LogsLine[3] {
-    const own = logLevelOf(text);
-    const level = own ?? (isContinuation(text) ? (this.#levels.get(taskIndex) ?? null) : null);
+    const parsed = logLevelOf(text);
+    const level = parsed ?? (isContinuation(text) ? (this.#levels.get(taskIndex) ?? null) : null);
     this.#levels.set(taskIndex, level);
     return level;
   }
 
   #indexOf(taskId: string): number {
-    const known = this.#indexes.get(taskId);
-    if (known !== undefined) {
-      return known;
+    const existing = this.#indexes.get(taskId);
+    if (existing !== undefined) {
+      return existing;
     }
     const index = this.#indexes.size;
     this.#indexes.set(taskId, index);
@@ -246,9 +246,9 @@ export class LogReader {
     this.#throttle();
   }
 
-  #tellPosition(): void {
-    if (this.#lastTsNs !== undefined && this.#lastTsNs !== this.#toldTsNs) {
-      this.#toldTsNs = this.#lastTsNs;
+  #reportPosition(): void {
+    if (this.#lastTsNs !== undefined && this.#lastTsNs !== this.#reportedTsNs) {
+      this.#reportedTsNs = this.#lastTsNs;
       this.#send({ t: 'pos', tsNs: this.#lastTsNs });
     }
   }
@@ -261,7 +261,7 @@ export class LogReader {
   #endIfDone(): void {
     if (this.#open === 0 && !this.#isWaitingForTasks && !this.#isClosed) {
       this.#flush(true);
-      this.#tellPosition();
+      this.#reportPosition();
       this.#send({ t: 'end' });
       this.close();
       closeWhenRead(this.#parts.socket);

@@ -19,7 +19,9 @@ interface Session {
 }
 
 /** Base class of the log gateways. A subclass selects the sources, and this class handles the frames. */
-export abstract class LogSockets implements OnGatewayConnection<Connection>, OnGatewayDisconnect<Connection> {
+export abstract class BaseLogsGateway
+  implements OnGatewayConnection<Connection>, OnGatewayDisconnect<Connection>
+{
   readonly #sessions = new Map<Connection, Session>();
 
   /** Resolves the frame's selection and starts reading. `opened` receives the reader before its first line. */

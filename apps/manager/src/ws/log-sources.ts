@@ -44,10 +44,12 @@ export class LogSources {
         ...(select.tasks ?? []).map((ref) => resolveTask(tx, ref)),
         ...(select.nodes ?? []).flatMap((ref) => this.#nodeTasks(tx, ref, select.previous === true)),
       ];
-      const wanted = new Set(services.map(({ id }) => id));
+      const serviceIds = new Set(services.map(({ id }) => id));
       const sources: LogSource[] = [
-        ...[...wanted].map((serviceId) => ({ serviceId })),
-        ...uniqueIds(tasks.filter(({ serviceId }) => !wanted.has(serviceId))).map((taskId) => ({ taskId })),
+        ...[...serviceIds].map((serviceId) => ({ serviceId })),
+        ...uniqueIds(tasks.filter(({ serviceId }) => !serviceIds.has(serviceId))).map((taskId) => ({
+          taskId,
+        })),
       ];
       if (sources.length === 0) {
         throw new SwarmError('invalid_argument', 'select a service, stack, task or node that has tasks');

@@ -7,7 +7,7 @@ import type { Clock } from '@skep/kernel';
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { LogReader, type Start } from './log-reader.ts';
-import { LOG_SOCKET, LogSockets } from './log-sockets.ts';
+import { LOG_SOCKET, BaseLogsGateway } from './log-sockets.ts';
 import { LogSources } from './log-sources.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.logs, ...LOG_SOCKET };
@@ -15,7 +15,7 @@ const OPTIONS: SocketOptions = { ...SOCKETS.logs, ...LOG_SOCKET };
 /** Streams the merged logs of many tasks from any node. */
 @WebSocketGateway(0, OPTIONS)
 @UseFilters(FrameFilter)
-export class LogsGateway extends LogSockets {
+export class LogsGateway extends BaseLogsGateway {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(LogSources) private readonly sources: LogSources,

@@ -14,16 +14,16 @@ import { CLOCK, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 
 /** Maximum number of sockets per manager. The last ones are reserved, so that administrators can always connect. */
 export const SOCKETS_MAX = 1000;
-const KEPT_FOR_ADMINS = 100;
-export const SOCKETS_PER_PERSON_MAX = 100;
+const RESERVED_FOR_ADMINS = 100;
+export const SOCKETS_PER_USER_MAX = 100;
 
 /** Sessions and tokens also expire without a log entry. */
 const CLOCK_CHECK_MS = 1000;
 /** A client that does not complete the closing handshake is terminated after this time. */
-const GOODBYE_MS = 1000;
+const CLOSE_TIMEOUT_MS = 1000;
 
 /** The kinds of objects that permissions depend on. */
-const KINDS_OF_RIGHTS: ReadonlySet<Kind> = new Set(['user', 'session', 'apiToken', 'cluster']);
+const AUTH_KINDS: ReadonlySet<Kind> = new Set(['user', 'session', 'apiToken', 'cluster']);
 
 export interface OpenSocket {
   readonly socket: WebSocket;
@@ -70,8 +70,10 @@ export class OpenSockets implements OnApplicationShutdown {
 
   /** @throws SwarmError `resource_exhausted` if a socket limit is reached. */
   assertPlace(principal: Principal): void {
-    const own = [...this.#sockets].filter((open) => personOf(open.principal) === personOf(principal)).length;
-    const reason = whyNoPlace(principal, { all: this.#sockets.size, own });
+    const own = [...this.#sockets].filter(
+      (open) => userKeyOf(open.principal) === userKeyOf(principal),
+    ).length;
+    const reason = socketLimitReason(principal, { all: this.#sockets.size, own });
     if (reason !== undefined) {
       throw new SwarmError('resource_exhausted', reason);
     }
@@ -99,7 +101,7 @@ export class OpenSockets implements OnApplicationShutdown {
       }
       hasChanged ||=
         result.type === 'resync' ||
-        result.entries.some(({ events }) => events.some(({ kind }) => KINDS_OF_RIGHTS.has(kind)));
+        result.entries.some(({ events }) => events.some(({ kind }) => AUTH_KINDS.has(kind)));
     }
     if (hasChanged) {
       this.#check();
@@ -109,19 +111,19 @@ export class OpenSockets implements OnApplicationShutdown {
   #check(): void {
     const nowMs = this.clock.nowMs();
     for (const open of this.#sockets) {
-      const error = this.#lostRight(open, nowMs);
+      const error = this.#accessError(open, nowMs);
       if (error !== undefined) {
         this.logger.info(
           { actor: open.principal.id, reason: error.message },
           'closed a WebSocket: permission denied',
         );
-        dismiss(open, error);
+        closeWithError(open, error);
         this.#release(open);
       }
     }
   }
 
-  #lostRight({ principal, access }: OpenSocket, nowMs: number): SwarmError | undefined {
+  #accessError({ principal, access }: OpenSocket, nowMs: number): SwarmError | undefined {
     try {
       const { role } = this.controlPlane.view((tx) => authorize(tx, principal, { access, nowMs }));
       // The content of a `signed-in` socket depends on the role.
@@ -135,14 +137,14 @@ export class OpenSockets implements OnApplicationShutdown {
 }
 
 /** Returns why another socket would exceed a limit, or undefined if it would not. */
-export function whyNoPlace(
+export function socketLimitReason(
   principal: Pick<Principal, 'kind' | 'role'>,
   count: { readonly all: number; readonly own: number },
 ): string | undefined {
-  if (principal.kind !== 'local' && count.own >= SOCKETS_PER_PERSON_MAX) {
+  if (principal.kind !== 'local' && count.own >= SOCKETS_PER_USER_MAX) {
     return `you have ${String(count.own)} shells, log streams and console tabs open on this manager; close some first`;
   }
-  const max = principal.role === 'admin' ? SOCKETS_MAX : SOCKETS_MAX - KEPT_FOR_ADMINS;
+  const max = principal.role === 'admin' ? SOCKETS_MAX : SOCKETS_MAX - RESERVED_FOR_ADMINS;
   return count.all >= max
     ? `this manager already serves ${String(count.all)} WebSocket connections; try another manager`
     : undefined;
@@ -152,12 +154,12 @@ export function whyNoPlace(
  * Returns the key for per-user limits. All sessions and tokens of a user share it, and a token without an owner has its
  * own.
  */
-export function personOf({ userId, tokenId, id }: Principal): string {
+export function userKeyOf({ userId, tokenId, id }: Principal): string {
   return userId ?? tokenId ?? id;
 }
 
 /** Sends the reason and closes the socket. Further messages from the client are ignored. */
-export function dismiss(
+export function closeWithError(
   { socket, farewell }: Pick<OpenSocket, 'socket' | 'farewell'>,
   error: SwarmError,
 ): void {
@@ -165,7 +167,7 @@ export function dismiss(
   if (socket.readyState === socket.OPEN) {
     socket.send(JSON.stringify(farewell(error)));
   }
-  cut(socket, CLOSINGS[error.code] ?? { code: 1011, reason: 'internal error' });
+  closeOrTerminate(socket, CLOSINGS[error.code] ?? { code: 1011, reason: 'internal error' });
 }
 
 const CLOSINGS: Readonly<Partial<Record<SwarmError['code'], { code: number; reason: string }>>> = {
@@ -175,11 +177,14 @@ const CLOSINGS: Readonly<Partial<Record<SwarmError['code'], { code: number; reas
 };
 
 /** Closes a socket, and terminates it if the client does not respond. */
-function cut(socket: WebSocket, { code, reason }: { readonly code: number; readonly reason: string }): void {
+function closeOrTerminate(
+  socket: WebSocket,
+  { code, reason }: { readonly code: number; readonly reason: string },
+): void {
   socket.close(code, reason);
   const timer = setTimeout(() => {
     socket.terminate();
-  }, GOODBYE_MS);
+  }, CLOSE_TIMEOUT_MS);
   socket.once('close', () => {
     clearTimeout(timer);
   });
@@ -191,7 +196,7 @@ const FIRST_FRAME_MS = 10_000;
 /** Closes a socket whose client sends nothing. Returns the function to call on the first frame. */
 export function awaitFirstFrame(socket: WebSocket, reason: string): () => void {
   const timer = setTimeout(() => {
-    cut(socket, { code: 1002, reason });
+    closeOrTerminate(socket, { code: 1002, reason });
   }, FIRST_FRAME_MS);
   const stop = (): void => {
     clearTimeout(timer);

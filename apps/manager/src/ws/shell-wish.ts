@@ -4,21 +4,21 @@ import { SwarmError, defined } from '@skep/kernel';
 import { supports } from '@skep/model';
 
 import type { Principal } from '../access/principal.ts';
-import { personOf } from './open-sockets.ts';
+import { userKeyOf } from './open-sockets.ts';
 
 type Start = Extract<ExecClientFrame, { t: 'start' }>;
-type ShellWish = Extract<StreamRequest, { kind: 'exec' }>['shell'];
+type ResumableExecOptions = Extract<StreamRequest, { kind: 'exec' }>['shell'];
 
 /**
  * Returns the options of a resumable exec session. Returns undefined for a plain command, and if the node or the leader
  * is too old for one. The leader's `swarmd` has the same version as its manager.
  * @throws SwarmError `invalid_argument` without a terminal, `unavailable` if the session cannot be resumed now.
  */
-export function shellWish(
+export function resumableExecOptions(
   controlPlane: Pick<ControlPlane, 'view' | 'status'>,
   { keep, resume, tty }: Start,
   { principal, nodeId }: { readonly principal: Principal; readonly nodeId: string | undefined },
-): ShellWish {
+): ResumableExecOptions {
   if (keep !== true && resume === undefined) {
     return undefined;
   }
@@ -26,17 +26,17 @@ export function shellWish(
     throw new SwarmError('invalid_argument', 'keep: requires a terminal; omit tty or set it to true');
   }
   const leaderId = controlPlane.status().leader?.nodeId;
-  const isKnown = controlPlane.view((tx) =>
+  const isSupported = controlPlane.view((tx) =>
     [nodeId, leaderId].every((id) => supports(tx.get('node', id ?? ''), 'resumableExec')),
   );
-  if (!isKnown) {
+  if (!isSupported) {
     if (resume === undefined) {
       return undefined;
     }
     throw new SwarmError('unavailable', 'the shell cannot be reached while the cluster is being upgraded');
   }
   return defined({
-    owner: personOf(principal),
+    owner: userKeyOf(principal),
     ownerName: principal.id,
     resume: resume && { id: resume.session, seen: resume.seen },
   });

@@ -18,7 +18,7 @@ import { toSwarmError } from '../request/problem.filter.ts';
 import { contextOf } from '../request/request-context.ts';
 import { CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { Connection, type SocketOptions } from './connection.ts';
-import { OpenSockets, dismiss } from './open-sockets.ts';
+import { OpenSockets, closeWithError } from './open-sockets.ts';
 
 /** Largest frame a client may send. */
 const PAYLOAD_BYTES_MAX = 1024 * 1024;
@@ -29,12 +29,12 @@ const PING_MS = 15_000;
  * Reports whether a client is dead. The pong of a paused socket cannot be read: its client sends input faster than the
  * command consumes it. If that client disconnects, the next pings fail.
  */
-export function isGone({ isPaused }: Pick<WebSocket, 'isPaused'>, hasAnswered: boolean): boolean {
-  return !hasAnswered && !isPaused;
+export function isGone({ isPaused }: Pick<WebSocket, 'isPaused'>, hasPong: boolean): boolean {
+  return !hasPong && !isPaused;
 }
 
 /** The route of one gateway. */
-interface Door {
+interface GatewayRoute {
   readonly options: SocketOptions;
   readonly pattern: RegExp;
   accept: (connection: Connection) => void;
@@ -42,8 +42,8 @@ interface Door {
 
 /** Nest WebSocket adapter for the manager's listeners. It authenticates, authorizes and routes upgrade requests. */
 @Injectable()
-export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketOptions> {
-  readonly #doors: Door[] = [];
+export class SocketAdapter implements WebSocketAdapter<GatewayRoute, Connection, SocketOptions> {
+  readonly #routes: GatewayRoute[] = [];
   readonly #compressed = new WebSocketServer({
     noServer: true,
     maxPayload: PAYLOAD_BYTES_MAX,
@@ -71,21 +71,21 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
     return this.#alive.size;
   }
 
-  create(_port: number, options?: SocketOptions): Door {
+  create(_port: number, options?: SocketOptions): GatewayRoute {
     if (options === undefined) {
       throw new Error('a gateway says by its options who may open its socket');
     }
     const pattern = options.path.replace(/:(\w+)/g, '(?<$1>[^/]+)');
-    const door = { options, pattern: new RegExp(`^${API_PREFIX}${pattern}$`), accept: () => undefined };
-    this.#doors.push(door);
+    const route = { options, pattern: new RegExp(`^${API_PREFIX}${pattern}$`), accept: () => undefined };
+    this.#routes.push(route);
     this.#stopTimer ??= every(processTimers, PING_MS, () => {
       this.#pingAll();
     });
-    return door;
+    return route;
   }
 
-  bindClientConnect(door: Door, accept: (connection: Connection) => void): void {
-    door.accept = accept;
+  bindClientConnect(route: GatewayRoute, accept: (connection: Connection) => void): void {
+    route.accept = accept;
   }
 
   bindClientDisconnect(connection: Connection, ended: () => void): void {
@@ -133,14 +133,14 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
     try {
       this.#accept(request, socket, head);
     } catch (error: unknown) {
-      refuse(request, socket, toSwarmError(error));
+      rejectUpgrade(request, socket, toSwarmError(error));
     }
   }
 
   #accept(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const { pathname } = new URL(request.url ?? '/', 'http://manager');
-    const found = this.#doors
-      .map((door) => ({ door, match: door.pattern.exec(pathname) ?? undefined }))
+    const found = this.#routes
+      .map((route) => ({ door: route, match: route.pattern.exec(pathname) ?? undefined }))
       .find(({ match }) => match !== undefined);
     if (found === undefined) {
       throw new SwarmError('not_found', 'unknown WebSocket route');
@@ -152,11 +152,11 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
     }
     assertAccess(principal, 'signed-in');
     this.keeper.touch(context);
-    const { door, match } = found;
-    const { access, farewell, isCompressed } = door.options;
-    const refusal = this.#refusal(principal, door.options);
-    if (refusal !== undefined && principal.kind !== 'user') {
-      throw refusal;
+    const { door: route, match } = found;
+    const { access, farewell, isCompressed } = route.options;
+    const denial = this.#denial(principal, route.options);
+    if (denial !== undefined && principal.kind !== 'user') {
+      throw denial;
     }
     const params = Object.fromEntries(
       Object.entries(match?.groups ?? {}).map(([name, value]) => [name, decodeURIComponent(value)]),
@@ -164,12 +164,12 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
     const server = isCompressed ? this.#compressed : this.#plain;
     server.handleUpgrade(request, socket, head, (accepted) => {
       this.#track(accepted);
-      if (refusal !== undefined) {
-        dismiss({ socket: accepted, farewell }, refusal);
+      if (denial !== undefined) {
+        closeWithError({ socket: accepted, farewell }, denial);
         return;
       }
-      const connection = new Connection(accepted, { context, principal, params }, door.options);
-      door.accept(connection);
+      const connection = new Connection(accepted, { context, principal, params }, route.options);
+      route.accept(connection);
       const release = (): void => {
         connection.end();
       };
@@ -177,7 +177,7 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
     });
   }
 
-  #refusal(principal: Principal, { access }: SocketOptions): SwarmError | undefined {
+  #denial(principal: Principal, { access }: SocketOptions): SwarmError | undefined {
     try {
       assertAccess(principal, access, this.controlPlane.view(deployerPermissionsIn));
       this.sockets.assertPlace(principal);
@@ -197,8 +197,8 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
   }
 
   #pingAll(): void {
-    for (const [socket, hasAnswered] of this.#alive) {
-      if (isGone(socket, hasAnswered)) {
+    for (const [socket, hasPong] of this.#alive) {
+      if (isGone(socket, hasPong)) {
         socket.terminate();
         continue;
       }
@@ -209,7 +209,7 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
   }
 }
 
-function refuse(request: IncomingMessage, socket: Duplex, error: SwarmError): void {
+function rejectUpgrade(request: IncomingMessage, socket: Duplex, error: SwarmError): void {
   const problem = toProblem(error, { requestId: contextOf(request).requestId, instance: request.url ?? '/' });
   const body = JSON.stringify(problem);
   const head = [

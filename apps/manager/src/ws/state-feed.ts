@@ -21,7 +21,7 @@ export interface FeedDelta {
  */
 const REMOVALS_MAX = 10_000;
 /** Entries are batched for this long, so that load produces one delta instead of many. */
-const GATHER_MS = 20;
+const BATCH_MS = 20;
 const POLL_ENTRIES_MAX = 500;
 
 interface Removal {
@@ -86,10 +86,10 @@ export class StateFeed implements OnApplicationShutdown {
 
   /** Returns the IDs of the objects created, changed or removed after a log index that the feed {@link reaches}. */
   changedSince(rev: number, topic: StreamTopic): string[] {
-    const there = this.controlPlane.view((tx) => tx.list(KIND_OF_TOPIC[topic]));
+    const existing = this.controlPlane.view((tx) => tx.list(KIND_OF_TOPIC[topic]));
     return [
       ...this.#removals.filter((removal) => removal.topic === topic && removal.rev > rev),
-      ...there.filter(({ version }) => version > rev),
+      ...existing.filter(({ version }) => version > rev),
     ].map(({ id }) => id);
   }
 
@@ -153,7 +153,7 @@ export class StateFeed implements OnApplicationShutdown {
       () => {
         this.flush();
       },
-      Math.max(0, GATHER_MS - sinceMs),
+      Math.max(0, BATCH_MS - sinceMs),
     );
   }
 

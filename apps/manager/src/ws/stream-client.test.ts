@@ -9,9 +9,9 @@ const TASKS = 20_000;
 const FRAMES = TASKS / 2_000;
 
 test('a large snapshot proceeds as the socket drains, at most two frames ahead', async () => {
-  let made = 0;
+  let built = 0;
   const rows = Array.from({ length: TASKS }, (_, index) => () => {
-    made += 1;
+    built += 1;
     return { id: String(index) };
   });
   const feed = {
@@ -28,16 +28,16 @@ test('a large snapshot proceeds as the socket drains, at most two frames ahead',
       waiting.push(written ?? (() => undefined));
     },
   };
-  const whole = new StreamClient(socket, feed, ['tasks'], () => false).sendSnapshot();
+  const snapshot = new StreamClient(socket, feed, ['tasks'], () => false).sendSnapshot();
   for (let done = 0; done < FRAMES; done += 1) {
     // Waits for event loop iterations, not for a timer.
     await nextTurn();
     await nextTurn();
     await nextTurn();
     expect(sent).toBe(Math.min(done + 2, FRAMES));
-    expect(made).toBe(sent * 2_000);
+    expect(built).toBe(sent * 2_000);
     waiting.shift()?.();
   }
-  await whole;
+  await snapshot;
   expect(sent).toBe(FRAMES);
 });

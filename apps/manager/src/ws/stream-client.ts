@@ -96,7 +96,7 @@ export class StreamClient implements FeedReader {
     this.#sending = sending;
     const topics = [...this.#topics].map((topic) => ({ topic, rows: this.#feed.snapshot(topic) }));
     let written = Promise.resolve();
-    let sinceTurn = 0;
+    let rowsSinceYield = 0;
     for (const { topic, rows } of topics) {
       let part = 0;
       do {
@@ -109,9 +109,9 @@ export class StreamClient implements FeedReader {
         const before = written;
         written = this.#write({ t: 'snap', topic, rev, part, last, cols, rows: values });
         part += 1;
-        sinceTurn += slice.length;
-        if (sinceTurn >= SNAPSHOT_ROWS) {
-          sinceTurn = 0;
+        rowsSinceYield += slice.length;
+        if (rowsSinceYield >= SNAPSHOT_ROWS) {
+          rowsSinceYield = 0;
           await before;
           await nextTurn();
           if (this.#sending !== sending) {
@@ -150,8 +150,8 @@ export class StreamClient implements FeedReader {
     if (this.#sending !== undefined) {
       return;
     }
-    const isWhole = !this.#isSlow && this.#dirty.size === 0;
-    if (isWhole) {
+    const isCurrent = !this.#isSlow && this.#dirty.size === 0;
+    if (isCurrent) {
       this.#rev = Math.max(this.#rev, this.#feed.rev);
     }
     this.send({ t: 'mark', rev: this.#rev, ts: nowMs });

@@ -78,7 +78,7 @@ export class StreamGateway
         this.#markAll();
       }),
       every(processTimers, HEALTH_CHECK_MS, () => {
-        this.#tellHealth();
+        this.#broadcastHealth();
       }),
     ];
   }
@@ -193,23 +193,23 @@ export class StreamGateway
     }
   }
 
-  #tellHealth(): void {
+  #broadcastHealth(): void {
     if (this.#sessions.size === 0) {
       return;
     }
     const { quorum, leader, lagMs, managers, deps } = this.health.view();
-    const shown = { quorum, leader, managers, deps: { db: deps.db, metrics: deps.metrics } };
+    const status = { quorum, leader, managers, deps: { db: deps.db, metrics: deps.metrics } };
     // Lag is reported when it crosses the threshold, not on every change.
-    const key = JSON.stringify([shown, lagMs > 2000]);
+    const key = JSON.stringify([status, lagMs > 2000]);
     if (key !== this.#lastHealth) {
       this.#lastHealth = key;
       for (const { client } of this.#sessions.values()) {
-        client?.send({ t: 'health', ...shown, lagMs });
+        client?.send({ t: 'health', ...status, lagMs });
       }
     }
   }
 }
 
-function visibleTopics(principal: Principal, wanted: readonly StreamTopic[]): StreamTopic[] {
-  return wanted.filter((topic) => roleHolds(principal.role, TOPIC_PERMISSIONS[topic]));
+function visibleTopics(principal: Principal, requested: readonly StreamTopic[]): StreamTopic[] {
+  return requested.filter((topic) => roleHolds(principal.role, TOPIC_PERMISSIONS[topic]));
 }

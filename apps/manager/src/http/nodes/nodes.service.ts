@@ -19,7 +19,7 @@ import { validateValue } from '../../request/validate.ts';
 import { Writer, toUpdateContext } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { withWhy } from '../../views/why.ts';
-import { asKnownNow, type Knowledge } from '../../views/node-knowledge.ts';
+import { markStale, type Freshness } from '../../views/node-knowledge.ts';
 
 interface SpecChange {
   readonly ref: string;
@@ -38,7 +38,7 @@ export class NodesService {
   list(query: RequestOf<'listNodes'>['query'], reader: Reader): ResponseOf<'listNodes'> {
     const { role, availability, state, nodeLabel } = query;
     return this.controlPlane.view((tx) => {
-      const all = tx.list('node').map((node) => asKnownNow(node, this.#knowledge));
+      const all = tx.list('node').map((node) => markStale(node, this.#knowledge));
       const nodes = all.filter(
         (node) =>
           (role === undefined || node.spec.role === role) &&
@@ -64,13 +64,13 @@ export class NodesService {
   }
 
   get(ref: string): Node {
-    return asKnownNow(
+    return markStale(
       this.controlPlane.view((tx) => this.#find(tx, ref)),
       this.#knowledge,
     );
   }
 
-  get #knowledge(): Knowledge {
+  get #knowledge(): Freshness {
     return { selfId: this.controlPlane.nodeId, leaderlessSinceMs: this.door.leaderlessSinceMs };
   }
 

@@ -11,9 +11,9 @@ import { resolveSecret } from '@skep/orchestrator/control/resolve';
 import { AuditLog } from '../../audit/audit-log.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { specTarget } from '../../audit/targets.ts';
-import { CallLimit } from '../../request/rate-limiter.ts';
+import { RateLimiter } from '../../request/rate-limiter.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
-import { personOf } from '../../ws/open-sockets.ts';
+import { userKeyOf } from '../../ws/open-sockets.ts';
 
 /** Enough to check a list of old passwords by hand, too few for a dictionary attack. */
 const PER_MINUTE = 20;
@@ -23,7 +23,7 @@ const PER_MINUTE = 20;
  */
 @Injectable()
 export class ComparisonsService {
-  readonly #limit = new CallLimit(PER_MINUTE);
+  readonly #limit = new RateLimiter(PER_MINUTE);
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
@@ -39,7 +39,7 @@ export class ComparisonsService {
   ): Promise<ResponseOf<'compareSecret'>> {
     const nowMs = this.clock.nowMs();
     // The limit is per user, so more tokens do not allow more guesses.
-    const user = personOf(principal);
+    const user = userKeyOf(principal);
     const retryAfterSeconds = this.#limit.waitSeconds(user, nowMs);
     if (retryAfterSeconds !== undefined) {
       throw new SwarmError(

@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { LANGUAGES } from '@skep/reasons/languages';
 import type { Task } from '@skep/model';
 
-import { nodesNow } from '../../views/why.ts';
+import { snapshotNodes } from '../../views/why.ts';
 import { ServiceJsonCache, subjectOf, viewOf } from './service-views.ts';
 
 const reader = { texts: LANGUAGES.en, time: String };
@@ -60,7 +60,7 @@ test('serializes only changed services, and each text equals the view', () => {
   const stringify = vi.spyOn(JSON, 'stringify');
   const list = (): number => {
     const tx = fixture.view;
-    const reading = { nodeOf: nodesNow(tx), nowMs: NOW, reader };
+    const reading = { nodeOf: snapshotNodes(tx), nowMs: NOW, reader };
     const before = stringify.mock.calls.length;
     const texts = tx.list('service').map((service) => lines.line(subjectOf(tx, service), reading));
     const count = stringify.mock.calls.length - before;

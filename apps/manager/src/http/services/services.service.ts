@@ -31,13 +31,13 @@ import type { WriteTx } from '@skep/store';
 
 import { Ids } from '../../core/ids.ts';
 import { hasLabel, isAny, toPage } from '../../request/list.ts';
-import { listAnswer } from '../../request/long-answer.ts';
+import { listResponse } from '../../request/long-answer.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { specTarget, versionOf } from '../../audit/targets.ts';
 import { validateValue } from '../../request/validate.ts';
 import { Writer } from '../../audit/writer.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
-import { nodesNow, nodesOf } from '../../views/why.ts';
+import { snapshotNodes, nodesOf } from '../../views/why.ts';
 import { stackLabel, toServiceView } from '../../views/views.ts';
 import { ImagePins } from '../../planning/image-pins.ts';
 import { ServiceJsonCache, subjectOf, viewOf } from './service-views.ts';
@@ -86,10 +86,10 @@ export class ServicesService {
         );
       const found = toPage(services, query, ({ id, spec }) => ({ id, name: spec.name, labels: spec.labels }));
       const items = found.items.map((service) => subjectOf(tx, service));
-      return { page: { ...found, items, rev: tx.logIndex }, nodeOf: nodesNow(tx) };
+      return { page: { ...found, items, rev: tx.logIndex }, nodeOf: snapshotNodes(tx) };
     });
     const context = { nodeOf, nowMs: this.clock.nowMs(), reader };
-    return listAnswer(page, (subject) => this.#jsonCache.line(subject, context));
+    return listResponse(page, (subject) => this.#jsonCache.line(subject, context));
   }
 
   /** Returns a service with the explanation of its problem, if any. */

@@ -11,7 +11,7 @@ import { SwarmError, type Clock } from '@skep/kernel';
 import { networkOf } from '../../auth/sign-in-throttle.ts';
 import { LeaderClient } from '../../core/leader-client.ts';
 import { contextOf } from '../../request/request-context.ts';
-import { CallLimit } from '../../request/rate-limiter.ts';
+import { RateLimiter } from '../../request/rate-limiter.ts';
 import { webhookPath } from '../../views/git-view.ts';
 import { isSame, proofOf, signatureOf } from './webhook-signature.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
@@ -28,7 +28,7 @@ const REJECTED_MAX = 60;
  */
 @Controller()
 export class WebhookController {
-  readonly #limit = new CallLimit(REJECTED_MAX);
+  readonly #limit = new RateLimiter(REJECTED_MAX);
   /** Used if the stack has no secret, so that the response time does not reveal this. */
   readonly #decoySecret = randomBytes(32).toString('hex');
 

@@ -26,7 +26,7 @@ import type { Caller } from '../../request/request-context.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
 import { NodesService } from '../nodes/nodes.service.ts';
-import { nodesOf, troubleOfService, troubleOfTask, withWhy, type Reading } from '../../views/why.ts';
+import { nodesOf, problemOfService, problemOfTask, withWhy, type ExplainContext } from '../../views/why.ts';
 
 const ATTEMPTS_MAX = 10;
 const LINES = 20;
@@ -53,7 +53,7 @@ export class ExplainController {
     const nowMs = this.clock.nowMs();
     const [view, task] = this.controlPlane.view((tx) => {
       const found = resolveTask(tx, params.task);
-      const finding = troubleOfTask(tx, found, nowMs) ?? dataPathFailure(tx, overlayNodeIds([found]));
+      const finding = problemOfTask(tx, found, nowMs) ?? dataPathFailure(tx, overlayNodeIds([found]));
       return [explain(tx, { name: taskName(found), finding, task: found }, { reader, nowMs }), found];
     });
     return this.#withLines(view, task, caller);
@@ -69,7 +69,7 @@ export class ExplainController {
     const [view, task] = this.controlPlane.view((tx) => {
       const found = resolveService(tx, params.service);
       const finding =
-        troubleOfService(tx, found, nowMs) ??
+        problemOfService(tx, found, nowMs) ??
         dataPathFailure(tx, overlayNodeIds(tx.tasksByService(found.id)));
       const culprit = tx.get('task', serviceSummary(tx, found, nowMs).culprit?.id ?? '');
       const subject = { name: found.spec.name, finding, task: finding === undefined ? undefined : culprit };
@@ -108,7 +108,7 @@ interface Subject {
   readonly task?: Task | undefined;
 }
 
-function explain(tx: ReadTx, { name, finding, task }: Subject, reading: Reading): ExplainView {
+function explain(tx: ReadTx, { name, finding, task }: Subject, reading: ExplainContext): ExplainView {
   const { reader } = reading;
   const view = withWhy({ name, chain: [], lines: [] }, finding, reader);
   if (task === undefined) {
@@ -127,14 +127,14 @@ function explain(tx: ReadTx, { name, finding, task }: Subject, reading: Reading)
 }
 
 /** Returns the attempts in a task's slot, oldest first. */
-function chainOf(tx: ReadTx, task: Task, { reader, nowMs }: Reading): ExplainView['chain'] {
+function chainOf(tx: ReadTx, task: Task, { reader, nowMs }: ExplainContext): ExplainView['chain'] {
   return tx
     .tasksByService(task.serviceId)
     .filter((other) => slotOrNodeOf(other) === slotOrNodeOf(task))
     .toSorted((a, b) => a.createdAtMs - b.createdAtMs)
     .slice(-ATTEMPTS_MAX)
     .map((attempt) => {
-      const { why } = withWhy({}, troubleOfTask(tx, attempt, nowMs), reader);
+      const { why } = withWhy({}, problemOfTask(tx, attempt, nowMs), reader);
       const { state, atMs } = attempt.status;
       return defined({ taskId: attempt.id, atMs, state, headline: why?.headline });
     });

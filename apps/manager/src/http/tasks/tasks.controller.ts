@@ -11,12 +11,12 @@ import type { ReadTx } from '@skep/store';
 
 import { Handles, Input } from '../../request/endpoint.decorator.ts';
 import { hasLabel, isAny, toPage, type ListFacts } from '../../request/list.ts';
-import { listAnswer } from '../../request/long-answer.ts';
+import { listResponse } from '../../request/long-answer.ts';
 import { findNode, taskName } from '../../core/lookup.ts';
 import { Localized } from '../../core/localized.decorator.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
-import { nodesNow, troubleOfTask, withWhy } from '../../views/why.ts';
+import { snapshotNodes, problemOfTask, withWhy } from '../../views/why.ts';
 import { HostsService } from '../../agents/hosts.service.ts';
 import { servicesOfStack } from '../../views/views.ts';
 
@@ -36,10 +36,10 @@ export class TasksController {
   list(@Input() { query }: RequestOf<'listTasks'>, @Localized() reader: Reader): Promise<StreamableFile> {
     const { page, nodeOf } = this.controlPlane.view((tx) => {
       const tasks = this.#candidates(tx, query).filter((task) => matchesTask(tx, task, query));
-      return { page: { ...toPage(tasks, query, factsOf), rev: tx.logIndex }, nodeOf: nodesNow(tx) };
+      return { page: { ...toPage(tasks, query, factsOf), rev: tx.logIndex }, nodeOf: snapshotNodes(tx) };
     });
     const nowMs = this.clock.nowMs();
-    return listAnswer(page, (task) =>
+    return listResponse(page, (task) =>
       JSON.stringify(withWhy(task, taskProblem(taskFacts(task), nodeOf, nowMs), reader)),
     );
   }
@@ -50,7 +50,7 @@ export class TasksController {
   }
 
   #withWhy(tx: ReadTx, task: Task, reader: Reader): TaskView {
-    return withWhy(task, troubleOfTask(tx, task, this.clock.nowMs()), reader);
+    return withWhy(task, problemOfTask(tx, task, this.clock.nowMs()), reader);
   }
 
   @Handles('getTaskProbes')
