@@ -23,7 +23,7 @@ import { operationOf } from '../request/endpoint.decorator.ts';
 import { FailureAudit } from '../audit/failure-audit.ts';
 import { LeaderClient } from '../core/leader-client.ts';
 import { nodeName } from '../core/lookup.ts';
-import { RelayedError } from '../request/relayed-refusal.ts';
+import { RelayedError } from '../request/relayed-error.ts';
 import { FROM_HEADER, SECURE_HEADER, contextOf } from '../request/request-context.ts';
 import { isUnknownRoute } from '../request/unknown-route.ts';
 

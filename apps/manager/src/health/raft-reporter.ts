@@ -13,7 +13,7 @@ import type { ReadTx } from '@skep/store';
 import { LeaderClient } from '../core/leader-client.ts';
 import { nodeName } from '../core/lookup.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
-import { markStale, type Freshness } from '../views/node-knowledge.ts';
+import { markStale, type Freshness } from '../views/node-freshness.ts';
 
 /** Reports the state of the Raft group as this manager sees it. */
 @Injectable()

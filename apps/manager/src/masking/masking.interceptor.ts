@@ -14,7 +14,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 
 import { operationOf } from '../request/endpoint.decorator.ts';
-import { JsonList } from '../request/long-answer.ts';
+import { JsonList } from '../request/list-response.ts';
 import { contextOf } from '../request/request-context.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { isMaskedFor, isSensitiveLabelFilter, mask } from './mask.ts';

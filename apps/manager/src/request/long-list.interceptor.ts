@@ -12,7 +12,7 @@ import type { ControlPlane } from '@skep/controlplane';
 
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { operationOf } from './endpoint.decorator.ts';
-import { ListLimiter } from './list-turns.ts';
+import { ListLimiter } from './list-limiter.ts';
 
 /** From this number of tasks, a list of them needs a slot. */
 const LONG_TASKS = 2000;

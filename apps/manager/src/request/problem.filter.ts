@@ -6,7 +6,7 @@ import { PROBLEM_MEDIA_TYPE, toProblem } from '@skep/contract';
 import { InvariantError, SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import { LOGGER } from '../core/tokens.ts';
-import { RelayedError } from './relayed-refusal.ts';
+import { RelayedError } from './relayed-error.ts';
 import { contextOf } from './request-context.ts';
 import { unknownRoute } from './unknown-route.ts';
 

@@ -9,8 +9,8 @@ import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { execDetail } from './exec-auditor.ts';
 import type { OpenedExec } from './exec-session.ts';
-import { EXEC_SOCKET, BaseExecGateway, commandOf, type ExecStart } from './exec-sockets.ts';
-import { resumableExecOptions } from './shell-wish.ts';
+import { EXEC_SOCKET, BaseExecGateway, commandOf, type ExecStart } from './base-exec.gateway.ts';
+import { resumableExecOptions } from './resumable-exec.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.containerExec, ...EXEC_SOCKET };
 

@@ -8,7 +8,7 @@ import { HostsService, type NodeRef } from '../agents/hosts.service.ts';
 import { CLOCK } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { LogReader, type Start, type LogParts } from './log-reader.ts';
-import { LOG_SOCKET, BaseLogsGateway } from './log-sockets.ts';
+import { LOG_SOCKET, BaseLogsGateway } from './base-logs.gateway.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.containerLogs, ...LOG_SOCKET };
 

@@ -7,7 +7,7 @@ import type { Clock } from '@skep/kernel';
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { LogReader, type Start } from './log-reader.ts';
-import { LOG_SOCKET, BaseLogsGateway } from './log-sockets.ts';
+import { LOG_SOCKET, BaseLogsGateway } from './base-logs.gateway.ts';
 import { LogSources } from './log-sources.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.logs, ...LOG_SOCKET };

@@ -18,8 +18,8 @@ import { versionOf } from '../../audit/targets.ts';
 import { validateValue } from '../../request/validate.ts';
 import { Writer, toUpdateContext } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
-import { withWhy } from '../../views/why.ts';
-import { markStale, type Freshness } from '../../views/node-knowledge.ts';
+import { withWhy } from '../../views/findings.ts';
+import { markStale, type Freshness } from '../../views/node-freshness.ts';
 
 interface SpecChange {
   readonly ref: string;

@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { LANGUAGES } from '@skep/reasons/languages';
 import type { Task } from '@skep/model';
 
-import { snapshotNodes } from '../../views/why.ts';
+import { snapshotNodes } from '../../views/findings.ts';
 import { ServiceJsonCache, subjectOf, viewOf } from './service-views.ts';
 
 const reader = { texts: LANGUAGES.en, time: String };

@@ -3,7 +3,7 @@ import type { Node, Service, Task } from '@skep/model';
 import { serviceProblem, summarise, taskFacts, type NodeLookup, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import { withWhy } from '../../views/why.ts';
+import { withWhy } from '../../views/findings.ts';
 import { countIn } from '../../views/views.ts';
 
 /** The inputs of a service's view. */

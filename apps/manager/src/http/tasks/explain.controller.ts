@@ -26,7 +26,13 @@ import type { Caller } from '../../request/request-context.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
 import { NodesService } from '../nodes/nodes.service.ts';
-import { nodesOf, problemOfService, problemOfTask, withWhy, type ExplainContext } from '../../views/why.ts';
+import {
+  nodesOf,
+  problemOfService,
+  problemOfTask,
+  withWhy,
+  type ExplainContext,
+} from '../../views/findings.ts';
 
 const ATTEMPTS_MAX = 10;
 const LINES = 20;

@@ -11,12 +11,12 @@ import type { ReadTx } from '@skep/store';
 
 import { Handles, Input } from '../../request/endpoint.decorator.ts';
 import { hasLabel, isAny, toPage, type ListFacts } from '../../request/list.ts';
-import { listResponse } from '../../request/long-answer.ts';
+import { listResponse } from '../../request/list-response.ts';
 import { findNode, taskName } from '../../core/lookup.ts';
 import { Localized } from '../../core/localized.decorator.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
-import { snapshotNodes, problemOfTask, withWhy } from '../../views/why.ts';
+import { snapshotNodes, problemOfTask, withWhy } from '../../views/findings.ts';
 import { HostsService } from '../../agents/hosts.service.ts';
 import { servicesOfStack } from '../../views/views.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { jsonChunks, listResponse } from './long-answer.ts';
+import { jsonChunks, listResponse } from './list-response.ts';
 
 const view = (value: number): object => ({ value, text: 'ä"', gone: undefined });
 const toText = (value: number): string => JSON.stringify(view(value));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { ListLimiter } from './list-turns.ts';
+import { ListLimiter } from './list-limiter.ts';
 
 test('limits concurrency, queues in FIFO order and rejects when the queue is full', async () => {
   const limiter = new ListLimiter({ running: 1, waiting: 2 });
