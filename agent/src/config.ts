@@ -85,7 +85,6 @@ function parseMirrors(texts: readonly string[]): Record<string, string[]> {
   return mirrors;
 }
 
-/** Returns the value of `--config`. */
 export function configFileOf(args: readonly string[]): string | undefined {
   const value = readFlags(args).settings.find(({ name }) => name === 'config')?.value;
   return typeof value === 'string' ? value : undefined;

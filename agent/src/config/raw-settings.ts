@@ -19,7 +19,6 @@ export interface RawSettings {
   readonly problems: readonly string[];
 }
 
-/** Whether the option is allowed in the configuration file. */
 export function isSetting(name: string): name is OptionName {
   return Object.hasOwn(OPTIONS, name) && !COMMANDS.includes(name);
 }

@@ -358,7 +358,6 @@ export class Engine implements EngineApi {
     }
   }
 
-  /** Removes the parent cgroup if it is empty. */
   #removeEmptyCgroups(): void {
     for (const directory of cgroupDirectories(this.#context.cgroups, this.#context.cgroupParent)) {
       try {

@@ -1,13 +1,11 @@
 import { isDigest } from '@skep/oci';
 
-/** A peer's request for a manifest or blob. */
 export interface BlobRequest {
   readonly isHead: boolean;
   readonly kind: 'manifests' | 'blobs';
   readonly digest: string;
 }
 
-/** An inclusive byte range. */
 export interface ByteRange {
   readonly first: number;
   readonly last: number;

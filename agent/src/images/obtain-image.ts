@@ -10,7 +10,6 @@ export interface ImageSources<T> {
   locate(question: RpcRequest<'findImage'>): Promise<RpcResponse<'findImage'> | undefined>;
   /** Pulls from peers, and calls `failed` for each one that fails. */
   fetch(manifest: string, sources: readonly ImageSource[], failed: (nodeId: string) => void): Promise<T>;
-  /** Pulls from the registry. */
   pull(): Promise<T>;
   pause(durationMs: number): Promise<void>;
 }

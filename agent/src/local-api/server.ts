@@ -24,7 +24,6 @@ export interface RunningManager {
   /** Empty if the manager was started by an older swarmd, which did not record it. */
   readonly version: string;
   readonly build: string;
-  /** Whether the running build is the installed one. */
   readonly isInstalled: boolean;
   /** What a pending restart is waiting for. Empty if none is pending. */
   readonly waitsFor: string;

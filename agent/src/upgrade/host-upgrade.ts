@@ -11,7 +11,6 @@ import { UpgradeFollower } from './upgrade-follower.ts';
 export interface HostUpgradeOptions {
   /** A directory that only root can access. */
   readonly folder: string;
-  /** The `upgrade-command` setting. */
   readonly command: string | undefined;
   /** The path of the running program. */
   readonly program: string;

@@ -24,7 +24,6 @@ const STREAMS_MAX = 1_000;
 export interface AgentStreamPorts {
   readonly engine: EngineApi;
   readonly log: Logger;
-  /** Returns the ID of a task's container on this node. */
   containerOf(taskId: string): string | undefined;
   send(message: AgentMessage): void;
   isConnected(): boolean;

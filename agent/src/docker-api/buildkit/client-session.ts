@@ -97,7 +97,6 @@ export class ClientSession {
           );
   }
 
-  /** Returns the client's credentials for a registry, if any. */
   async credentials(host: string): Promise<RegistryCredentials | undefined> {
     const response = await this.#callOptional(
       '/moby.filesync.v1.Auth/Credentials',

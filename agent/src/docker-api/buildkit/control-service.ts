@@ -186,7 +186,6 @@ async function tunnelSession(builds: ActiveBuilds, call: GrpcCall): Promise<void
   await builds.holdSession(new ClientSession(id, openTunnel(call), call.metadata[SHARED_KEY_HEADER]?.[0]));
 }
 
-/** Returns the host's address on the default bridge network. */
 function bridgeAddress({ networks }: DockerApiContext): string {
   try {
     return networks.inspectNetwork('bridge').ipam[0]?.gateway?.replace(/\/.*$/, '') ?? '';

@@ -7,7 +7,6 @@ import type { BuildCall } from '../../engine/api/build-report.ts';
 import { parseCall } from './build-calls.ts';
 import { exportersOf } from './image-exports.ts';
 
-/** Location of a build context. */
 export type ContextLocation =
   /** A client directory, by its name in the session. */
   | { readonly kind: 'local'; readonly name: string }

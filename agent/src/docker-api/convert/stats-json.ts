@@ -93,7 +93,6 @@ export function statsToDocker(
   };
 }
 
-/** Returns the zero stats of a stopped container. */
 export function emptyStatsToDocker(container: { readonly id: string; readonly name: string }): DockerStats {
   return {
     name: `/${container.name}`,

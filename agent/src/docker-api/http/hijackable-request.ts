@@ -1,6 +1,5 @@
 import { IncomingMessage } from 'node:http';
 
-/** Returns whether a request hijacks its connection. */
 export type HijackPredicate = (method: string, url: string) => boolean;
 
 /** The upgrade flag from Node's parser. The base constructor sets it before a subclass field would exist. */
@@ -23,7 +22,6 @@ export function hijackableRequestClass(shouldHijack: HijackPredicate): typeof In
   };
 }
 
-/** Returns whether the client sent the upgrade headers. */
 export function requestsUpgrade({ headers }: IncomingMessage): boolean {
   return headers.upgrade !== undefined && /\bupgrade\b/i.test(headers.connection ?? '');
 }

@@ -36,7 +36,6 @@ const CACHE_FILTERS = [
   'unused-for',
 ];
 
-/** Routes of the classic builder and the build cache. */
 export function buildRoutes(context: DockerApiContext, builds: ActiveBuilds): Route[] {
   return [
     { method: 'POST', path: '/build', handle: (exchange) => build(context, builds, exchange) },

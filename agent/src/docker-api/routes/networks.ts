@@ -29,7 +29,6 @@ import { checkEndpoints, checkNetworkMode } from './endpoint-checks.ts';
 import { pruneCutoff } from './prune.ts';
 import { onManager } from './swarm-access.ts';
 
-/** Routes of local and cluster networks. */
 export function networkRoutes(context: DockerApiContext): Route[] {
   return [
     { method: 'GET', path: '/networks', handle: (exchange) => list(context, exchange) },

@@ -9,7 +9,6 @@ export function credentialsOf(exchange: Exchange): { readonly credentials?: Regi
   return auth === undefined ? {} : { credentials: toCredentials(auth) };
 }
 
-/** Converts Docker's `AuthConfig` to the engine's credentials. */
 export function toCredentials(auth: DockerAuthConfig): RegistryCredentials {
   const [user, ...rest] = auth.auth
     ? new TextDecoder().decode(decodeBase64(auth.auth, 'auth')).split(':')

@@ -10,7 +10,6 @@ const RESPONSE_TIMEOUT_MS = 30_000;
 const CONNECT_TIMEOUT_MS = 5_000;
 const RETRY_INTERVAL_MS = 100;
 
-/** A connection to the local manager. */
 export interface ManagerConnection {
   readonly transport: Transport;
   close(): Promise<void>;

@@ -26,7 +26,6 @@ export interface ClientDirectory {
   ) => Promise<Readable>;
 }
 
-/** The source of a build context. */
 export type BuildSource =
   /** A tar archive, uncompressed or compressed with gzip, zstd, bzip2 or xz. */
   | { readonly kind: 'archive'; readonly archive: Readable }
@@ -129,7 +128,6 @@ export interface BuildResult {
   readonly tags: readonly string[];
 }
 
-/** A build cache entry. */
 export interface BuildCacheRecord {
   readonly id: string;
   /** The layer of a step, a cache mount, or the copy of a client's context. */

@@ -82,7 +82,6 @@ export interface ContainerSummary {
   readonly rootfsBytes?: number;
 }
 
-/** A resolved mount. */
 export interface MountPoint {
   readonly type: 'bind' | 'volume' | 'tmpfs' | 'image';
   readonly name?: string;
@@ -320,7 +319,6 @@ export interface ContainerApi {
   attach(ref: string, options?: AttachOptions): Promise<AttachedStreams>;
   /** Publishes a `detach` event. Does nothing if the container does not exist. */
   noteDetach(ref: string): void;
-  /** Resizes the terminal. */
   resize(ref: string, rows: number, columns: number): Promise<void>;
   /** `ps` options as in `docker top`; `-ef` when absent. */
   top(ref: string, psOptions?: string): Promise<ProcessTable>;

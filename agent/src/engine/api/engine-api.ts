@@ -21,7 +21,6 @@ export interface EngineApi {
   readonly events: EventApi;
   info(): Promise<EngineInfo>;
   diskUsage(): Promise<DiskUsage>;
-  /** Returns the resource usage of the entire host. */
   hostUsage(): Promise<HostMetrics>;
   /** Releases the engine's resources. Containers keep running. */
   close(): Promise<void>;

@@ -29,7 +29,6 @@ export interface ExecDetails {
   readonly pid: number;
 }
 
-/** A started exec with its streams. */
 export interface StartedExec extends AttachedStreams {
   /** Settles when the process has ended and its output has been read or dropped. Never rejects. */
   readonly exitCode: Promise<number>;

@@ -26,7 +26,6 @@ export interface NetworkAttachment {
   readonly links?: readonly string[];
 }
 
-/** A request to publish a container port. */
 export interface PortPublication {
   readonly containerPort: number;
   readonly protocol: TransportProtocol;

@@ -38,7 +38,6 @@ export interface ImageAtNodes {
 
 /** Transfers images between this engine and other nodes. */
 export interface SharedImages {
-  /** Returns all local images. */
   list(): readonly NodeImage[];
   /** Returns a local blob, if present. A layer is available before the rest of its image has been downloaded. */
   findBlob(digest: string): Promise<LocalBlob | undefined>;

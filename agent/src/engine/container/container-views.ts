@@ -11,7 +11,6 @@ import type { ContainerEntry, ContainerRecord, ResolvedMount } from '../state/co
 import type { EnginePaths } from '../state/engine-paths.ts';
 import { rootOfProcess } from './rootfs/root-references.ts';
 
-/** Converts a container's state to its API form. */
 export function toState(entry: ContainerEntry): ContainerState {
   const { state, effective } = entry.record;
   return {
@@ -30,7 +29,6 @@ export function toState(entry: ContainerEntry): ContainerState {
   };
 }
 
-/** Returns a container's list entry. */
 export function toSummary(entry: ContainerEntry): ContainerSummary {
   const { record } = entry;
   const prepared = record.network?.prepared;

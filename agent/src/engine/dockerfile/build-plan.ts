@@ -115,7 +115,6 @@ export interface BuildPlan {
   /** The stages that the target needs, by index. Each comes after its dependencies. */
   readonly stages: ReadonlyMap<number, Stage>;
   readonly target: Stage;
-  /** The number of stages in the Dockerfile. */
   readonly stageCount: number;
   /** `SOURCE_DATE_EPOCH`. */
   readonly epochMs: number | undefined;

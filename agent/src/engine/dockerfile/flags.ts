@@ -52,7 +52,6 @@ export function parseFlags({ keyword, flags }: Pick<Statement, 'keyword' | 'flag
   return parsed;
 }
 
-/** The value of a flag, or the empty string. */
 export function flagValue(flags: Flags, name: string): string {
   return flags.get(name)?.[0] ?? '';
 }

@@ -13,7 +13,6 @@ export interface ProcessTree {
   readonly candidates: () => Promise<ReadonlySet<number>>;
 }
 
-/** Sends a signal to every process of an exec. */
 export async function signalTree(tree: ProcessTree, signal: NodeJS.Signals): Promise<void> {
   for (const pid of await findMembers(tree)) {
     send(pid, signal);

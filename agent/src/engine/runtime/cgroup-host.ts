@@ -25,7 +25,6 @@ const NSFS_MAGIC = 0x6e736673;
 const INITIAL_MOUNT_NAMESPACES: readonly number[] = [0xeffffff8, 0xf0000000, 0xf0000001];
 const REENTERED_VARIABLE = 'SKEP_MOUNT_NAMESPACE';
 
-/** The host's cgroup setup. */
 export interface CgroupHost {
   readonly version: 1 | 2;
   /** The mount point of each controller's hierarchy. On v2 the only key is `unified`. */

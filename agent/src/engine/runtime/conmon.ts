@@ -19,7 +19,6 @@ const responseSchema = z.object({
   message: z.string().optional(),
 });
 
-/** An OCI runtime and its state directory. */
 export interface OciRuntime {
   readonly name: string;
   /** The executable to run. */
@@ -45,7 +44,6 @@ export interface ConmonRequest {
   readonly stdin: boolean;
   /** Keep the container's standard input open when a client detaches. */
   readonly leaveStdinOpen: boolean;
-  /** The path of an exec's OCI process spec. */
   readonly execProcessPath?: string;
 }
 

@@ -85,7 +85,6 @@ function isPid(name: string): boolean {
   return /^\d+$/.test(name);
 }
 
-/** Returns undefined if the process has exited. */
 async function readProcess(name: string): Promise<ProcessInfo | undefined> {
   const [stat, cmdline] = await Promise.all(
     ['stat', 'cmdline'].map((file) => readFile(`/proc/${name}/${file}`, 'utf8').catch(() => '')),

@@ -188,7 +188,6 @@ export function openPathInRoot(root: string, path: string): number | undefined {
   return openInRoot(root, path, O_PATH);
 }
 
-/** Whether `path` exists inside `root`. */
 export function existsInRoot(root: string, path: string): boolean {
   const fd = openInRoot(root, path, O_PATH);
   if (fd === undefined) {

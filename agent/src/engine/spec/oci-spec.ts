@@ -297,7 +297,6 @@ function oomScoreAdjOf(requested: number, inherited: number): number | undefined
   return requested === 0 && inherited >= 0 ? undefined : requested;
 }
 
-/** Converts a user to its OCI form. */
 export function processUser(user: ResolvedUser): OciProcess['user'] {
   const { uid, gid } = user;
   // As in Docker, the primary group is also a supplementary one, so that a process cannot drop it to bypass a group's

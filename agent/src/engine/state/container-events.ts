@@ -19,7 +19,6 @@ export function publishContainerEvent(
   });
 }
 
-/** Publishes a connect or disconnect event for each of a container's networks. */
 export function publishAllNetworkEvents(
   events: EventBus,
   record: Pick<ContainerRecord, 'id' | 'network'>,
@@ -28,7 +27,6 @@ export function publishAllNetworkEvents(
   publishNetworkEvents(events, record, { action, interfaces: record.network?.prepared.interfaces ?? [] });
 }
 
-/** Publishes a connect or disconnect event for each of the given interfaces. */
 export function publishNetworkEvents(
   events: EventBus,
   container: Pick<ContainerRecord, 'id'>,

@@ -110,12 +110,10 @@ export interface ContainerEntry {
   freezeCount?: number;
 }
 
-/** The names of the volumes that a container mounts. */
 export function volumeNamesOf({ mounts }: Pick<ContainerRecord, 'mounts'>): string[] {
   return mounts.flatMap(({ type, name }) => (type === 'volume' && name !== undefined ? [name] : []));
 }
 
-/** The IDs of the images that a container runs or mounts. */
 export function imageIdsOf({ imageId, mounts }: ContainerRecord): string[] {
   return [imageId, ...mounts.filter(({ type }) => type === 'image').map(({ source }) => source)];
 }

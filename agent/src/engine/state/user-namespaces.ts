@@ -17,7 +17,6 @@ import { mountMapped } from '../runtime/mapped-mount.ts';
 import { unmount } from '../runtime/system-calls.ts';
 import { openMapNamespace } from '../runtime/user-namespace.ts';
 
-/** The host IDs of a container's root user. */
 export interface HostRoot {
   readonly uid: number;
   readonly gid: number;

@@ -17,7 +17,6 @@ import {
 
 import type { PoolSpec } from './ipam-checks.ts';
 
-/** An address pool of one family. */
 export interface AddressPool {
   readonly subnet: string;
   readonly gateway: string;

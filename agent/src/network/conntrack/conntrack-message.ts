@@ -20,7 +20,6 @@ export interface Flow {
   /** IP protocol number: 6 is TCP, 17 is UDP. */
   readonly protocol: number;
   readonly source: string;
-  /** The original destination. */
   readonly destination: string;
   /** 0 for a protocol without ports. */
   readonly destinationPort: number;
@@ -57,7 +56,6 @@ export interface FlowsPart {
   readonly isLast: boolean;
 }
 
-/** Decodes one datagram of the dump. */
 export function decodeFlows(datagram: Buffer): FlowsPart {
   const messages = messagesOf(datagram);
   const end = messages.findIndex(({ type }) => type === NLMSG_DONE || type === NLMSG_ERROR);

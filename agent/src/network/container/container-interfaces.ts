@@ -17,7 +17,6 @@ import { ensureParent } from '../macvlan/parent-links.ts';
 /** Creates and deletes container interfaces over netlink, without a child process. */
 export class ContainerInterfaces {
   readonly #netns: NetnsDirectory;
-  /** Netlink socket in the host namespace. */
   readonly #host = new NetlinkSocket('routes');
 
   constructor(netns: NetnsDirectory) {

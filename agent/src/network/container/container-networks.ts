@@ -64,7 +64,6 @@ export interface ContainerNetworksOptions {
   readonly onAdopted: () => Promise<void>;
 }
 
-/** The network configuration of one container. */
 interface ContainerRecord {
   readonly request: NetworkRequest;
   readonly gateways: GatewayNetworks;

@@ -92,7 +92,6 @@ function isInternal({ kind, network }: JoinableNetwork): boolean {
   );
 }
 
-/** MTU of a container's interface on this network. */
 export function interfaceMtu(network: JoinableNetwork, underlayMtu: number): number {
   return network.kind === 'local'
     ? (network.network.mtu ?? underlayMtu)

@@ -12,7 +12,6 @@ interface Connectivity {
   readonly gateways: GatewayNetworks;
 }
 
-/** Reserves the host ports of containers. */
 export class ContainerPorts {
   readonly #host: HostNetwork;
   readonly #ports: HostPorts;

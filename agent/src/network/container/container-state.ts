@@ -80,7 +80,6 @@ export function takenAddresses(
   return taken;
 }
 
-/** Returns the plan for creating a container's interface. */
 export function interfacePlan(
   attachment: LocalAttachment,
   on: {

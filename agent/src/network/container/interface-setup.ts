@@ -29,7 +29,6 @@ export interface InterfacePlan {
   /** Absent on an IPv6-only network. */
   readonly gateway?: string;
   readonly mtu: number;
-  /** Whether this interface carries the container's default route. */
   readonly isDefaultRoute: boolean;
   /** Set if the attachment has an IPv6 address. */
   readonly ipv6?: { readonly gateway: string; readonly isDefaultRoute: boolean };

@@ -2,7 +2,6 @@ import * as dnsPacket from 'dns-packet';
 
 import type { DnsDecision, DnsQuestion } from './dns-answer.ts';
 
-/** A parsed query. */
 export interface DnsQuery {
   readonly question: DnsQuestion;
   readonly packet: dnsPacket.DecodedPacket;

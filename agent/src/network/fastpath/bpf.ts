@@ -33,7 +33,6 @@ export function createMap({ name, type, keyBytes, valueBytes, entriesMax }: BpfM
   return withMemlockRetry(() => bpf(COMMAND.createMap, request));
 }
 
-/** Sets one element of an array map. */
 export function setInArray(map: number, index: number, value: Buffer): void {
   const key = Buffer.alloc(4);
   key.writeUInt32LE(index);

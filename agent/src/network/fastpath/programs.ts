@@ -93,7 +93,6 @@ export interface FastPathMaps {
   readonly generation: number;
 }
 
-/** The kernel features that the programs depend on. */
 export interface KernelFeatures {
   /** Whether bpf_ktime_get_coarse_ns is available. */
   readonly hasCoarseClock: boolean;

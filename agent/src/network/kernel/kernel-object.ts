@@ -63,7 +63,6 @@ export interface DeviceAddress {
   readonly address: string;
 }
 
-/** A permanent neighbour. */
 export interface Neighbour {
   readonly kind: 'neighbour';
   readonly device: string;

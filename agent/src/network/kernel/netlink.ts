@@ -63,7 +63,6 @@ export interface NetlinkRequest {
   readonly isSilent?: boolean;
 }
 
-/** One end of a new veth pair. */
 export interface VethEnd {
   readonly name: string;
   readonly mtu: number;

@@ -120,7 +120,6 @@ export function parseHostNetworks(naming: Naming, listings: IpListings): string[
   return [...new Set(networks)].sort().slice(0, HOST_NETWORKS_MAX);
 }
 
-/** Gateways of the host's default routes. */
 export function parseGateways(routes: string): string[] {
   return parseArray(RouteEntry, routes, 'ip route').flatMap(({ dst, table, gateway }) =>
     dst === 'default' && table === 'main' && gateway !== undefined ? [gateway] : [],

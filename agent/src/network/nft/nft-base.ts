@@ -2,7 +2,6 @@ import type { IpFamily } from '@skep/kernel';
 
 import type { NftChain, NftSet } from './render-nft.ts';
 
-/** nft keywords by address family. */
 const KEYWORDS = {
   4: { ip: 'ip', type: 'ipv4_addr', icmp: 'icmp' },
   6: { ip: 'ip6', type: 'ipv6_addr', icmp: 'ipv6-icmp' },

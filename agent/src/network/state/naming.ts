@@ -2,7 +2,6 @@ import { parseIp, sha256Hex } from '@skep/kernel';
 
 /** The names and numbers of our kernel objects. Different values own disjoint sets of objects. */
 export interface Naming {
-  /** Two-letter prefix of every device name. */
   readonly devicePrefix: string;
   /** Name of the nft table (family ip). */
   readonly nftTable: string;
@@ -68,7 +67,6 @@ export function bridgedVethName(naming: Naming, endpointId: string): string {
   return `${naming.devicePrefix}p${endpointDigits(endpointId)}`;
 }
 
-/** Linux bridge of a local network. */
 export function bridgeName(naming: Naming, networkId: string): string {
   return `${naming.devicePrefix}b${networkId.slice(0, 12)}`;
 }

@@ -143,7 +143,6 @@ export function poolsOf(network: LocalNetwork, family?: IpFamily): AddressPool[]
   ];
 }
 
-/** Whether the network has a Linux bridge on the host. */
 export function hasBridge({ macvlan, configOnly }: LocalNetwork): boolean {
   return macvlan?.parent === undefined && configOnly === undefined;
 }

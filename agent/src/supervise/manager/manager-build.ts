@@ -12,7 +12,6 @@ const BuildRecord = Build.extend({ pid: z.int(), startTicks: z.string() });
 /** A manager's version, and a digest of its program that distinguishes builds of the same version. */
 export type ManagerBuild = z.infer<typeof Build>;
 
-/** Returns the build that is currently installed. */
 export function installedBuild(program: string, version: string): ManagerBuild {
   const folder = dirname(program);
   const hash = createHash('sha256');

@@ -204,7 +204,6 @@ export class ManagerProcess {
     return this.#options.launcher.exitReason();
   }
 
-  /** Stops the manager and its supervision. */
   async stop(): Promise<void> {
     this.#desired = undefined;
     const record = (await this.#launching) ?? this.#record ?? this.#adopt();

@@ -6,7 +6,6 @@ import type { ManagerOrigin } from '../manager/manager-process.ts';
 
 const PORT = /:(\d+)$/;
 
-/** Returns the address of the local manager. */
 export function ownManagerAddress({
   advertiseAddr,
   listenAddr,

@@ -25,7 +25,6 @@ export class SystemdNotifier {
     return new SystemdNotifier((text) => sendDatagram(socket, text), watchdogOf(environment, pid));
   }
 
-  /** Whether systemd receives the notifications. */
   get isEnabled(): boolean {
     return this.#send !== undefined;
   }

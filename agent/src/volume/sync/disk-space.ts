@@ -7,7 +7,6 @@ const RESERVE_BYTES_MAX = 256 * 1024 * 1024;
 const RESERVE_SHARE = 0.05;
 const CHECK_INTERVAL_BYTES = 32 * 1024 * 1024;
 
-/** The error for a disk that has no space for `what`. */
 export function noSpace(what: string, detail: string): SwarmError {
   return new SwarmError('resource_exhausted', `not enough disk space for ${what}: ${detail}`, {
     temporary: false,

@@ -9,7 +9,6 @@ export type GetPullCredentials = (
   request: RpcRequest<'pullCredentials'>,
 ) => Promise<PullCredentials | undefined>;
 
-/** An image that a task of this node needs. */
 export interface NeededImage {
   readonly reference: string;
   readonly taskId: string;
@@ -21,7 +20,6 @@ export interface AuthenticatedPullPorts {
   readonly getCredentials: GetPullCredentials;
 }
 
-/** The result of a request for credentials. */
 type CredentialsResult = { readonly login: PullCredentials | undefined } | { readonly failure: unknown };
 
 /**

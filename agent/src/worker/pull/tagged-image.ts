@@ -1,6 +1,5 @@
 import type { ImageApi, PullResult } from '../../engine/api/image-api.ts';
 
-/** Returns the manifest digest of each local image, by image ID. */
 export async function listManifestDigests(
   images: Pick<ImageApi, 'list' | 'inspect'>,
 ): Promise<ReadonlyMap<string, string>> {

@@ -12,7 +12,6 @@ const PLUGINS = [
   { type: 'Volume', name: 'local' },
 ];
 
-/** Returns the description that this node reports to the managers. */
 export async function describeNode(
   engine: Pick<EngineApi, 'info'>,
   host: {

@@ -22,7 +22,6 @@ export interface AssignmentState {
 
 /** The changes that one update made. */
 export interface AssignmentDelta {
-  /** Tasks that are new or changed. */
   readonly changedTaskIds: ReadonlySet<string>;
   readonly removedTaskIds: ReadonlySet<string>;
   readonly hasPayloadChange: boolean;

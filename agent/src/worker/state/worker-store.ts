@@ -49,7 +49,6 @@ export class WorkerStore {
     return state;
   }
 
-  /** Returns the last status of each task. */
   loadStatuses(): Map<string, { readonly status: TaskStatus; readonly isAcked: boolean }> {
     const statuses = new Map<string, { status: TaskStatus; isAcked: boolean }>();
     for (const row of this.#database.read('SELECT taskId, value, isAcked FROM status')) {

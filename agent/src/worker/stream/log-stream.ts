@@ -13,7 +13,6 @@ const START_POLL_MS = 50;
 
 type LogSelection = Omit<Extract<StreamOpen, { kind: 'containerLogs' }>, 'kind' | 'container'>;
 
-/** Streams the logs of a container. */
 export async function serveLogs(
   containers: Pick<ContainerApi, 'inspect' | 'logs'>,
   stream: OpenStream,

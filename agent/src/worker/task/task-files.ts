@@ -12,7 +12,6 @@ import type { WirePayload } from '@skep/wire';
 
 import type { InjectedFile } from '../../engine/api/container-config.ts';
 
-/** The node that a task runs on. */
 export interface TaskNode {
   readonly id: string;
   readonly hostname: string;

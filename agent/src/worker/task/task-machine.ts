@@ -40,7 +40,6 @@ export type ObservedContainer =
       readonly error: string;
     };
 
-/** The input of the task state machine. */
 export interface TaskSnapshot {
   readonly task: Task;
   /** False after the task was unassigned. Its container is then removed. */

@@ -63,7 +63,6 @@ export function addListOptions(command: Command, id = 'IDs'): Command {
     .option('--format <format>', "output format: table, json, or a Go template such as '{{.Name}}'", 'table');
 }
 
-/** Adds `--format` to an inspect command. */
 export function addFormatOption(command: Command): Command {
   return command.option(
     '-f, --format <format>',

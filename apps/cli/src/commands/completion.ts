@@ -2,7 +2,6 @@ import { print } from '../terminal/output.ts';
 import { visibleCommands, visibleOptions } from '../usage/tree.ts';
 import type { Command } from './command.ts';
 
-/** Registers `swarm completion`. */
 export function registerCompletion(program: Command): void {
   program
     .command('completion')

@@ -19,7 +19,6 @@ interface CreateOptions {
   readonly label?: readonly string[];
 }
 
-/** Registers `swarm network`. */
 export function registerNetwork(program: Command): void {
   const network = program.command('network').description('manage overlay networks');
   network

@@ -41,7 +41,6 @@ export interface ChannelSecrets {
 
 const PORTS: Readonly<Record<Security, number>> = { tls: 465, starttls: 587, none: 25 };
 
-/** Registers `swarm notification`. */
 export function registerNotification(program: Command): void {
   const group = program
     .command('notification')

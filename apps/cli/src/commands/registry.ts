@@ -30,7 +30,6 @@ interface LoginOptions {
   readonly credentialHelper?: string;
 }
 
-/** Registers `swarm registry`. */
 export function registerRegistry(program: Command): void {
   const group = program.command('registry').description('manage registry credentials');
   registerLogin(group);

@@ -52,7 +52,6 @@ export function splitPair(text: string): readonly [key: string, value: string | 
   return split === -1 ? [text, undefined] : [text.slice(0, split), text.slice(split + 1)];
 }
 
-/** Converts `key=value` flags to a map. */
 export function keyValues(items: readonly string[] | undefined): Record<string, string> {
   return Object.fromEntries(
     (items ?? []).map((item): [string, string] => {
@@ -99,7 +98,6 @@ const MOUNT_KEYS = [
 
 const isTrue = (text: string | undefined): boolean => ['true', '1'].includes(text ?? '');
 
-/** Parses --mount. */
 export function parseMountFlag(text: string): Mount {
   const pairs = commaPairs('--mount', text, MOUNT_KEYS);
   const target = pairs['target'] ?? pairs['dst'] ?? pairs['destination'];

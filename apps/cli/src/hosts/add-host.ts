@@ -53,7 +53,6 @@ export interface AddPlan {
   readonly source: PackageSource | undefined;
   /** Serializes work across hosts, because each manager that joins changes the quorum. */
   readonly serialize: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Reports progress on a host. */
   readonly report: (host: RemoteHost, line: string) => void;
 }
 

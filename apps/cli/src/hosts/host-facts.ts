@@ -22,7 +22,6 @@ export interface HostFacts {
   readonly installMethod: string | undefined;
   /** The status from swarmd, or undefined if it does not respond. */
   readonly info: HostInfo | undefined;
-  /** Whether Docker Swarm is active on the host. */
   readonly isInDockerSwarm: boolean;
   /** The managers that the host can reach. */
   readonly reachableManagers: readonly string[];

@@ -1,6 +1,5 @@
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
-/** The error of one host. */
 export interface HostFailure {
   readonly name: string;
   readonly error: unknown;

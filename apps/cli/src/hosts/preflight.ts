@@ -13,7 +13,6 @@ const CLOCK_SKEW_MAX_S = 30;
 export interface HostRequirements {
   /** Manager addresses, as `host:port`. */
   readonly managers: readonly string[];
-  /** IDs of the existing nodes. */
   readonly nodeIds: ReadonlySet<string>;
   /** The package to install, if there is one. */
   readonly source: Pick<PackageFile, 'kind' | 'version' | 'machine'> | undefined;
@@ -21,7 +20,6 @@ export interface HostRequirements {
   readonly start: string | undefined;
 }
 
-/** Whether the host is already a node of this cluster. */
 export function isClusterNode(facts: HostFacts, { nodeIds }: Pick<HostRequirements, 'nodeIds'>): boolean {
   return isMember(facts) && nodeIds.has(facts.info?.nodeId ?? '');
 }

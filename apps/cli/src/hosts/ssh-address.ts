@@ -53,7 +53,6 @@ export function parseSshAddress(text: string): SshAddress {
   };
 }
 
-/** Formats an address as an `ssh://` URL. */
 export function renderSshAddress({ user, host, port }: SshAddress): string {
   const shown = host.includes(':') ? `[${host}]` : host;
   return `${SCHEME}${user === undefined ? '' : `${user}@`}${shown}${port === undefined ? '' : `:${String(port)}`}`;

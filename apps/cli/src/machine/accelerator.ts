@@ -8,7 +8,6 @@ import type { Accelerator, ImageArchitecture } from './record.ts';
 
 const PROBE_TIMEOUT_MS = 20_000;
 
-/** Display names of the accelerators. */
 export const ACCELERATOR_NAMES: Readonly<Record<Accelerator, string>> = {
   kvm: 'KVM',
   hvf: 'Hypervisor.framework',

@@ -27,7 +27,6 @@ function descriptionOf(name: string): string | undefined {
   return ok ? (/"Description":\s*"((?:[^"\\]|\\.)*)"/.exec(output)?.[1] ?? '') : undefined;
 }
 
-/** Formats a socket path as a Docker host URL. */
 export function dockerHostOf(socketPath: string, os: NodeJS.Platform): string {
   return os === 'win32' ? `npipe://${socketPath.replaceAll('\\', '/')}` : `unix://${socketPath}`;
 }

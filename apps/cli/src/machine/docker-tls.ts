@@ -23,7 +23,6 @@ function savedPort(name: string): number | undefined {
   return existsSync(portFile(name)) ? Number(readFileSync(portFile(name), 'utf8')) : undefined;
 }
 
-/** Returns the machine's TLS endpoint if it has one, and otherwise its socket. */
 export function dockerEndpointOf(name: string): DockerEndpoint {
   const port = savedPort(name);
   return port === undefined

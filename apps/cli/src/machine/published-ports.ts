@@ -66,7 +66,6 @@ export function planForwards(
   };
 }
 
-/** Returns the remedy for a privileged port (below 1024). */
 function privilegeRemedy(port: number, os: NodeJS.Platform): string {
   switch (os) {
     case 'linux':

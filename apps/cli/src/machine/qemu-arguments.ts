@@ -93,7 +93,6 @@ export interface MachineFiles {
 export function machineArguments(machine: {
   readonly record: MachineRecord;
   readonly accelerator: Accelerator;
-  /** The output of `qemu --version`. */
   readonly qemuVersion?: string;
   readonly files: MachineFiles;
   readonly ports: MachinePorts;

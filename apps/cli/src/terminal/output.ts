@@ -151,7 +151,6 @@ export function compileFormat(format: string): Template {
   return compileTemplate(text, { what: '--format' });
 }
 
-/** Prints an object as JSON or with a template. */
 export function printObject(value: unknown, format: string): void {
   if (format === 'json') {
     printJson(value);

@@ -1,6 +1,5 @@
 type Rows = readonly (readonly [term: string, meaning: string])[];
 
-/** The environment variables that select the connection. */
 export const CONNECTION_VARIABLES: Rows = [
   ['SKEP_HOST', 'default for --host'],
   ['SKEP_TOKEN', 'default for --token'],

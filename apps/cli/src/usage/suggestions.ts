@@ -216,7 +216,6 @@ const FLAG_SUGGESTIONS: Readonly<Record<string, Readonly<Record<string, string>>
   'stack diff': { '-f': '-c', '--file': '--compose-file' },
 };
 
-/** Returns the suggestion for an unknown subcommand, if there is one. */
 export function suggestCommand(
   path: string,
   word: string,
@@ -231,7 +230,6 @@ export function suggestCommand(
   );
 }
 
-/** Returns the suggestion for an unknown flag, if there is one. */
 export function suggestFlag(path: string, flag: string): string | undefined {
   const suggestions = FLAG_SUGGESTIONS[path];
   return suggestions !== undefined && Object.hasOwn(suggestions, flag) ? suggestions[flag] : undefined;

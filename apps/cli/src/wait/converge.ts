@@ -87,7 +87,6 @@ function blockedFailure(name: string, reason: string): Failure {
   return { code: 'failed_precondition', message: `service ${name}: ${reason}`, isBlocked: true };
 }
 
-/** Tracks the convergence of one service. */
 class ServiceWaiter {
   readonly #connection: Connection;
   readonly #target: ServiceTarget;

@@ -25,7 +25,6 @@ export interface Builder {
   readonly isInUse: (id: string) => boolean;
 }
 
-/** One running build. */
 export interface Build extends Builder {
   readonly request: BuildRequest;
   readonly workspace: Workspace;

@@ -76,7 +76,6 @@ export class ExitWaiters {
     });
   }
 
-  /** Resolves all waiters for this event. */
   settle(containerId: string, event: ExitEvent, status: ExitStatus): void {
     for (const waiter of [...(this.#waiters.get(containerId) ?? [])]) {
       if (waiter.events.includes(event)) {

@@ -7,7 +7,6 @@ import { parseBytes } from '@skep/kernel';
 import type { LoggingConfig } from '../../api/container-config.ts';
 import { writeControl } from './log-reader.ts';
 
-/** Retention limits of a container's log. */
 export interface LogLimits {
   /** A file is rotated when it reaches this size. */
   readonly bytesMax: number;

@@ -30,7 +30,6 @@ export function nextHealth(
 export interface HealthMonitorOptions {
   readonly execs: ExecApi;
   readonly log: Logger;
-  /** Called when the status has changed. */
   readonly onChange: (entry: ContainerEntry, status: HealthStatus) => void;
 }
 

@@ -19,7 +19,6 @@ function protectsSubmounts(kernelRelease: string): boolean {
   return major > 5 || (major === 5 && minor >= 12);
 }
 
-/** Returns the OCI mount options of a volume or bind mount. */
 export function bindOptions(
   mount: Pick<ResolvedMount, 'destination' | 'isReadOnly' | 'isRecursive' | 'propagation' | 'submounts'>,
   { sourceFlags, isDirectory, kernelRelease, runtimeProtectsSubmounts }: MountEnvironment,

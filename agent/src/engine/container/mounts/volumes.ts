@@ -32,7 +32,6 @@ export async function acquireVolume(
   });
 }
 
-/** Releases a container's volumes. Idempotent. */
 export async function releaseVolumes(context: EngineContext, { id, mounts }: ContainerRecord): Promise<void> {
   const volumes = mounts.filter(({ type }) => type === 'volume');
   for (const name of new Set(volumes.map((mount) => mount.name ?? ''))) {

@@ -57,7 +57,6 @@ function linkedContainers(containers: ContainerStore, record: ContainerRecord): 
     });
 }
 
-/** Returns the `/etc/hosts` entries of a container's links. */
 export function linkedHosts(containers: ContainerStore, record: ContainerRecord): readonly HostsEntry[] {
   return linkedContainers(containers, record).map(({ address, alias, record: other }) => ({
     address,
@@ -65,7 +64,6 @@ export function linkedHosts(containers: ContainerStore, record: ContainerRecord)
   }));
 }
 
-/** Returns the environment variables of a container's links. */
 export function linkedEnvironment(containers: ContainerStore, record: ContainerRecord): readonly string[] {
   return linkedContainers(containers, record).flatMap(({ address, alias, record: other }) => {
     const { env, exposedPorts } = other.effective;

@@ -46,7 +46,6 @@ export async function thaw(context: EngineContext, entry: ContainerEntry): Promi
   }
 }
 
-/** Returns the status of the container's last exit. */
 export function exitStatusOf(entry: ContainerEntry): ExitStatus {
   const { exitCode, isOomKilled, hasSurvivedOom, finishedAtMs, error } = entry.record.state;
   return {

@@ -152,7 +152,6 @@ export function unmountRootfs(paths: EnginePaths, containerId: string): void {
   unmount(paths.container(containerId).merged);
 }
 
-/** Whether a directory is a mount point. */
 export function isMounted(directory: string): boolean {
   const stats = statSync(directory, { throwIfNoEntry: false });
   const parent = statSync(dirname(directory), { throwIfNoEntry: false });

@@ -41,7 +41,6 @@ export interface BuildLine {
   readonly aux?: { readonly ID?: string };
 }
 
-/** Registers `swarm build`. */
 export function registerBuild(program: Command): void {
   program
     .command('build <context>')

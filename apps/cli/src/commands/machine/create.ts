@@ -31,7 +31,6 @@ interface CreateOptions extends SizeFlags {
   readonly use: boolean;
 }
 
-/** Registers `swarm machine create`. */
 export function registerMachineCreate(machine: Command): void {
   machine
     .command('create [name]')

@@ -36,7 +36,6 @@ interface DrainOptions extends WaitFlags {
 
 const YES_HELP = 'do not prompt when services have data on a drained node';
 
-/** Registers `swarm node`. */
 export function registerNode(program: Command): void {
   const node = program.command('node').description('manage nodes');
   registerLs(node);

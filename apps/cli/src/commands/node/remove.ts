@@ -17,7 +17,6 @@ interface RemoveOptions {
   readonly yes?: boolean;
 }
 
-/** Registers `swarm node rm`. */
 export function registerNodeRm(node: Command): void {
   node
     .command('rm <node...>')

@@ -18,7 +18,6 @@ interface CreateFlags extends SpecFlags, WaitFlags {
   readonly addHost?: readonly string[];
 }
 
-/** Registers `swarm service create`. */
 export function registerServiceCreate(service: Command): void {
   const command = service
     .command('create <image> [command...]')
@@ -57,7 +56,6 @@ export function registerServiceCreate(service: Command): void {
   );
 }
 
-/** Converts the arguments and flags to a service spec. */
 export function toSpec(image: string, args: readonly string[], flags: CreateFlags): ServiceSpec {
   const env = parseEnvironment(undefined, flags.envFile);
   const update = updateConfigOf('update', flags, undefined);

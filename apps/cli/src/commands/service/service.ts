@@ -31,7 +31,6 @@ import { registerRevisions } from './revisions.ts';
 
 const FILTERS = ['name', 'id', 'label', 'mode'];
 
-/** Registers `swarm service`. */
 export function registerService(program: Command): void {
   const service = program.command('service').description('manage services');
   registerServiceCreate(service);

@@ -60,7 +60,6 @@ export interface SpecFlags {
   readonly rollbackOrder?: string;
 }
 
-/** Adds the shared flags to a command. */
 export function addSpecFlags(command: Command): Command {
   command
     .option('-u, --user <name>', 'user name or UID, with an optional :group')
@@ -220,7 +219,6 @@ function restartPart(flags: SpecFlags): TaskSpec['restart'] {
   });
 }
 
-/** Applies flags to the update or rollback policy. */
 export function updateConfigOf(
   phase: 'update' | 'rollback',
   flags: SpecFlags,

@@ -19,7 +19,6 @@ interface UpdateFlags extends SpecFlags, WaitFlags {
   readonly rollback?: boolean;
 }
 
-/** Registers `swarm service update`. */
 export function registerServiceUpdate(service: Command): void {
   const command = service
     .command('update <service>')

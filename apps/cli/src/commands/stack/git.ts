@@ -137,7 +137,6 @@ function printDeployed({ item, plan, webhook }: StackGitDeployed): void {
   }
 }
 
-/** Registers `swarm stack git`. */
 export function registerGit(stack: Command): void {
   stack
     .command('git <stack>')

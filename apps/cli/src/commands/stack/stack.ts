@@ -39,7 +39,6 @@ interface DeployOptions extends PlanOptions, WaitFlags {
 
 const REVISIONS_MAX = 100;
 
-/** Registers `swarm stack`. */
 export function registerStack(program: Command): void {
   const stack = program.command('stack').description('manage stacks');
   registerDeployAndPlan(stack);

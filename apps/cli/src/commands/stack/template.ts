@@ -23,7 +23,6 @@ export interface TemplateOptions {
 
 type Values = Readonly<Record<string, string>>;
 
-/** Registers `swarm template`. */
 export function registerTemplate(program: Command): void {
   const template = program
     .command('template')

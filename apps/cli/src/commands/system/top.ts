@@ -37,7 +37,6 @@ interface TopOptions extends ListOptions {
   readonly stream: boolean;
 }
 
-/** Registers `swarm top`. */
 export function registerTop(program: Command): void {
   addListOptions(
     program

@@ -14,7 +14,6 @@ interface ExecOptions {
   readonly env?: readonly string[];
 }
 
-/** Registers `swarm exec`. */
 export function registerExec(program: Command): void {
   program
     .command('exec <task> [command...]')

@@ -17,7 +17,6 @@ interface UpgradeFlags {
   readonly detach?: boolean;
 }
 
-/** Registers `swarm upgrade`. */
 export function registerUpgrade(program: Command): void {
   const group = program
     .command('upgrade <file...>')

@@ -35,7 +35,6 @@ interface RecoverOptions extends WaitFlags, PassphraseFlag {
   readonly yes?: boolean;
 }
 
-/** Registers `swarm recover`. */
 export function registerRecover(program: Command): void {
   const command = program
     .command('recover [node]')
