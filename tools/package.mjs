@@ -61,11 +61,15 @@ const DESTINATIONS = {
 };
 const MANUALS = [
   {
-    ...{ name: 'swarm', section: 1, program: 'apps/cli/dist/swarm.mjs' },
+    name: 'swarm',
+    section: 1,
+    program: 'apps/cli/dist/swarm.mjs',
     description: 'Run swarm COMMAND --help for the options of a command.',
   },
   {
-    ...{ name: 'swarmd', section: 8, program: 'agent/dist/swarmd.mjs' },
+    name: 'swarmd',
+    section: 8,
+    program: 'agent/dist/swarmd.mjs',
     description:
       'Runs as the systemd service skep. Settings are read from /etc/skep/swarmd.yaml and have the same names as these flags.',
   },

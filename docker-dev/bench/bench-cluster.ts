@@ -86,7 +86,10 @@ export class BenchCluster {
       EndpointSpec: {
         Mode: 'vip',
         Ports: ports.map((port) => ({
-          ...{ Protocol: 'tcp', TargetPort: port, PublishedPort: port, PublishMode: 'ingress' },
+          Protocol: 'tcp',
+          TargetPort: port,
+          PublishedPort: port,
+          PublishMode: 'ingress',
         })),
       },
     };

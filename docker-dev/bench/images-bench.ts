@@ -134,7 +134,9 @@ class ImagesBench {
     const body = { image: NAME, from: '*', nodes: [paths.name] };
     for (let isDone = false; !isDone;) {
       const { nodes } = (await mustCall(this.#first.paths.apiSocket, {
-        ...{ method: 'POST', path: '/api/v1/images/pull', body },
+        method: 'POST',
+        path: '/api/v1/images/pull',
+        body,
       })) as { readonly nodes: readonly { readonly isDone: boolean; readonly error?: unknown }[] };
       const failed = nodes.find(({ error }) => error !== undefined);
       if (failed !== undefined) {

@@ -128,12 +128,16 @@ async function taskEndpoint(lab: Lab, cluster: BenchCluster, host: string): Prom
 /** Creates one service on each host. The second publishes a port. Returns the VIP of the second. */
 async function createServices(cluster: BenchCluster): Promise<string> {
   const { Id } = await cluster.call<{ readonly Id: string }>('POST', '/networks/create', {
-    ...{ Name: NETWORK, Driver: 'overlay' },
+    Name: NETWORK,
+    Driver: 'overlay',
   });
   const ids: string[] = [];
   for (const host of HOSTS) {
     const id = await cluster.createService({
-      ...{ name: `on-${host}`, replicas: 1, networks: [NETWORK], constraints: [`node.hostname==${host}`] },
+      name: `on-${host}`,
+      replicas: 1,
+      networks: [NETWORK],
+      constraints: [`node.hostname==${host}`],
       ports: host === HOSTS[1] ? [ECHO_PORT] : [],
     });
     ids.push(id);

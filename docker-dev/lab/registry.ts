@@ -35,7 +35,8 @@ export async function serveRegistry({ folder, address, at, from }: RegistryOptio
   const log = openSync(join(folder, 'registry.log'), 'a');
   const [program, ...args] = [...at, 'docker-registry', 'serve', configFile];
   const child = spawn(program, args, {
-    ...{ stdio: ['ignore', log, log], detached: true },
+    stdio: ['ignore', log, log],
+    detached: true,
     env: { ...process.env, OTEL_TRACES_EXPORTER: 'none' },
   });
   closeSync(log);

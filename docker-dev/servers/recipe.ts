@@ -34,7 +34,10 @@ export function serverArguments(
 ): readonly string[] {
   const options = ['--skip=cleanup/apt', `--customize-hook=${customize}`];
   return bootstrapArguments(directory, sources, {
-    ...{ release, architecture: 'amd64', packages: PACKAGES, options },
+    release,
+    architecture: 'amd64',
+    packages: PACKAGES,
+    options,
   });
 }
 

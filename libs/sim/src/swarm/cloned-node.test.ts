@@ -22,7 +22,12 @@ function quietScenario(): SwarmScenario {
   return {
     ...drawn,
     ...Object.fromEntries(rates.map((key) => [key, 0])),
-    ...{ managers: 3, hosts: 4, safetyMs: 600_000, latencyMs: [1, 5], engineMs: [1, 20], writeMs: [1, 3] },
+    managers: 3,
+    hosts: 4,
+    safetyMs: 600_000,
+    latencyMs: [1, 5],
+    engineMs: [1, 20],
+    writeMs: [1, 3],
   };
 }
 
@@ -89,8 +94,16 @@ class CloneFixture {
       role: () => 'worker',
       roleWanted: noop,
       engine: new SimEngine({
-        ...{ host: OTHER_HOST, queue, random: new Prng(2), engineMs: [200, 300], plant: undefined },
-        ...{ pullFailureShare: 0, startFailureShare: 0, onCreated: noop, onStarted: noop, onEnded: noop },
+        host: OTHER_HOST,
+        queue,
+        random: new Prng(2),
+        engineMs: [200, 300],
+        plant: undefined,
+        pullFailureShare: 0,
+        startFailureShare: 0,
+        onCreated: noop,
+        onStarted: noop,
+        onEnded: noop,
       }),
       random: new Prng(3),
       plant: undefined,
