@@ -15,7 +15,7 @@ import { FastTime } from '../core/fast-time.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
-import type { Duties, ManagerParts } from '../swarm/world-extension.ts';
+import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import { AlertReceiver } from './alert-receiver.ts';
 
 /** A disk alert fires after 10 simulated seconds and resolves after 2. */

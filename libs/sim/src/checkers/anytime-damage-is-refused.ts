@@ -1,13 +1,17 @@
 import { isSwarmError } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 
-import type { SimMember } from '../raft/sim-member.ts';
+interface StoppedMember {
+  readonly raftId: number;
+  readonly disk: { readonly isDamaged: boolean };
+  start(): void;
+}
 
 /**
  * anytime_damageIsRefused: a member does not start on a corrupt log. Starts the member, and returns false if it
  * correctly rejected its log.
  */
-export function startUnlessDamaged(member: Pick<SimMember, 'raftId' | 'disk' | 'start'>): boolean {
+export function startUnlessDamaged(member: StoppedMember): boolean {
   const { isDamaged } = member.disk;
   try {
     member.start();

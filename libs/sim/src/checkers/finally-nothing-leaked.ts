@@ -1,13 +1,22 @@
 import { findAddressLeak } from '@skep/orchestrator/checkers';
 import type { ReadTx } from '@skep/store';
 
-import type { SimEngine } from '../swarm/sim-engine.ts';
+interface Container {
+  readonly id: string;
+  readonly taskId: string;
+  readonly state: string;
+}
+
+interface Engine {
+  readonly containers: ReadonlyMap<string, Container>;
+  readonly running: readonly Container[];
+}
 
 /**
  * finally_nothingLeaked: every container belongs to a task of its node, containers and tasks agree on what is running,
  * and every allocated address has an owner. Describes the first leak.
  */
-export function findLeak(tx: ReadTx, engines: ReadonlyMap<string, SimEngine>): string | undefined {
+export function findLeak(tx: ReadTx, engines: ReadonlyMap<string, Engine>): string | undefined {
   for (const [nodeId, engine] of engines) {
     for (const { id, taskId, state } of engine.containers.values()) {
       const task = tx.get('task', taskId);

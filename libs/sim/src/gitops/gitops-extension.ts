@@ -11,7 +11,7 @@ import { FastTime } from '../core/fast-time.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
-import type { Duties, ManagerParts } from '../swarm/world-extension.ts';
+import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import { FakeRepository, commitOf } from './fake-repository.ts';
 import { stackPorts } from './stack-ports.ts';
 

@@ -3,7 +3,7 @@ import { ManagerMessage, decodeFrame, encodeFrame, type VolumeReport, type RpcSo
 
 import type { SimHost } from '../swarm/sim-host.ts';
 import type { SwarmWorld } from '../swarm/swarm-world.ts';
-import type { ManagerParts } from '../swarm/world-extension.ts';
+import type { ManagerParts } from '../swarm/manager-extension.ts';
 import type { StorageScenario } from './storage-scenario.ts';
 
 const TIMEOUT_MS = 10_000;

@@ -2,10 +2,10 @@ import { schedulePoisson } from '../core/poisson.ts';
 import type { ManagerProcess } from './manager-process.ts';
 import { changeRole } from './roles.ts';
 import type { SimHost } from './sim-host.ts';
-import type { SwarmWorld } from './swarm-world.ts';
+import type { WorldContext } from './world-context.ts';
 
 /** Schedules the faults of the safety phase. */
-export function startNemesis(world: SwarmWorld): void {
+export function startNemesis(world: WorldContext): void {
   const { scenario, random, queue } = world;
   const schedule = { queue, random, isOn: () => world.isHarmful };
   const managers = (): readonly SimHost[] => world.hosts.filter(({ manager }) => manager.isWanted);
@@ -49,13 +49,13 @@ export function startNemesis(world: SwarmWorld): void {
 }
 
 /** Restarts the agent and the manager of a host. Its containers keep running. */
-export function restartProcesses(world: SwarmWorld, host: SimHost): void {
+export function restartProcesses(world: WorldContext, host: SimHost): void {
   crashManager(world, host, true);
   crashAgent(world, host, false);
 }
 
 function crashManager(
-  world: SwarmWorld,
+  world: WorldContext,
   { number, manager }: SimHost,
   isHostAlive: boolean,
   downtimeMs = 50,
@@ -75,7 +75,7 @@ function crashManager(
 }
 
 /** Restarts a manager after a delay. A corrupt log fails the start, and is restored for the next attempt. */
-function startManagerLater(world: SwarmWorld, manager: ManagerProcess, downtimeMs = 50): void {
+function startManagerLater(world: WorldContext, manager: ManagerProcess, downtimeMs = 50): void {
   world.queue.after(downtimeMs + world.random.nextInt(8_000), () => {
     if (manager.isWanted && !manager.process.isUp && !manager.start()) {
       world.refusalCount += 1;
@@ -86,7 +86,7 @@ function startManagerLater(world: SwarmWorld, manager: ManagerProcess, downtimeM
 }
 
 function crashAgent(
-  world: SwarmWorld,
+  world: WorldContext,
   { number, agent }: SimHost,
   isPowerLoss: boolean,
   downtimeMs = 100,
@@ -109,7 +109,7 @@ function crashAgent(
   });
 }
 
-function partition(world: SwarmWorld): void {
+function partition(world: WorldContext): void {
   const { random, network } = world;
   const numbers = random.shuffle(world.hosts.map(({ number }) => number));
   const size = 1 + random.nextInt(Math.max(1, numbers.length - 1));
@@ -119,7 +119,7 @@ function partition(world: SwarmWorld): void {
   });
 }
 
-function pause(world: SwarmWorld, { agent, manager }: SimHost): void {
+function pause(world: WorldContext, { agent, manager }: SimHost): void {
   const isManager = manager.isWanted && world.random.chance(0.5);
   const durationMs = 500 + world.random.nextInt(6_000);
   if (isManager) {

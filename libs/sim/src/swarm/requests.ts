@@ -1,22 +1,32 @@
 import type { UpdateContext } from '@skep/controlplane';
 import { isSwarmError } from '@skep/kernel';
 
-import type { SwarmWorld } from './swarm-world.ts';
+import type { EventQueue } from '../core/event-queue.ts';
+import type { TraceHash } from '../core/trace-hash.ts';
+import type { SimManager } from './sim-manager.ts';
 import type { Command } from './workload.ts';
 
 /** The actor and ID of a request. */
 export type UserContext = Pick<UpdateContext<never>, 'actor' | 'requestId'>;
 
+/** The part of the swarm world that requests need. */
+export interface RequestsContext {
+  readonly queue: EventQueue;
+  readonly trace: TraceHash;
+  anyLeader(): SimManager | undefined;
+  guard(work: Promise<unknown>): void;
+}
+
 const RETRY_MS = 250;
 
 /** Sends user requests to the managers and counts the acknowledgements. */
 export class Requests {
-  readonly #world: SwarmWorld;
+  readonly #world: RequestsContext;
   #count = 0;
   #acknowledgedCount = 0;
   #settledCount = 0;
 
-  constructor(world: SwarmWorld) {
+  constructor(world: RequestsContext) {
     this.#world = world;
   }
 

@@ -2,12 +2,12 @@ import { effectiveRole } from '@skep/controlplane/parts';
 import type { NodeRole } from '@skep/model';
 
 import type { SimHost } from './sim-host.ts';
-import type { SwarmWorld } from './swarm-world.ts';
+import type { WorldContext } from './world-context.ts';
 
 const RETRY_MS = 1_000;
 
 /** Handles a role change on a host: requests a new certificate from the leader and assumes the role in it. */
-export function followRole(world: SwarmWorld, host: SimHost, desired: NodeRole): void {
+export function followRole(world: WorldContext, host: SimHost, desired: NodeRole): void {
   if (host.role === desired) {
     return;
   }
@@ -31,7 +31,7 @@ export function followRole(world: SwarmWorld, host: SimHost, desired: NodeRole):
   });
 }
 
-function assumeRole(world: SwarmWorld, host: SimHost, role: NodeRole): void {
+function assumeRole(world: WorldContext, host: SimHost, role: NodeRole): void {
   if (host.role === role) {
     return;
   }
@@ -48,7 +48,7 @@ function assumeRole(world: SwarmWorld, host: SimHost, role: NodeRole): void {
 }
 
 /** Promotes or demotes a random node through any manager that considers itself the leader. */
-export async function changeRole(world: SwarmWorld): Promise<void> {
+export async function changeRole(world: WorldContext): Promise<void> {
   const leader = world.anyLeader();
   const host = world.random.pick(world.hosts);
   const managers = world.hosts.filter(({ role }) => role === 'manager').length;

@@ -19,11 +19,11 @@ import { decodeEntry, encodeEntry, type AppliedEntry, type ReadTx, type WriteTx 
 import type { SwarmPlant } from '../core/plants.ts';
 import type { MemberApplication } from '../raft/sim-member.ts';
 import type { SimProcess } from '../core/sim-process.ts';
+import type { ManagerExtension, ManagerParts } from './manager-extension.ts';
 import { RaftPort } from './raft-port.ts';
 import { silentLog } from './silent-log.ts';
 import { SimGroup } from './sim-group.ts';
 import { plantedTx } from './swarm-plants.ts';
-import type { ManagerParts, WorldExtension } from './world-extension.ts';
 
 export interface SimManagerOptions {
   readonly nodeId: string;
@@ -32,7 +32,7 @@ export interface SimManagerOptions {
   readonly clock: Clock;
   readonly random: Prng;
   readonly plant: SwarmPlant | undefined;
-  readonly extension: Pick<WorldExtension, 'duties' | 'loopTx' | 'isLegacyManager'> | undefined;
+  readonly extension: ManagerExtension | undefined;
   readonly newRaftId: () => number;
   readonly pump: () => void;
   readonly onApplied: (store: Replica['store'], applied: AppliedEntry) => void;

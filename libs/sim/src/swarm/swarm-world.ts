@@ -28,6 +28,7 @@ import { plantedForAgent, plantedForManager } from './swarm-plants.ts';
 import type { SwarmRun } from './swarm-run.ts';
 import { drawSwarmScenario, type SwarmScenario } from './swarm-scenario.ts';
 import { Workload, repairAll } from './workload.ts';
+import type { WorldContext } from './world-context.ts';
 import type { WorldExtension } from './world-extension.ts';
 
 const SETUP_MS = 60_000;
@@ -43,7 +44,7 @@ const DIGEST_EVERY = 3;
  * Simulates a cluster in one process, driven by one seed: managers with the real Raft, store, control loops and
  * dispatcher, hosts with the real worker on a simulated engine, a workload and a nemesis.
  */
-export class SwarmWorld {
+export class SwarmWorld implements WorldContext {
   readonly seed: number;
   readonly scenario: SwarmScenario;
   readonly queue = new EventQueue();
@@ -52,7 +53,7 @@ export class SwarmWorld {
   readonly hosts: readonly SimHost[];
   readonly connections: SimConnections;
   readonly trace = new TraceHash();
-  readonly requests = new Requests(this);
+  readonly requests: Requests = new Requests(this);
   readonly #root: Prng;
   readonly #safety = new RaftSafety();
   readonly #checkers = new SwarmCheckers();

@@ -15,7 +15,7 @@ import { AnytimeUpgradeLimitHolds } from '../checkers/anytime-upgrade-limit-hold
 import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
-import type { Duties, ManagerParts } from '../swarm/world-extension.ts';
+import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import { HostUpgrader, type LeaderRequest } from './host-upgrader.ts';
 
 const PACKAGE: UpgradePackage = {

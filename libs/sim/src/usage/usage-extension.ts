@@ -15,7 +15,7 @@ import { Violation } from '@skep/orchestrator/checkers';
 import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import { FastTime } from '../core/fast-time.ts';
 import type { Problem } from '../swarm/convergence.ts';
-import type { Duties, ManagerParts } from '../swarm/world-extension.ts';
+import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 
 /** The leader samples twice per simulated second, and followers fetch every 1.5 seconds. */
 const SPEED = 20;
