@@ -110,7 +110,7 @@ describe('invalid input gets a precise error', () => {
   test.each<[string, () => Promise<CurlResponse>, number, RegExp]>([
     ['malformed JSON', () => curl('/api/v1/services', json('{"name": ')), 400, /JSON/],
     ['an unknown field', () => curl('/api/v1/services', json(service({ colour: 'red' }))), 400, /colour/],
-    ['a name with blanks', () => curl('/api/v1/services', json(service({ name: 'my web' }))), 400, /name/],
+    ['a name with spaces', () => curl('/api/v1/services', json(service({ name: 'my web' }))), 400, /name/],
     [
       'negative replicas',
       () => curl('/api/v1/services', json(service({ mode: { type: 'replicated', replicas: -1 } }))),
@@ -128,7 +128,7 @@ describe('invalid input gets a precise error', () => {
       /network nowhere not found/,
     ],
     [
-      'a constraint that is none',
+      'an invalid constraint',
       () =>
         curl(
           '/api/v1/services',

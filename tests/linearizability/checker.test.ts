@@ -24,16 +24,16 @@ const op = (input: RegisterInput, output: RegisterOutput, callMs: number, return
 
 describe('linearizable histories', () => {
   test.each<[string, Op[]]>([
-    ['none at all', []],
-    ['one after another', [op(write('b'), wrote(2), 0, 1), op(read, saw('b', 2), 2, 3)]],
-    ['a read beside a write sees the old', [op(write('b'), wrote(2), 0, 10), op(read, saw('a', 1), 1, 2)]],
-    ['a read beside a write sees the new', [op(write('b'), wrote(2), 0, 10), op(read, saw('b', 2), 1, 2)]],
+    ['an empty history', []],
+    ['sequential operations', [op(write('b'), wrote(2), 0, 1), op(read, saw('b', 2), 2, 3)]],
+    ['a concurrent read sees the old value', [op(write('b'), wrote(2), 0, 10), op(read, saw('a', 1), 1, 2)]],
+    ['a concurrent read sees the new value', [op(write('b'), wrote(2), 0, 10), op(read, saw('b', 2), 1, 2)]],
     [
-      'a write whose answer never came takes effect late',
+      'an in-doubt write takes effect late',
       [op(write('b'), unknown, 0, Infinity), op(read, saw('a', 1), 5, 6), op(read, saw('b', 9), 7, 8)],
     ],
     [
-      'a write whose answer never came never takes effect',
+      'an in-doubt write never takes effect',
       [op(write('b'), unknown, 0, Infinity), op(read, saw('a', 1), 5, 6)],
     ],
     [
@@ -41,7 +41,7 @@ describe('linearizable histories', () => {
       [op(cas(1, 'b'), wrote(2), 0, 10), op(cas(1, 'c'), conflict, 0, 10), op(read, saw('b', 2), 11, 12)],
     ],
     [
-      'a compare-and-set against a version that an unknown write made',
+      'a compare-and-set on the version of an in-doubt write',
       [
         op(write('b'), unknown, 0, Infinity),
         op(read, saw('b', 5), 1, 2),
@@ -61,18 +61,18 @@ describe('non-linearizable histories', () => {
       'a lost write',
       [op(write('b'), wrote(2), 0, 1), op(write('c'), wrote(3), 2, 3), op(read, saw('b', 2), 4, 5)],
     ],
-    ['a value from nowhere', [op(read, saw('z', 1), 0, 1)]],
-    ['a refused write that took effect', [op(cas(7, 'b'), conflict, 0, 1), op(read, saw('b', 2), 2, 3)]],
+    ['a value that was never written', [op(read, saw('z', 1), 0, 1)]],
+    ['a rejected write that took effect', [op(cas(7, 'b'), conflict, 0, 1), op(read, saw('b', 2), 2, 3)]],
     [
       'two winners of one compare-and-set',
       [op(cas(1, 'b'), wrote(2), 0, 10), op(cas(1, 'c'), wrote(3), 0, 10)],
     ],
     [
-      'new, then old again',
+      'non-monotonic reads',
       [op(write('b'), wrote(2), 0, 10), op(read, saw('b', 2), 1, 2), op(read, saw('a', 1), 3, 4)],
     ],
     [
-      'a write without answer that takes effect twice',
+      'an in-doubt write that takes effect twice',
       [
         op(write('b'), unknown, 0, Infinity),
         op(read, saw('b', 2), 1, 2),
@@ -81,8 +81,11 @@ describe('non-linearizable histories', () => {
       ],
     ],
     ['a conflict although nothing had changed', [op(cas(1, 'b'), conflict, 0, 1)]],
-    ['a version that goes back', [op(write('b'), wrote(5), 0, 1), op(write('c'), wrote(4), 2, 3)]],
-    ['before its call', [op(read, saw('b', 2), 0, 1), op(write('b'), wrote(2), 2, 3)]],
+    ['a decreasing version', [op(write('b'), wrote(5), 0, 1), op(write('c'), wrote(4), 2, 3)]],
+    [
+      'a write that takes effect before its call',
+      [op(read, saw('b', 2), 0, 1), op(write('b'), wrote(2), 2, 3)],
+    ],
   ])('%s', (_name, history) => {
     expect(check(model, history)).toMatchObject({ isLinearizable: false });
   });

@@ -85,7 +85,7 @@ describe('in a new cluster', () => {
 
   test.each([
     ['an administrator', () => admin],
-    ['root on a manager, and the Docker API with it,', () => server.local({ 'x-skep-via': 'docker' })],
+    ['root on a manager, through the Docker API,', () => server.local({ 'x-skep-via': 'docker' })],
   ])('%s needs no grant', async (_, client) => {
     for (const [index, spec] of [WITH_PATH, WITH_CAPABILITY, WITH_NETWORK, PRIVILEGED].entries()) {
       const body = { ...spec, name: `web${String(index)}` };

@@ -75,7 +75,7 @@ describe('the WebSockets of a user close immediately on every manager', () => {
     ['when they are removed', () => leader.local().call('removeUser', { params: { user: 'dan' } })],
     ['when they sign out', (headers) => leader.ask('DELETE', '/api/v1/session', { headers })],
     [
-      'when their session ends by itself',
+      'when their session expires',
       () => {
         cluster.commit((tx) => {
           tx.list('session').forEach(({ id }) => tx.patch('session', id, { expiresAtMs: 1 }));
