@@ -51,7 +51,6 @@ export function onUnauthenticated(handler: (() => Promise<void>) | undefined): v
   signIn = handler;
 }
 
-/** Returns the URL of an API path. */
 export function apiUrl(path: string, query: Query = {}): string {
   const search = new URLSearchParams();
   for (const [key, value] of Object.entries(query)) {

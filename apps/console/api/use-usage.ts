@@ -48,21 +48,18 @@ function useUsage<T extends Measured>(
   }, [data, error]);
 }
 
-/** Polls the usage of one node, or of all nodes. */
 export function useNodeUsage(id?: string): Usage<NodeUsage> {
   return useUsage(`nodes ${id ?? ''}`, (signal) =>
     call('listNodeUsage', { query: id === undefined ? {} : { id }, signal }),
   );
 }
 
-/** Polls the usage of one service, or of all services. */
 export function useServiceUsage(id?: string): Usage<ServiceUsage> {
   return useUsage(`services ${id ?? ''}`, (signal) =>
     call('listServiceUsage', { query: id === undefined ? {} : { id }, signal }),
   );
 }
 
-/** Polls the usage of every running task while enabled. */
 export function useAllTaskUsage(isEnabled: boolean): Usage<TaskUsage> {
   return useUsage(isEnabled ? 'tasks' : undefined, (signal) =>
     call('listTaskUsage', { query: { limit: TASKS_MAX }, signal }),

@@ -26,7 +26,6 @@ export function withNewest(list: EventList, { items, next }: EventPage): EventLi
     : truncate({ items: [...fresh, ...list.items], hasMore: list.hasMore });
 }
 
-/** Appends a page of older events. */
 export function withOlder(list: EventList, { items, next }: EventPage): EventList {
   const oldest = list.items.at(-1);
   const rest = oldest === undefined ? items : items.filter((event) => isAfter(oldest, event));

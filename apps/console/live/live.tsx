@@ -50,7 +50,6 @@ function useStoreSelector<T>(key: string, read: (store: LiveStore) => T): T {
   );
 }
 
-/** Returns whether the first complete snapshot has arrived. */
 export function useIsLoaded(): boolean {
   return useStoreSelector('rev', (store) => store.isLoaded);
 }
@@ -91,7 +90,6 @@ export function useIsLargeCluster(): boolean {
   return useStoreSelector('tasks', (store) => store.list('tasks').length > LARGE_CLUSTER_TASKS);
 }
 
-/** The secondary indexes of the store. */
 export const INDEXES = [
   { name: 'tasksByService', topic: 'tasks', column: 'serviceId' },
   { name: 'tasksByNode', topic: 'tasks', column: 'nodeId' },

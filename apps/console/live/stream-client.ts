@@ -12,7 +12,6 @@ import {
 } from './protocol.ts';
 import type { LiveStore } from './store.ts';
 
-/** How current the displayed state is. */
 export type Freshness = 'connecting' | 'live' | 'catching-up' | 'reconnecting' | 'offline';
 
 export interface Connection {

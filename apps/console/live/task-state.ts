@@ -12,7 +12,6 @@ export function useCrashLoopClock(): number {
   return useNow(CRASH_LOOP_INTERVAL_MS);
 }
 
-/** Returns a function that computes a task's display state. */
 export function useTaskState(): (task: TaskRow, node: NodeRow | undefined) => ViewState {
   const nowMs = useCrashLoopClock();
   return useCallback((task, node) => taskStateAt(task, node, nowMs), [nowMs]);

@@ -2,7 +2,6 @@ import type { TimeRange } from './histogram.ts';
 import type { LogLine } from './ring.ts';
 import { millisecondsOf } from './time.ts';
 
-/** Selects the lines to show. */
 export interface LogFilter {
   readonly pattern: string;
   readonly isRegex: boolean;
@@ -27,7 +26,6 @@ export const NO_FILTER: LogFilter = {
 export interface Matcher {
   /** Returns whether a line passes the filter, ignoring the time range. */
   readonly matches: (line: LogLine) => boolean;
-  /** Returns whether a line is in the selected time range. */
   readonly isInRange: (line: LogLine) => boolean;
   /** Returns the start and end offsets of each match as a flat list, in the text without escape sequences. */
   readonly marksIn: (text: string) => readonly number[];

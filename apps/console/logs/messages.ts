@@ -26,7 +26,6 @@ export type ToWorker =
   | { readonly t: 'export'; readonly names: readonly string[] }
   | { readonly t: 'close' };
 
-/** An error from the manager. */
 export interface StreamError {
   readonly code: string;
   readonly message: string;

@@ -1,4 +1,3 @@
-/** Converts a timestamp from nanoseconds to milliseconds. */
 export function millisecondsOf(tsNs: string): number {
   return Number(tsNs.slice(0, -6));
 }

@@ -23,5 +23,4 @@ const builders: object = Object.fromEntries(
   PAGE_LIST.map(({ name, path }) => [name, (query?: Query) => url(path, query)]),
 );
 
-/** Builds the URL of each page in the page table. */
 export const routes = builders as { readonly [Name in PageName]: Route<(typeof PAGES)[Name]> };

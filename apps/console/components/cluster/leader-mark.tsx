@@ -1,6 +1,5 @@
 import { Crown } from 'lucide-react';
 
-/** Shows the icon that marks the Raft leader. */
 export function LeaderMark({ label }: { readonly label: string }) {
   return <Crown size={13} strokeWidth={1.75} className="shrink-0 text-muted" role="img" aria-label={label} />;
 }

@@ -10,7 +10,6 @@ import { Fact } from '../../ui/layout/panel.tsx';
 
 type Container = ServiceRow['spec']['task']['container'];
 
-/** Shows the placeholder for an empty list. */
 export function EmptyFact() {
   const t = useTranslations('service');
   return (
@@ -39,7 +38,6 @@ interface MountFactsProps {
   readonly node?: string | undefined;
 }
 
-/** Shows a container's mounts by target path. */
 export function MountFacts({ mounts = [], node }: MountFactsProps) {
   const t = useTranslations('service');
   return mounts.map(({ type, source = '', target, readOnly }) => (

@@ -217,7 +217,6 @@ export function ShareCell({ name, used, capacity }: ShareCellProps) {
   );
 }
 
-/** Shows CPU usage in a table cell. */
 export function UsedCpus({ use: usage }: { readonly use: ServiceUsage['usage'] }) {
   return usage?.cpusUsed === undefined ? (
     <span className="text-muted">–</span>

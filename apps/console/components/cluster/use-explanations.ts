@@ -51,7 +51,6 @@ export function useExplainFinding(): (finding: Finding) => Why {
   return (finding) => explainFinding(finding, reader);
 }
 
-/** Returns a function that explains a task's state. */
 export function useTaskExplanation(): (task: TaskRow) => Why {
   const explain = useExplainFinding();
   const nodeOf = useNodeOf();

@@ -23,7 +23,6 @@ export function useEvents(query: EventQuery): QueryResult<ResponseOf<'listEvents
   return { ...result, data: translated };
 }
 
-/** Translates events into the user's language. */
 export function useTranslatedEvents(events: readonly EventRow[] | undefined): EventRow[] | undefined {
   const nodes = useRows('nodes');
   const reader = useReader();

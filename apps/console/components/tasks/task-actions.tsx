@@ -10,7 +10,6 @@ import { routes } from '../../navigation/routes.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { sendDockRequest } from '../dock/dock-requests.ts';
 
-/** Shows the logs and shell buttons of a task row. */
 export function TaskActions({ task, name }: { readonly task: TaskRow; readonly name: string }) {
   const t = useTranslations('tasks');
   const router = useRouter();

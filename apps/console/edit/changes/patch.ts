@@ -50,7 +50,6 @@ function mergeList(before: readonly unknown[], after: readonly unknown[]): reado
   });
 }
 
-/** Returns `target` with `patch` applied. */
 export function applyPatch(target: unknown, patch: unknown): unknown {
   if (!isRecord(patch)) {
     return Array.isArray(target) && Array.isArray(patch) ? mergeList(target, patch) : patch;

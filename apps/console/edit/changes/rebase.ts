@@ -18,7 +18,6 @@ export interface Rebased<T> {
   readonly conflicts: readonly Conflict<T>[];
 }
 
-/** Returns the fields that differ between two records. */
 export function changedFields<T extends object>(base: T, other: T): readonly (keyof T)[] {
   return (Object.keys(base) as (keyof T)[]).filter((field) => !isDeepEqual(base[field], other[field]));
 }

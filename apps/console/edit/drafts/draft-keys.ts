@@ -7,7 +7,6 @@ export type DraftTarget =
   /** An empty name means a new stack. */
   | { readonly kind: 'stack'; readonly name: string };
 
-/** Returns the key prefix of a user's drafts in a cluster. */
 export function draftKeyPrefix(clusterId: string, user: string): string {
   return `${clusterId}/${user}/`;
 }

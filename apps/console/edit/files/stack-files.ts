@@ -1,6 +1,5 @@
 import { variablesOf } from './variables.ts';
 
-/** A file that the user dropped or picked. */
 export interface LocalFile {
   /** The file name, with its directories if available. */
   readonly path: string;

@@ -2,7 +2,6 @@ import { isAlias, isMap, isNode, isScalar, isSeq, parseAllDocuments, type Node, 
 
 type YamlPath = readonly (string | number)[];
 
-/** The syntactic context of the cursor in a YAML document. */
 export interface CursorContext {
   /** The path of the value, or of the mapping that contains the key. */
   readonly path: YamlPath;
@@ -30,7 +29,6 @@ function documentsOf(text: string): readonly Node[] {
 
 const textOf = (node: unknown): string | undefined => (isScalar(node) ? (node.source ?? '') : undefined);
 
-/** A node and its path. */
 interface Visit {
   readonly node: Node;
   readonly path: YamlPath;
@@ -144,7 +142,6 @@ export function cursorContextAt(text: string, offset: number): CursorContext | u
   });
 }
 
-/** A key's path and its range in the text. */
 export interface KeyRange {
   readonly path: YamlPath;
   readonly from: number;
@@ -173,7 +170,6 @@ export function keysIn(text: string): readonly KeyRange[] {
   return documentsOf(text).flatMap((root) => keysUnder(root, []));
 }
 
-/** Returns the key at `offset`. */
 export function keyRangeAt(text: string, offset: number): KeyRange | undefined {
   return keysIn(text).find(({ from, to }) => from <= offset && offset <= to);
 }

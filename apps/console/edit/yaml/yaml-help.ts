@@ -16,7 +16,6 @@ const HELP: Readonly<Record<'en' | 'fr', () => Promise<{ readonly keyHelp: KeyHe
 
 export interface YamlHelpOptions {
   readonly locale: 'en' | 'fr';
-  /** Returns the current names of cluster objects. */
   readonly names: () => LiveNames;
 }
 

@@ -10,7 +10,6 @@ interface RoleFieldProps {
   readonly onChange: (role: UserRole) => void;
 }
 
-/** Role selector with a description of the selected role. */
 export function RoleField({ value, onChange }: RoleFieldProps) {
   const t = useTranslations('access');
   const tokens = useTranslations('tokens');

@@ -120,7 +120,6 @@ function PermissionRow({
   );
 }
 
-/** Panel that lists the host permissions of deployers. */
 function HostPermissions({ granted }: { readonly granted: AccessRules['deployerPermissions'] }) {
   const t = useTranslations('roles');
   const blocked = useBlocked('cluster.write');

@@ -23,7 +23,6 @@ const CreateToken = lazy(() =>
 
 type Token = ResponseOf<'listTokens'>['items'][number];
 
-/** Page that lists, creates and revokes API tokens. */
 export function TokensScreen() {
   const t = useTranslations('tokens');
   const shell = useTranslations('shell');

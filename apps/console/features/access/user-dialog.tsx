@@ -27,7 +27,6 @@ interface UserDialogProps {
   readonly onClose: () => void;
 }
 
-/** Shows the dialog for an action on one user. */
 export function UserDialog({ verb, ...props }: UserDialogProps) {
   switch (verb) {
     case 'role':

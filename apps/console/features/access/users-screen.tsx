@@ -29,7 +29,6 @@ interface OpenDialog {
   readonly user: UserView;
 }
 
-/** Page that lists users, with an action menu for each. */
 export function UsersScreen() {
   const t = useTranslations('access');
   const forbidden = useForbidden('user.read');

@@ -10,7 +10,6 @@ import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { contentsOf, failedParts, type Backup } from './backup-state.ts';
 
-/** Shows the progress or result of the most recent backup job. */
 export function BackupJobStatus({ job: { job, error, isLost } }: { readonly job: BackupJob }) {
   const t = useTranslations('backups');
   return (

@@ -18,7 +18,6 @@ interface SchedulePanelProps {
   readonly onEnd: () => void;
 }
 
-/** Panel that summarizes the backup schedule. */
 export function SchedulePanel({ schedule, blocked, onChange, onEnd }: SchedulePanelProps) {
   const t = useTranslations('backups');
   if (schedule === undefined) {

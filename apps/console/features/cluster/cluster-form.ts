@@ -2,7 +2,6 @@ import type { ClusterView } from '@skep/contract';
 
 type Spec = ClusterView['spec'];
 
-/** Form state of the cluster settings. */
 export interface ClusterForm {
   readonly name: string;
   readonly history: string;

@@ -26,7 +26,6 @@ const LockDialog = lazy(() => import('./lock-dialog.tsx').then((module) => ({ de
 
 const NS_PER_MS = 1e6;
 
-/** Page that shows and explains the cluster-wide settings. */
 export function ClusterScreen() {
   const cluster = useRows('cluster')[0];
   return (
@@ -113,7 +112,6 @@ function Settings({ spec }: { readonly spec: ClusterView['spec'] }) {
 
 type LockAction = 'on' | 'off' | 'show' | 'rotate';
 
-/** Panel for the autolock setting and the unlock key. */
 function AutolockPanel({ isOn }: { readonly isOn: boolean }) {
   const t = useTranslations('cluster');
   const write = useBlocked('cluster.write');

@@ -35,7 +35,6 @@ const POLL_INTERVAL_MS = 5_000;
 const TABS = ['overview', 'logs', 'shell'] as const;
 type Tab = (typeof TABS)[number];
 
-/** Detail page of a container. */
 export function ContainerScreen() {
   const t = useTranslations('containers');
   const router = useRouter();

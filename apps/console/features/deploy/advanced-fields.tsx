@@ -80,7 +80,6 @@ interface AdvancedFieldsProps {
   readonly mark: (key: keyof ServiceForm) => ChangeMark;
 }
 
-/** Shows the advanced service settings in collapsible sections. */
 export function AdvancedFields({ form, change, errors, text, mark }: AdvancedFieldsProps) {
   const t = useTranslations('deploy');
   const join = useSummary();

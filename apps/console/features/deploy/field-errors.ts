@@ -2,7 +2,6 @@ import type { FieldProblem } from '@skep/contract';
 
 import { fieldOfPath, type FormError, type FormField } from '../../edit/service/service-form.ts';
 
-/** One error message per form field. */
 export type FieldErrors = Partial<Record<FormField, string>>;
 
 /** Maps client-side and server-side validation errors to form fields. */

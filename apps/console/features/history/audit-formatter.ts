@@ -10,7 +10,6 @@ import { useReasonTexts } from '../../i18n/provider.tsx';
 import type { FilterFields } from '../../ui/lists/filter.ts';
 import type { AuditEntry } from './revertible.ts';
 
-/** Formats audit entries in the current locale. */
 export interface AuditFormatter {
   readonly action: (entry: AuditEntry) => string;
   readonly detail: (entry: AuditEntry) => string;

@@ -30,7 +30,6 @@ function parseMinSeverity(text: string): MinSeverity {
   return text === 'warning' || text === 'error' ? text : 'all';
 }
 
-/** Page that lists cluster events, newest first. */
 export function EventsScreen() {
   const t = useTranslations('history');
   const c = useTranslations('common');

@@ -18,7 +18,6 @@ interface EventsTabProps {
   readonly empty: string;
 }
 
-/** Tab that lists the events of one service or node. */
 export function EventsTab({ of, empty }: EventsTabProps) {
   const t = useTranslations('history');
   const history = useEventHistory({ ...of, limit: PAGE_SIZE, refreshMs: REFRESH_MS });

@@ -5,7 +5,6 @@ import type { Availability } from '../undo/inverse.ts';
 
 export type AuditEntry = ResponseOf<'listAudit'>['items'][number];
 
-/** The data needed to revert an audit entry. */
 export type Revertible =
   | { readonly kind: 'service'; readonly id: string; readonly logIndex: number }
   | {

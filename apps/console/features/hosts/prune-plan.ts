@@ -11,7 +11,6 @@ export interface PruneGroup {
 
 export const KINDS = ['container', 'image', 'volume'] as const;
 
-/** Groups a plan by kind, largest items first. */
 export function groupPlan(items: readonly PruneItem[]): readonly PruneGroup[] {
   return KINDS.flatMap((kind) => {
     const ofKind = items

@@ -53,7 +53,6 @@ function sourceOf({ tags, nodes, isInRegistry, ambiguousTags = [] }: ImageView):
       };
 }
 
-/** Page that lists images with the nodes that store them. */
 export function ImagesScreen() {
   const t = useTranslations('images');
   const query = usePolling(

@@ -12,7 +12,6 @@ interface NodePickerProps {
   readonly onChange: (selected: ReadonlySet<string>) => void;
 }
 
-/** Checkbox list for selecting nodes. */
 export function NodePicker({ nodes, selected, onChange }: NodePickerProps) {
   const t = useTranslations('hosts');
   const areAllSelected = nodes.every(({ id }) => selected.has(id));

@@ -3,7 +3,6 @@ import type { LogsSelect } from '@skep/contract';
 import type { TimeRange } from '../../logs/histogram.ts';
 import type { LogRange } from '../../logs/messages.ts';
 
-/** Kinds of log sources. */
 export const KINDS = ['stacks', 'services', 'nodes'] as const;
 export type SourceKind = (typeof KINDS)[number];
 

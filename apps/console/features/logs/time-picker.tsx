@@ -19,7 +19,6 @@ interface TimePickerProps {
   readonly onBetween: (between: TimeRange) => void;
 }
 
-/** Selects the time range of the logs. */
 export function TimePicker({ span, between, onSpan, onBetween }: TimePickerProps) {
   const t = useTranslations('logs');
   const [isReversed, setReversed] = useState(false);

@@ -35,7 +35,6 @@ function Scale({ by }: { readonly by: 'cpu' | 'memory' }) {
   );
 }
 
-/** Shows the meaning of the tile colors. */
 export function Legend({ by }: { readonly by: ColourBy }) {
   const t = useTranslations('map');
   const states = useTranslations('states');

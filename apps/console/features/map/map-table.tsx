@@ -9,7 +9,6 @@ import { useAllTaskUsage } from '../../api/use-usage.ts';
 import { TasksTable } from '../../components/tasks/tasks-table.tsx';
 import { useThrottledTasks } from '../../live/live.tsx';
 
-/** Shows the map's tasks as a table. */
 export function MapTable() {
   const t = useTranslations('map');
   const all = useThrottledTasks();

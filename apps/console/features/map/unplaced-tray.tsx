@@ -33,7 +33,6 @@ function useUnplaced(): readonly TaskRow[] {
   return useSyncExternalStore(subscribe, read, read);
 }
 
-/** Shows the unscheduled tasks, grouped by reason. */
 export function UnplacedTray({ view }: { readonly view: MapView }) {
   const t = useTranslations('map');
   const reasonOf = useTaskHeadline();

@@ -67,7 +67,6 @@ export interface KeyGroup {
   readonly keys: readonly (readonly [key: string, text: KeyText])[];
 }
 
-/** All keyboard shortcuts, grouped by scope. */
 export const KEY_GROUPS: readonly KeyGroup[] = [
   {
     name: 'everywhere',

@@ -5,7 +5,6 @@ import { useTranslations } from 'use-intl';
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
 import type { KeyGroup } from './key-groups.ts';
 
-/** Lists keyboard shortcuts by group. */
 export function KeyList({ groups }: { readonly groups: readonly KeyGroup[] }) {
   const t = useTranslations('me');
   return (

@@ -7,7 +7,6 @@ import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { keysOn } from './key-groups.ts';
 import { KeyList } from './key-list.tsx';
 
-/** Dialog that lists the keyboard shortcuts of the current page. */
 export function ShortcutsDialog({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('me');
   return (

@@ -9,7 +9,6 @@ import { useWaitForRevision } from '../../live/live.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 
-/** Dialog that creates an overlay network. */
 export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('networks');
   const c = useTranslations('common');

@@ -97,7 +97,6 @@ export interface PublishedPort {
   readonly conflicts: readonly ServiceRow[];
 }
 
-/** Returns the ports that a network's members publish. */
 export function publishedPorts(
   members: readonly ServiceRow[],
   services: readonly ServiceRow[],

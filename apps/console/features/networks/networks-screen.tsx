@@ -38,7 +38,6 @@ function fieldsOf({ network, users }: NetworkItem): FilterFields {
   };
 }
 
-/** Page that lists networks with the services that use them. */
 export function NetworksScreen() {
   const t = useTranslations('networks');
   const isLoaded = useIsLoaded();

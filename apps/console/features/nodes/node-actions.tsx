@@ -19,7 +19,6 @@ interface OpenDialog {
 
 const OpenDialogContext = createContext<(verb: NodeAction, node: NodeRow) => void>(() => undefined);
 
-/** Provides the node action dialogs to its children. */
 export function NodeActions({ children }: { readonly children: ReactNode }) {
   const [dialog, setDialog] = useState<OpenDialog>();
   const openDialog = useMemo(
@@ -61,7 +60,6 @@ export function RoleName({ node }: { readonly node: NodeRow }) {
   );
 }
 
-/** Button for a node's primary action: drain or activate. */
 export function NodeActionButton({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
   const openDialog = useContext(OpenDialogContext);

@@ -36,7 +36,6 @@ const UsageCharts = lazy(() =>
 
 const TABS = ['overview', 'tasks', 'metrics', 'events'] as const;
 
-/** Detail page of a node. */
 export function NodeScreen() {
   return (
     <NodeActions>

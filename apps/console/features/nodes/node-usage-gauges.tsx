@@ -10,7 +10,6 @@ import type { NodeRow, ServiceRow } from '../../live/rows.ts';
 import { ThroughputGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 
-/** Shows gauges of a node's resource usage and reservations. */
 export function NodeUsageGauges({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('usage');
   const { store } = useLive();

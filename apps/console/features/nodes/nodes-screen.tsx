@@ -30,7 +30,6 @@ import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useCan } from '../session/session.tsx';
 import { NodeActions, NodeMenu, RoleName } from './node-actions.tsx';
 
-/** Page that lists the nodes with their status, tasks and usage. */
 export function NodesScreen() {
   return (
     <NodeActions>

@@ -13,7 +13,6 @@ const PORTS: Readonly<Record<(typeof SECURITY_MODES)[number], string>> = {
   none: '25',
 };
 
-/** Form state of a notification channel. */
 export interface ChannelForm {
   readonly name: string;
   readonly form: (typeof CHANNEL_TYPES)[number];

@@ -21,7 +21,6 @@ interface ClusterGaugesProps {
   readonly tolerance: number;
 }
 
-/** Shows gauges for tasks, CPU, memory and managers. */
 export function ClusterGauges({ cluster, managers, tolerance }: ClusterGaugesProps) {
   const t = useTranslations('overview');
   const format = useFormatter();

@@ -11,7 +11,6 @@ import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
-/** Dialog that shows the content of a config. */
 export function ConfigDialog({
   config,
   onClose,

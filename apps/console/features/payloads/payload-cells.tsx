@@ -10,7 +10,6 @@ import { EntityLink } from '../../ui/layout/page.tsx';
 import type { Column } from '../../ui/table/data-table.tsx';
 import { allUsers, type Payload, type PayloadKind, type VersionedPayload } from './versions.ts';
 
-/** Returns the table columns for secrets or configs. */
 export function usePayloadColumns(
   kind: PayloadKind,
   onRead: (config: ConfigRow) => void,
@@ -86,7 +85,6 @@ function PayloadName({ kind, payload, onRead }: PayloadNameProps) {
 
 interface PayloadCardProps extends Omit<PayloadNameProps, 'payload'> {
   readonly line: VersionedPayload;
-  /** Action buttons. */
   readonly children: ReactNode;
 }
 

@@ -10,7 +10,6 @@ import { Bytes } from '../../ui/format/quantity.tsx';
 
 export interface PayloadValue {
   readonly bytes: Uint8Array;
-  /** Whether there is unsaved input. */
   readonly isDirty: boolean;
   readonly text: string;
   readonly setText: (text: string) => void;

@@ -32,7 +32,6 @@ interface CredentialsItem {
   readonly service: ServiceRow | undefined;
 }
 
-/** Page that lists the credentials for private registries. */
 export function RegistriesScreen() {
   const t = useTranslations('registries');
   const query = useQuery('logins', (signal) => call('listRegistryLogins', { signal }));

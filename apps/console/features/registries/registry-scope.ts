@@ -1,4 +1,3 @@
-/** A registry, or a repository prefix in it. */
 interface RegistryScope {
   readonly registry: string;
   readonly repositories?: string | undefined;

@@ -10,7 +10,6 @@ import { useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { EnvironmentFacts, MountFacts, EmptyFact } from '../../components/cluster/spec-facts.tsx';
 
-/** Tab that shows a service's spec by section. */
 export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('service');
   const duration = useDuration();

@@ -60,7 +60,6 @@ const UsageCharts = lazy(() =>
 const TABS = ['overview', 'tasks', 'logs', 'metrics', 'versions', 'config', 'yaml', 'events'] as const;
 type TabKey = (typeof TABS)[number];
 
-/** Detail page of a service. */
 export function ServiceScreen() {
   return (
     <ServiceActions>

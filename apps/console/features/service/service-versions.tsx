@@ -194,7 +194,6 @@ interface RollbackDialogProps {
   readonly onClose: () => void;
 }
 
-/** Dialog that previews and applies a rollback to a revision. */
 function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
   const t = useTranslations('versions');
   const p = useTranslations('plan');

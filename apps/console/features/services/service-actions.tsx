@@ -21,7 +21,6 @@ export function useServiceDialog(): (verb: ServiceAction, service: ServiceRow) =
   return useContext(OpenDialogContext);
 }
 
-/** Provides the service action dialogs to its children. */
 export function ServiceActions({ children }: { readonly children: ReactNode }) {
   const [dialog, setDialog] = useState<OpenDialog>();
   const openDialog = useMemo(

@@ -234,7 +234,6 @@ const DIALOGS = {
   remove: RemoveDialog,
 } as const;
 
-/** Shows the dialog for a service action. */
 export function ServiceDialog({ verb, ...props }: DialogProps & { readonly verb: ServiceAction }) {
   const Component = DIALOGS[verb];
   return <Component {...props} />;

@@ -34,7 +34,6 @@ import { runningTask, useServiceShell } from './service-shell.ts';
 
 const ScaleNote = lazy(() => import('./scale-note.tsx').then((module) => ({ default: module.ScaleNote })));
 
-/** Shows the action buttons and menu of a service row. */
 export const RowActions = memo(function RowActions({ row }: { readonly row: SummarisedService }) {
   const t = useTranslations('services');
   const tasks = useTranslations('tasks');

@@ -8,7 +8,6 @@ import { sendDockRequest } from '../../components/dock/dock-requests.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { shellName } from '../../live/rows.ts';
 
-/** Returns the service's first running task. */
 export function runningTask({ slots }: ServiceSummary): Slot['current'] {
   return slots.find(({ current }) => current?.status.state === 'running')?.current;
 }

@@ -21,7 +21,6 @@ export type SessionState =
 interface Session {
   readonly state: SessionState;
   readonly bootstrap: Bootstrap | undefined;
-  /** Whether the sign-in dialog is open. */
   readonly isSignInOpen: boolean;
   readonly signedIn: () => Promise<void>;
   readonly signedOut: () => void;

@@ -2,7 +2,6 @@ import type { ReactNode } from 'react';
 
 import { Logo } from '../../ui/status/slot-bar.tsx';
 
-/** Layout of the pages before sign-in. */
 export function AuthLayout({ title, children }: { readonly title: string; readonly children: ReactNode }) {
   return (
     <main className="flex min-h-dvh items-start justify-center px-4 pt-[14vh] pb-8">

@@ -36,7 +36,6 @@ const StackSource = lazy(() =>
 const TABS = ['services', 'source', 'revisions', 'git'] as const;
 type TabKey = (typeof TABS)[number];
 
-/** Detail page of a stack. */
 export function StackScreen() {
   const t = useTranslations('stacks');
   const search = useSearchParams();

@@ -75,7 +75,6 @@ function barOf(line: StackSummary) {
 
 const FACETS = ['state'];
 
-/** Page that lists the stacks. */
 export function StacksScreen() {
   const t = useTranslations('stacks');
   const router = useRouter();

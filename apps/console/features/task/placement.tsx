@@ -13,7 +13,6 @@ import { CopyButton } from '../../ui/controls/copy.tsx';
 const LINES_MAX = 12;
 const NAMES_MAX = 4;
 
-/** Shows a command with a copy button. */
 export function CommandLine({ command }: { readonly command: string }) {
   return (
     <p className="flex items-start gap-1">

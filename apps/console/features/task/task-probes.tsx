@@ -16,7 +16,6 @@ const POLL_INTERVAL_MS = 10_000;
 /** An ended task gets no new probes. */
 const ENDED_POLL_INTERVAL_MS = 600_000;
 
-/** Whether the task has a container with a health check. */
 function hasHealthCheck({ status: { container, reason } }: TaskRow): boolean {
   const hasCheck = (container?.health ?? 'none') !== 'none' || reason?.code === 'run.health';
   return hasCheck && container?.containerId !== undefined;

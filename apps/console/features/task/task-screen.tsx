@@ -34,7 +34,6 @@ const UsageCharts = lazy(() =>
 
 const TABS = ['overview', 'logs', 'metrics', 'shell'] as const;
 
-/** Detail page of a task. */
 export function TaskScreen() {
   const t = useTranslations('task');
   const search = useSearchParams();

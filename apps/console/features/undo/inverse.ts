@@ -20,7 +20,6 @@ export type Availability = 'active' | 'pause' | 'drain';
 /** Label values by key. `null` means that the label is absent. */
 export type LabelChange = Readonly<Record<string, string | null>>;
 
-/** The current cluster state. */
 export interface CurrentState {
   readonly services: readonly {
     readonly id: string;

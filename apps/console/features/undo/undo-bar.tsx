@@ -128,7 +128,6 @@ function UndoToast({ offer }: { readonly offer: UndoOffer }) {
   );
 }
 
-/** Returns a function that describes a change. */
 function useDescribeChange(): (offer: UndoOffer) => string {
   const t = useTranslations('undo');
   const texts: {

@@ -14,14 +14,12 @@ const STEPS: Readonly<Record<UpgradeNode['step'], { readonly family: Family; rea
   done: { family: 'ok', glyph: 'complete' },
 };
 
-/** Returns the display state of a node's upgrade step. */
 export function stepState({ step, failure }: Pick<UpgradeNode, 'step' | 'failure'>): ViewState {
   return failure === undefined
     ? { ...STEPS[step], label: `upgrade.${step}` }
     : { family: 'bad', glyph: 'failed', label: 'upgrade.failed' };
 }
 
-/** Returns the display state of an upgrade. */
 export function upgradeState(
   state: UpgradeView['state'],
   progress: { readonly done: number; readonly total: number },

@@ -278,7 +278,6 @@ const DIALOGS = {
   forget: ForgetDialog,
 } as const;
 
-/** Shows the dialog for an action on a copy. */
 export function CopyDialog({ verb, ...props }: CopyDialogProps & { readonly verb: CopyActionKind }) {
   const Component = DIALOGS[verb];
   return <Component {...props} />;

@@ -12,7 +12,6 @@ import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { volumeBackup } from './volume-backup.ts';
 
-/** Shows a volume's backup status. */
 export function VolumeBackupFacts({ volume }: { readonly volume: Parameters<typeof volumeBackup>[0] }) {
   const t = useTranslations('volumes');
   const forbidden = useForbidden('cluster.read');

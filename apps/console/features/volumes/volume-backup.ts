@@ -3,7 +3,6 @@ import type { ResponseOf, VolumeView } from '@skep/contract';
 type Schedule = ResponseOf<'getBackupSchedule'>['schedule'];
 type Backup = ResponseOf<'listBackups'>['items'][number];
 
-/** The backup status of a volume. */
 export type VolumeBackup =
   /** The newest backup that contains it. */
   | { readonly kind: 'saved'; readonly atMs: number; readonly sizeBytes: number | undefined }

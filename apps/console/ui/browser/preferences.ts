@@ -9,7 +9,6 @@ export type Density = 'compact' | 'comfortable';
 export type LocalePreference = 'system' | 'en' | 'fr';
 export type TimeStyle = 'relative' | 'local' | 'utc';
 
-/** The user's preferences in this browser. */
 export interface Preferences {
   readonly theme: ThemePreference;
   readonly density: Density;

@@ -74,7 +74,6 @@ interface CopyFieldProps {
   readonly hasVisibleLabel?: boolean;
 }
 
-/** Shows a command or value with a copy button. */
 export function CopyField({ label, text, shown, hasVisibleLabel = false }: CopyFieldProps) {
   const field = (
     <div className="flex items-start gap-1 rounded-sm border border-line bg-bg py-1 pr-1 pl-3">

@@ -27,7 +27,6 @@ interface ConfirmDialogProps extends SharedProps {
   readonly onConfirm: (() => void) | { readonly form: string };
 }
 
-/** A dialog with a cancel button and a confirm button. */
 export function ConfirmDialog(props: ConfirmDialogProps) {
   const {
     confirm,
@@ -67,7 +66,6 @@ interface ActionDialogProps extends SharedProps {
   readonly isForm?: boolean;
   /** A name that the user must type first, for actions that lose data. */
   readonly typeName?: string | undefined;
-  /** The equivalent CLI command. */
   readonly command?: string;
 }
 

@@ -117,7 +117,6 @@ export function Clock({ atMs, isTimeOnly = false }: ClockProps) {
   );
 }
 
-/** Shows a date and time. */
 export function DateTime({ atMs }: { readonly atMs: number }) {
   const format = useFormatter();
   return (
@@ -164,7 +163,6 @@ export function RelTime({ atMs }: { readonly atMs: number }) {
   );
 }
 
-/** A relative time in muted text, as table cells show it. */
 export function MutedTime({ atMs }: { readonly atMs: number }) {
   return (
     <span className="text-muted">

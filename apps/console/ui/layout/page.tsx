@@ -142,7 +142,6 @@ export function Tabs({
   );
 }
 
-/** Shows a link to an object, in text or in a table cell. */
 export function EntityLink({
   href,
   children,

@@ -13,7 +13,6 @@ interface PanelProps {
   readonly isFlush?: boolean;
 }
 
-/** Shows a bordered section with a heading. */
 export function Panel({ title, actions, children, className, isFlush = false }: PanelProps) {
   return (
     <section className={clsx('min-w-0 rounded-md border border-line bg-surface', className)}>

@@ -14,7 +14,6 @@ export interface FilterBarProps {
   readonly example?: string | undefined;
 }
 
-/** Shows a list's filter field, match count and chips. */
 export function FilterBar({ list, label, example }: FilterBarProps) {
   const { total, shown, filter, setFilter, chips, fields } = list;
   const t = useTranslations('common');

@@ -1,6 +1,5 @@
 import { UNQUOTED_VALUE, valuesOf, type FilterFields } from './filter.ts';
 
-/** A completion of the filter text. */
 interface Suggestion {
   /** The key of a suggested value. Undefined if the suggestion is a key. */
   readonly key: string | undefined;

@@ -28,7 +28,6 @@ interface TooltipState {
   readonly shown: Shown | undefined;
   /** Opens immediately or after the hover delay. */
   readonly open: (element: HTMLElement, isImmediate: boolean) => void;
-  /** Cancels a pending open. */
   readonly cancel: () => void;
   readonly close: () => void;
 }

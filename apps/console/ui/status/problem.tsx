@@ -5,7 +5,6 @@ import { useTranslations } from 'use-intl';
 import { ApiError, type Problem } from '../../api/http.ts';
 import { StateGlyph } from './state-glyph.tsx';
 
-/** Converts any thrown value to a problem. */
 export function toProblem(error: unknown): Problem {
   if (error instanceof ApiError) {
     return error.problem;

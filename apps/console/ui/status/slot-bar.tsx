@@ -60,7 +60,6 @@ export function SlotBar({ slots, label, size = 'small', className }: SlotBarProp
   );
 }
 
-/** Shows the logo: a hive made of slot bars. */
 export function Logo({ size = 20, worst }: { readonly size?: number; readonly worst?: Family }) {
   return (
     <svg

@@ -21,7 +21,6 @@ function memoizeLabels(translate: (state: ViewState) => string): (state: ViewSta
   };
 }
 
-/** Returns a function that translates a state. */
 export function useStateLabel(): (state: ViewState) => string {
   const t = useTranslations('states');
   return useMemo(() => memoizeLabels(({ label, params }) => t(label as 'task.running', params ?? {})), [t]);

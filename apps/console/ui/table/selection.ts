@@ -6,7 +6,6 @@ export interface Selection<T> {
   readonly labelOfAll: string;
 }
 
-/** Toggles a row in the selection. */
 export function toggleSelection(selected: ReadonlySet<string>, key: string): ReadonlySet<string> {
   const next = new Set(selected);
   if (!next.delete(key)) {

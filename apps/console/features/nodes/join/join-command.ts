@@ -23,7 +23,6 @@ export function installMethodOf(nodes: readonly NodeRow[]): InstallMethod {
   return kinds.has('deb') ? 'deb' : kinds.has('tar') ? 'tar' : 'source';
 }
 
-/** Whether the text is an HTTP or HTTPS URL. */
 export function isHttpUrl(text: string): boolean {
   return URL.canParse(text) && /^https?:$/.test(new URL(text).protocol);
 }

@@ -9,7 +9,6 @@ export interface JoinProgress {
   readonly next: JoinStep | undefined;
 }
 
-/** Derives a node's join progress from its status. */
 export function joinProgressOf({ description, status, spec, manager }: NodeRow): JoinProgress {
   const steps: readonly (readonly [JoinStep, boolean])[] = [
     ['connected', description !== undefined],

@@ -53,7 +53,6 @@ interface RolloutNoteProps {
   readonly culprit: ServiceSummary['culprit'];
 }
 
-/** Banner that reports the failed tasks of an update. */
 export function RolloutFailureBanner({ report, culprit }: RolloutNoteProps) {
   const t = useTranslations('service');
   const { failure } = report;
@@ -67,7 +66,6 @@ export function RolloutFailureBanner({ report, culprit }: RolloutNoteProps) {
   );
 }
 
-/** Banner that reports an automatic rollback and its cause. */
 export function AutoRollbackBanner({
   service,
   report: { isAutomatic, isFinished, cause },

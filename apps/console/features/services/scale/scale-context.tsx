@@ -62,12 +62,10 @@ function useStepsValue<T>(read: (steps: ScaleSteps) => T): T {
   return useSyncExternalStore(steps.subscribe, get, get);
 }
 
-/** Returns a service's pending scale operation. */
 export function useScaling(id: string): Scaling | undefined {
   return useStepsValue((steps) => steps.of(id));
 }
 
-/** Returns a service's pending replica count. */
 export function usePendingReplicas(id: string): number | undefined {
   return useStepsValue((steps) => steps.targetOf(id));
 }

@@ -10,7 +10,6 @@ export interface Steps {
   readonly target: number;
 }
 
-/** The service's current state. */
 export interface ScaleState {
   readonly name: string;
   readonly replicas: number;

@@ -38,7 +38,6 @@ export interface StackFiles {
   readonly toBody: () => Values;
   /** Adds dropped or selected files. Returns the editor's new text if they include a Compose file. */
   readonly open: (files: readonly File[]) => Promise<OpenedText | undefined>;
-  /** Attaches files for a referenced path. */
   readonly attach: (path: string, chosen: readonly File[]) => Promise<void>;
   readonly remove: (path: string) => void;
 }

@@ -53,7 +53,6 @@ export function remarksOf(
   );
 }
 
-/** Returns the field errors of an API error. */
 function fieldProblems(error: unknown): readonly FieldProblem[] {
   return error === undefined ? NONE : (toProblem(error).errors ?? NONE);
 }

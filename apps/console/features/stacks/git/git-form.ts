@@ -1,7 +1,6 @@
 import { parseEnvFile } from '@skep/compose/env-file';
 import type { BodyOf, StackGitView } from '@skep/contract';
 
-/** Form state of a stack's Git sync. */
 export interface GitForm {
   readonly address: string;
   /** A branch, tag or commit. Empty means the default branch. */

@@ -8,7 +8,6 @@ import { routes } from '../../../navigation/routes.ts';
 import { TextField } from '../../../ui/controls/field.tsx';
 import { GitSetup } from './git-setup.tsx';
 
-/** Form that creates a stack from a Git repository. */
 export function NewGitStack() {
   const t = useTranslations('stackEditor');
   const router = useRouter();

@@ -10,7 +10,6 @@ interface ReplaceFilesProps {
   readonly onReplace: () => void;
 }
 
-/** Dialog that confirms overwriting existing files. */
 export function ReplaceFiles({ names, onClose, onReplace }: ReplaceFilesProps) {
   const t = useTranslations('volumes');
   return (
