@@ -1,5 +1,5 @@
-import { randomBytes } from 'node:crypto';
-import { renameSync, rmSync } from 'node:fs';
+import { createHash, randomBytes } from 'node:crypto';
+import { createReadStream, renameSync, rmSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
@@ -36,14 +36,28 @@ export async function syncDirectory(path: string): Promise<void> {
   }
 }
 
+/** Returns the SHA-256 of a file's content in hexadecimal. */
+export async function sha256OfFile(path: string): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) {
+    hash.update(chunk);
+  }
+  return hash.digest('hex');
+}
+
+/** Returns the code of a system error, such as `ENOENT`, or an empty string if `error` has no code. */
+export function errnoOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : '';
+}
+
 /** Whether `error` is a system error with this code. */
 export function isErrno(error: unknown, code: string): boolean {
-  return error instanceof Error && 'code' in error && error.code === code;
+  return errnoOf(error) === code;
 }
 
 /** Whether a system error reports a full disk or an exceeded quota. */
 export function isDiskFull(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT');
+  return isErrno(error, 'ENOSPC') || isErrno(error, 'EDQUOT');
 }
 
 /** Renames a path that is about to be deleted. On a full disk the rename can fail, and the path is deleted in place. */

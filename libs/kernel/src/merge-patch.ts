@@ -1,3 +1,5 @@
+import { isRecord } from './json.ts';
+
 /** Applies a JSON merge patch (RFC 7396): `null` removes, objects merge, everything else replaces. */
 export function mergePatch(target: unknown, patch: unknown): unknown {
   if (!isRecord(patch)) {
@@ -24,8 +26,4 @@ export function replacingPatch(current: object, desired: object): Record<string,
     patch.set(key, isRecord(old) && isRecord(value) ? replacingPatch(old, value) : (value ?? null));
   }
   return Object.fromEntries(patch);
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -36,3 +36,9 @@ export function compareTaskStates(a: TaskState, b: TaskState): number {
 export function isTerminalState(state: TaskState): boolean {
   return compareTaskStates(state, 'running') > 0;
 }
+
+/** Whether the task terminated without being shut down. */
+export function hasExited(task: { readonly status: { readonly state: TaskState } }): boolean {
+  const { state } = task.status;
+  return state === 'failed' || state === 'rejected' || state === 'complete';
+}

@@ -1,6 +1,7 @@
 import {
   compareTaskStates,
   effectiveUpdateConfig,
+  hasExited,
   isTerminalState,
   type Node,
   type Service,
@@ -8,7 +9,6 @@ import {
 } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
-import { hasExited } from '../tasks/slot.ts';
 import { Violation } from './violation.ts';
 
 /** A rollout of one version of a service's tasks. */

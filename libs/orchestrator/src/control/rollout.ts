@@ -1,8 +1,7 @@
 import { SwarmError } from '@skep/kernel';
-import type { Service, UpdateState } from '@skep/model';
+import { hasExited, type Service, type UpdateState } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { hasExited } from '../tasks/slot.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
 import { assertVersion, changedFromOf } from './env.ts';
 import { resolveService } from './resolve.ts';

@@ -1,8 +1,8 @@
-import { CRASH_LOOP_COUNT_MIN, type Task } from '@skep/model';
+import { CRASH_LOOP_COUNT_MIN, hasExited, type Task } from '@skep/model';
 
 import { isReplaceable } from '../tasks/restart-policy.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
-import { hasExited, isRunning, isActive, type Slot } from '../tasks/slot.ts';
+import { isRunning, isActive, type Slot } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 

@@ -1,8 +1,8 @@
-import type { Service, Task } from '@skep/model';
+import { hasExited, type Service, type Task } from '@skep/model';
 
 import { hasSucceeded } from '../tasks/restart-policy.ts';
 import type { RolloutPolicy } from './rollout-policy.ts';
-import { hasExited, isAlive, isRunning, isActive, type SlotFacts } from '../tasks/slot.ts';
+import { isAlive, isRunning, isActive, type SlotFacts } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 
 /** The inputs for evaluating a slot during a rollout. */

@@ -2,6 +2,7 @@ import { isDeepEqual } from '@skep/kernel';
 import {
   CRASH_LOOP_COUNT_FAILED,
   crashLoopOf,
+  hasExited,
   startAfterOf,
   type DependencyWait,
   type Service,
@@ -12,7 +13,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { canStoreRolloutState } from '../nodes/manager-level.ts';
 import { isReplaceable } from '../tasks/restart-policy.ts';
-import { hasExited, isAlive, isRunning, isActive, slotsByNode, slotsByNumber } from '../tasks/slot.ts';
+import { isAlive, isRunning, isActive, slotsByNode, slotsByNumber } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { isGlobal } from '../volumes/claims.ts';

@@ -29,11 +29,6 @@ export const isGone = (task: Task): boolean => task.desiredState === 'remove' &&
 
 export const isRunning = (task: Task): boolean => task.status.state === 'running';
 
-/** Whether the task terminated without being shut down. */
-export function hasExited({ status: { state } }: Task): boolean {
-  return state === 'failed' || state === 'rejected' || state === 'complete';
-}
-
 /** Total order, newest first. */
 export function byNewest(a: Task, b: Task): number {
   return b.createdAtMs - a.createdAtMs || b.version - a.version || (a.id < b.id ? -1 : 1);
