@@ -87,7 +87,7 @@ export class ApiServer {
   async start(): Promise<void> {
     const { config, controlPlane, logger } = this.#parts;
     const handler = await this.#createApp();
-    const local = this.#serve(createHttpServer(), { door: 'local', isSecure: false }, handler);
+    const local = this.#serve(createHttpServer(), { listener: 'local', isSecure: false }, handler);
     // Only the client closes idle connections: a busy manager could close one whose next request has already arrived.
     local.keepAliveTimeout = 0;
     mkdirSync(dirname(config.socketPath), { recursive: true });
@@ -97,7 +97,7 @@ export class ApiServer {
     controlPlane.onForwardedRequest((request) => handleForwarded(config.socketPath, request));
     const network = this.#serve(
       config.isApiPlain ? createHttpServer() : this.#createHttps(),
-      { door: 'network', isSecure: !config.isApiPlain },
+      { listener: 'network', isSecure: !config.isApiPlain },
       handler,
     );
     const { host, port } = listenAddress('api-addr', config.apiAddr);
@@ -167,7 +167,7 @@ export class ApiServer {
 
   #serve(
     server: AnyServer,
-    listener: { readonly door: ListenerKind; readonly isSecure: boolean },
+    source: { readonly listener: ListenerKind; readonly isSecure: boolean },
     handler: express.Express,
   ): AnyServer {
     const { hostname } = this.#parts.config;
@@ -175,13 +175,13 @@ export class ApiServer {
     server.headersTimeout = HEADERS_MS;
     server.requestTimeout = 0;
     server.on('request', (request: IncomingMessage, response: ServerResponse) => {
-      const { requestId } = openContext(request, { ...listener, hostname });
+      const { requestId } = openContext(request, { ...source, hostname });
       setBodyTimeout(request, response);
       response.setHeader('x-request-id', requestId);
       handler(request, response);
     });
     server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-      openContext(request, { ...listener, hostname });
+      openContext(request, { ...source, hostname });
       this.#sockets?.upgrade(request, socket, head);
     });
     this.#servers.push(server);

@@ -51,7 +51,7 @@ export class Authenticator {
     const via = headerText(request, VIA_HEADER);
     const authorization = headerText(request, 'authorization');
     // A token also applies on the local socket: the caller gets the token's permissions instead of root's.
-    if (context.door === 'local' && (context.isForwarded || authorization === undefined)) {
+    if (context.listener === 'local' && (context.isForwarded || authorization === undefined)) {
       const forwarded = context.isForwarded ? headerText(request, PRINCIPAL_HEADER) : undefined;
       if (forwarded === NO_PRINCIPAL) {
         return undefined;

@@ -15,8 +15,9 @@ import { eventsOfStore, type EventQuery } from './store-events.ts';
 import { toTarget } from './stored-records.ts';
 
 const LIMIT_DEFAULT = 100;
-/** Scan limits: log entries searched for a node's events, and store records read while the database is down. */
+/** The number of recent log entries that are searched for a node's events. */
 const NODE_SCAN_MAX = 1_000_000;
+/** Records of the store that are read while the database is down. */
 const STORE_SCAN_MAX = 10_000;
 /** The number of a user's latest revisions that are scanned to find their services. */
 const OWN_REVISIONS_MAX = 1000;

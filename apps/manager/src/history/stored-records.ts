@@ -154,7 +154,11 @@ function toStackRevision(row: StackRevision): IndexedRecord['record'] {
   return {
     type: 'stackRevision',
     atMs: row.at.getTime(),
-    ...{ stackId, stackName, revision, source, deployedBy },
+    stackId,
+    stackName,
+    revision,
+    source,
+    deployedBy,
     ...(row.variables === null ? {} : { variables: row.variables as Record<string, string> }),
     ...(row.message === null ? {} : { message: row.message }),
   };

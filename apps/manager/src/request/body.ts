@@ -115,7 +115,7 @@ function denialOf(
  */
 function accessOf(request: Request): Access | undefined {
   const endpoint = endpointOf(request.method, request.path);
-  return endpoint?.access ?? (contextOf(request).door === 'local' ? 'signed-in' : undefined);
+  return endpoint?.access ?? (contextOf(request).listener === 'local' ? 'signed-in' : undefined);
 }
 
 function toSwarmError(error: unknown, limit: number): SwarmError {

@@ -11,7 +11,7 @@ test.each([
 ])('sends HSTS only behind a TLS proxy: %j', (forwarded, expected) => {
   const headersIn = { host: 'any.example', ...forwarded };
   const request = { headers: headersIn, path: '/', socket: {} } as unknown as Request;
-  openContext(request, { door: 'network', isSecure: true, hostname: 'manager-1' });
+  openContext(request, { listener: 'network', isSecure: true, hostname: 'manager-1' });
   const headers = new Map<string, unknown>();
   const response = { setHeader: (name: string, value: unknown) => headers.set(name, value) };
   httpSafety('manager-1')(request, response as unknown as Response, () => undefined);

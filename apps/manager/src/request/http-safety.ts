@@ -17,12 +17,12 @@ const STRICT_TRANSPORT = 'max-age=31536000';
 /** Middleware that sets security headers and rejects DNS rebinding. */
 export function httpSafety(hostname: string): RequestHandler {
   return (request: Request, response: Response, next: NextFunction) => {
-    const { door, isSecure } = contextOf(request);
+    const { listener, isSecure } = contextOf(request);
     response.setHeader('x-content-type-options', 'nosniff');
-    if (door === 'network' && request.headers['x-forwarded-proto'] === 'https') {
+    if (listener === 'network' && request.headers['x-forwarded-proto'] === 'https') {
       response.setHeader('strict-transport-security', STRICT_TRANSPORT);
     }
-    const isExposed = door === 'network' && !isSecure && request.path.startsWith('/api/');
+    const isExposed = listener === 'network' && !isSecure && request.path.startsWith('/api/');
     next(isExposed && isForeignHost(request.headers, hostname) ? foreignHost(request, hostname) : undefined);
   };
 }

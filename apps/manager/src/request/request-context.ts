@@ -13,7 +13,7 @@ export type ListenerKind = 'local' | 'network';
 /** The metadata of a request. */
 export interface RequestContext {
   readonly requestId: string;
-  readonly door: ListenerKind;
+  readonly listener: ListenerKind;
   readonly isSecure: boolean;
   /** Whether a follower forwarded it to this manager, the leader. */
   readonly isForwarded: boolean;
@@ -47,14 +47,14 @@ const contexts = new WeakMap<IncomingMessage, RequestContext>();
 /** Creates the context of a request. Call it once, when the request arrives. */
 export function openContext(
   request: IncomingMessage,
-  source: { readonly door: ListenerKind; readonly isSecure: boolean; readonly hostname: string },
+  source: { readonly listener: ListenerKind; readonly isSecure: boolean; readonly hostname: string },
 ): RequestContext {
-  const isLocal = source.door === 'local';
+  const isLocal = source.listener === 'local';
   const isForwarded = isLocal && request.headers[FORWARD_KEY_HEADER] === FORWARD_KEY;
   const forwardedFrom = isForwarded ? request.headers[FROM_HEADER] : undefined;
   const context: RequestContext = {
     requestId: requestIdOf(request),
-    door: source.door,
+    listener: source.listener,
     isSecure: isForwarded ? request.headers[SECURE_HEADER] === '1' : source.isSecure,
     isForwarded,
     from:

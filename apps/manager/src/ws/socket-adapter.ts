@@ -140,7 +140,7 @@ export class SocketAdapter implements WebSocketAdapter<GatewayRoute, Connection,
   #accept(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const { pathname } = new URL(request.url ?? '/', 'http://manager');
     const found = this.#routes
-      .map((route) => ({ door: route, match: route.pattern.exec(pathname) ?? undefined }))
+      .map((route) => ({ route, match: route.pattern.exec(pathname) ?? undefined }))
       .find(({ match }) => match !== undefined);
     if (found === undefined) {
       throw new SwarmError('not_found', 'unknown WebSocket route');
@@ -152,7 +152,7 @@ export class SocketAdapter implements WebSocketAdapter<GatewayRoute, Connection,
     }
     assertAccess(principal, 'signed-in');
     this.keeper.touch(context);
-    const { door: route, match } = found;
+    const { route, match } = found;
     const { access, farewell, isCompressed } = route.options;
     const denial = this.#denial(principal, route.options);
     if (denial !== undefined && principal.kind !== 'user') {

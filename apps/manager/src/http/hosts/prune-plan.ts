@@ -53,7 +53,10 @@ export function planPruneOf(at: NodeRef, content: HostContent, options: PruneOpt
     ...(options.kinds.includes('image') ? withFreedLayers(at, content.images, images) : []),
     ...(options.kinds.includes('volume')
       ? volumes.map(({ name, sizeBytes }): PruneItem => ({
-          ...{ kind: 'volume', ...at, id: name, name },
+          kind: 'volume',
+          ...at,
+          id: name,
+          name,
           ...(sizeBytes === undefined ? {} : { freesBytes: sizeBytes }),
         }))
       : []),

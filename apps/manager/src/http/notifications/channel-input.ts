@@ -36,7 +36,7 @@ export function toStoredChannel(
   const credentials =
     destination.type === 'webhook'
       ? webhookCredentials(destination, stored)
-      : mailCredentials(destination, { known: stored, former: previous });
+      : mailCredentials(destination, { stored, previous });
   return defined({
     ...rest,
     name,
@@ -89,9 +89,9 @@ function webhookCredentials(
 function mailCredentials(
   { password, ...destination }: Extract<Destination, { type: 'email' }>,
   {
-    known: stored,
-    former: previous,
-  }: { readonly known: ChannelCredentials; readonly former: NotificationChannel | undefined },
+    stored,
+    previous,
+  }: { readonly stored: ChannelCredentials; readonly previous: NotificationChannel | undefined },
 ): ChannelCredentials {
   if (destination.username === undefined) {
     if (password !== undefined) {

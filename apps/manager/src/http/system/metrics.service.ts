@@ -68,7 +68,7 @@ export class MetricsService implements OnApplicationShutdown {
     });
     this.#failures = new FailureWatch(controlPlane, {
       sinceMs: clock.nowMs(),
-      tell: (reason) => {
+      onFailure: (reason) => {
         failures.inc({ reason });
       },
     });

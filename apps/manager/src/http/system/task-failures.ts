@@ -51,10 +51,10 @@ export class FailureWatch {
 
   constructor(
     source: Pick<ControlPlane, 'watch'>,
-    options: { readonly sinceMs: number; readonly tell: (reason: FailureReason) => void },
+    options: { readonly sinceMs: number; readonly onFailure: (reason: FailureReason) => void },
   ) {
     this.#sinceMs = options.sinceMs;
-    this.#onFailure = options.tell;
+    this.#onFailure = options.onFailure;
     this.#subscription = source.watch({
       onReady: () => {
         this.#timer ??= setTimeout(() => {
