@@ -38,7 +38,7 @@ export class NodesService {
   list(query: RequestOf<'listNodes'>['query'], reader: Reader): ResponseOf<'listNodes'> {
     const { role, availability, state, nodeLabel } = query;
     return this.controlPlane.view((tx) => {
-      const all = tx.list('node').map((node) => markStale(node, this.#knowledge));
+      const all = tx.list('node').map((node) => markStale(node, this.#freshness));
       const nodes = all.filter(
         (node) =>
           (role === undefined || node.spec.role === role) &&
@@ -66,11 +66,11 @@ export class NodesService {
   get(ref: string): Node {
     return markStale(
       this.controlPlane.view((tx) => this.#find(tx, ref)),
-      this.#knowledge,
+      this.#freshness,
     );
   }
 
-  get #knowledge(): Freshness {
+  get #freshness(): Freshness {
     return { selfId: this.controlPlane.nodeId, leaderlessSinceMs: this.door.leaderlessSinceMs };
   }
 

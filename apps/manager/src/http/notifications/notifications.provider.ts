@@ -12,13 +12,13 @@ export const NOTIFICATION_LOOP = Symbol('NotificationLoop');
 export const notificationsProvider: FactoryProvider<NotificationLoop> = {
   provide: NOTIFICATION_LOOP,
   inject: [CONTROL_PLANE, Duties, AuditLog],
-  useFactory: (controlPlane: ControlPlane, duties: Duties, notes: AuditLog) => {
+  useFactory: (controlPlane: ControlPlane, duties: Duties, auditLog: AuditLog) => {
     const notifications = notificationDuties({
       ...duties.ports,
       watch: (options) => controlPlane.watch(options),
       usage: () => controlPlane.usage(),
       send: sendMessage,
-      auditCredentialUse: (use) => void notes.recordRepeatedCredentialUse(use),
+      auditCredentialUse: (use) => void auditLog.recordRepeatedCredentialUse(use),
     });
     duties.addAll(notifications);
     return notifications.loop;

@@ -114,8 +114,8 @@ interface Subject {
   readonly task?: Task | undefined;
 }
 
-function explain(tx: ReadTx, { name, finding, task }: Subject, reading: ExplainContext): ExplainView {
-  const { reader } = reading;
+function explain(tx: ReadTx, { name, finding, task }: Subject, context: ExplainContext): ExplainView {
+  const { reader } = context;
   const view = withWhy({ name, chain: [], lines: [] }, finding, reader);
   if (task === undefined) {
     return view;
@@ -127,7 +127,7 @@ function explain(tx: ReadTx, { name, finding, task }: Subject, reading: ExplainC
     taskId: task.id,
     exit: code === undefined ? undefined : defined({ code, meaning: exitMeaning(code, reader.texts) }),
     error: err,
-    chain: chainOf(tx, task, reading),
+    chain: chainOf(tx, task, context),
     placement: state === 'pending' ? placementOf(tx, task, reader) : undefined,
   });
 }
