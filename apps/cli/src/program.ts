@@ -1,5 +1,3 @@
-import { VERSION } from '@skep/kernel';
-
 import { registerAccess } from './commands/access.ts';
 import { registerBuild } from './commands/build/build.ts';
 import { registerCluster } from './commands/cluster/cluster.ts';
@@ -30,6 +28,7 @@ import { acceptLegacyNames } from './usage/legacy-names.ts';
 import { allowBooleanValues } from './usage/boolean-flags.ts';
 import { convertUsageErrors } from './usage/usage.ts';
 import { checkValues } from './usage/values.ts';
+import { VERSION } from './version.ts';
 
 /** Aliases that every command group accepts for its subcommands. */
 const SUBCOMMAND_ALIASES: Readonly<Record<string, string>> = { ls: 'list', rm: 'remove' };

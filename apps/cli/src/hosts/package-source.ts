@@ -15,10 +15,11 @@ import { Transform, type Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 
 import { runChecked } from '@skep/io/process';
-import { SwarmError, errorMessage, VERSION } from '@skep/kernel';
+import { SwarmError, errorMessage } from '@skep/kernel';
 
 import { PACK_ARCHIVE, PACK_DEB } from './pack-scripts.ts';
 import { describePackage, machineOf, type PackageFile } from './package-file.ts';
+import { VERSION } from '../version.ts';
 
 const LIBRARY = '/usr/lib/skep';
 

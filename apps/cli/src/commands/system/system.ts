@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import type { EventView } from '@skep/contract';
-import { SwarmError, errorMessage, VERSION } from '@skep/kernel';
+import { SwarmError, errorMessage } from '@skep/kernel';
 import { describeEvent } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
@@ -12,6 +12,7 @@ import { action, type Command } from '../command.ts';
 import { terminalReader } from '../../terminal/locale.ts';
 import { runDoctor } from '../doctor/doctor.ts';
 import { registerTop } from './top.ts';
+import { VERSION } from '../../version.ts';
 
 interface EventsOptions {
   readonly follow?: boolean;

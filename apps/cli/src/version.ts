@@ -1,0 +1,2 @@
+/** The CLI version. For a release, tools/bundle.mjs replaces this module. */
+export { VERSION } from '@skep/kernel';
