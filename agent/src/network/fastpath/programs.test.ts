@@ -13,6 +13,10 @@ test.each([
 ])(
   'kernel %s has a coarse clock: %s, counts packets redirected to a peer: %s, has tcx: %s',
   (release, hasCheapClock, hasCountedPeers, hasProgramPlaces) => {
-    expect(kernelFeatures(release)).toEqual({ hasCheapClock, hasCountedPeers, hasProgramPlaces });
+    expect(kernelFeatures(release)).toEqual({
+      hasCoarseClock: hasCheapClock,
+      hasPeerStats: hasCountedPeers,
+      hasTcx: hasProgramPlaces,
+    });
   },
 );

@@ -38,7 +38,7 @@ describe('coalescing runner', () => {
     expect(job.started).toBe(2);
     job.end();
     await Promise.all(others);
-    expect(job).toMatchObject({ started: 2, mostAtOnce: 1 });
+    expect(job).toMatchObject({ started: 2, maxConcurrency: 1 });
   });
 
   test('a call in the tick in which a pass ends does not overlap the next pass', async () => {
@@ -52,7 +52,7 @@ describe('coalescing runner', () => {
     await waiting;
     job.end();
     await again;
-    expect(job).toMatchObject({ started: 3, mostAtOnce: 1 });
+    expect(job).toMatchObject({ started: 3, maxConcurrency: 1 });
   });
 
   test('a failed pass rejects only its own callers', async () => {

@@ -106,7 +106,7 @@ test('the inspect script reports the host facts', async () => {
   expect(facts).toMatchObject({
     skep: '9.8.7',
     info: { state: 'inactive' },
-    reached: [manager],
+    reachableManagers: [manager],
     hasOverlay: true,
   });
   expect(facts.machine).toBe(spawnSync('uname', ['-m'], { encoding: 'utf8' }).stdout.trim());

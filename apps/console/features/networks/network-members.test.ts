@@ -67,5 +67,7 @@ test('reports other services that publish the same port, on any network', () => 
   const web = service('web', { ports: [open] });
   const proxy = service('proxy', { ports: [{ ...open, publishMode: 'host' }] });
   const dns = service('dns', { ports: [{ ...open, protocol: 'udp' }] });
-  expect(publishedPorts([web], [web, proxy, dns])).toEqual([{ port: open, service: web, rivals: [proxy] }]);
+  expect(publishedPorts([web], [web, proxy, dns])).toEqual([
+    { port: open, service: web, conflicts: [proxy] },
+  ]);
 });

@@ -46,18 +46,18 @@ const cluster = {
 
 test('lists the services that a label change admits and evicts, with their task counts', () => {
   expect(labelEffect(target, { zone: 'west' }, cluster)).toEqual({
-    begins: [
+    admitted: [
       { name: 'west', tasks: 2, isGlobal: false, hasOthers: true },
       { name: 'agent', tasks: 1, isGlobal: true, hasOthers: true },
     ],
-    ceases: [{ name: 'east', tasks: 1, isGlobal: false, hasOthers: false }],
+    evicted: [{ name: 'east', tasks: 1, isGlobal: false, hasOthers: false }],
   });
 });
 
 test('removing a label evicts the services that require it', () => {
   expect(labelEffect(target, { disk: null }, cluster)).toEqual({
-    begins: [],
-    ceases: [{ name: 'db', tasks: 1, isGlobal: false, hasOthers: true }],
+    admitted: [],
+    evicted: [{ name: 'db', tasks: 1, isGlobal: false, hasOthers: true }],
   });
 });
 
@@ -71,7 +71,7 @@ test('a label that no constraint uses has no effect', () => {
   expect(affectsPlacement(target, { rack: '4' }, cluster.services)).toBe(false);
   expect(affectsPlacement(target, { zone: 'east' }, cluster.services)).toBe(false);
   expect(affectsPlacement(target, { zone: null }, cluster.services)).toBe(true);
-  expect(labelEffect(target, { rack: '4' }, cluster)).toEqual({ begins: [], ceases: [] });
+  expect(labelEffect(target, { rack: '4' }, cluster)).toEqual({ admitted: [], evicted: [] });
 });
 
 test.each([

@@ -6,16 +6,16 @@ const web = (replicas: number) => ({ name: 'web', replicas, version: 7 });
 const send = { act: 'send', name: 'web', version: 7 };
 
 test.each([
-  { what: 'one more', before: 4, wanted: 5, decision: send },
-  { what: 'up by 50%', before: 4, wanted: 6, decision: send },
-  { what: 'up by over 50%', before: 4, wanted: 7, decision: { act: 'ask' } },
-  { what: 'down by 50%', before: 4, wanted: 2, decision: send },
-  { what: 'down by over 50%', before: 4, wanted: 1, decision: { act: 'ask' } },
-  { what: 'to zero', before: 1, wanted: 0, decision: { act: 'ask' } },
-  { what: 'doubled', before: 1, wanted: 2, decision: { act: 'ask' } },
-  { what: 'from zero', before: 0, wanted: 1, decision: { act: 'ask' } },
-  { what: 'unchanged', before: 4, wanted: 4, decision: { act: 'nothing' } },
-])('decides on scaling from $before to $wanted ($what)', ({ before, wanted: target, decision }) => {
+  { what: 'one more', before: 4, target: 5, decision: send },
+  { what: 'up by 50%', before: 4, target: 6, decision: send },
+  { what: 'up by over 50%', before: 4, target: 7, decision: { act: 'ask' } },
+  { what: 'down by 50%', before: 4, target: 2, decision: send },
+  { what: 'down by over 50%', before: 4, target: 1, decision: { act: 'ask' } },
+  { what: 'to zero', before: 1, target: 0, decision: { act: 'ask' } },
+  { what: 'doubled', before: 1, target: 2, decision: { act: 'ask' } },
+  { what: 'from zero', before: 0, target: 1, decision: { act: 'ask' } },
+  { what: 'unchanged', before: 4, target: 4, decision: { act: 'nothing' } },
+])('decides on scaling from $before to $wanted ($what)', ({ before, target, decision }) => {
   expect(decide({ before, target }, web(before), false)).toEqual(decision);
 });
 
@@ -30,7 +30,7 @@ test.each([false, true])('does not overwrite a concurrent scale (confirmed: %s)'
 });
 
 test("clamps steps to zero and the API's limit", () => {
-  expect(applyStep({ before: 1, target: 0 }, -1)).toEqual({ before: 1, wanted: 0 });
-  expect(applyStep({ before: 1, target: 100_000 }, 1)).toEqual({ before: 1, wanted: 100_000 });
-  expect(applyStep({ before: 1, target: 2 }, 1)).toEqual({ before: 1, wanted: 3 });
+  expect(applyStep({ before: 1, target: 0 }, -1)).toEqual({ before: 1, target: 0 });
+  expect(applyStep({ before: 1, target: 100_000 }, 1)).toEqual({ before: 1, target: 100_000 });
+  expect(applyStep({ before: 1, target: 2 }, 1)).toEqual({ before: 1, target: 3 });
 });

@@ -83,7 +83,7 @@ test('a large change waits for confirmation and accepts further steps', () => {
   endPause();
   expect([...steps.notices]).toEqual(['w']);
   steps.step('w', 1);
-  expect(steps.of('w')).toEqual({ before: 2, wanted: 5, phase: 'asking' });
+  expect(steps.of('w')).toEqual({ before: 2, target: 5, phase: 'asking' });
   expect(sent).toEqual([]);
   steps.confirm('w');
   expect(sent).toEqual([{ id: 'w', name: 'web', before: 2, after: 5, version: 1 }]);
@@ -109,7 +109,7 @@ test('reports a failure, and the next step starts from the current count', async
   expect(steps.of('w')).toMatchObject({ phase: 'refused', error });
   expect(steps.targetOf('w')).toBeUndefined();
   steps.step('w', 1);
-  expect(steps.of('w')).toEqual({ before: 10, wanted: 11, phase: 'collecting' });
+  expect(steps.of('w')).toEqual({ before: 10, target: 11, phase: 'collecting' });
 });
 
 test('reports a conflict instead of overwriting a concurrent scale', () => {
