@@ -77,7 +77,6 @@ export interface StackSpecs {
   readonly hostAccessPositions: FieldPositions;
   /** Source positions for errors that only the cluster detects, by `<service> <field>`. */
   readonly fieldPositions: FieldPositions;
-  /** Names of the variables that the stack uses. */
   readonly variables: readonly string[];
   /** The names of the input files that were used. */
   readonly files: readonly string[];

@@ -86,7 +86,6 @@ export function parseStringList(text: string | undefined, name: string): readonl
   return parseBody(StringList, parseJson(text, name, [])) ?? [];
 }
 
-/** Parses the query parameter `ulimits`. */
 export function parseBuildUlimits(
   text: string | undefined,
 ): readonly { readonly name: string; readonly soft: number; readonly hard: number }[] {

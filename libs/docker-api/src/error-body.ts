@@ -1,6 +1,5 @@
 import { ERROR_MAPPINGS, errorMessage, isSwarmError } from '@skep/kernel';
 
-/** The body of every error response. */
 export interface ErrorBody {
   readonly message: string;
 }

@@ -6,7 +6,6 @@ import { compact, orOmit } from './body.ts';
 
 type Privileges = NonNullable<ContainerSpec['privileges']>;
 
-/** Docker's `Privileges` of a service's containers. */
 export const DockerPrivileges = z.object({
   CredentialSpec: z.unknown().optional(),
   SELinuxContext: z

@@ -20,7 +20,6 @@ const StringMap = z.record(z.string(), z.string());
 export const DockerDriver = z.object({ Name: z.string().optional(), Options: StringMap.optional() });
 export type DockerDriver = z.infer<typeof DockerDriver>;
 
-/** A network attachment of a service's tasks. */
 export const DockerNetworkAttachmentConfig = z.object({
   Target: z.string().optional(),
   Aliases: Strings.optional(),

@@ -45,7 +45,6 @@ export function updateConfigToDocker(config: UpdateConfig): DockerUpdateConfig {
   });
 }
 
-/** Docker's `UpdateStatus`. */
 export interface DockerUpdateStatus {
   readonly State: string;
   readonly StartedAt?: string | undefined;

@@ -50,7 +50,6 @@ export function errnoOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : '';
 }
 
-/** Whether `error` is a system error with this code. */
 export function isErrno(error: unknown, code: string): boolean {
   return errnoOf(error) === code;
 }

@@ -172,7 +172,6 @@ export function fail(code: ErrorCode, message: string, options?: SwarmErrorOptio
   return { ok: false, error: new SwarmError(code, message, options) };
 }
 
-/** Returns the value of a result, or throws its error. */
 export function unwrap<T>(result: Result<T>): T {
   if (!result.ok) {
     throw result.error;

@@ -45,7 +45,6 @@ export const BackupBucket = z.strictObject({
 });
 export type BackupBucket = z.infer<typeof BackupBucket>;
 
-/** A backup destination. */
 export const BackupDestinationSpec = z.discriminatedUnion('type', [BackupFolder, BackupBucket]);
 export type BackupDestinationSpec = z.infer<typeof BackupDestinationSpec>;
 
@@ -84,7 +83,6 @@ export type BackupVolumes = z.infer<typeof BackupVolumes>;
 /** `hook_failed`: a backup hook failed. `damaged`: a check found damage, and a later check may clear it. */
 const BackupErrorCode = z.enum(['hook_failed', 'damaged']);
 
-/** The result of backing up one volume of a node. */
 export const SavedVolume = z.strictObject({
   /** The host name. An empty `name` means that the node's volumes could not be listed. */
   node: z.string(),
@@ -101,7 +99,6 @@ export const SavedVolume = z.strictObject({
 });
 export type SavedVolume = z.infer<typeof SavedVolume>;
 
-/** An image in a backup. */
 export const SavedImage = z.strictObject({
   /** The reference that a service uses. */
   name: z.string(),
@@ -141,10 +138,8 @@ export const BackupPlan = z.strictObject({
 });
 export type BackupPlan = z.infer<typeof BackupPlan>;
 
-/** The result of one backup run. */
 export const BackupRecord = z.strictObject({
   ...objectMetaShape,
-  /** The file name. */
   name: z.string(),
   /** The destination, for display: `/mnt/backups`, `s3://bucket/prefix`. */
   place: z.string(),
@@ -183,7 +178,6 @@ function isTimeZone(name: string): boolean {
   }
 }
 
-/** Formats a destination for display. */
 export function formatBackupDestination(destination: BackupDestinationSpec): string {
   return destination.type === 'folder'
     ? destination.path

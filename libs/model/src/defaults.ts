@@ -41,7 +41,6 @@ export function effectiveStopGraceNs(container: ContainerSpec): number {
   return container.stopGracePeriodNs ?? DEFAULT_STOP_GRACE_NS;
 }
 
-/** Returns the spec of a new cluster. */
 export function defaultClusterSpec(name = 'default'): ClusterSpec {
   return {
     name,

@@ -59,7 +59,6 @@ export const ServiceRevisionRecord = z.strictObject({
 });
 export type ServiceRevisionRecord = z.infer<typeof ServiceRevisionRecord>;
 
-/** A revision of a stack's Compose file. */
 export const StackRevisionRecord = z.strictObject({
   type: z.literal('stackRevision'),
   atMs: z.int(),

@@ -16,7 +16,6 @@ export type NodeCondition = z.infer<typeof NodeCondition>;
 /** The kinds that result from the data path probe. The node does not receive packets from the nodes in `peerIds`. */
 export const DATA_PATH_CONDITIONS: readonly string[] = ['dataPathBlocked', 'dataPathMtu'];
 
-/** The node's condition of a kind, if it has one. */
 export function conditionOf(
   node: { readonly status: { readonly conditions?: readonly NodeCondition[] | undefined } } | undefined,
   kind: string,

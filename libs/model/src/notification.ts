@@ -2,7 +2,6 @@ import { z } from 'zod';
 
 import { EventRecord } from './history.ts';
 
-/** The subject of an alert. */
 export const NotificationKind = z.enum([
   'service',
   'rollout',

@@ -9,7 +9,6 @@ const CONDITIONS = ['started', 'healthy', 'completed'] as const;
 export type StartCondition = (typeof CONDITIONS)[number];
 
 export interface StartAfter {
-  /** The service name. */
   readonly service: string;
   readonly condition: StartCondition;
 }

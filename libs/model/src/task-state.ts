@@ -25,7 +25,6 @@ export type TaskState = keyof typeof TASK_STATE_ORDER;
 
 export const TaskState = z.enum(Object.keys(TASK_STATE_ORDER) as [TaskState, ...TaskState[]]);
 
-/** Compares two states in lifecycle order. */
 export function compareTaskStates(a: TaskState, b: TaskState): number {
   return TASK_STATE_ORDER[a] - TASK_STATE_ORDER[b];
 }

@@ -31,7 +31,6 @@ export type UpgradeStep = z.infer<typeof UpgradeStep>;
 
 export const UpgradeNode = z.strictObject({
   nodeId: z.string(),
-  /** The digest of the node's package. */
   package: PackageDigest,
   step: UpgradeStep,
   sinceMs: z.int().nonnegative(),

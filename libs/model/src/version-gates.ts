@@ -60,13 +60,11 @@ const GATES = Object.values(VERSION_GATES);
 export const SESSION_LEVEL = Math.max(...GATES.map((gate) => ('session' in gate ? gate.session : 0)));
 export const MANAGER_LEVEL = Math.max(...GATES.map((gate) => ('manager' in gate ? gate.manager : 0)));
 
-/** Returns the level that introduced a feature. */
 export function levelOf(feature: Feature): number {
   const gate = VERSION_GATES[feature];
   return 'session' in gate ? gate.session : gate.manager;
 }
 
-/** Returns the session level in a node's description. */
 export function sessionLevelOf(description: Node['description']): number {
   return Number.parseInt(description?.engine.labels?.[SESSION_LEVEL_LABEL] ?? '0', 10) || 0;
 }

@@ -57,7 +57,6 @@ export type Volume = z.infer<typeof Volume>;
 
 export const volumeIdOf = (nodeId: string, name: string): string => `${nodeId}/${name}`;
 
-/** Whether a name is the path of a data directory. */
 export const isDataDirectory = (name: string): boolean => name.startsWith('/');
 
 /**

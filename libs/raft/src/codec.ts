@@ -84,7 +84,6 @@ export function readSnapshotMeta(reader: ByteReader): SnapshotMeta {
   return { logIndex: reader.uint(), term: reader.uint(), membership: readMembership(reader) };
 }
 
-/** Encodes the data of a `membership` entry. */
 export function encodeMembershipChange(change: MembershipChange): Uint8Array {
   const writer = new ByteWriter(128);
   writer.byte(TRANSITIONS.indexOf(change.transition));

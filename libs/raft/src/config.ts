@@ -40,7 +40,6 @@ export interface RaftConfig extends ProgressLimits {
   readonly committedBytesMax: number;
   /** Maximum size of the uncommitted entries. Further proposals are rejected. */
   readonly uncommittedBytesMax: number;
-  /** Maximum number of unconfirmed read requests. */
   readonly pendingReadsMax: number;
 }
 

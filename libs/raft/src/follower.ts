@@ -22,7 +22,6 @@ export function tickFollower(state: RaftState): CampaignRequest {
   return 'campaign';
 }
 
-/** Handles a message of the current term as a follower. */
 export function stepFollower(state: RaftState, message: Message): CampaignRequest {
   switch (message.type) {
     case 'append':

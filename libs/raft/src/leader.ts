@@ -195,7 +195,6 @@ export function broadcastHeartbeat(state: RaftState): void {
   }
 }
 
-/** Handles a message of the current term as the leader. */
 export function stepLeader(state: RaftState, message: Message): void {
   switch (message.type) {
     case 'appendReply':

@@ -85,7 +85,6 @@ export interface ReadIndexReplyBody {
   readonly logIndex: number;
 }
 
-/** A request to the leader to transfer leadership to `transferee`. */
 export interface TransferBody {
   readonly type: 'transfer';
   readonly transferee: number;

@@ -103,7 +103,6 @@ export class RaftLog {
     return limitEntries(this.#entries, from - this.firstIndex, to + 1 - this.firstIndex, limitBytes);
   }
 
-  /** Appends entries at the end of the log. */
   append(entries: readonly Entry[]): void {
     for (const entry of entries) {
       assert(entry.logIndex === this.lastIndex + 1, 'an appended entry must follow the last one');

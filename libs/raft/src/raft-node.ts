@@ -67,7 +67,6 @@ export interface Ready {
 /** The persisted state from which a node restarts. */
 export interface StoredState {
   readonly hardState: HardState;
-  /** Newest snapshot, if there is one. */
   readonly snapshot: SnapshotMeta | undefined;
   /** All entries after the snapshot, without a gap. */
   readonly entries: readonly Entry[];

@@ -2,7 +2,6 @@ import { conditionFinding } from './findings.ts';
 import { explainFinding, type Reader } from './explain.ts';
 import { fill, type Params } from './texts.ts';
 
-/** The stored fields of an event. */
 export interface EventFacts {
   readonly action: string;
   readonly severity: 'info' | 'warning' | 'error';

@@ -64,7 +64,6 @@ const OVERRIDES_CAUSE_STEP: ReadonlySet<string> = new Set([
   'run.maxattempts',
 ]);
 
-/** Parameters whose values are translated. */
 const TRANSLATED_PARAMS = ['res', 'why'] as const;
 
 /** Renders a finding and its chain of causes in the reader's language. */

@@ -25,7 +25,6 @@ export function faultToleranceWith(nodes: readonly NodeFacts[], node?: NodeFacts
   return toleranceOf(managers + 1, reachable + (isReachable ? 1 : 0));
 }
 
-/** Returns the fault tolerance after demoting `node`. */
 export function faultToleranceWithout(nodes: readonly NodeFacts[], node: NodeFacts): Tolerance {
   return faultTolerance(nodes.filter(({ id }) => id !== node.id));
 }

@@ -14,7 +14,6 @@ function newestFirst(a: TaskFacts, b: TaskFacts): number {
   return b.createdAtMs - a.createdAtMs || (a.id < b.id ? 1 : -1);
 }
 
-/** Returns the key of the slot that a task belongs to. */
 export function slotKeyOf(task: Pick<TaskFacts, 'slot' | 'nodeId' | 'id'>): string {
   return task.slot > 0 ? String(task.slot) : (task.nodeId ?? task.id);
 }

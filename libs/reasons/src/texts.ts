@@ -9,7 +9,6 @@ export type MessageKey = keyof Texts['says'];
 
 const PLACEHOLDER = /\{(\w+)\}/g;
 
-/** Returns the names of a template's placeholders. */
 export function placeholdersOf(text: string): string[] {
   return [...text.matchAll(PLACEHOLDER)].map(([, name = '']) => name);
 }

@@ -12,10 +12,8 @@ export const ENTRY_CHANGES_MAX = 200;
 /** Maximum size of an encoded entry. */
 export const ENTRY_BYTES_MAX = 1.5 * 1024 * 1024;
 
-/** Version of the entry format. */
 const ENTRY_VERSION = 1;
 
-/** Adds an object. */
 export interface PutAction {
   readonly op: 'put';
   readonly k: Kind;

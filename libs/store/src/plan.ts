@@ -41,7 +41,6 @@ const OP_ORDER: Readonly<Record<StoreAction['op'], number>> = {
   trim: 5,
 };
 
-/** Compiles an overlay's changes to actions. */
 export function compileActions(overlay: Overlay): StoreAction[] {
   const actions: StoreAction[] = [];
   for (const change of overlay.changes()) {

@@ -24,7 +24,6 @@ function referencesOfSpec(spec: ServiceSpec, kind: ReferencedKind): readonly str
   }
 }
 
-/** Returns the services that reference an object. */
 export function servicesReferencing(tx: ReadTx, kind: ReferencedKind, id: string): Service[] {
   return tx.list('service').filter((service) => referencesOf(service, kind).includes(id));
 }

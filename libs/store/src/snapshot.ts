@@ -5,7 +5,6 @@ import { deepFreeze } from './freeze.ts';
 import { KINDS, isIgnorable, isKind, type Kind } from './objects.ts';
 import { StoreState, type AnyObject, type RecentEntry } from './state.ts';
 
-/** Version of the snapshot format. */
 const SNAPSHOT_VERSION = 1;
 
 /** Maximum number of objects per part, so that a large snapshot can be written incrementally. */
@@ -77,7 +76,6 @@ function frame(bytes: Uint8Array): Uint8Array {
   return framed;
 }
 
-/** Concatenates the parts of a snapshot. */
 export function joinParts(parts: Iterable<Uint8Array>): Uint8Array {
   const list = [...parts];
   const joined = new Uint8Array(list.reduce((size, part) => size + part.byteLength, 0));

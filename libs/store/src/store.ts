@@ -24,7 +24,6 @@ export class Store {
   readonly #listeners = new Set<(applied: AppliedEntry) => void>();
   readonly #restoreListeners = new Set<() => void>();
 
-  /** Index of the last applied log entry. */
   get logIndex(): number {
     return this.#state.logIndex;
   }
@@ -81,7 +80,6 @@ export class Store {
     return this.#ring.subscribe(options);
   }
 
-  /** The number of entries buffered for watchers. */
   get bufferedEntries(): number {
     return this.#ring.size;
   }

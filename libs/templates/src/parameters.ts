@@ -56,7 +56,6 @@ export function defaultDataNode(nodes: readonly CandidateNode[]): string | undef
   return (schedulable.find(({ spec }) => spec.role === 'worker') ?? schedulable[0])?.description?.hostname;
 }
 
-/** Returns the parameters that have no value. */
 export function missingParameters({ questions }: Template, values: Values): readonly TemplateParameter[] {
   return questions.filter(({ name }) => (values[name] ?? '').trim() === '');
 }

@@ -3,7 +3,6 @@ export interface LocalizedText {
   readonly fr: string;
 }
 
-/** A parameter of a template. */
 export interface TemplateParameter {
   /** The variable name in the Compose file. */
   readonly name: string;

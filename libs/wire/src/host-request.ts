@@ -173,7 +173,6 @@ const HostProbe = z.object({
   output: z.string(),
 });
 
-/** The response schema for each request type. */
 export const HOST_RESPONSES = {
   containers: z.array(HostContainer),
   images: z.array(HostImage),

@@ -20,7 +20,6 @@ export const NodeImage = z.object({
   digests: z.array(z.string().max(1024)).max(1000),
   /** For example `linux/amd64`. */
   platform: z.string().max(100),
-  /** The download size. */
   sizeBytes: z.int().nonnegative(),
   /** Build time from the image configuration. Agents up to 0.2.0 do not send it. */
   createdAtMs: z.int().optional(),

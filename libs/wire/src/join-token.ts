@@ -20,7 +20,6 @@ export function caDigest(caPem: string): string {
   return sha256Hex(new TextEncoder().encode(caPem));
 }
 
-/** Generates a join token for the cluster with the CA certificate `caPem`. */
 export function newJoinToken(caPem: string, randomBytes: RandomBytes): string {
   const base36 = (hex: string, length: number): string =>
     BigInt(`0x${hex}`).toString(36).padStart(length, '0');

@@ -76,7 +76,6 @@ export const StatsOpen = z.strictObject({
   everyMs: z.int().min(500),
 });
 
-/** The streams that a manager can open on an agent's session. */
 export const StreamOpen = z.discriminatedUnion('kind', [
   LogsOpen,
   ExecOpen,

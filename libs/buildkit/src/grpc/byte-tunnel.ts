@@ -7,7 +7,6 @@ import type { MessageStream } from './message-stream.ts';
 export interface TunnelCall extends MessageStream {
   /** Closes the sending side. */
   readonly end?: () => void;
-  /** Cancels the call. */
   readonly cancel?: () => void;
 }
 

@@ -11,7 +11,6 @@ const WINDOW_BYTES = 8 * 1024 * 1024;
 
 export interface CallOptions {
   readonly metadata?: GrpcMetadata;
-  /** Cancels the call. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -2,7 +2,6 @@ import type { Codec } from '../messages/codec.ts';
 import type { GrpcCall, GrpcMethod } from './server.ts';
 import { GRPC, GrpcError } from './status.ts';
 
-/** Creates a method that receives one request and can stream responses. */
 export function serverStreamingMethod<Req>(
   requestCodec: Codec<Req>,
   handle: (request: Req, call: GrpcCall) => Promise<void>,

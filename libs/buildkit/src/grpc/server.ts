@@ -22,7 +22,6 @@ export interface GrpcCall extends MessageStream {
 export type GrpcMethod = (call: GrpcCall) => Promise<void>;
 
 export interface GrpcServer {
-  /** Closes the connection. */
   close(): void;
 }
 

@@ -11,7 +11,6 @@ export const GRPC = {
   unavailable: 14,
 } as const;
 
-/** The error status of a call. */
 export class GrpcError extends Error {
   override readonly name = 'GrpcError';
   readonly code: number;

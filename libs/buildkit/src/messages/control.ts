@@ -248,7 +248,6 @@ export interface Usage {
 
 const codec = codecsOf(SCHEMA);
 
-/** Codecs of the Control service. */
 export const CONTROL = {
   empty: codec<Empty>('Empty'),
   bytes: codec<Bytes>('Bytes'),

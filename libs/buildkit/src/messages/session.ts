@@ -26,7 +26,6 @@ message IdRequest { string id = 1; }
 message Secret { bytes data = 1; }
 `;
 
-/** Header with the ID of the session that a connection belongs to. */
 export const SESSION_ID_HEADER = 'x-docker-expose-session-uuid';
 
 /** Values of `type` in a {@link Packet}. */

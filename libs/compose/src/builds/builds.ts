@@ -9,7 +9,6 @@ import { treeAt, type Tree } from '../tree/tree.ts';
 import { buildResourcesOf, type BuildResources } from './build-resources.ts';
 import { imageOf, isImageName } from './image-name.ts';
 
-/** The options for building one image. */
 export interface BuildRecipe extends BuildResources {
   /** A directory relative to the stack's, or a repository URL. */
   readonly context: string;
@@ -30,7 +29,6 @@ export interface BuildRecipe extends BuildResources {
   readonly cacheFrom: readonly string[];
 }
 
-/** One build of a stack. */
 export interface StackBuild {
   /** The keys of the services that share this build. */
   readonly services: readonly string[];

@@ -27,7 +27,6 @@ export interface ExportContext {
   readonly volumes: VolumeDeclarations;
 }
 
-/** Converts a service spec to its Compose definition. */
 export function exportService(key: string, spec: ServiceSpec, context: ExportContext): object {
   const { container } = spec.task;
   return defined({

@@ -1,7 +1,6 @@
 /** Help texts by key name. `*.labels` is the fallback for `labels` at every level. */
 export type KeyHelp = Readonly<Record<string, string>>;
 
-/** Returns the name of the entry that has a key's help, if any. */
 export function helpEntry(help: KeyHelp, name: string): string | undefined {
   const shared = `*.${name.slice(name.lastIndexOf('.') + 1)}`;
   return [name, shared].find((entry) => Object.hasOwn(help, entry));

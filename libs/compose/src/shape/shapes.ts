@@ -51,7 +51,6 @@ export interface KeyNote {
 
 export type Notes = Readonly<Record<string, KeyNote>>;
 
-/** Returns the shape with its structure attached. */
 export function withStructure<T>(shape: Shape<T>, structure: Structure | undefined): Shape<T> {
   return Object.assign((cursor: Cursor, report: Report) => shape(cursor, report), {
     inside: structure ?? {},
@@ -99,7 +98,6 @@ export function scalar<T>(
 /** Accepts any value, for keys that are ignored or parsed elsewhere; see key-notes.ts. */
 export const anything: Shape<true> = () => true;
 
-/** An enumeration. */
 export function oneOf<const W extends string>(...words: readonly W[]): Shape<W> {
   return scalar(
     ({ text }) => words.find((word) => word === text),
@@ -147,7 +145,6 @@ export function list<T>(item: Shape<T>): Shape<T[]> {
   return withStructure(shape, { held: [item], by: 'index' });
 }
 
-/** A single item or a list of items. */
 export function oneOrMore<T>(item: Shape<T>): Shape<T[]> {
   const many = list(item);
   const shape: Shape<T[]> = (cursor, report) => {

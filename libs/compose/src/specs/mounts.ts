@@ -113,7 +113,6 @@ function distinctVolumes(
   return [...byTarget.values()];
 }
 
-/** Fills `context.data` from the mounts of all services. */
 export function collectDataDirectories(context: StackContext): void {
   const binds = [...(context.file.services ?? [])].flatMap(([service, { volumes = [] }]) =>
     lastOfEach(volumes, targetOf).flatMap((volume): RelativeBind[] => {

@@ -1,7 +1,6 @@
 import { DIAGNOSTICS_MAX } from '../diagnostics/diagnostics.ts';
 import type { ComposeFile } from '../shape/compose-file.ts';
 
-/** The dependencies of each service. */
 type DependencyGraph = ReadonlyMap<string, readonly string[]>;
 
 /** The relations between the services of a file. They are computed once, because there can be a thousand services. */

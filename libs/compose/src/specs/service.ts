@@ -120,7 +120,6 @@ function toTaskSpec(key: string, service: ComposeService, context: StackContext)
   });
 }
 
-/** The log drivers that every node supports. */
 const LOG_DRIVERS: ReadonlySet<string> = new Set(['json-file', 'local', 'none']);
 
 function toLogDriver(key: string, { logging }: ComposeService, context: StackContext): TaskSpec['logDriver'] {

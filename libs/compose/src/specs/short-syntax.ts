@@ -3,7 +3,6 @@ import { TmpfsOption, specificAddress, type Mount, type PortConfig } from '@skep
 
 import { normalizePath } from '../files/stack-files.ts';
 
-/** Maximum ports in one range. */
 const RANGE_MAX = 1024;
 
 /** Parses the short port syntax: `80`, `8080:80`, `8080-8085:80-85/udp`, `127.0.0.1:8080:80`. */

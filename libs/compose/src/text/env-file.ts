@@ -34,7 +34,6 @@ export const UNSET_SUMMARY =
 export const unsetSubject = (file: string, { variable, key, line }: UnsetVariable): string =>
   `$${variable} in ${key} (${file}:${String(line)})`;
 
-/** The warning for the unset variables of an env file. */
 export const describeUnset = (file: string, unset: readonly UnsetVariable[]): string =>
   `${UNSET_SUMMARY}: ${unset.map((one) => unsetSubject(file, one)).join(', ')}`;
 

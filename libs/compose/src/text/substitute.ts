@@ -6,7 +6,6 @@ export interface SubstitutionOptions {
   readonly onProblem?: (message: string) => void;
 }
 
-/** Maximum length of the result. */
 const RESULT_LENGTH_MAX = 4 * 1024 * 1024;
 const DEPTH_MAX = 8;
 const NAME = /[A-Za-z_][A-Za-z0-9_]*/y;

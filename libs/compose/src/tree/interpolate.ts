@@ -2,7 +2,6 @@ import type { DocumentPath, Finding, Report } from '../diagnostics/diagnostics.t
 import { substitute, variablesIn } from '../text/substitute.ts';
 import { childOf, entriesOf, isExtension, isNull, type ScalarTree, type Tree } from './tree.ts';
 
-/** The names of the variables that a stack refers to. */
 export interface VariableNames {
   /** Used in values that are visible to every reader of the services. */
   readonly open: Set<string>;

@@ -65,7 +65,6 @@ export function childOf(tree: Tree | undefined, step: string | number): Tree | u
   return tree?.kind === 'list' && typeof step === 'number' ? tree.items[step] : undefined;
 }
 
-/** Returns the node at a path, if any. */
 export function treeAt(root: Tree | undefined, path: DocumentPath): Tree | undefined {
   return path.reduce<Tree | undefined>(childOf, root);
 }

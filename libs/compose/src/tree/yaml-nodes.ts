@@ -60,7 +60,6 @@ function duplicateKeys(map: YAMLMap): NodeProblem[] {
   return problems;
 }
 
-/** Maps each alias of a document to its anchor's node. */
 export function aliasTargets(document: Document): ReadonlyMap<unknown, unknown> {
   const targets = new Map<unknown, unknown>();
   const anchors = new Map<string, unknown>();

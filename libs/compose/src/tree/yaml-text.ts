@@ -51,7 +51,6 @@ export class YamlText {
     return { line: Math.max(1, line), column: Math.max(1, col) };
   }
 
-  /** Returns the syntax errors, including duplicate keys. */
   syntaxErrors(): Finding[] {
     // The parser does not recover: further errors of a document are consequences of the first.
     const errors = this.documents.flatMap((document) => document.errors.slice(0, 1));

@@ -59,7 +59,6 @@ export interface ControlPlane extends ChangesState {
    * @throws SwarmError `unavailable` when no leader is known, `deadline_exceeded`, `too_large`.
    */
   forward(request: ForwardedRequest): Promise<ForwardedResponse>;
-  /** Sets the handler for requests that followers forward to this manager. */
   onForwardedRequest(handler: ForwardedRequestHandler): void;
 
   /** Returns the current resource usage that nodes and tasks report to the leader. Empty on a follower. */

@@ -62,7 +62,6 @@ export class BackupController implements Controller {
   readonly #abort = new AbortController();
   readonly #queue = new JobQueue(this.#abort.signal);
   readonly #unsubscribe: () => void;
-  /** Whether scheduled work is in the queue. */
   #isWorkQueued = false;
   /** The plan and recovery for which the records were last reconciled. */
   #reconciled: string | undefined;

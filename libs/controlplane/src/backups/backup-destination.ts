@@ -18,7 +18,6 @@ export interface VerifiedState {
   readonly history?: SavedHistory;
 }
 
-/** The backups of this cluster in a destination. */
 export interface DestinationContents {
   /** Names of the state files. */
   readonly backups: readonly string[];
@@ -74,7 +73,6 @@ export interface BackupDestination {
   removeState(backup: string): Promise<void>;
 }
 
-/** The settings of one operation on a destination. */
 export interface DestinationAccess {
   readonly place: BackupDestinationSpec;
   readonly passphrase: string;

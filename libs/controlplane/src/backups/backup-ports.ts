@@ -6,7 +6,6 @@ import type { LoopLog } from '../leadership/controller.ts';
 import type { ChangesState, EventDraft } from '../state/state-access.ts';
 import type { BackupDestination, DestinationAccess, ImageToSave } from './backup-destination.ts';
 
-/** The dependencies of the backup loop. */
 export interface BackupLoopPorts extends ChangesState {
   readonly nodeId: string;
   readonly clock: Clock;

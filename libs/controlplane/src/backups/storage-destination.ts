@@ -34,11 +34,9 @@ export interface BackupHostPorts {
   checkHistory(file: Uint8Array | undefined, saved: Pick<SavedHistory, 'records'>): Promise<void>;
 }
 
-/** The source of the data to back up. */
 export interface BackupSource extends ReadsState {
   readonly clusterId: string;
   nodes(): NodeVolumes;
-  /** Returns the encrypted state file. */
   sealState(passphrase: string, history?: Uint8Array): Promise<Backup>;
 }
 

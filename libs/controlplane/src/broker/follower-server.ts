@@ -19,7 +19,6 @@ import { serveStream } from './stream-relay.ts';
 export interface FollowerServerPorts {
   readonly log: Logger;
   isLeader(): boolean;
-  /** The current Raft term. */
   term(): number;
   handler(): ForwardedRequestHandler | undefined;
   openStream(request: StreamRequest): StreamChannel;

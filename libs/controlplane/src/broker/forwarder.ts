@@ -11,7 +11,6 @@ export const OUTCOME_TIMEOUT_MS = 5000;
 export interface ForwarderPorts {
   readonly link: Pick<LeaderLink, 'forward'>;
   readonly outcomes: RequestOutcomes;
-  /** The current Raft term. */
   term(): number;
   newId(): string;
 }

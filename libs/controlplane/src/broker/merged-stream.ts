@@ -9,7 +9,6 @@ import type { StreamChannel, StreamInput, StreamItem } from './stream-api.ts';
 export interface StreamSource {
   readonly stream: AgentStream;
   readonly nodeId: string;
-  /** The task of a log stream. */
   readonly taskId?: string;
   /** Filters out lines that were already delivered. */
   readonly dedupe?: (lines: readonly LogLine[]) => readonly LogLine[];

@@ -42,7 +42,6 @@ export class RequestOutcomes {
     };
   }
 
-  /** Called for each applied entry. */
   applied({ requestId, error }: Pick<AppliedEntry, 'requestId' | 'error'>): void {
     for (const watched of this.#watched) {
       if (watched.requestId === requestId && error === undefined) {

@@ -4,7 +4,6 @@ import type { StreamOpen } from '@skep/wire';
 import type { AgentStream } from '../dispatcher/session/session-streams.ts';
 import type { ReadsState } from '../state/state-access.ts';
 
-/** The dependencies for opening streams on the leader. */
 export interface LeaderStreamPorts extends ReadsState {
   openOnNode(nodeId: string, open: StreamOpen): AgentStream;
   onApplied(callback: (applied: AppliedEntry) => void): () => void;

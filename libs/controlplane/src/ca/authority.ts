@@ -66,7 +66,6 @@ export interface IssuedCertificate {
   readonly fingerprint: string;
 }
 
-/** The identity in a node certificate. */
 export interface CertificateIdentity {
   readonly nodeId: string;
   readonly role: NodeRole;

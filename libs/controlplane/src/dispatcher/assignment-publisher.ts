@@ -47,7 +47,6 @@ export class AssignmentPublisher {
     });
   }
 
-  /** Queues the complete assignment set for a session. */
   sendComplete(session: AgentSession): void {
     session.requestComplete();
     this.#subscribers.upsert(session);

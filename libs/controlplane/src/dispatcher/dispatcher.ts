@@ -106,7 +106,6 @@ export class Dispatcher {
     this.#sessions.get(nodeId)?.notifyUpgrade();
   }
 
-  /** Subscribes to new sessions. */
   onSession(callback: (nodeId: string) => void): () => void {
     return this.#onSession.add(callback);
   }
@@ -447,7 +446,6 @@ export class Dispatcher {
     }
   }
 
-  /** Closes and removes a session. */
   #end(session: AgentSession | undefined, reason: string): void {
     if (session !== undefined) {
       session.close(reason);

@@ -5,7 +5,6 @@ import { SESSION_PROTOCOL_VERSION, type ManagerAddress, type ManagerMessage } fr
 import type { AgentSession } from './session/agent-session.ts';
 import { heartbeatMs } from './nodes/node-status.ts';
 
-/** Sends the first message of a session. */
 export function sendWelcome(tx: ReadTx, session: AgentSession, managers: readonly ManagerAddress[]): void {
   const cluster = tx.cluster();
   session.recordManagers(managers);

@@ -16,7 +16,6 @@ export interface Divergence {
   readonly raftDir: string;
   readonly keyEncryptionKey: Uint8Array | undefined;
   readonly nodeId: string;
-  /** The log index of the mismatch. */
   readonly logIndex: number;
   readonly ownDigest: string | undefined;
   readonly digestOfOthers: string;

@@ -133,7 +133,6 @@ export interface RaftHandle {
    * @throws SwarmError `unavailable` without a leader, `deadline_exceeded` after 5 s.
    */
   readIndex(): Promise<number>;
-  /** Returns the latest status from the thread. */
   status(): RaftStatus;
   /** Called when leader, role, quorum or membership change. */
   onStatus(callback: (status: RaftStatus) => void): void;

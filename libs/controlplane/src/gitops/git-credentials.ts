@@ -4,7 +4,6 @@ import type { SecretSpec } from '@skep/model';
 import type { GitAddress } from './git-address.ts';
 import { invalidField } from './invalid-field.ts';
 
-/** Credentials for a Git server. */
 export type GitCredentials =
   | {
       readonly type: 'password';

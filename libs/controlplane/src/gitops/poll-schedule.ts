@@ -1,7 +1,6 @@
 import { backoffMs } from '@skep/kernel';
 import type { Stack, StackGit } from '@skep/model';
 
-/** The leader's in-memory state of the polls of one stack. */
 export interface PollState {
   readonly lookedAtMs?: number;
   /** Consecutive failed polls. */

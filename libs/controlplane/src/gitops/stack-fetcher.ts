@@ -11,7 +11,6 @@ import { readStackText, type StackText } from './stack-files.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
 
-/** The location of a stack's files. */
 export type GitLocation = Pick<StackGit, 'address' | 'ref' | 'secret' | 'variables' | 'hostKeys'> & {
   readonly paths?: readonly string[] | undefined;
 };

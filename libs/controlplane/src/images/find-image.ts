@@ -8,7 +8,6 @@ const UPLOADS_MAX = 6;
 /** The maximum number of sources in one response. */
 export const SOURCES_MAX = 16;
 
-/** The input of a node's search for an image. */
 export interface Search {
   readonly name: ImageName;
   readonly nodeId: string;

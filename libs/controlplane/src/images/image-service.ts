@@ -248,7 +248,6 @@ export class ImageService {
     }
   }
 
-  /** Returns the manifest that a node has for a lease key. */
   readonly #manifestForLease = (key: string, nodeId: string): string | undefined =>
     this.#manifestOn(nodeId, key.slice(key.indexOf(' ') + 1));
 

@@ -24,7 +24,6 @@ const TTL_MS: Readonly<Record<PullLease['state'], number>> = {
   failed: FAILED_MS,
 };
 
-/** The registry pull leases, by image and platform. */
 export class PullLeases {
   readonly #leases = new Map<string, PullLease>();
 

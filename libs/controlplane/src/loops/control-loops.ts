@@ -9,7 +9,6 @@ import { runPass, type PassResult } from './reconcile-pass.ts';
 import { WakeTimes } from './wake-times.ts';
 import { WorkQueue } from './work-queue.ts';
 
-/** The dependencies of the control loops. */
 export interface ControlLoopPorts extends ReadsState {
   readonly clock: Pick<Clock, 'nowMs'>;
   readonly timers: Timers;

@@ -8,7 +8,6 @@ import type { LeaderDuty } from '../leadership/leadership.ts';
 import type { ChangesStateInBatches } from '../state/state-access.ts';
 import { ControlLoops } from './control-loops.ts';
 
-/** The dependencies of the control loops. */
 export interface LoopPorts extends ChangesStateInBatches {
   readonly log: Logger;
   readonly clock: Clock;

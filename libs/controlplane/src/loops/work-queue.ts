@@ -127,7 +127,6 @@ export class WorkQueue {
     this.isAdoptionDue = true;
   }
 
-  /** Queues the work for the events of an applied entry. */
   addEvents(tx: ReadTx, events: readonly StoreEvent[]): void {
     for (const event of events) {
       switch (event.kind) {

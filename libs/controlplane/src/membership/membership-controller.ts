@@ -55,7 +55,6 @@ export function assertRemovable(members: readonly RaftMemberStatus[], nodeId: st
   }
 }
 
-/** Returns the manager status to store in a member's node object. */
 export function managerStatusOf(
   member: RaftMemberStatus,
   { apiUrl, level }: Pick<ManagerStatus, 'apiUrl' | 'level'>,
@@ -110,7 +109,6 @@ export class MembershipController {
     this.#stopTimer = undefined;
   }
 
-  /** Records the announcement of a manager. */
   announced(nodeId: string, announcement: Announcement): void {
     this.#announced.set(nodeId, announcement);
     this.check();

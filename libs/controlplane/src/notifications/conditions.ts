@@ -38,7 +38,6 @@ export interface Condition extends Subject {
   readonly holdMs: number;
 }
 
-/** The result of evaluating all alert conditions. */
 export interface Evaluation {
   readonly conditions: readonly Condition[];
   /** Keys of conditions that cannot be evaluated now. Their alerts neither fire nor resolve. */
@@ -101,7 +100,6 @@ const SERVICE_HOLD_MS: Readonly<Record<string, number>> = {
 const DEGRADED_HOLD_MS = 5 * MINUTE_MS;
 const RECOVERY_HOLD_MS = 60 * MINUTE_MS;
 
-/** Evaluates all alert conditions. */
 export function evaluateConditions(facts: ClusterFacts): Evaluation {
   const { nodes, services } = facts;
   const byId = new Map(nodes.map((node) => [node.id, node]));

@@ -36,7 +36,6 @@ export interface NotificationPorts
 
 export type NotificationLoop = ControllerLoop<NotificationController>;
 
-/** Creates the notification duties of one manager. */
 export function notificationDuties(ports: NotificationPorts): DutySet & { readonly loop: NotificationLoop } {
   const volumeEvents = new VolumeEvents(ports);
   const loop = new ControllerLoop(ports, () => new NotificationController(ports, volumeEvents));

@@ -12,7 +12,6 @@ export interface QueuedNotice {
   readonly notice: Notice;
 }
 
-/** The delivery status of a channel on the current leader. */
 export interface DeliveryStatus {
   readonly waiting: number;
   readonly sentAtMs?: number;

@@ -8,7 +8,6 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { ComposeResponse, ComposeJob } from './compose-job.ts';
 import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
 
-/** The timeout of one job. */
 const JOB_TIMEOUT_MS = 10_000;
 /** The worker takes a second to start, and much longer on a host that is booting or has a slow CPU. */
 const START_TIMEOUT_MS = 60_000;

@@ -76,7 +76,6 @@ export function recordHistory(tx: WriteTx, { stack, actions }: Deployed, caller:
   );
 }
 
-/** Returns the events for the removal of a stack and its services. */
 export function removalEvents(
   name: string,
   removed: readonly { readonly kind: string; readonly id: string; readonly name: string }[],

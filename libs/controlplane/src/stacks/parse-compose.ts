@@ -54,7 +54,6 @@ export function parseCompose(text: ComposeText, kept: ExistingPayloads): ParsedC
   };
 }
 
-/** Returns the error for an invalid Compose file, with all its diagnostics. */
 export function composeError(errors: readonly FieldProblem[]): SwarmError {
   const [first] = errors;
   const position =

@@ -10,7 +10,6 @@ import {
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import type { ReadTx } from '@skep/store';
 
-/** Returns a service spec with network names instead of IDs. */
 export function withNetworkNames(tx: ReadTx, spec: ServiceSpec): ServiceSpec {
   const networks = spec.task.networks?.map((network) => ({
     ...network,

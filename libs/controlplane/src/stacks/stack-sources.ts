@@ -20,7 +20,6 @@ import type { StackPorts } from './stack-ports.ts';
 type SourcePorts = Pick<StackPorts<unknown>, 'view' | 'compose' | 'history'>;
 type PlanBody = RequestOf<'planStack'>['body'];
 
-/** The desired state of a stack. */
 export interface DesiredStack extends StackSpecs {
   /** The snapshot of the target revision, in a rollback. */
   readonly former?: Pick<StackSnapshot, 'packed' | 'payloads'>;

@@ -86,7 +86,6 @@ async function ensureBootstrapIdentity(
   return identity;
 }
 
-/** A cluster bootstrap in progress. */
 export interface Bootstrap {
   readonly identity: BootstrapIdentity;
   readonly settings: BootstrapSettings;

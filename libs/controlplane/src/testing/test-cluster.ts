@@ -20,7 +20,6 @@ import type { TlsMaterial } from '../transport/tls-options.ts';
 
 export const silentLog = pino({ level: process.env['SKEP_TEST_LOG'] ?? 'silent' });
 
-/** Generates a node key and CSR, as swarmd does. */
 export async function newNodeKey(): Promise<{ readonly keyPem: string; readonly csrPem: string }> {
   const keys = await webcrypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, [
     'sign',
@@ -66,7 +65,6 @@ export async function requestCertificate(
   });
 }
 
-/** The identity of a node that has joined. */
 export interface JoinedNode {
   readonly nodeId: string;
   readonly clusterId: string;
@@ -100,7 +98,6 @@ export class TestCluster {
     return this.#run(manager, host);
   }
 
-  /** Joins a node with a token. */
   async joinNode(token: string, via: string): Promise<JoinedNode & { readonly keyPem: string }> {
     const { keyPem, csrPem } = await newNodeKey();
     const response = await requestCertificate(via, { token, csrPem, hostname: 'host' });

@@ -100,7 +100,6 @@ export class TestGroup {
     return new TestGroup(await TestAuthority.create(), { tickMs: 30, ...overrides });
   }
 
-  /** Starts a new member. */
   async add(nodeId: string, origin: RaftOrigin, addr?: string): Promise<TestMember> {
     const member: TestMember = {
       nodeId,
@@ -122,7 +121,6 @@ export class TestGroup {
     return tls;
   }
 
-  /** Sets the TLS material for the member's next start. */
   setTls(nodeId: string, tls: TlsMaterial): void {
     this.#tls.set(nodeId, tls);
   }

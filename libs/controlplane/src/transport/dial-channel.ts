@@ -21,7 +21,6 @@ import type { AcceptedSocket } from './manager-server.ts';
 import { identityOf } from './peer-identity.ts';
 import { clientOptions, type ExpectedManager, type TlsMaterial } from './tls-options.ts';
 
-/** The caller's certificate, and the manager that it expects to reach. */
 interface DialIdentity extends ExpectedManager {
   readonly tls: TlsMaterial;
 }

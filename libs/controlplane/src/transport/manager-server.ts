@@ -28,7 +28,6 @@ export interface ServerPath {
   readonly roles: readonly PeerRole[];
   /** Whether a client may connect without a certificate. */
   readonly allowsAnonymous: boolean;
-  /** Whether an expired certificate is accepted. */
   readonly acceptsExpired: () => boolean;
   readonly frameBytesMax: number;
   readonly accept: (accepted: AcceptedSocket) => void;

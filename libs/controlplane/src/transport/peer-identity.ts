@@ -28,7 +28,6 @@ export function identityOf(certificate: PeerCertificate): ChannelPeer {
   return { nodeId, role, clusterId, certificatePem };
 }
 
-/** Whether a certificate was issued by this CA and is valid apart from its expiry. */
 export function isValidButExpired(certificate: string | Buffer, caPem: string): boolean {
   return isOnlyExpired(new X509Certificate(certificate), new X509Certificate(caPem), Date.now());
 }

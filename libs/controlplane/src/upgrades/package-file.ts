@@ -7,7 +7,6 @@ import { spawn } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { UpgradePackage } from '@skep/model';
 
-/** The metadata in a package file. */
 export type PackageFacts = Pick<UpgradePackage, 'kind' | 'architecture' | 'version'>;
 
 const AR_MAGIC = '!<arch>\n';

@@ -128,7 +128,6 @@ export class UpgradeController implements Controller {
   }
 }
 
-/** Returns the events that describe a step. */
 function eventsOf(tx: ReadTx, before: Upgrade, after: Upgrade): EventDraft[] {
   const former = new Map(before.nodes.map((node) => [node.nodeId, node]));
   const events = after.nodes.flatMap((node): EventDraft[] => {

@@ -59,7 +59,6 @@ export class UsageHistory {
     return this.#bytes;
   }
 
-  /** The number of series. */
   get size(): number {
     return this.#series.size;
   }

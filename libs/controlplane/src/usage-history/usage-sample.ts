@@ -6,7 +6,6 @@ import { hostUsage } from './host-usage.ts';
 import { USAGE_METRICS, type UsageMetric, type UsageKind } from './layout.ts';
 import type { UsageHistory } from './usage-history.ts';
 
-/** The ID of the cluster's series. */
 export const CLUSTER_SERIES_ID = 'all';
 
 type MeasuredTask = NonNullable<ReturnType<UsageView['task']>>;

@@ -226,7 +226,6 @@ export class UsageSeries {
     }
   }
 
-  /** Computes one coarse step from its fine steps. */
   #aggregate(step: number, into: UsageSteps): void {
     const { stepMs } = into;
     into.put(step, this.read(0, step * stepMs, (step + 1) * stepMs));

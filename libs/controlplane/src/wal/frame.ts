@@ -31,7 +31,6 @@ function label(file: FrameFile, sequence: number): Buffer {
   return Buffer.from(`${file}:${String(sequence)}`);
 }
 
-/** The position of a frame, and optionally an allocator for its buffer. */
 export interface FramePosition {
   readonly file: FrameFile;
   readonly sequence: number;

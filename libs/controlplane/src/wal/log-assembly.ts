@@ -5,7 +5,6 @@ import { LogImage } from './log-image.ts';
 import { readSegment, segmentName } from './segment.ts';
 import type { LogPosition } from './wal-record.ts';
 
-/** A segment file on disk. */
 export interface SegmentFile {
   readonly number: number;
   readonly path: string;

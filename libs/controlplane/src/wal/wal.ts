@@ -30,7 +30,6 @@ const fdatasyncAsync = promisify(fdatasync);
 /** Segments are preallocated to this size, so that a write does not have to grow the file. */
 const SEGMENT_BYTES = 8 * 1024 * 1024;
 const SPARE_NAME = 'spare.tmp';
-/** The maximum size of the reused frame buffer. */
 const FRAME_BUFFER_BYTES_MAX = 1024 * 1024;
 const ZEROS = Buffer.alloc(1024 * 1024);
 /**
@@ -93,7 +92,6 @@ export class Wal {
     return { wal, image: loaded.image };
   }
 
-  /** The sequence of the next frame. */
   get nextSequence(): number {
     return this.#sequence;
   }

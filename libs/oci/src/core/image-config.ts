@@ -100,7 +100,6 @@ export interface ImageConfig {
   readonly history: readonly ImageHistory[];
 }
 
-/** The configuration of an image without layers or settings. */
 export const EMPTY_IMAGE_CONFIG: ImageConfig = {
   created: '',
   author: '',

@@ -77,13 +77,11 @@ export function classifyEntry(path: string): LayerEntry {
   return { kind: 'whiteout', path: directory === '' ? hidden : `${directory}/${hidden}` };
 }
 
-/** Returns the name of the whiteout entry for `path`. */
 export function whiteoutName(path: string): string {
   const slash = path.lastIndexOf('/');
   return `${path.slice(0, slash + 1)}${WHITEOUT_PREFIX}${path.slice(slash + 1)}`;
 }
 
-/** Returns the name of the opaque marker for the directory `path`. */
 export function opaqueName(path: string): string {
   return path === '' ? OPAQUE_MARKER : `${path}/${OPAQUE_MARKER}`;
 }

@@ -7,7 +7,6 @@ import { formatPlatform, platformDistance, type Platform } from './platform.ts';
 /** Limits for untrusted manifests. The layer limit comes from overlayfs. */
 const LAYERS_MAX = 127;
 const INDEX_ENTRIES_MAX = 1000;
-/** Maximum nesting depth of indexes. */
 export const INDEX_DEPTH_MAX = 3;
 
 const digestSchema = z.string().refine((text) => isDigest(text), 'not a digest');

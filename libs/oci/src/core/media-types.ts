@@ -35,7 +35,6 @@ export function isManifestType(mediaType: string): boolean {
   return mediaType === MEDIA_TYPES.ociManifest || mediaType === MEDIA_TYPES.dockerManifest;
 }
 
-/** The compression of a layer. */
 export type Compression = 'none' | 'gzip' | 'zstd';
 
 /** Detects the compression from the magic bytes (gzip: RFC 1952, zstd: RFC 8878), regardless of the media type. */

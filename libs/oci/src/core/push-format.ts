@@ -17,14 +17,12 @@ export const pushFormatSchema = z.object({
 /** How an image is written to a registry. */
 export type PushFormat = Readonly<z.infer<typeof pushFormatSchema>>;
 
-/** The media type of a layer in an OCI manifest. */
 export const OCI_LAYER_TYPES: Readonly<Record<Compression, string>> = {
   none: MEDIA_TYPES.ociLayer,
   gzip: MEDIA_TYPES.ociLayerGzip,
   zstd: MEDIA_TYPES.ociLayerZstd,
 };
 
-/** The compression that the OCI or Docker media type of a layer declares. */
 export function layerCompression({ mediaType }: Pick<Descriptor, 'mediaType'>): Compression {
   if (/[+.]gzip$/.test(mediaType)) {
     return 'gzip';

@@ -8,7 +8,6 @@ export type TarEntryType =
   | 'block-device'
   | 'fifo';
 
-/** The metadata of a tar entry. */
 export interface TarEntry {
   /** The raw name from the archive, not sanitized. */
   readonly path: string;

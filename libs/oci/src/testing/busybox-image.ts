@@ -4,7 +4,6 @@ import { SwarmError } from '@skep/kernel';
 import { platformFromNodeArch } from '../core/platform.ts';
 import { buildImage, type BuiltImage, type ImageFile, type ImageRecipe } from './image-builder.ts';
 
-/** The path of the program in Debian's `busybox-static`. */
 const BUSYBOX_PATH = '/bin/busybox';
 
 export interface BusyboxRecipe {

@@ -5,7 +5,6 @@ import { EMPTY_IMAGE_CONFIG, renderImageConfig, type ImageConfig } from '../core
 import { MEDIA_TYPES } from '../core/media-types.ts';
 import { encodeTarHeader, tarEnd, tarPadding, type TarEntryInput } from '../core/tar-writer.ts';
 
-/** A file of a test image. */
 export type ImageFile = Omit<TarEntryInput, 'sizeBytes'> & { readonly content?: string | Uint8Array };
 
 /** The specification of a test image. Unset fields have Docker's defaults. */

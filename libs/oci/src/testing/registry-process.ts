@@ -9,7 +9,6 @@ const START_DEADLINE_MS = 10_000;
 const POLL_MS = 30;
 
 export interface RegistryProcessOptions {
-  /** The data directory. */
   readonly directory: string;
   readonly host?: string;
   /** Defaults to a free port, as does 0. */
@@ -37,7 +36,6 @@ export interface RegistryProcess {
   stop(): Promise<void>;
 }
 
-/** Starts a registry and waits until it responds. */
 export async function startRegistry(options: RegistryProcessOptions): Promise<RegistryProcess> {
   const host = options.host ?? '127.0.0.1';
   const port = options.port === undefined || options.port === 0 ? await freePort(host) : options.port;
@@ -125,7 +123,6 @@ function stopChild(child: ChildProcess): Promise<void> {
   });
 }
 
-/** Returns a port that is currently free. */
 export function freePort(host: string): Promise<number> {
   return new Promise((resolve, reject) => {
     const server = createServer();

@@ -6,7 +6,6 @@ import type { AddressInfo } from 'node:net';
 
 const LIFETIME_SECONDS = 300;
 
-/** A recorded token request. */
 export interface TokenRequest {
   readonly account: string | null;
   readonly scopes: readonly string[];

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ImageStore } from '../io/store/image-store.ts';
 
-/** Runs `work` with an empty temporary store. */
 export async function withStore<T>(work: (store: ImageStore) => Promise<T>): Promise<T> {
   const directory = await mkdtemp(join(tmpdir(), 'skep-store-'));
   const store = await ImageStore.open(directory);

@@ -1,7 +1,6 @@
 import { defined } from '@skep/kernel';
 import type { BackupRecord, SavedImage } from '@skep/model';
 
-/** The outcome of a backup attempt. */
 export type BackupResult = Omit<BackupRecord, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs' | 'failures'>;
 
 /** The error of a backup in which a hook failed. */

@@ -29,7 +29,6 @@ function lastTime({ timing, createdAtMs }: Plan, nowMs: number): number {
   return Math.max(createdAtMs, ...times);
 }
 
-/** The next scheduled time. */
 export function nextBackupTime({ timing, createdAtMs }: Plan, nowMs: number): number {
   const times = timesAround(timing, createdAtMs, nowMs).filter(
     (timeMs) => timeMs > nowMs && timeMs > createdAtMs,

@@ -198,7 +198,6 @@ export function containersOn(tx: ReadTx, networkId: string): string | undefined 
     : `${shown}${names.length > 5 ? ` and ${String(names.length - 5)} more` : ''}`;
 }
 
-/** Releases the attachments of a removed node. */
 export function removeAttachmentsOf(tx: WriteTx, nodeId: string): void {
   for (const attachment of tx.list('attachment')) {
     if (attachment.nodeId === nodeId) {

@@ -110,7 +110,6 @@ function loopbackSetting(tx: ReadTx, restrictLoopback?: boolean): Pick<Cluster, 
   return restrictLoopback === undefined ? {} : { restrictLoopback };
 }
 
-/** Replaces the given join tokens. */
 export function setJoinTokens(
   tx: WriteTx,
   tokens: { readonly worker?: string; readonly manager?: string },

@@ -50,7 +50,6 @@ function configuredSubnets({ spec }: Network): NonNullable<NonNullable<Network['
   return (spec.ipam?.configs ?? []).filter(({ subnet = '' }) => subnet !== '');
 }
 
-/** Describes the owner of an address for an error message. */
 export function describeOwner(tx: ReadTx, { kind, id }: Owner): string {
   if (kind === 'attachment') {
     return `container ${tx.get('attachment', id)?.name ?? id}`;

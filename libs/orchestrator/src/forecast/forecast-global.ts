@@ -19,7 +19,6 @@ export interface Forecast {
   readonly waiting?: { readonly tasks: number; readonly because: string };
 }
 
-/** Forecasts the change of a global service or global job. */
 export function forecastGlobal(
   tx: WriteTx,
   before: Service | undefined,

@@ -95,9 +95,7 @@ interface SimulatedUpdate {
   readonly nodes: NodeSet;
   readonly index: VolumeIndex;
   readonly service: Service;
-  /** The current number of slots. */
   readonly currentSlots: number;
-  /** The number of slots that the change adds. */
   readonly addedSlots: number;
   /** Tasks that will be replaced. */
   readonly old: readonly Task[];

@@ -12,7 +12,6 @@ import type { NewObject, WriteTx } from '@skep/store';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
 import type { NewTask, PlannedEvent, TaskPlan } from './task-plan.ts';
 
-/** Builds a task from the service's current spec. */
 export function newTask(
   service: Service,
   planned: NewTask,

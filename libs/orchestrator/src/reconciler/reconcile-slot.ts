@@ -28,7 +28,6 @@ import {
 } from '../tasks/slot.ts';
 import { wakeAt, type NewTask, type PlannedEvent, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
-/** The result of reconciling one slot. */
 export interface SlotResult {
   readonly facts: SlotFacts;
   /** The task that this plan creates in the slot. */

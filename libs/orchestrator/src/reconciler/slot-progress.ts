@@ -5,14 +5,12 @@ import type { RolloutPolicy } from './rollout-policy.ts';
 import { isAlive, isRunning, isActive, type SlotFacts } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 
-/** The inputs for evaluating a slot during a rollout. */
 export interface RolloutView {
   readonly service: Service;
   readonly policy: RolloutPolicy;
   readonly nowMs: number;
 }
 
-/** The progress of a rollout in one slot. */
 export interface SlotProgress {
   readonly facts: SlotFacts;
   /**
@@ -27,7 +25,6 @@ export interface SlotProgress {
   readonly stopOldAtMs?: number;
 }
 
-/** Derives a slot's rollout progress from its tasks. */
 export function progressOf(facts: SlotFacts, rollout: RolloutView): SlotProgress {
   const newTasks = facts.slot.tasks.filter((task) => task.specVersion === rollout.service.specVersion);
   const [only] = newTasks;

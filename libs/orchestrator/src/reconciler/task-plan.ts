@@ -3,7 +3,6 @@ import type { CrashLoop, Node, Service, Task, TaskReason, UpdateStatus } from '@
 import type { UnfitCause } from '../nodes/node-fitness.ts';
 import type { SlotProgress } from './slot-progress.ts';
 
-/** A task to create. */
 export interface NewTask {
   /** 1-based; 0 for global services. */
   readonly slot: number;
@@ -19,7 +18,6 @@ export interface NewTask {
   readonly reason?: TaskReason;
 }
 
-/** A task to stop. */
 export interface StopTask {
   readonly taskId: string;
   /** `shutdown` keeps the task as history; `remove` deletes it. */
@@ -83,7 +81,6 @@ export function wakeRollout(plan: TaskPlan, atMs: number): void {
   plan.rolloutWakeAtMs = Math.min(plan.rolloutWakeAtMs ?? Number.POSITIVE_INFINITY, atMs);
 }
 
-/** The input of a reconcile pass. */
 export interface ReconcileInput {
   readonly service: Service;
   /** All tasks of the service, in any order. */
@@ -100,7 +97,6 @@ export interface ReconcileInput {
   readonly blockedBy?: string | undefined;
   /** Whether a draining task may overlap with its replacement, which older managers cannot store. */
   readonly canOverlap?: () => boolean;
-  /** Maximum number of tasks created in one pass. */
   readonly createMax: number;
 }
 

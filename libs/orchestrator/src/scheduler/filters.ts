@@ -94,7 +94,6 @@ function resourceReason(demand: Demand, rejected: readonly NodeInfo[]): TaskReas
   return toReason('CPU', byCpu, cpus, demand.nanoCpus);
 }
 
-/** Log drivers that every node has. */
 const BUILT_IN_LOG_DRIVERS: ReadonlySet<string> = new Set(['json-file', 'local', 'none', 'default', '']);
 
 interface NeededPlugin {
@@ -102,7 +101,6 @@ interface NeededPlugin {
   readonly name: string;
 }
 
-/** Returns the plugins that a task needs. */
 function pluginsOf({ volumeDrivers, logDriver }: Demand): NeededPlugin[] {
   return [
     ...volumeDrivers

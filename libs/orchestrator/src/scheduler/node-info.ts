@@ -17,7 +17,6 @@ export class NodeInfo {
   freeNanoCpus = 0;
   freeMemoryBytes = 0;
   generic: GenericPool;
-  /** The number of active tasks on the node. */
   taskCount = 0;
   readonly #countByService = new Map<string, number>();
   readonly #hostPorts = new HostPortTable();

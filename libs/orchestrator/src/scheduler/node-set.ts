@@ -45,7 +45,6 @@ export class NodeSet {
     return this.#nodes.size;
   }
 
-  /** Whether any node has a task of the service. */
   hasTasksOf(serviceId: string): boolean {
     return this.#countByService.has(serviceId);
   }

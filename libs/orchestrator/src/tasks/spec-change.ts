@@ -12,7 +12,6 @@ import {
 
 import { hostModePorts, needsIngress } from '../allocator/ports.ts';
 
-/** The effect of a spec change on running tasks. */
 export type SpecChange =
   /** The specs are equal. */
   | 'none'

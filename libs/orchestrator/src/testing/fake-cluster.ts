@@ -38,7 +38,6 @@ export class FakeCluster extends TestStore {
     return new Map(tasks.map((task) => [task.slot === 0 ? (task.nodeId ?? '') : String(task.slot), task]));
   }
 
-  /** Returns the number of pending tasks of a service. */
   pendingCount(service: string): number {
     return this.#activeTasks(service).filter(isPending).length;
   }

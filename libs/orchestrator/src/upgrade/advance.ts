@@ -10,7 +10,6 @@ import {
 /** Maximum number of nodes that download their package from the leader concurrently. */
 const CONCURRENT_FETCHES_MAX = 4;
 
-/** The leader's observation of a node during an upgrade. */
 export interface ObservedNode {
   readonly name: string;
   readonly isReady: boolean;

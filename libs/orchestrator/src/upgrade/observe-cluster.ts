@@ -14,7 +14,6 @@ export interface UpgradeLeaderState {
   readonly nowMs: number;
   readonly reportOf: (nodeId: string) => (UpgradeReport & { readonly atMs: number }) | undefined;
   readonly holds: (digest: string) => boolean;
-  /** Whether a manager's log is behind. */
   readonly isBehind: (nodeId: string) => boolean;
 }
 

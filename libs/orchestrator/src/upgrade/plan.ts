@@ -12,13 +12,11 @@ import { nameOfNode } from '../nodes/node-name.ts';
 export interface PlannedNode {
   readonly nodeId: string;
   readonly name: string;
-  /** The node's current version. */
   readonly version: string;
   /** Undefined if the node already has the target version. */
   readonly package: UpgradePackage | undefined;
 }
 
-/** The dry run of an upgrade. */
 export interface UpgradePlan {
   /** In upgrade order. */
   readonly nodes: readonly PlannedNode[];
@@ -107,7 +105,6 @@ function blockersOf(
   ];
 }
 
-/** Returns the initial per-node state of an upgrade. */
 export function initialNodes({ nodes }: UpgradePlan, nowMs: number): Upgrade['nodes'] {
   return nodes.flatMap((node) =>
     node.package === undefined

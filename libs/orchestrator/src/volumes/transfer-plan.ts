@@ -250,7 +250,6 @@ export function assertNotInTransfer(
   }
 }
 
-/** The names of the services that a transfer stops or moves. */
 export function servicesOfTransfer(index: VolumeIndex, transfer: VolumeTransfer): string[] {
   const copies = [transfer.fromNodeId ?? '', transfer.toNodeId].flatMap((nodeId) =>
     transfer.volumes.flatMap(({ name }) => index.tx.get('volume', volumeIdOf(nodeId, name)) ?? []),

@@ -139,7 +139,6 @@ export class VolumeIndex {
     this.#set({ ...current, users: (current.users ?? []).filter((each) => !isSameUser(each, user)) });
   }
 
-  /** Writes the bindings that have changed. */
   write(tx: WriteTx): void {
     for (const copy of this.#changed.values()) {
       const stored = tx.get('volume', copy.id);

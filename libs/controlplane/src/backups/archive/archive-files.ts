@@ -89,7 +89,6 @@ export class ArchiveFiles {
     }
   }
 
-  /** Writes a file and reads it back. */
   async write(name: string, file: Buffer): Promise<void> {
     this.throwIfAborted();
     await this.#options.storage.write(name, file);

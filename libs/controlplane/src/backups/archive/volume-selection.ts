@@ -86,7 +86,6 @@ export function expectedVolumes(tx: ReadTx, nodeId: string, selection: BackupVol
     .sort();
 }
 
-/** Selects the volumes of a node and groups them. */
 export function volumeGroups(
   tx: ReadTx,
   { nodeId, wanted }: { nodeId: string; wanted: BackupVolumes },

@@ -119,7 +119,6 @@ export class BackupKey {
   }
 }
 
-/** A decrypted backup file. */
 export interface OpenedBackup {
   readonly header: BackupHeader;
   /** The input of {@link Store.restore}, or a part of a volume's data. */

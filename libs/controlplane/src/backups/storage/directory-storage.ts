@@ -6,7 +6,6 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { BackupStorage } from '../backup-storage.ts';
 
-/** Temporary files that this process is writing. */
 const tempFilesInUse = new Set<string>();
 
 /** Stores backups in a local directory. The directory must exist: creating it would hide a missing mount. */

@@ -11,7 +11,6 @@ import type { BackupStorage } from '../backup-storage.ts';
 import { ATTEMPTS_MAX, errnoOf, isTransientError, isTransientResponse, retryDelayMs } from './s3-retry.ts';
 import { signedHeaders } from './s3-signature.ts';
 
-/** Idle timeout of a connection. */
 const IDLE_TIMEOUT_MS = 60_000;
 
 interface S3Response {

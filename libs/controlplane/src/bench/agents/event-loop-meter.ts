@@ -1,6 +1,5 @@
 import type { Timers } from '@skep/kernel';
 
-/** Returns the CPU time of this thread in milliseconds. */
 export function threadCpuMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;

@@ -17,7 +17,6 @@ export async function callChild<T>(child: ChildProcess, command: object): Promis
   return response.value as T;
 }
 
-/** Polls until `check` returns true. */
 export async function waitUntil(what: string, check: () => Promise<boolean>, everyMs = 50): Promise<void> {
   const deadlineMs = Date.now() + 60_000;
   while (!(await check())) {

@@ -35,7 +35,6 @@ function requestOf(kind: 'write' | 'read', key: number, value: Buffer): Buffer {
   return grpcMessage(kind === 'write' ? Buffer.concat([name, bytesField(2, value)]) : name);
 }
 
-/** A load target for the client port of an etcd member. */
 export function etcdTarget(port: number, valueBytes: number): LoadTarget {
   const value = Buffer.alloc(valueBytes, 7);
   return {

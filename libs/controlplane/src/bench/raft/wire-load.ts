@@ -22,7 +22,6 @@ export interface LoadTarget {
 const CONNECTIONS_MAX = 16;
 const KEYS = 1_000;
 
-/** One run of a benchmark. */
 export interface LoadRun {
   readonly kind: 'write' | 'read';
   readonly clients: number;

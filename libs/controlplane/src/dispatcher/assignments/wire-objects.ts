@@ -145,7 +145,6 @@ function withoutNewFields(container: ContainerSpec): ContainerSpec {
   return rest;
 }
 
-/** Id of the endpoint of a task on a network. */
 export function endpointId(taskId: string, networkId: string): string {
   return `${taskId}/${networkId}`;
 }

@@ -1,4 +1,3 @@
-/** The heartbeat state of a node. */
 interface TrackedNode {
   lastSeenMs: number;
   graceMs: number;
@@ -91,7 +90,6 @@ export class NodeLiveness {
     }
   }
 
-  /** Records a heartbeat of a tracked node. */
   heartbeat(nodeId: string, nowMs: number): void {
     const tracked = this.#nodes.get(nodeId);
     if (tracked !== undefined) {

@@ -13,7 +13,6 @@ interface Ports extends ChangesState {
   readonly newId: () => string;
 }
 
-/** Stores a node description that changed during a session. */
 export function storeDescription(
   ports: Ports,
   nodeId: string,

@@ -7,7 +7,6 @@ import type { ChangesState, UpdateContext } from '../../state/state-access.ts';
 import { heartbeatTimeoutMs, type SilentNode } from './node-liveness.ts';
 import type { PendingReport } from './status-batcher.ts';
 
-/** Heartbeat period of the cluster. */
 export function heartbeatMs(tx: ReadTx): number {
   return Math.max(100, Math.round((tx.cluster()?.spec.dispatcher.heartbeatPeriodNs ?? 1e9) / 1e6));
 }

@@ -8,7 +8,6 @@ const COMMIT_INTERVAL_MS = 30;
 /** The number of commits that may follow the first without delay, such as the steps of one task start. */
 const BURST_MAX = 2;
 
-/** A node's status report that is waiting to be committed. */
 export interface PendingReport {
   readonly nodeId: string;
   /** The session epoch. Reports from an older session are dropped when they are applied. */

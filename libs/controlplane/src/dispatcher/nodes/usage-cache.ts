@@ -8,7 +8,6 @@ import {
   type UsageReport,
 } from '@skep/wire';
 
-/** The bounds of the reporting interval. */
 const INTERVAL_MIN_MS = 10_000;
 const INTERVAL_MAX_MS = 60_000;
 /** The interval grows with the task count. A sample costs the node about 0.2 ms per task, and the leader far less. */
@@ -20,11 +19,9 @@ const EXPIRY_INTERVALS = 3;
 /** The per-second rates of the counters in `F`. */
 type PerSecond<F> = { readonly [Name in keyof F as Name extends `${string}Total` ? Name : never]?: number };
 
-/** The latest sample. */
 export interface Measured<F> {
   /** The arrival time, by the leader's clock. */
   readonly atMs: number;
-  /** The reporting interval. */
   readonly everyMs: number;
   readonly figures: F;
   /** The rate of each `...Total` counter since the previous sample. Absent without a previous value. */

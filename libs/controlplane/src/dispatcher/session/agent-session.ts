@@ -26,7 +26,6 @@ export class AgentSession {
   readonly nodeId: string;
   readonly sessionId: string;
   readonly epoch: number;
-  /** The role in the certificate of this connection. */
   readonly certificateRole: NodeRole;
   readonly streams: SessionStreams;
   readonly #channel: Channel;

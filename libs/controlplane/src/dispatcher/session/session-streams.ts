@@ -145,7 +145,6 @@ export class AgentStream {
   }
 }
 
-/** Multiplexes the streams to one agent over its session. */
 export class SessionStreams {
   readonly #post: (message: ManagerMessage) => void;
   readonly #streams = new Map<number, AgentStream>();

@@ -12,7 +12,6 @@ export const NODES = ['n1', 'n2', 'n3'];
 const NETWORKS = ['ingress', 'net1', 'net2'];
 const STATES: TaskState[] = ['pending', 'assigned', 'running', 'shutdown', 'failed'];
 
-/** A small in-memory cluster that records its changes. */
 export class MemoryCluster {
   readonly tasks = new Map<string, Task>();
   readonly services = new Map<string, Service>();

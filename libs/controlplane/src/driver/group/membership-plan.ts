@@ -11,7 +11,6 @@ import {
 
 import type { MembershipRequest } from '../raft-handle.ts';
 
-/** The state from which a membership change is planned. */
 export interface MembershipView {
   readonly membership: Membership;
   readonly leaderId: number;

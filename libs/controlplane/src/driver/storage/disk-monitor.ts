@@ -11,7 +11,6 @@ export interface DiskMonitorOptions {
   readonly logger: Logger;
   readonly electionTicks: number;
   readonly nowMs: () => number;
-  /** Called when the disk state changes. */
   readonly onChange: () => void;
 }
 

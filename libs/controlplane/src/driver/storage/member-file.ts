@@ -63,7 +63,6 @@ export function isNewMember({ entries, snapshot }: StoredState): boolean {
   return entries.length === 0 && snapshot === undefined;
 }
 
-/** Stores a new cluster epoch. */
 export function saveClusterEpoch(dataDir: string, begunMs: number): void {
   const file = readMemberFile(dataDir);
   if (file !== undefined) {

@@ -11,9 +11,7 @@ import type { RaftLoop } from './raft-loop.ts';
 export interface GroupAdminOptions {
   readonly node: RaftNode;
   readonly loop: Pick<RaftLoop, 'requests' | 'schedule' | 'withLeader'>;
-  /** Returns this member with its current address. */
   readonly self: () => Member;
-  /** Returns an unused Raft ID. */
   readonly newRaftId: () => number;
   /** Sends this member's address to the leader. */
   readonly reportAddress: (leader: Member, self: Member) => Promise<unknown>;
@@ -26,7 +24,6 @@ export interface GroupAdminOptions {
 const PROMOTION_TICKS = 3;
 const ADDRESS_TICKS = 60;
 const TRANSFER_TICKS = 100;
-/** The timeout of a membership change. */
 const MEMBERSHIP_TICKS = 200;
 
 /** Administers the Raft group: joins, promotions, removals, address changes and leadership transfers. */

@@ -297,7 +297,6 @@ class RaftThread {
     }
   }
 
-  /** Executes a command from the main thread. */
   onCommand(command: ThreadCommand): void {
     switch (command.op) {
       case 'propose':
@@ -412,7 +411,6 @@ function post(event: ThreadEvent): void {
   );
 }
 
-/** Reports a fatal error to the main thread. */
 function failThread(error: unknown): void {
   post({ op: 'failed', error: toErrorRecord(error) });
 }

@@ -1,4 +1,3 @@
-/** A file or directory in a commit. */
 export type GitEntry =
   | { readonly type: 'file'; readonly size: number; readonly data: Uint8Array }
   | { readonly type: 'folder' };

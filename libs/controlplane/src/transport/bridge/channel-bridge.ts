@@ -110,7 +110,6 @@ export class ChannelBridge {
     });
   }
 
-  /** Terminates all channels. */
   close(): void {
     for (const channel of this.#channels.values()) {
       channel.socket.terminate();

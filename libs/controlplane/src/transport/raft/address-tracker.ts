@@ -14,7 +14,6 @@ export class AddressTracker {
     this.#addr = addr;
   }
 
-  /** Sets the advertised address. */
   set(addr: string): void {
     this.#addr = addr;
     this.#wasLocal = false;

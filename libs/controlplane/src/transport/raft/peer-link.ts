@@ -11,13 +11,11 @@ import { clientOptions, clientOptionsAllowingExpired, type TlsMaterial } from '.
 
 export interface PeerLinkOptions {
   readonly clusterId: string;
-  /** Returns this member with its current address. */
   readonly from: () => { readonly raftId: number; readonly addr: string };
   readonly begunMs: () => number | undefined;
   readonly to: { readonly raftId: number; readonly nodeId: string; readonly addr: string };
   readonly linkClass: LinkClass;
   readonly tls: () => TlsMaterial;
-  /** Whether to accept an expired peer certificate. */
   readonly acceptsExpired: () => boolean;
   readonly logger: Logger;
   /** Called when the peer reports that this member was removed. */
@@ -58,7 +56,6 @@ export class PeerLink {
     return this.#options.linkClass;
   }
 
-  /** The Raft ID of the peer. */
   get raftId(): number {
     return this.#options.to.raftId;
   }

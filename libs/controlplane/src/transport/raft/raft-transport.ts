@@ -21,7 +21,6 @@ import { CLOSE_POLICY } from '../channel.ts';
 
 export interface RaftTransportOptions {
   readonly clusterId: string;
-  /** Returns this member with its current address. */
   readonly self: () => Member;
   readonly tls: TlsMaterial;
   /** Whether to accept expired peer certificates, in both directions. */
@@ -35,7 +34,6 @@ export interface RaftTransportOptions {
   readonly epochMs: () => number | undefined;
   /** Called when a peer reports a newer cluster epoch. */
   readonly onNewEpoch: (begunMs: number) => void;
-  /** Loads the data of a local snapshot. */
   readonly loadSnapshot: (meta: SnapshotMeta) => Uint8Array;
 }
 

@@ -3,7 +3,6 @@ import type { Message } from '@skep/raft';
 
 import type { RaftFrame } from './raft-wire.ts';
 
-/** The maximum size of a received snapshot. */
 export const SNAPSHOT_BYTES_MAX = 2 * 1024 * 1024 * 1024;
 
 /** Reassembles a streamed snapshot. There is one per connection. */

@@ -59,7 +59,6 @@ export class ArchivePool {
     await this.#pool.run(job, { input });
   }
 
-  /** Lists a directory. */
   async list(job: ListJob): Promise<DirectoryListing> {
     return (await this.#pool.run(job)) as DirectoryListing;
   }

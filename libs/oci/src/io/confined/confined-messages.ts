@@ -1,6 +1,5 @@
 import type { ErrorRecord } from '@skep/kernel';
 
-/** From the pool to the worker. */
 export type ToWorker =
   | { readonly kind: 'job'; readonly job: unknown }
   | { readonly kind: 'chunk'; readonly bytes: Uint8Array }
@@ -8,7 +7,6 @@ export type ToWorker =
   | { readonly kind: 'credit' }
   | { readonly kind: 'abort' };
 
-/** From the worker to the pool. */
 export type FromWorker =
   | { readonly kind: 'ready' }
   | { readonly kind: 'progress'; readonly value: unknown }

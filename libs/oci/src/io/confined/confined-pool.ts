@@ -19,7 +19,6 @@ interface PoolOptions {
   readonly heapMb: number;
 }
 
-/** The streams and callbacks of one job. */
 export interface JobHooks {
   readonly input?: Readable;
   /** Each chunk of `input` owns its buffer, which is transferred to the worker instead of copied. */
@@ -65,7 +64,6 @@ export class ConfinedPool<Job> {
     this.#terminating.add(terminated);
   }
 
-  /** Runs a job and returns its result. */
   async run(job: Job, hooks: JobHooks = {}): Promise<unknown> {
     const worker = await this.#acquire();
     let isHealthy = false;

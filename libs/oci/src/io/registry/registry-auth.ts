@@ -2,7 +2,6 @@ import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 import { parseAuthChallenges } from '../../core/auth-challenge.ts';
 
-/** Registry credentials. */
 export interface Credentials {
   readonly username?: string;
   readonly password?: string;

@@ -62,7 +62,6 @@ export class RegistryClient {
     this.#readers = [...mirrors, this.#origin];
   }
 
-  /** Closes all connections. */
   async close(): Promise<void> {
     await Promise.all(this.#readers.map((connection) => connection.close()));
   }
@@ -169,7 +168,6 @@ export class RegistryClient {
     return bytes;
   }
 
-  /** Whether the registry has a blob in this repository. */
   async hasBlob(digest: Digest, signal?: AbortSignal): Promise<boolean> {
     const response = await this.#origin.send({
       method: 'HEAD',

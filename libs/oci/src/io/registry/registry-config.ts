@@ -8,7 +8,6 @@ import { hostOf } from '@skep/kernel';
 import { DEFAULT_DOMAIN } from '../../core/reference.ts';
 import type { RegistryTimeouts, RegistryRateLimits } from './rate-limit.ts';
 
-/** Connection settings for registries. */
 export interface RegistryConfig {
   /** Hosts, `host:port` pairs or CIDRs that do not require verified TLS. Loopback never does. */
   readonly insecureRegistries?: readonly string[];

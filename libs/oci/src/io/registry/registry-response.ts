@@ -60,7 +60,6 @@ export async function toError(response: RegistryResponse, what: string): Promise
   }
 }
 
-/** Returns a rate limit error, with the retry time if it is known. */
 export function rateLimitError(message: string, retryAfterMs: number | undefined): SwarmError {
   if (retryAfterMs === undefined) {
     return new SwarmError('resource_exhausted', message, { temporary: false });

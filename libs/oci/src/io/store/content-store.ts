@@ -43,7 +43,6 @@ export class ContentStore {
     this.root = root;
   }
 
-  /** Opens or creates the store in the directory `root`. */
   static async open(root: string): Promise<ContentStore> {
     await mkdir(join(root, 'blobs/sha256'), { recursive: true, mode: 0o700 });
     await mkdir(join(root, 'blobs/sha512'), { recursive: true, mode: 0o700 });

@@ -91,7 +91,6 @@ export class ImageStore {
     this.#file = parts.file;
   }
 
-  /** Opens or creates the store in the directory `root`. */
   static async open(root: string, pool: ArchivePool = new ArchivePool()): Promise<ImageStore> {
     await mkdir(root, { recursive: true, mode: 0o700 });
     const content = await ContentStore.open(join(root, 'content'));

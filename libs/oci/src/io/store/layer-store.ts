@@ -26,7 +26,6 @@ const recordSchema = z.object({
   sizeBytes: z.int().nonnegative(),
 });
 
-/** A layer that is unpacked in a separate directory. */
 export interface UnpackedLayer {
   /** The directory name. It is short because mount options are limited to 4 KiB. */
   readonly id: string;
@@ -52,7 +51,6 @@ export function chainIds(diffIds: readonly Digest[]): readonly Digest[] {
   return chains;
 }
 
-/** The archive of a layer to unpack. */
 export interface LayerArchive {
   readonly archivePath: string;
   readonly diffId: Digest;
@@ -117,7 +115,6 @@ export class LayerStore {
     await this.#rootHandle.close();
   }
 
-  /** Returns the directory of an unpacked layer. */
   directory(layer: UnpackedLayer): string {
     return join(this.#root, 'l', layer.id);
   }

@@ -110,7 +110,6 @@ export async function compressionOf(path: string): Promise<Compression> {
   }
 }
 
-/** Returns the diff ID and the compression of a layer file. */
 export async function describeLayer(path: string): Promise<{ diffId: Digest; compression: Compression }> {
   const compression = await compressionOf(path);
   const hash = createHash('sha256');

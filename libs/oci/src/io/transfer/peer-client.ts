@@ -36,7 +36,6 @@ interface Peer {
   readonly id: string;
   readonly origin: string;
   readonly pool: HttpPool;
-  /** Number of requests in flight. */
   inFlight: number;
   hasFailed: boolean;
   /** Number of failed transfers, by blob. */
@@ -73,7 +72,6 @@ export class PeerClient implements ImageReader {
     this.layerOrder = { first: peers.length - 1, concurrency: LAYER_CONCURRENCY };
   }
 
-  /** IDs of the peers that failed a request. */
   get failed(): readonly string[] {
     return this.#peers.filter(({ hasFailed }) => hasFailed).map(({ id }) => id);
   }

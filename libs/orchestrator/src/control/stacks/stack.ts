@@ -242,7 +242,6 @@ function assertOwnedByStack(kind: 'secret' | 'config', { spec }: Secret | Config
   }
 }
 
-/** Returns the objects that have a stack's label. */
 export function objectsOfStack(
   tx: ReadTx,
   name: string,
