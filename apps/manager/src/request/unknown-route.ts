@@ -1,5 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 
+import { isLegacyUnknownRoute } from './legacy-errors.ts';
+
 const REASON = 'unknown_route';
 
 /** The error for a path that this manager does not serve. Managers of 0.2.0 recognise it by "no such address". */
@@ -24,9 +26,4 @@ export function isUnknownRoute(body: Uint8Array): boolean {
   } catch {
     return false;
   }
-}
-
-/** Whether a problem's `detail` is what 0.1.0 and 0.2.0 send for an unknown route. They send no code for it. */
-function isLegacyUnknownRoute(detail: unknown): boolean {
-  return detail === 'no such address' || detail === 'no such address; GET /api/v1/openapi.json lists them';
 }
