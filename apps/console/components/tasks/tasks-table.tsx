@@ -19,6 +19,7 @@ import { FilterBar } from '../../ui/lists/filter-bar.tsx';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { NodeLink } from '../cluster/entity-links.tsx';
 import { ImageName } from '../cluster/service-cells.tsx';
 import { UsedCpus, UsedMemory } from '../cluster/usage-gauges.tsx';
 import { useTaskHeadline } from '../cluster/use-explanations.ts';
@@ -154,9 +155,7 @@ function useColumns(usage: Usage<TaskUsage>): readonly Column<Row>[] {
           node === undefined ? (
             <span className="text-muted">{t('noNode')}</span>
           ) : (
-            <EntityLink href={routes.node({ name: nodeName(node), id: node.id })} className="font-normal!">
-              {nodeName(node)}
-            </EntityLink>
+            <NodeLink name={nodeName(node)} id={node.id} className="font-normal!" />
           ),
         sort: ({ node }) => (node === undefined ? '' : nodeName(node)),
       },

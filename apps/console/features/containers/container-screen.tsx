@@ -10,10 +10,11 @@ import { call } from '../../api/call.ts';
 import type { QueryResult } from '../../api/use-request.ts';
 import { usePolling } from '../../api/use-polling.ts';
 import { RemovedBanner } from '../../components/cluster/absent.tsx';
+import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
-import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
+import { Page, Tabs } from '../../ui/layout/page.tsx';
 import { Empty, Loading, Pending } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { MissingNodes } from '../hosts/host-list.tsx';
@@ -122,9 +123,7 @@ function ContainerPage({ container, isGone, missing, tab }: ContainerPageProps) 
       aside={
         <span className="flex items-center gap-4">
           <StateBadge state={containerState(container)} />
-          <EntityLink href={routes.node({ name: node, id: nodeId })} className="font-normal! text-muted">
-            {node}
-          </EntityLink>
+          <NodeLink name={node} id={nodeId} className="font-normal! text-muted" />
         </span>
       }
       actions={isGone ? null : <ContainerMenu container={container} />}

@@ -8,6 +8,7 @@ import type { ContainerView, ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { usePolling, type PollingResult } from '../../api/use-polling.ts';
+import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -164,11 +165,7 @@ function useColumns(): readonly Column<ContainerView>[] {
         key: 'node',
         header: t('node'),
         width: '140px',
-        cell: ({ node, nodeId }) => (
-          <EntityLink href={routes.node({ name: node, id: nodeId })} className="font-normal!">
-            {node}
-          </EntityLink>
-        ),
+        cell: ({ node, nodeId }) => <NodeLink name={node} id={nodeId} className="font-normal!" />,
         sort: ({ node }) => node,
       },
       {

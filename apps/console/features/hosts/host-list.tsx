@@ -6,8 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { MissingNode } from '@skep/contract';
 
 import type { PollingResult } from '../../api/use-polling.ts';
-import { routes } from '../../navigation/routes.ts';
-import { EntityLink } from '../../ui/layout/page.tsx';
+import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { Pending } from '../../ui/layout/states.tsx';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
@@ -34,9 +33,7 @@ export function MissingBanner({ missing }: MissingProps) {
       <ul className="text-muted">
         {missing.slice(0, NODES_SHOWN_MAX).map(({ nodeId, node, code, reason }) => (
           <li key={nodeId} className="break-words">
-            <EntityLink href={routes.node({ name: node, id: nodeId })} className="text-text">
-              {node}
-            </EntityLink>{' '}
+            <NodeLink name={node} id={nodeId} className="text-text" />{' '}
             {code === 'failed' ? reason : t(`why.${code}`)}
           </li>
         ))}

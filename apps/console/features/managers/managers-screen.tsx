@@ -9,12 +9,11 @@ import type { RaftView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { usePolling } from '../../api/use-polling.ts';
-import { routes } from '../../navigation/routes.ts';
+import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { Pending } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -208,7 +207,7 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
 }
 
 function MemberName({ member }: { readonly member: Member }) {
-  return <EntityLink href={routes.node({ name: member.name, id: member.nodeId })}>{member.name}</EntityLink>;
+  return <NodeLink name={member.name} id={member.nodeId} />;
 }
 
 function MemberRole({ member }: { readonly member: Member }) {

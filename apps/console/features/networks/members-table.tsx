@@ -3,6 +3,7 @@
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
@@ -16,11 +17,7 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
       {
         key: 'service',
         header: t('service'),
-        cell: ({ service }) => (
-          <EntityLink href={routes.service({ name: service.spec.name })} className="block truncate">
-            {service.spec.name}
-          </EntityLink>
-        ),
+        cell: ({ service }) => <ServiceLink name={service.spec.name} className="block truncate" />,
         sort: ({ service }) => service.spec.name,
       },
       {
@@ -62,9 +59,7 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
       card={(member) => (
         <div className="space-y-0.5">
           <p className="flex items-baseline justify-between gap-3">
-            <EntityLink href={routes.service({ name: member.service.spec.name })} className="truncate py-1">
-              {member.service.spec.name}
-            </EntityLink>
+            <ServiceLink name={member.service.spec.name} className="truncate py-1" />
             <code className="text-muted">{member.address ?? ''}</code>
           </p>
           <p className="text-xs">

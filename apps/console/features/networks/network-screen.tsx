@@ -7,6 +7,7 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { usePolling } from '../../api/use-polling.ts';
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
+import { NodeLink, ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useIsLoaded, useNodeOf, useRows, useThrottledTasks } from '../../live/live.tsx';
 import { nodeName, taskName, type NetworkRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -35,10 +36,7 @@ function NetworkContainers({ network }: { readonly network: NetworkRow }) {
         {items.map(({ id, name, nodeId, node, addresses, isRunning }) => (
           <li key={id} className="flex min-h-6 items-center justify-between gap-3">
             <span className="truncate">
-              {name}{' '}
-              <EntityLink href={routes.node({ name: node, id: nodeId })} className="font-normal! text-muted">
-                {node}
-              </EntityLink>
+              {name} <NodeLink name={node} id={nodeId} className="font-normal! text-muted" />
               {isRunning ? null : <span className="text-muted"> {t('isStopped')}</span>}
             </span>
             <code className="text-muted">{addresses.join(', ')}</code>
@@ -168,8 +166,7 @@ function Ports({ ports }: { readonly ports: readonly PublishedPort[] }) {
               <code>
                 {port.publishedPort}/{port.protocol}
               </code>{' '}
-              →{' '}
-              <EntityLink href={routes.service({ name: service.spec.name })}>{service.spec.name}</EntityLink>
+              → <ServiceLink name={service.spec.name} />
               <code>:{port.targetPort}</code>{' '}
               <span className="text-muted">
                 {port.publishMode === 'ingress' ? t('onEveryNode') : t('onItsNodes')}
@@ -211,13 +208,7 @@ function Addresses({ network }: { readonly network: NetworkRow }) {
         {nodeGroups.map(({ nodeId, node, tasks: nodeTasks }) => (
           <section key={nodeId}>
             <h3 className="font-medium">
-              {node === undefined ? (
-                nodeId
-              ) : (
-                <EntityLink href={routes.node({ name: nodeName(node), id: node.id })}>
-                  {nodeName(node)}
-                </EntityLink>
-              )}{' '}
+              {node === undefined ? nodeId : <NodeLink name={nodeName(node)} id={node.id} />}{' '}
               <span className="text-muted figures">{nodeTasks.length}</span>
             </h3>
             <ul>

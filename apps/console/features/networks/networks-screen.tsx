@@ -5,6 +5,7 @@ import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
+import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useIsLoaded, useRows, useWaitForRevision } from '../../live/live.tsx';
 import { stackOf, type NetworkRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -186,13 +187,7 @@ function useColumns(): readonly Column<NetworkItem>[] {
         cell: ({ users }) => (
           <span className="flex gap-2 overflow-hidden whitespace-nowrap">
             {users.slice(0, 3).map((service) => (
-              <EntityLink
-                key={service.id}
-                href={routes.service({ name: service.spec.name })}
-                className="font-normal!"
-              >
-                {service.spec.name}
-              </EntityLink>
+              <ServiceLink key={service.id} name={service.spec.name} className="font-normal!" />
             ))}
             {users.length > 3 ? <span className="text-muted">+{users.length - 3}</span> : null}
           </span>

@@ -9,6 +9,7 @@ import { compareSeverity, nodeProblem, nodeState, occupiesNode } from '@skep/rea
 
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage, type Usage } from '../../api/use-usage.ts';
+import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { ShareCell } from '../../components/cluster/usage-gauges.tsx';
 import { useExplainFinding } from '../../components/cluster/use-explanations.ts';
@@ -19,7 +20,7 @@ import { routes } from '../../navigation/routes.ts';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { MutedTime } from '../../ui/format/quantity.tsx';
-import { EntityLink, Page } from '../../ui/layout/page.tsx';
+import { Page } from '../../ui/layout/page.tsx';
 import type { FilterFields } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
@@ -60,11 +61,7 @@ function useColumns(
       {
         key: 'name',
         header: t('name'),
-        cell: (node) => (
-          <EntityLink href={routes.node({ name: nodeName(node), id: node.id })} className="block truncate">
-            {nodeName(node)}
-          </EntityLink>
-        ),
+        cell: (node) => <NodeLink name={nodeName(node)} id={node.id} className="block truncate" />,
         sort: nodeName,
       },
       {
@@ -245,12 +242,7 @@ function Nodes() {
             <div className="flex items-start gap-2">
               <div className="min-w-0 flex-1 space-y-1">
                 <div className="flex items-baseline justify-between gap-3">
-                  <EntityLink
-                    href={routes.node({ name: nodeName(node), id: node.id })}
-                    className="truncate py-1 text-base"
-                  >
-                    {nodeName(node)}
-                  </EntityLink>
+                  <NodeLink name={nodeName(node)} id={node.id} className="truncate py-1 text-base" />
                   <StateBadge state={nodeState(node)} />
                 </div>
                 {problemOf(node) === undefined ? null : <p className="text-xs">{problemOf(node)}</p>}

@@ -5,13 +5,12 @@ import { useTranslations } from 'use-intl';
 
 import { nodeState, occupiesNode } from '@skep/reasons';
 
+import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { LeaderMark } from '../../components/cluster/leader-mark.tsx';
 import { useIsLargeCluster, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
-import { routes } from '../../navigation/routes.ts';
 import { gridHeight, useNearViewport } from '../../ui/browser/near-viewport.ts';
-import { EntityLink } from '../../ui/layout/page.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { FAMILY_FILL } from '../../ui/status/state-glyph.tsx';
 
@@ -36,9 +35,7 @@ const NodeTile = memo(function NodeTile({ node }: { readonly node: NodeRow }) {
   return (
     <li ref={ref} className="min-w-0 border-r border-b border-line/60 px-4 py-3">
       <div className="flex items-center gap-1.5">
-        <EntityLink href={routes.node({ name: nodeName(node), id: node.id })} className="min-w-0 truncate">
-          {nodeName(node)}
-        </EntityLink>
+        <NodeLink name={nodeName(node)} id={node.id} className="min-w-0 truncate" />
         {node.manager?.isLeader === true ? <LeaderMark label={t('leader')} /> : null}
       </div>
       <div className="flex items-center justify-between gap-2 text-xs">

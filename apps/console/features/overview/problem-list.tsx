@@ -4,6 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import { nodeState, type Problem } from '@skep/reasons';
 
+import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useServiceHeadline, useExplainFinding } from '../../components/cluster/use-explanations.ts';
 import { nodeName } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -59,9 +60,7 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
         <>
           <div className="min-w-0 flex-1">
             <p>
-              <EntityLink href={routes.service({ name: problem.service.spec.name })}>
-                {problem.service.spec.name}
-              </EntityLink>{' '}
+              <ServiceLink name={problem.service.spec.name} />{' '}
               <span className={FAMILY_TEXT[problem.family]}>{label(problem.state)}</span>
             </p>
             {problem.culprit === undefined ? null : (

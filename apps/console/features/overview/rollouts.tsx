@@ -6,6 +6,7 @@ import type { UpgradeView } from '@skep/contract';
 import type { SummarisedService } from '@skep/reasons';
 
 import { useUpgrade } from '../../api/use-upgrade.ts';
+import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
@@ -55,7 +56,7 @@ export function Rollouts({ rollouts }: { readonly rollouts: readonly SummarisedS
       {rollouts.map(({ service, summary }) => (
         <li key={service.id} className="space-y-1.5 px-4 py-2.5">
           <div className="flex items-baseline justify-between gap-3">
-            <EntityLink href={routes.service({ name: service.spec.name })}>{service.spec.name}</EntityLink>
+            <ServiceLink name={service.spec.name} />
             <StateBadge state={summary.state} />
           </div>
           <SlotBar

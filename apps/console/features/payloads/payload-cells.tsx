@@ -3,10 +3,9 @@
 import { useMemo, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { stackOf, type ConfigRow, type ServiceRow } from '../../live/rows.ts';
-import { routes } from '../../navigation/routes.ts';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
 import type { Column } from '../../ui/table/data-table.tsx';
 import { allUsers, type Payload, type PayloadKind, type VersionedPayload } from './versions.ts';
 
@@ -112,13 +111,7 @@ function UsersCell({ users }: { readonly users: readonly ServiceRow[] }) {
     <span className="flex gap-2 overflow-hidden whitespace-nowrap">
       {users.length === 0 ? <span className="text-muted">{t('unused')}</span> : null}
       {users.slice(0, 4).map((service) => (
-        <EntityLink
-          key={service.id}
-          href={routes.service({ name: service.spec.name })}
-          className="font-normal!"
-        >
-          {service.spec.name}
-        </EntityLink>
+        <ServiceLink key={service.id} name={service.spec.name} className="font-normal!" />
       ))}
       {users.length > 4 ? <span className="text-muted">+{users.length - 4}</span> : null}
     </span>

@@ -5,11 +5,10 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
+import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useRows, useWaitForRevision } from '../../live/live.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { isInProgress, nextToUpdate, stepOf, type PayloadKind, type StepState } from './versions.ts';
@@ -95,7 +94,7 @@ export function RotationSteps({ rotation }: { readonly rotation: Rotation }) {
             {rotation.isInProgress ? (
               <span className="font-medium">{name}</span>
             ) : (
-              <EntityLink href={routes.service({ name })}>{name}</EntityLink>
+              <ServiceLink name={name} />
             )}
             <span className="text-muted">{t(`steps.${state}`)}</span>
           </li>

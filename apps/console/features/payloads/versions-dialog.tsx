@@ -5,12 +5,11 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
+import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useWaitForRevision } from '../../live/live.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { ConfigCompare } from './config-compare.tsx';
@@ -68,9 +67,7 @@ export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
                   rotation.isInProgress ? (
                     <span key={id}>{spec.name}</span>
                   ) : (
-                    <EntityLink key={id} href={routes.service({ name: spec.name })} className="font-normal!">
-                      {spec.name}
-                    </EntityLink>
+                    <ServiceLink key={id} name={spec.name} className="font-normal!" />
                   ),
                 )}
               </span>

@@ -8,15 +8,14 @@ import type { RegistryLoginView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
+import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { routes } from '../../navigation/routes.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { MutedTime } from '../../ui/format/quantity.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
 import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -170,9 +169,7 @@ function Users({ line: { login, service } }: { readonly line: CredentialsItem })
   return service === undefined ? (
     <code>{login.serviceId.slice(0, 12)}</code>
   ) : (
-    <EntityLink href={routes.service({ name: service.spec.name })} className="font-normal!">
-      {service.spec.name}
-    </EntityLink>
+    <ServiceLink name={service.spec.name} className="font-normal!" />
   );
 }
 

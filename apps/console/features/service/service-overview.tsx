@@ -7,6 +7,7 @@ import { useTranslations } from 'use-intl';
 import { taskState, type ServiceSummary, type Slot } from '@skep/reasons';
 
 import { useServiceUsage } from '../../api/use-usage.ts';
+import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { ContainerGauges } from '../../components/cluster/usage-gauges.tsx';
 import { useServiceExplanation, useTaskHeadline } from '../../components/cluster/use-explanations.ts';
@@ -160,9 +161,7 @@ function SlotLine({ slot, nodeOf }: SlotLineProps) {
         {node === undefined ? (
           <span className="text-muted">{t('noNode')}</span>
         ) : (
-          <EntityLink href={routes.node({ name: nodeName(node), id: node.id })} className="font-normal!">
-            {nodeName(node)}
-          </EntityLink>
+          <NodeLink name={nodeName(node)} id={node.id} className="font-normal!" />
         )}
       </span>
       <span className="flex items-center gap-3 text-xs text-muted">

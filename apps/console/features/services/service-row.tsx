@@ -18,12 +18,12 @@ import { useTranslations } from 'use-intl';
 
 import type { SummarisedService } from '@skep/reasons';
 
+import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -158,12 +158,7 @@ export const ServiceCard = memo(function ServiceCard({ row }: { readonly row: Su
     <div className="flex items-start gap-2">
       <div className="min-w-0 flex-1 space-y-1">
         <div className="flex items-baseline justify-between gap-3">
-          <EntityLink
-            href={routes.service({ name: service.spec.name })}
-            className="min-w-0 truncate py-1 text-base"
-          >
-            {service.spec.name}
-          </EntityLink>
+          <ServiceLink name={service.spec.name} className="min-w-0 truncate py-1 text-base" />
           <StateBadge state={summary.state} />
         </div>
         {summary.culprit === undefined ? null : <p className="text-xs">{cause(summary)}</p>}

@@ -10,6 +10,7 @@ import { compareSeverity, type SummarisedService } from '@skep/reasons';
 
 import { useTrends } from '../../api/use-trends.ts';
 import { useServiceUsage, type Usage } from '../../api/use-usage.ts';
+import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { ImageName, PortsCell } from '../../components/cluster/service-cells.tsx';
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { UsedCpus, UsedMemory } from '../../components/cluster/usage-gauges.tsx';
@@ -67,11 +68,7 @@ function useColumns(
       {
         key: 'name',
         header: t('name'),
-        cell: ({ service }) => (
-          <EntityLink href={routes.service({ name: service.spec.name })} className="block truncate">
-            {service.spec.name}
-          </EntityLink>
-        ),
+        cell: ({ service }) => <ServiceLink name={service.spec.name} className="block truncate" />,
         sort: ({ service }) => service.spec.name,
       },
       {

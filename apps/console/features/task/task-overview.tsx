@@ -6,6 +6,7 @@ import { useTranslations } from 'use-intl';
 import { isEnded, slotKeyOf, slotsOf, taskState, type Slot } from '@skep/reasons';
 
 import { useTaskUsage } from '../../api/use-usage.ts';
+import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { ContainerGauges } from '../../components/cluster/usage-gauges.tsx';
 import { useTaskHeadline } from '../../components/cluster/use-explanations.ts';
@@ -90,11 +91,7 @@ function TaskFacts({ task, isExitShown }: TaskFactsProps) {
   return (
     <Facts>
       <Fact name={t('node')}>
-        {node === undefined ? (
-          t('noNode')
-        ) : (
-          <EntityLink href={routes.node({ name: nodeName(node), id: node.id })}>{nodeName(node)}</EntityLink>
-        )}
+        {node === undefined ? t('noNode') : <NodeLink name={nodeName(node)} id={node.id} />}
       </Fact>
       <Fact name={t('image')}>
         <ImageName image={task.image} max={46} />

@@ -9,13 +9,12 @@ import type { UpgradeView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { useUpgrade } from '../../api/use-upgrade.ts';
+import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
 import { ErrorState, Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
@@ -178,9 +177,7 @@ function NodeTitle({ line: { node, name, id } }: { readonly line: NodeLine }) {
   return node === undefined ? (
     <span className="font-medium">{name}</span>
   ) : (
-    <EntityLink href={routes.node({ name, id })} className="block truncate">
-      {name}
-    </EntityLink>
+    <NodeLink name={name} id={id} className="block truncate" />
   );
 }
 

@@ -2,9 +2,8 @@
 
 import { useTranslations } from 'use-intl';
 
-import { routes } from '../../navigation/routes.ts';
+import { NodeLink, ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
 import { HostUsers } from '../hosts/host-users.tsx';
 import { isNodeLost, type VolumeCopy } from './copies.ts';
 
@@ -18,13 +17,7 @@ export function CopyNode({ copy: { node, nodeId, placement } }: CellProps) {
   const state = placement?.nodeState ?? 'ready';
   return (
     <span className="whitespace-nowrap">
-      {state === 'removed' ? (
-        node
-      ) : (
-        <EntityLink href={routes.node({ name: node, id: nodeId })} className="font-normal!">
-          {node}
-        </EntityLink>
-      )}
+      {state === 'removed' ? node : <NodeLink name={node} id={nodeId} className="font-normal!" />}
       {state === 'ready' ? null : (
         <span className={isNodeLost(placement) ? 'text-bad' : 'text-muted'}> {t(`nodeStates.${state}`)}</span>
       )}
@@ -48,9 +41,7 @@ export function CopyUsers({
             {t('removedService', { name })}
           </span>
         ) : (
-          <EntityLink key={name} href={routes.service({ name })} className="font-normal!">
-            {name}
-          </EntityLink>
+          <ServiceLink key={name} name={name} className="font-normal!" />
         ),
       )}
       {services.size > 0 && containers.length === 0 ? null : (

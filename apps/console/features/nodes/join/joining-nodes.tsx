@@ -5,13 +5,12 @@ import { useTranslations } from 'use-intl';
 
 import { nodeState } from '@skep/reasons';
 
+import { NodeLink } from '../../../components/cluster/entity-links.tsx';
 import { useRows } from '../../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../../live/rows.ts';
-import { routes } from '../../../navigation/routes.ts';
 import { Button } from '../../../ui/controls/button.tsx';
 import { CopyField } from '../../../ui/controls/copy.tsx';
 import { Bytes, Cpus, RelTime } from '../../../ui/format/quantity.tsx';
-import { EntityLink } from '../../../ui/layout/page.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
 import { StateBadge } from '../../../ui/status/state-badge.tsx';
 import { StateGlyph } from '../../../ui/status/state-glyph.tsx';
@@ -53,7 +52,7 @@ function JoiningNode({ node }: { readonly node: NodeRow }) {
   return (
     <li className="animate-rise space-y-1 px-4 py-3">
       <div className="flex items-baseline justify-between gap-3">
-        <EntityLink href={routes.node({ name: nodeName(node), id: node.id })}>{nodeName(node)}</EntityLink>
+        <NodeLink name={nodeName(node)} id={node.id} />
         <StateBadge state={nodeState(node)} />
       </div>
       <p className="flex flex-wrap gap-x-3 text-xs text-muted">
