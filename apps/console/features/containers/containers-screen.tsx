@@ -19,7 +19,7 @@ import type { FilterFields } from '../../ui/lists/filter.ts';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { stateOrder } from '../../ui/status/state-order.ts';
-import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { DataTable, RowCard, type Column } from '../../ui/table/data-table.tsx';
 import { HostList, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
 import { PruneButton } from '../hosts/prune-button.tsx';
 import {
@@ -119,21 +119,18 @@ function Containers({ query }: { readonly query: PollingResult<ResponseOf<'listC
           },
         }}
         card={(container) => (
-          <div className="flex items-start gap-2">
-            <div className="min-w-0 flex-1 space-y-0.5">
-              <div className="flex items-baseline justify-between gap-3">
-                <EntityLink href={hrefOf(container)} className="truncate py-1 text-base">
-                  {container.name}
-                </EntityLink>
-                <StateBadge state={containerState(container)} />
-              </div>
-              <p className="flex justify-between gap-3 text-xs text-muted">
-                <span className="truncate">{container.image}</span>
-                {container.node}
-              </p>
+          <RowCard actions={<ContainerMenu container={container} />}>
+            <div className="flex items-baseline justify-between gap-3">
+              <EntityLink href={hrefOf(container)} className="truncate py-1 text-base">
+                {container.name}
+              </EntityLink>
+              <StateBadge state={containerState(container)} />
             </div>
-            <ContainerMenu container={container} />
-          </div>
+            <p className="flex justify-between gap-3 text-xs text-muted">
+              <span className="truncate">{container.image}</span>
+              {container.node}
+            </p>
+          </RowCard>
         )}
       />
     </HostList>

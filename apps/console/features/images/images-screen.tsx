@@ -15,7 +15,7 @@ import { Page } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/states.tsx';
 import type { FilterFields } from '../../ui/lists/filter.ts';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
-import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { DataTable, RowCard, type Column } from '../../ui/table/data-table.tsx';
 import { HostList, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
 import { HostUsers } from '../hosts/host-users.tsx';
 import { PruneButton } from '../hosts/prune-button.tsx';
@@ -140,26 +140,23 @@ export function ImagesScreen() {
           actions={rowActions}
           note={(image) => (imageNotes(image).length === 0 ? null : <ImageNote image={image} />)}
           card={(image) => (
-            <div className="flex items-start gap-2">
-              <div className="min-w-0 flex-1 space-y-0.5">
-                <p className="mono font-medium break-all">{imageTitle(image)}</p>
-                <p className="flex items-center justify-between gap-3 text-xs text-muted">
-                  <Bytes value={image.sizeBytes} />
-                  <span className="-my-2">
-                    <ImageNodes image={image} />
-                  </span>
-                </p>
+            <RowCard actions={rowActions(image)}>
+              <p className="mono font-medium break-all">{imageTitle(image)}</p>
+              <p className="flex items-center justify-between gap-3 text-xs text-muted">
+                <Bytes value={image.sizeBytes} />
+                <span className="-my-2">
+                  <ImageNodes image={image} />
+                </span>
+              </p>
+              <p className="text-xs">
+                <HostUsers users={usersOf(image)} unused={t('unused')} />
+              </p>
+              {imageNotes(image).length === 0 ? null : (
                 <p className="text-xs">
-                  <HostUsers users={usersOf(image)} unused={t('unused')} />
+                  <ImageNote image={image} isExpanded />
                 </p>
-                {imageNotes(image).length === 0 ? null : (
-                  <p className="text-xs">
-                    <ImageNote image={image} isExpanded />
-                  </p>
-                )}
-              </div>
-              {rowActions(image)}
-            </div>
+              )}
+            </RowCard>
           )}
         />
       </HostList>

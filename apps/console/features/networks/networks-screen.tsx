@@ -17,7 +17,7 @@ import { Empty } from '../../ui/layout/states.tsx';
 import type { FilterFields } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useTextFilter } from '../../ui/lists/use-filtered.ts';
-import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { DataTable, RowCard, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isAttached } from './network-members.ts';
 
@@ -100,21 +100,18 @@ export function NetworksScreen() {
           rowHref={({ network }) => routes.network({ name: network.spec.name })}
           actions={rowActions}
           card={(item) => (
-            <div className="flex items-start gap-2">
-              <div className="min-w-0 flex-1 space-y-0.5">
-                <EntityLink
-                  href={routes.network({ name: item.network.spec.name })}
-                  className="block truncate py-1 text-base"
-                >
-                  {item.network.spec.name}
-                </EntityLink>
-                <p className="flex justify-between gap-3 text-xs text-muted">
-                  <code>{(item.network.ipam ?? []).map(({ subnet }) => subnet).join(', ')}</code>
-                  {t('services', { count: item.users.length })}
-                </p>
-              </div>
-              {rowActions(item)}
-            </div>
+            <RowCard actions={rowActions(item)}>
+              <EntityLink
+                href={routes.network({ name: item.network.spec.name })}
+                className="block truncate py-1 text-base"
+              >
+                {item.network.spec.name}
+              </EntityLink>
+              <p className="flex justify-between gap-3 text-xs text-muted">
+                <code>{(item.network.ipam ?? []).map(({ subnet }) => subnet).join(', ')}</code>
+                {t('services', { count: item.users.length })}
+              </p>
+            </RowCard>
           )}
         />
       </ListScreen>

@@ -114,25 +114,12 @@ function NodePage({ node, isGone, tab }: NodePageProps) {
         <Tabs
           label={t('tabsLabel')}
           current={tab}
-          tabs={[
-            { key: 'overview', label: t('tabs.overview'), href: routes.node({ name, id: node.id }) },
-            {
-              key: 'tasks',
-              label: t('tabs.tasks'),
-              href: routes.node({ name, id: node.id, tab: 'tasks' }),
-              count: running,
-            },
-            {
-              key: 'metrics',
-              label: t('tabs.metrics'),
-              href: routes.node({ name, id: node.id, tab: 'metrics' }),
-            },
-            {
-              key: 'events',
-              label: t('tabs.events'),
-              href: routes.node({ name, id: node.id, tab: 'events' }),
-            },
-          ]}
+          tabs={TABS.map((key) => ({
+            key,
+            label: t(`tabs.${key}`),
+            href: routes.node({ name, id: node.id, ...(key === 'overview' ? {} : { tab: key }) }),
+            ...(key === 'tasks' ? { count: running } : {}),
+          }))}
         />
       }
     >

@@ -19,7 +19,7 @@ import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
-import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { DataTable, RowCard, type Column } from '../../ui/table/data-table.tsx';
 import { HostList, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
 import { PruneButton } from '../hosts/prune-button.tsx';
 import { copyKey, copyState, copyStateName, mergeCopies, type VolumeCopy } from './copies.ts';
@@ -144,22 +144,19 @@ export function VolumesScreen() {
           isDim={(copy) => copyStateName(copy) === 'unused'}
           actions={rowActions}
           card={(copy) => (
-            <div className="flex items-start gap-2">
-              <div className="min-w-0 flex-1 space-y-0.5">
-                <EntityLink href={hrefOf(copy)} className="block truncate py-1 text-base">
-                  {copy.name}
-                </EntityLink>
-                <p className="flex gap-3 text-xs text-muted">
-                  <StateBadge state={copyState(copy)} />
-                  <span className="flex-1">{copy.node}</span>
-                  {copy.host === undefined ? null : <VolumeSize volume={copy.host} />}
-                </p>
-                <p className="text-xs">
-                  <CopyUsers copy={copy} />
-                </p>
-              </div>
-              {rowActions(copy)}
-            </div>
+            <RowCard actions={rowActions(copy)}>
+              <EntityLink href={hrefOf(copy)} className="block truncate py-1 text-base">
+                {copy.name}
+              </EntityLink>
+              <p className="flex gap-3 text-xs text-muted">
+                <StateBadge state={copyState(copy)} />
+                <span className="flex-1">{copy.node}</span>
+                {copy.host === undefined ? null : <VolumeSize volume={copy.host} />}
+              </p>
+              <p className="text-xs">
+                <CopyUsers copy={copy} />
+              </p>
+            </RowCard>
           )}
         />
       </HostList>

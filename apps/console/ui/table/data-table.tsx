@@ -384,3 +384,13 @@ function HeaderCell<T>({ column, sort, onSort }: HeaderCellProps<T>) {
 export function Toolbar({ children }: { readonly children: ReactNode }) {
   return <div className="flex flex-wrap items-center gap-2 px-4 pb-3 sm:px-6">{children}</div>;
 }
+
+/** Lays out a row's `card`: its lines on the left, its actions on the right. */
+export function RowCard({ actions, children }: Readonly<Record<'actions' | 'children', ReactNode>>) {
+  return (
+    <div className="flex items-start gap-2">
+      <div className="min-w-0 flex-1 space-y-0.5">{children}</div>
+      {actions}
+    </div>
+  );
+}
