@@ -15,8 +15,7 @@ import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { ValueMasking } from './value-masking.tsx';
-import { VolumeFailover } from './volume-failover.tsx';
+import { ValueMasking, VolumeFailover } from './toggle-panels.tsx';
 
 const ClusterDialog = lazy(() =>
   import('./cluster-dialog.tsx').then((module) => ({ default: module.ClusterDialog })),

@@ -1,0 +1,84 @@
+'use client';
+
+import type { ComponentProps, ReactNode } from 'react';
+import { useTranslations } from 'use-intl';
+
+import type { ClusterView } from '@skep/contract';
+
+import { call } from '../../api/call.ts';
+import { useWaitForRevision } from '../../live/live.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { useBlocked } from '../session/blocked.ts';
+
+const SETTINGS = {
+  maskSensitiveValues: { messages: 'settings.masking', flag: '--mask-sensitive-values' },
+  volumeFailover: { messages: 'storage.failover', flag: '--volume-failover' },
+} as const;
+
+interface TogglePanelProps {
+  readonly setting: keyof typeof SETTINGS;
+  readonly isEnabled: boolean;
+  readonly state: ComponentProps<typeof StateBadge>['state'];
+  readonly children?: ReactNode;
+}
+
+/** Shows a boolean cluster setting, with a button that changes it after a confirmation. */
+function TogglePanel({ setting, isEnabled, state, children }: TogglePanelProps) {
+  const { messages, flag } = SETTINGS[setting];
+  const t = useTranslations(messages);
+  const blocked = useBlocked('cluster.write');
+  const settled = useWaitForRevision();
+  const toggle = useConfirmation((enable: boolean) => ({
+    title: enable ? t('enable') : t('disable'),
+    text: enable ? t('enabledText') : t('disabledText'),
+    confirm: enable ? t('enable') : t('disable'),
+    command: `swarm update ${flag}=${String(enable)}`,
+    act: async () => {
+      await settled((await call('patchCluster', { body: { [setting]: enable } })).rev);
+    },
+  }));
+  return (
+    <Panel title={t('title')}>
+      <div className="space-y-3">
+        <StateBadge state={state} />
+        <p className="text-muted">{isEnabled ? t('enabledText') : t('disabledText')}</p>
+        {children}
+        <Button blocked={blocked} onClick={() => toggle.open(!isEnabled)}>
+          {isEnabled ? t('disable') : t('enable')}
+        </Button>
+      </div>
+      {toggle.dialog}
+    </Panel>
+  );
+}
+
+/** The setting that hides environment values, command lines and config contents from viewers and operators. */
+export function ValueMasking({ cluster }: { readonly cluster: Pick<ClusterView, 'maskSensitiveValues'> }) {
+  const isEnabled = cluster.maskSensitiveValues === true;
+  const state: TogglePanelProps['state'] = isEnabled
+    ? { family: 'ok', glyph: 'complete', label: 'masking.enabled' }
+    : { family: 'warn', glyph: 'attention', label: 'masking.disabled' };
+  return <TogglePanel setting="maskSensitiveValues" isEnabled={isEnabled} state={state} />;
+}
+
+/** The setting that lets a task start without its data while the node of its volume is unavailable. */
+export function VolumeFailover({
+  cluster,
+}: {
+  readonly cluster: Pick<ClusterView, 'volumeFailover' | 'recovery'>;
+}) {
+  const t = useTranslations('storage.failover');
+  // Clusters created by 0.1.0 and 0.2.0 have no value, which means enabled.
+  const isEnabled = cluster.volumeFailover ?? true;
+  const state: TogglePanelProps['state'] = isEnabled
+    ? { family: 'warn', glyph: 'attention', label: 'failover.enabled' }
+    : { family: 'ok', glyph: 'complete', label: 'failover.disabled' };
+  return (
+    <TogglePanel setting="volumeFailover" isEnabled={isEnabled} state={state}>
+      {isEnabled && cluster.recovery !== undefined ? <p>{t('suspended')}</p> : null}
+    </TogglePanel>
+  );
+}
