@@ -7,8 +7,6 @@ export interface CallOptions<O extends Operation> {
   readonly params?: ParamsOf<O>;
   readonly query?: QueryOf<O>;
   readonly body?: BodyOf<O>;
-  /** The object's version, for optimistic concurrency control. */
-  readonly ifMatch?: number;
   readonly signal?: AbortSignal;
 }
 
@@ -19,15 +17,10 @@ function fillPath(path: string, params: Readonly<Record<string, unknown>>): stri
 /** Calls one operation of the REST API with the types of the contract. Throws ApiError. */
 export async function call<O extends Operation>(
   operation: O,
-  options: CallOptions<O> = {},
+  { params, ...options }: CallOptions<O> = {},
 ): Promise<ResponseOf<O>> {
   const [method, path] = endpointOf(operation);
-  return request<ResponseOf<O>>(method, fillPath(path, options.params ?? {}), {
-    ...(options.query === undefined ? {} : { query: options.query }),
-    ...(options.body === undefined ? {} : { body: options.body }),
-    ...(options.ifMatch === undefined ? {} : { ifMatch: options.ifMatch }),
-    ...(options.signal === undefined ? {} : { signal: options.signal }),
-  });
+  return request<ResponseOf<O>>(method, fillPath(path, params ?? {}), options);
 }
 
 /** Returns the URL of a `GET` operation, for download links. */

@@ -37,8 +37,6 @@ export interface RequestOptions {
   /** Sent as JSON, except for a `Blob`, which is sent as raw bytes. */
   readonly body?: unknown;
   readonly query?: Query;
-  /** The object's version. The manager rejects the request if the object has changed since. */
-  readonly ifMatch?: number;
   readonly signal?: AbortSignal;
 }
 
@@ -73,9 +71,6 @@ async function send(method: Method, path: string, options: RequestOptions): Prom
   };
   if (options.body !== undefined) {
     headers['content-type'] = options.body instanceof Blob ? 'application/octet-stream' : 'application/json';
-  }
-  if (options.ifMatch !== undefined) {
-    headers['if-match'] = `"${String(options.ifMatch)}"`;
   }
   try {
     return await fetch(apiUrl(path, options.query), {

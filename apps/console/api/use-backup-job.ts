@@ -47,7 +47,7 @@ export function useBackupJob(onEnd: () => void): BackupJob {
         setLost(true);
       }
     },
-    () => INTERVAL_MS,
+    INTERVAL_MS,
   );
   const hasEnded = isLost || (job !== undefined && activeId === undefined);
   useEffect(() => {

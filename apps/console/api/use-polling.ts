@@ -11,21 +11,21 @@ export interface PollingResult<T> {
 }
 
 /**
- * Fetches when `key` changes, and again `intervalMs(data)` after each response, while the page is visible. Use it for
+ * Fetches when `key` changes, and again `intervalMs` after each response, while the page is visible. Use it for
  * data that changes without a stream update.
  */
 export function usePolling<T>(
   key: string | undefined,
   fetcher: (signal: AbortSignal) => Promise<T>,
-  intervalMs: (data: T | undefined) => number,
+  intervalMs: number | ((data: T | undefined) => number),
 ): PollingResult<T> {
   const [state, setState] = useState<{ readonly key?: string; readonly data?: T; readonly error?: unknown }>(
     {},
   );
   const [reloadCount, setReloadCount] = useState(0);
-  const latest = useRef({ ask: fetcher, everyMs: intervalMs });
+  const latest = useRef({ fetcher, intervalMs });
   useEffect(() => {
-    latest.current = { ask: fetcher, everyMs: intervalMs };
+    latest.current = { fetcher, intervalMs };
   });
   useEffect(() => {
     if (key === undefined) {
@@ -36,14 +36,16 @@ export function usePolling<T>(
     let timer: ReturnType<typeof setTimeout> | undefined;
     let isDue = false;
     const scheduleNext = (data: T | undefined) => {
+      const interval = latest.current.intervalMs;
+      const delayMs = typeof interval === 'number' ? interval : interval(data);
       timer = setTimeout(() => {
         isDue = true;
         pollIfVisible();
-      }, latest.current.everyMs(data));
+      }, delayMs);
     };
     const poll = () => {
       isDue = false;
-      latest.current.ask(signal).then(
+      latest.current.fetcher(signal).then(
         (data) => {
           if (!signal.aborted) {
             setState({ key, data });

@@ -21,7 +21,7 @@ export function useTrends(
   const { data } = usePolling(
     isEnabled ? `trends ${of}` : undefined,
     (signal) => call('listUsageTrends', { query: { of }, signal }),
-    () => INTERVAL_MS,
+    INTERVAL_MS,
   );
   return useMemo(() => new Map(data?.items.map((item) => [item.id, item])), [data]);
 }

@@ -37,7 +37,7 @@ export function usePlacements({ volume, node }: { volume?: string; node?: string
   const placements = usePolling(
     JSON.stringify(query),
     (signal) => call('listVolumePlacements', { query, signal }),
-    () => IDLE_INTERVAL_MS,
+    IDLE_INTERVAL_MS,
   );
   const nodes = useRows('nodes');
   const states = nodes.map(({ status }) => status.state).join();

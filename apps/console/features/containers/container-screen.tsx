@@ -46,7 +46,7 @@ export function ContainerScreen() {
   const query = usePolling(
     id === '' || node === '' ? undefined : address,
     (signal) => call('listContainers', { query: { node, id }, signal }),
-    () => POLL_INTERVAL_MS,
+    POLL_INTERVAL_MS,
   );
   const found = query.data?.items[0];
   const container = useLastKnown(found, address);

@@ -40,11 +40,7 @@ const hrefOf = ({ id, nodeId }: ContainerView) => routes.container({ id, node: n
 /** Page that lists the task, Compose and standalone containers of all nodes. */
 export function ContainersScreen() {
   const t = useTranslations('containers');
-  const query = usePolling(
-    'containers',
-    (signal) => call('listContainers', { signal }),
-    () => POLL_INTERVAL_MS,
-  );
+  const query = usePolling('containers', (signal) => call('listContainers', { signal }), POLL_INTERVAL_MS);
   return (
     <Page title={t('title')} actions={<PruneButton kind="container" onDone={query.reload} />}>
       <ContainerActions onDone={query.reload}>

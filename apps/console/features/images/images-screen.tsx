@@ -55,11 +55,7 @@ function sourceOf({ tags, nodes, isInRegistry, ambiguousTags = [] }: ImageView):
 
 export function ImagesScreen() {
   const t = useTranslations('images');
-  const query = usePolling(
-    'images',
-    (signal) => call('listImages', { signal }),
-    () => POLL_INTERVAL_MS,
-  );
+  const query = usePolling('images', (signal) => call('listImages', { signal }), POLL_INTERVAL_MS);
   const blocked = useBlocked('image.write');
   const [pullTarget, setPullTarget] = useState<{
     readonly image: string;

@@ -53,7 +53,7 @@ async function fetchRaftStatus(signal: AbortSignal): Promise<Managers> {
 /** Page that shows the leader, the members, the fault tolerance and the steps to recover from a lost quorum. */
 export function ManagersScreen() {
   const t = useTranslations('managers');
-  const { data: raft, error, reload } = usePolling('raft', fetchRaftStatus, () => POLL_INTERVAL_MS);
+  const { data: raft, error, reload } = usePolling('raft', fetchRaftStatus, POLL_INTERVAL_MS);
   if (raft === undefined) {
     return (
       <SectionPage page="managers">

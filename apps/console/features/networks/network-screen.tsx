@@ -27,7 +27,7 @@ function NetworkContainers({ network }: { readonly network: NetworkRow }) {
   const { data } = usePolling(
     network.spec.attachable === true ? network.id : undefined,
     (signal) => call('listNetworkContainers', { params: { network: network.id }, signal }),
-    () => POLL_INTERVAL_MS,
+    POLL_INTERVAL_MS,
   );
   const items = data?.items ?? [];
   return items.length === 0 ? null : (

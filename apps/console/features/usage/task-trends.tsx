@@ -21,7 +21,7 @@ export function TaskTrends({ service }: { readonly service: string }) {
   const { data } = usePolling(
     `tasks ${service}`,
     (signal) => call('listUsageTrends', { query: { of: 'tasks', service }, signal }),
-    () => POLL_INTERVAL_MS,
+    POLL_INTERVAL_MS,
   );
   const items = data?.items ?? [];
   if (items.length < 2) {

@@ -50,7 +50,7 @@ export function UsageCharts({ of }: UsageChartsProps) {
   const { data, error, reload } = usePolling(
     `${JSON.stringify(of)} ${range}`,
     (signal) => call('getUsageHistory', { query: { ...of, range, points: POINTS }, signal }),
-    () => POLL_INTERVALS_MS[range],
+    POLL_INTERVALS_MS[range],
   );
   const names = {
     '1h': t('range1h'),

@@ -50,7 +50,7 @@ function useCopies(name: string, node: string) {
       nodes.length === 0
         ? { items: [], missing: [] }
         : call('listVolumes', { query: { node: nodes, name: `=${name}` }, signal }),
-    () => POLL_INTERVAL_MS,
+    POLL_INTERVAL_MS,
   );
   const copies = useMemo(() => mergeCopies(hosts.data?.items ?? [], records ?? []), [hosts.data, records]);
   const { reload: reloadPlacements } = placements;

@@ -65,7 +65,7 @@ export function VolumesScreen() {
   const hosts = usePolling<ResponseOf<'listVolumes'>>(
     'volumes',
     (signal) => call('listVolumes', { signal }),
-    () => POLL_INTERVAL_MS,
+    POLL_INTERVAL_MS,
   );
   const placements = usePlacements();
   const { reload: reloadHosts } = hosts;

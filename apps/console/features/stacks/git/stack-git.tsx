@@ -43,7 +43,7 @@ export function StackGit({ name, stack }: StackGitProps) {
   const query = usePolling(
     stack === undefined ? undefined : `${name} ${JSON.stringify([stack.revision, stack.git])}`,
     (signal) => call('getStackGit', { params: { stack: name }, signal }),
-    () => POLL_INTERVAL_MS,
+    POLL_INTERVAL_MS,
   );
   const view = query.data?.git ?? undefined;
   if (isChanging) {
