@@ -8,6 +8,7 @@ import type { LOGIN_TOKEN_PREFIX, UserView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
 import { Button } from '../../ui/controls/button.tsx';
+import { Form } from '../../ui/controls/form.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
@@ -103,19 +104,15 @@ function PasswordDialog({ user, onClose }: Props) {
       }
     >
       {link === undefined ? (
-        <form
+        <Form
           id="new-password"
           className="space-y-4"
-          onSubmit={(event) => {
-            event.preventDefault();
-            if (passwordSetup.missing === undefined) {
-              void action.run();
-            }
-          }}
+          canSubmit={passwordSetup.missing === undefined}
+          onSubmit={() => void action.run()}
         >
           {passwordSetup.fields}
           <InlineProblem error={action.error} />
-        </form>
+        </Form>
       ) : (
         <PasswordLinkField name={user.name} link={link} />
       )}

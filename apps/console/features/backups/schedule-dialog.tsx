@@ -8,6 +8,7 @@ import type { BackupScheduleView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { Button } from '../../ui/controls/button.tsx';
+import { Form } from '../../ui/controls/form.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Checkbox, Field, Select, TextArea, TextField } from '../../ui/controls/field.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
@@ -71,15 +72,11 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
         </>
       }
     >
-      <form
+      <Form
         id="schedule"
         className="space-y-6"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (missing === undefined) {
-            void action.run();
-          }
-        }}
+        canSubmit={missing === undefined}
+        onSubmit={() => void action.run()}
       >
         <DestinationFields form={form} change={change} hasKey={schedule?.destination.type === 's3'} />
         <TimingFields form={form} change={change} />
@@ -106,7 +103,7 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
           onChange={(text) => change({ passphrase: text })}
         />
         <InlineProblem error={action.error} />
-      </form>
+      </Form>
     </Dialog>
   );
 }

@@ -14,6 +14,7 @@ import {
   type TimeStyle,
 } from '../../ui/browser/preferences.ts';
 import { Button } from '../../ui/controls/button.tsx';
+import { Form } from '../../ui/controls/form.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { Page } from '../../ui/layout/page.tsx';
@@ -119,13 +120,7 @@ function Password() {
   });
   return (
     <Panel title={t('password')}>
-      <form
-        className="space-y-4"
-        onSubmit={(event) => {
-          event.preventDefault();
-          void action.run();
-        }}
-      >
+      <Form className="space-y-4" onSubmit={() => void action.run()}>
         <TextField
           label={t('currentPassword')}
           type="password"
@@ -159,7 +154,7 @@ function Password() {
         >
           {t('changePassword')}
         </Button>
-      </form>
+      </Form>
     </Panel>
   );
 }

@@ -10,6 +10,7 @@ import { useRows, useWaitForRevision } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { Form } from '../../ui/controls/form.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -82,14 +83,10 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
             </li>
           ))}
         </ul>
-        <form
+        <Form
           className="flex items-end gap-2"
-          onSubmit={(event) => {
-            event.preventDefault();
-            if (blocked === undefined) {
-              void requestChange.run(text);
-            }
-          }}
+          canSubmit={blocked === undefined}
+          onSubmit={() => void requestChange.run(text)}
         >
           <Field label={t('addLabel')} className="flex-1">
             {(control) => (
@@ -113,7 +110,7 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
           >
             {t('add')}
           </Button>
-        </form>
+        </Form>
         <InlineProblem
           error={requestChange.error ?? (pendingChange === undefined ? action.error : undefined)}
         />

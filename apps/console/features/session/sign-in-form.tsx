@@ -7,6 +7,7 @@ import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
+import { Form } from '../../ui/controls/form.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useSession } from './session.tsx';
 
@@ -22,13 +23,7 @@ export function SignInForm({ name = '', onDone }: { readonly name?: string; read
     onDone?.();
   });
   return (
-    <form
-      className="space-y-4"
-      onSubmit={(event) => {
-        event.preventDefault();
-        void action.run();
-      }}
-    >
+    <Form className="space-y-4" onSubmit={() => void action.run()}>
       <TextField
         label={t('username')}
         name="username"
@@ -53,6 +48,6 @@ export function SignInForm({ name = '', onDone }: { readonly name?: string; read
       <Button type="submit" tone="primary" busy={action.isBusy} className="h-8! w-full">
         {t('signIn')}
       </Button>
-    </form>
+    </Form>
   );
 }

@@ -11,6 +11,7 @@ import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
+import { Form } from '../../ui/controls/form.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useSession } from '../session/session.tsx';
@@ -87,15 +88,7 @@ function CreateAdministrator({ token }: { readonly token: string }) {
           <CopyField label={t('setupCommand')} text={NEW_LINK_COMMAND} />
         </div>
       ) : null}
-      <form
-        className="space-y-4"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (missing === 0 && !hasNoToken) {
-            void action.run();
-          }
-        }}
-      >
+      <Form className="space-y-4" canSubmit={missing === 0 && !hasNoToken} onSubmit={() => void action.run()}>
         <TextField
           label={t('username')}
           hint={t('usernameHint')}
@@ -117,7 +110,7 @@ function CreateAdministrator({ token }: { readonly token: string }) {
         >
           {t('toCluster')}
         </Button>
-      </form>
+      </Form>
     </AuthLayout>
   );
 }

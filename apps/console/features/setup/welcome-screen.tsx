@@ -9,6 +9,7 @@ import { useMutation } from '../../api/use-request.ts';
 import { routes } from '../../navigation/routes.ts';
 import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { Button } from '../../ui/controls/button.tsx';
+import { Form } from '../../ui/controls/form.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useSession } from '../session/session.tsx';
@@ -59,15 +60,7 @@ export function WelcomeScreen() {
           </Banner>
         </div>
       ) : null}
-      <form
-        className="space-y-4"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (blocked === undefined) {
-            void action.run();
-          }
-        }}
-      >
+      <Form className="space-y-4" canSubmit={blocked === undefined} onSubmit={() => void action.run()}>
         {name === '' ? null : (
           <>
             <p className="text-muted">{t('welcomeIntro', { name })}</p>
@@ -80,7 +73,7 @@ export function WelcomeScreen() {
         <Button type="submit" tone="primary" busy={action.isBusy} blocked={blocked} className="h-9! w-full">
           {t('toConsole')}
         </Button>
-      </form>
+      </Form>
     </AuthLayout>
   );
 }

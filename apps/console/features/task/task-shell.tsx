@@ -11,6 +11,7 @@ import { isShellOver, type ShellState } from '../../terminal/exec-session.ts';
 import { TerminalView, type TerminalHandle } from '../../terminal/terminal-view.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { TextInput } from '../../ui/controls/field.tsx';
+import { Form } from '../../ui/controls/form.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { useProblemText } from '../../ui/status/problem.tsx';
@@ -81,14 +82,10 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
   };
   return (
     <section aria-label={t('title', { name })} className="flex min-h-0 flex-1 flex-col">
-      <form
+      <Form
         className="flex flex-wrap items-center gap-2 border-b border-line px-4 py-2 sm:px-6"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (blocked === undefined) {
-            restart();
-          }
-        }}
+        canSubmit={blocked === undefined}
+        onSubmit={restart}
       >
         <span role="status" className={`inline-flex items-center gap-1.5 font-medium ${FAMILY_TEXT[family]}`}>
           <StateGlyph glyph={glyph} family={family} />
@@ -118,14 +115,11 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
             {t('toDock')}
           </Button>
         ) : null}
-      </form>
+      </Form>
       {needsCommand ? (
-        <form
+        <Form
           className="mx-4 mt-3 space-y-2 rounded-md border border-line bg-surface p-4 sm:mx-6"
-          onSubmit={(event) => {
-            event.preventDefault();
-            restart();
-          }}
+          onSubmit={restart}
         >
           <h2 className="font-semibold">{t('noShell')}</h2>
           <p className="text-muted">{t('noShellText')}</p>
@@ -135,7 +129,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
               {t('run')}
             </Button>
           </span>
-        </form>
+        </Form>
       ) : null}
       {!needsCommand && (state.phase === 'refused' || state.phase === 'stopped') ? (
         <ShellError state={state} />

@@ -7,6 +7,7 @@ import type { Mutation } from '../../api/use-request.ts';
 import { CliEquivalent } from '../controls/cli-equivalent.tsx';
 import { Button } from '../controls/button.tsx';
 import { TextField } from '../controls/field.tsx';
+import { Form } from '../controls/form.tsx';
 import { InlineProblem } from '../status/problem.tsx';
 import { Dialog, type DialogProps } from './dialog.tsx';
 
@@ -96,18 +97,9 @@ export function ActionDialog(props: ActionDialogProps) {
   return (
     <ConfirmDialog {...dialog} busy={action.isBusy} blocked={blocked} onConfirm={isForm ? { form } : run}>
       {isForm ? (
-        <form
-          id={form}
-          className="space-y-4"
-          onSubmit={(event) => {
-            event.preventDefault();
-            if (blocked === undefined) {
-              run();
-            }
-          }}
-        >
+        <Form id={form} className="space-y-4" canSubmit={blocked === undefined} onSubmit={run}>
           {content}
-        </form>
+        </Form>
       ) : (
         <div className="space-y-4">{content}</div>
       )}

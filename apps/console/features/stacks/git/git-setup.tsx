@@ -10,6 +10,7 @@ import { currentData, useMutation, useQuery } from '../../../api/use-request.ts'
 import { PlanPanel } from '../../../components/changes/plan-panel.tsx';
 import { useWaitForRevision } from '../../../live/live.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
+import { Form } from '../../../ui/controls/form.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
 import { InlineProblem, toProblem } from '../../../ui/status/problem.tsx';
 import { useBlocked } from '../../session/blocked.ts';
@@ -70,14 +71,10 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
   const error = requestedSource === source ? plan.error : undefined;
   const errors = { ...byField(error), ...byField(action.error) };
   return (
-    <form
+    <Form
       className="grid min-h-0 flex-1 items-start gap-4 px-4 py-4 sm:px-6 lg:grid-cols-[minmax(0,3fr)_minmax(320px,2fr)]"
-      onSubmit={(event) => {
-        event.preventDefault();
-        if (missing === undefined && !isSameSource) {
-          setRequestedSource(source);
-        }
-      }}
+      canSubmit={missing === undefined && !isSameSource}
+      onSubmit={() => setRequestedSource(source)}
     >
       <div className="min-w-0 space-y-4">
         {children}
@@ -116,6 +113,6 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
           </div>
         </Panel>
       </div>
-    </form>
+    </Form>
   );
 }

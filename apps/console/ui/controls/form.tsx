@@ -1,0 +1,24 @@
+'use client';
+
+import type { ComponentProps } from 'react';
+
+interface FormProps extends Omit<ComponentProps<'form'>, 'onSubmit'> {
+  /** Enter in a field submits a form even if its button is blocked, so the form needs its own check. */
+  readonly canSubmit?: boolean;
+  readonly onSubmit: () => void;
+}
+
+/** A form that calls `onSubmit` instead of loading a page. */
+export function Form({ canSubmit = true, onSubmit, ...form }: FormProps) {
+  return (
+    <form
+      {...form}
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (canSubmit) {
+          onSubmit();
+        }
+      }}
+    />
+  );
+}
