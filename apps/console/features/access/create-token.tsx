@@ -9,7 +9,7 @@ import { useRows } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
-import { Field, Select, TextField } from '../../ui/controls/field.tsx';
+import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
@@ -87,17 +87,13 @@ export function CreateToken({ onClose }: { readonly onClose: () => void }) {
         name={(each) => shell(`roles.${each}`)}
         onChange={setRole}
       />
-      <Field label={t('lifetime')}>
-        {(control) => (
-          <Select {...control} value={days} onChange={(event) => setDays(Number(event.target.value))}>
-            {DAYS.map((each) => (
-              <option key={each} value={each}>
-                {t('days', { count: each })}
-              </option>
-            ))}
-          </Select>
-        )}
-      </Field>
+      <SelectField
+        label={t('lifetime')}
+        value={days}
+        values={DAYS}
+        name={(count) => t('days', { count })}
+        onChange={setDays}
+      />
     </ActionDialog>
   );
 }

@@ -253,20 +253,13 @@ function TimingFields({ form, change }: SectionProps) {
   return (
     <Group title={t('schedule')}>
       <div className="grid gap-4 sm:grid-cols-[220px_1fr_1fr]">
-        <Field label={t('rhythm')}>
-          {(control) => (
-            <Select
-              {...control}
-              value={form.rhythm}
-              onChange={(event) =>
-                change({ rhythm: event.target.value === 'interval' ? 'interval' : 'daily' })
-              }
-            >
-              <option value="daily">{t('daily')}</option>
-              <option value="interval">{t('interval')}</option>
-            </Select>
-          )}
-        </Field>
+        <SelectField
+          label={t('rhythm')}
+          value={form.rhythm}
+          values={['daily', 'interval'] as const}
+          name={(rhythm) => t(rhythm)}
+          onChange={(rhythm) => change({ rhythm })}
+        />
         {form.rhythm === 'daily' ? (
           <>
             <TextField
@@ -291,23 +284,13 @@ function TimingFields({ form, change }: SectionProps) {
               value={form.every}
               onChange={(text) => change({ every: text.replace(/\D/g, '') })}
             />
-            <Field label={t('fields.unit')}>
-              {(control) => (
-                <Select
-                  {...control}
-                  value={form.unit}
-                  onChange={(event) =>
-                    change({ unit: UNITS.find((unit) => unit === event.target.value) ?? 'hours' })
-                  }
-                >
-                  {UNITS.map((unit) => (
-                    <option key={unit} value={unit}>
-                      {t(`units.${unit}`)}
-                    </option>
-                  ))}
-                </Select>
-              )}
-            </Field>
+            <SelectField
+              label={t('fields.unit')}
+              value={form.unit}
+              values={UNITS}
+              name={(unit) => t(`units.${unit}`)}
+              onChange={(unit) => change({ unit })}
+            />
           </>
         )}
       </div>

@@ -8,7 +8,8 @@ import { useTranslations } from 'use-intl';
 import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { useRows } from '../../live/live.tsx';
 import type { FormPart } from '../../navigation/pages.ts';
-import { Field, Select, TextArea } from '../../ui/controls/field.tsx';
+import { Field, TextArea } from '../../ui/controls/field.tsx';
+import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import type { FieldErrors } from './field-errors.ts';
 import { MountRows, PayloadRows } from './field-rows.tsx';
@@ -273,40 +274,23 @@ function UpdateSection({ form, change, errors }: PartProps) {
       isInvalid={(errors.update ?? errors.restart) !== undefined}
     >
       <div className="grid gap-4 sm:grid-cols-2">
-        <Field label={t('fields.update')} hint={t(`presetText.${form.update}`)} error={errors.update}>
-          {(control) => (
-            <Select
-              {...control}
-              value={form.update}
-              onChange={(event) => {
-                change({ update: event.target.value as ServiceForm['update'] });
-              }}
-            >
-              {PRESETS.filter((key) => key !== 'custom' || form.update === 'custom').map((key) => (
-                <option key={key} value={key}>
-                  {t(`presets.${key}`)}
-                </option>
-              ))}
-            </Select>
-          )}
-        </Field>
-        <Field label={t('fields.restart')} error={errors.restart}>
-          {(control) => (
-            <Select
-              {...control}
-              value={form.restart}
-              onChange={(event) => {
-                change({ restart: event.target.value as ServiceForm['restart'] });
-              }}
-            >
-              {(['any', 'on-failure', 'none'] as const).map((key) => (
-                <option key={key} value={key}>
-                  {t(`restarts.${key}`)}
-                </option>
-              ))}
-            </Select>
-          )}
-        </Field>
+        <SelectField
+          label={t('fields.update')}
+          hint={t(`presetText.${form.update}`)}
+          error={errors.update}
+          value={form.update}
+          values={PRESETS.filter((key) => key !== 'custom' || form.update === 'custom')}
+          name={(key) => t(`presets.${key}`)}
+          onChange={(update) => change({ update })}
+        />
+        <SelectField
+          label={t('fields.restart')}
+          error={errors.restart}
+          value={form.restart}
+          values={['any', 'on-failure', 'none'] as const}
+          name={(key) => t(`restarts.${key}`)}
+          onChange={(restart) => change({ restart })}
+        />
       </div>
     </Section>
   );

@@ -5,7 +5,8 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { Field, Select, TextField, TextInput } from '../../ui/controls/field.tsx';
+import { Field, TextField, TextInput } from '../../ui/controls/field.tsx';
+import { SelectField } from '../../ui/controls/select-field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { parseScope } from './registry-scope.ts';
 
@@ -79,21 +80,14 @@ export function CredentialsDialog({
         value={address}
         onChange={setAddress}
       />
-      <Field label={t('way')} hint={t(`wayText.${method}`)}>
-        {(control) => (
-          <Select
-            {...control}
-            value={method}
-            onChange={(event) => setMethod(event.target.value === 'helper' ? 'helper' : 'password')}
-          >
-            {METHODS.map((each) => (
-              <option key={each} value={each}>
-                {t(`ways.${each}`)}
-              </option>
-            ))}
-          </Select>
-        )}
-      </Field>
+      <SelectField
+        label={t('way')}
+        hint={t(`wayText.${method}`)}
+        value={method}
+        values={METHODS}
+        name={(each) => t(`ways.${each}`)}
+        onChange={setMethod}
+      />
       {method === 'helper' ? (
         <Field label={t('helper')}>
           {(control) => (

@@ -4,9 +4,10 @@ import type { ReactNode } from 'react';
 
 import { Field, Select } from './field.tsx';
 
-interface SelectFieldProps<T extends string> {
+interface SelectFieldProps<T extends string | number> {
   readonly label: string;
   readonly hint?: ReactNode;
+  readonly error?: string | undefined;
   readonly value: T;
   readonly values: readonly T[];
   readonly name: (value: T) => string;
@@ -15,17 +16,17 @@ interface SelectFieldProps<T extends string> {
 }
 
 /** Shows a labelled select whose `onChange` receives a typed value. */
-export function SelectField<T extends string>(props: SelectFieldProps<T>) {
-  const { label, hint, value, values, name, onChange, className } = props;
+export function SelectField<T extends string | number>(props: SelectFieldProps<T>) {
+  const { label, hint, error, value, values, name, onChange, className } = props;
   return (
-    <Field label={label} hint={hint}>
+    <Field label={label} hint={hint} error={error}>
       {(control) => (
         <Select
           {...control}
           value={value}
           className={className}
           onChange={(event) => {
-            const chosen = values.find((each) => each === event.target.value);
+            const chosen = values.find((each) => String(each) === event.target.value);
             if (chosen !== undefined) {
               onChange(chosen);
             }

@@ -4,6 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import { useRows } from '../../../live/live.tsx';
 import { Checkbox, Field, Select, TextArea, TextField } from '../../../ui/controls/field.tsx';
+import { SelectField } from '../../../ui/controls/select-field.tsx';
 import { useDuration } from '../../../ui/format/quantity.tsx';
 import { POLL_INTERVALS_MS, type GitForm } from './git-form.ts';
 
@@ -51,22 +52,15 @@ export function GitFields({ form, onChange, errors, storedVariables }: GitFields
           value={form.ref}
           onChange={(text) => change({ ref: text })}
         />
-        <Field label={t('secret')} hint={t('secretHint')} error={errors['secret']}>
-          {(control) => (
-            <Select
-              {...control}
-              value={form.secret}
-              onChange={(event) => change({ secret: event.target.value })}
-            >
-              <option value="">{t('noSecret')}</option>
-              {names.sort().map((name) => (
-                <option key={name} value={name}>
-                  {name}
-                </option>
-              ))}
-            </Select>
-          )}
-        </Field>
+        <SelectField
+          label={t('secret')}
+          hint={t('secretHint')}
+          error={errors['secret']}
+          value={form.secret}
+          values={['', ...names.toSorted()]}
+          name={(name) => (name === '' ? t('noSecret') : name)}
+          onChange={(secret) => change({ secret })}
+        />
       </div>
       <Field label={t('paths')} hint={t('pathsHint')} error={errors['paths']}>
         {(control) => (
