@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 
 import type { ServiceSpec } from '@skep/model';
+import { isRecord } from '@skep/kernel/json';
 
 import { FIELD_LABELS, fieldLabel } from './field-labels.ts';
-import { isRecord } from './patch.ts';
 
 test.each([
   ['mode.replicas', 'replicas', ''],

@@ -1,11 +1,8 @@
 import { isDeepEqual } from '@skep/kernel/deep-equal';
+import { isRecord } from '@skep/kernel/json';
 
 /** A JSON merge patch (RFC 7396): listed fields change, `null` removes a field, and the rest is kept. */
 export type Patch = Readonly<Record<string, unknown>>;
-
-export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 /** Returns the minimal patch from `base` to `desired`, so that only the user's changes are sent. */
 export function diffPatch(base: Patch, desired: Patch): Patch {

@@ -1,7 +1,8 @@
 import { isDeepEqual } from '@skep/kernel/deep-equal';
+import { isRecord } from '@skep/kernel/json';
 
 import { mergeList, type MergedList } from './merge-list.ts';
-import { identityOf, isRecord } from './patch.ts';
+import { identityOf } from './patch.ts';
 
 export interface Change {
   readonly before: unknown;
