@@ -10,8 +10,8 @@ test('doubles the delay up to the limit, also after the power has overflowed', (
   ]);
 });
 
-test('accepts a custom factor, and has no limit by default', () => {
-  expect(backoffMs(10, { baseMs: 100, factor: 3 })).toBe(5_904_900);
+test('has no limit by default', () => {
+  expect(backoffMs(10, { baseMs: 100 })).toBe(102_400);
 });
 
 test('applies jitter after the limit', () => {

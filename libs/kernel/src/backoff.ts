@@ -1,8 +1,6 @@
 export interface BackoffPolicy {
   /** The delay before the first retry. */
   readonly baseMs: number;
-  /** The default is 2. */
-  readonly factor?: number;
   /** The default is no limit. */
   readonly maxMs?: number;
 }
@@ -13,9 +11,9 @@ export interface BackoffPolicy {
  */
 export function backoffMs(
   retry: number,
-  { baseMs, factor = 2, maxMs = Infinity }: BackoffPolicy,
+  { baseMs, maxMs = Infinity }: BackoffPolicy,
   random?: () => number,
 ): number {
-  const delayMs = Math.min(maxMs, baseMs * factor ** retry);
+  const delayMs = Math.min(maxMs, baseMs * 2 ** retry);
   return random === undefined ? delayMs : delayMs * (0.5 + random() / 2);
 }
