@@ -1,7 +1,7 @@
 export type { Diagnostic } from './diagnostics/diagnostics.ts';
 export { exportStack, type ExportInput } from './export/export-stack.ts';
 export { stackOfOne } from './export/stack-of-one.ts';
-export { isRemoteContext } from './files/stack-files.ts';
+export { folderOf, isRemoteContext } from './files/stack-files.ts';
 export {
   COMPOSE_FILE_NAMES,
   OVERRIDE_FILE_NAMES,

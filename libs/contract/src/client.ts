@@ -1,4 +1,4 @@
-import { SwarmError, VERSION, isDeepEqual } from '@skep/kernel';
+import { SwarmError, VERSION, isDeepEqual, tryParseJson } from '@skep/kernel';
 
 import type { Endpoint, Method } from './schemas/endpoint.ts';
 import {
@@ -109,7 +109,8 @@ export function createClient(transport: Transport, headers: Readonly<Record<stri
 
 function hasUnknownKey({ status, body }: HttpResponse): boolean {
   return (
-    status === 400 && fromProblem(status, parseJson(body)).fields.some(({ code }) => code === 'unknown_key')
+    status === 400 &&
+    fromProblem(status, tryParseJson(body)).fields.some(({ code }) => code === 'unknown_key')
   );
 }
 
@@ -163,12 +164,12 @@ function toQueryString(query: Readonly<Record<string, unknown>>): string {
 
 function fromHttpResponse(endpoint: Endpoint, response: HttpResponse): unknown {
   if (response.status < 200 || response.status > 299) {
-    throw fromProblem(response.status, parseJson(response.body));
+    throw fromProblem(response.status, tryParseJson(response.body));
   }
   if (endpoint.status === 204) {
     return undefined;
   }
-  const body = withStandardNames(endpoint.response, parseJson(response.body));
+  const body = withStandardNames(endpoint.response, tryParseJson(response.body));
   const excerpt = excerptOf(body);
   const parsed = endpoint.response.safeParse(excerpt, { reportInput: true });
   if (!parsed.success) {
@@ -199,12 +200,4 @@ function excerptOf(body: unknown): unknown {
     Array.isArray(body.items) &&
     body.items.length > CHECKED_ITEMS;
   return isLong ? { ...body, items: (body.items as unknown[]).slice(0, CHECKED_ITEMS) } : body;
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

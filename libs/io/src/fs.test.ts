@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { expect, onTestFinished, test } from 'vitest';
 
-import { errnoOf, isDiskFull, sha256OfFile } from './fs.ts';
+import { errnoOf, isDiskFull, readTextIfPresent, sha256OfFile } from './fs.ts';
 
 const systemError = (code: string): Error => Object.assign(new Error(code), { code });
 
@@ -16,6 +16,12 @@ test('sha256OfFile hashes a file that takes several reads', async () => {
 
   // A test vector of FIPS 180.
   expect(await sha256OfFile(path)).toBe('cdc76e5c9914fb9281a1c7e284d73e67f1809a48a497200e046d39ccc7112cd0');
+});
+
+test('readTextIfPresent returns undefined for a missing file, and throws other errors', () => {
+  expect(readTextIfPresent(import.meta.filename)).toContain('readTextIfPresent');
+  expect(readTextIfPresent(`${import.meta.filename}.missing`)).toBeUndefined();
+  expect(() => readTextIfPresent(import.meta.dirname)).toThrow('EISDIR');
 });
 
 test('errnoOf returns the code of a system error, and an empty string otherwise', () => {

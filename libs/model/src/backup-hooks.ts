@@ -1,4 +1,4 @@
-import { SwarmError, parseDurationMs } from '@skep/kernel';
+import { SwarmError, parseDurationMs, tryParseJson } from '@skep/kernel';
 import { z } from 'zod';
 
 import type { Labels } from './meta.ts';
@@ -42,7 +42,7 @@ function parseCommand(labels: Labels, label: string): string[] | undefined {
   if (text === '') {
     return undefined;
   }
-  const command = Command.safeParse(parseJson(text));
+  const command = Command.safeParse(tryParseJson(text));
   if (command.success && command.data[0] !== '') {
     return command.data;
   }
@@ -54,14 +54,6 @@ function parseCommand(labels: Labels, label: string): string[] | undefined {
     );
   }
   return ['/bin/sh', '-c', text];
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function parseTimeout(labels: Labels, label: string): number | undefined {

@@ -1,12 +1,9 @@
-import { isDeepEqual } from '@skep/kernel';
+import { isDeepEqual, isRecord } from '@skep/kernel';
 
 import type { ServiceSpec, TaskSpec } from './service.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 type SortKey = (item: unknown) => string;
-
-const isRecord = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const compare = (a: string, b: string): number => (a < b ? -1 : Number(a > b));
 

@@ -1,4 +1,4 @@
-import { SwarmError, isDeepEqual } from '@skep/kernel';
+import { SwarmError, isDeepEqual, isRecord } from '@skep/kernel';
 import { z } from 'zod';
 
 /**
@@ -60,10 +60,6 @@ function findFields(schema: z.core.$ZodType): readonly Field[] {
 
 type Json = Readonly<Record<string, unknown>>;
 
-function isObject(value: unknown): value is Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
 type Naming = 'standard' | 'released' | 'both';
 
 /** Accepts either name of each field. If a value has both, the standard one wins. */
@@ -73,9 +69,9 @@ function rename(fields: readonly Field[], value: unknown, naming: Naming): unkno
   }
   if (Array.isArray(value)) {
     // No schema nests arrays directly, and a request may nest them without limit.
-    return value.map((item: unknown) => (isObject(item) ? rename(fields, item, naming) : item));
+    return value.map((item: unknown) => (isRecord(item) ? rename(fields, item, naming) : item));
   }
-  if (!isObject(value)) {
+  if (!isRecord(value)) {
     return value;
   }
   const entries = Object.entries(value).flatMap(([key, item]): [string, unknown][] => {
@@ -133,7 +129,7 @@ interface Scope {
 }
 
 function resolve(fields: readonly Field[], value: unknown, { readStored, prefix }: Scope): unknown {
-  if (fields.length === 0 || !isObject(value)) {
+  if (fields.length === 0 || !isRecord(value)) {
     return value;
   }
   const result = new Map(Object.entries(value));
@@ -141,7 +137,7 @@ function resolve(fields: readonly Field[], value: unknown, { readStored, prefix 
     const scope: Scope = {
       readStored: () => {
         const stored = readStored();
-        return isObject(stored) ? stored[name] : undefined;
+        return isRecord(stored) ? stored[name] : undefined;
       },
       prefix: `${prefix}${name}.`,
     };
@@ -177,7 +173,7 @@ export function toRequestPath(schema: z.ZodType, body: unknown, path: string): s
     const [step = '', ...rest] = steps;
     const key = step.replace(/\[.*/, '');
     const field = fields.find(({ name, releasedName }) => key === name || key === releasedName);
-    if (field === undefined || !isObject(value)) {
+    if (field === undefined || !isRecord(value)) {
       return steps;
     }
     // A missing field is named in the style of its parent.

@@ -3,7 +3,7 @@ import type { AuditDetailPart } from '@skep/model';
 import { coded } from './audit-detail.ts';
 
 import type { FieldChange } from '@skep/contract';
-import { defined } from '@skep/kernel';
+import { defined, isRecord } from '@skep/kernel';
 
 /** The most changes reported. A spec has far fewer fields. */
 const CHANGES_MAX = 200;
@@ -76,10 +76,6 @@ function sorted(value: unknown): unknown {
   return Object.fromEntries(
     entries.sort(([a], [b]) => (a < b ? -1 : 1)).map(([key, item]) => [key, sorted(item)]),
   );
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function isObjectList(value: unknown): value is unknown[] {

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, tryParseJson } from '@skep/kernel';
 import {
   HOST_RESPONSES,
   isFrameRejected,
@@ -142,13 +142,7 @@ function pipeOf(channel: StreamChannel): BytePipe {
 }
 
 function parseResponse<Q extends HostRequest>(question: Q, text: string): HostResponse<Q['ask']> {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    value = undefined;
-  }
-  const parsed = HOST_RESPONSES[question.ask].safeParse(value);
+  const parsed = HOST_RESPONSES[question.ask].safeParse(tryParseJson(text));
   if (!parsed.success) {
     throw new SwarmError('data_loss', `invalid response from the node: ${parsed.error.message}`);
   }

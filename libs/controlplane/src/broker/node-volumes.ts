@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { json } from 'node:stream/consumers';
 
 import { SwarmError } from '@skep/kernel';
 import { supports, type Node } from '@skep/model';
@@ -64,13 +65,7 @@ export function nodeVolumes(ports: Ports): NodeVolumes {
   };
   return {
     open,
-    list: async (nodeId) => {
-      const chunks: Uint8Array[] = [];
-      for await (const chunk of readPipe(open(nodeId, { kind: 'listVolumes' }))) {
-        chunks.push(chunk as Uint8Array);
-      }
-      return JSON.parse(Buffer.concat(chunks).toString()) as string[];
-    },
+    list: async (nodeId) => (await json(readPipe(open(nodeId, { kind: 'listVolumes' })))) as string[],
     save: (nodeId, name) => readPipe(open(nodeId, { kind: 'saveVolume', name })),
     load: (nodeId, name, tar) => writePipe(open(nodeId, { kind: 'loadVolume', name }), tar),
   };

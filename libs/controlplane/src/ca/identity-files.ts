@@ -1,6 +1,7 @@
 import { chmod, mkdir, open, readFile, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
+import { isErrno } from '@skep/io/fs';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { BootstrapIdentity, BootstrapSettings, NODE_FILE, RAFT_FILE } from '@skep/wire';
 import type { z } from 'zod';
@@ -20,7 +21,7 @@ async function readOptional(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, 'utf8');
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') {
+    if (isErrno(error, 'ENOENT')) {
       return undefined;
     }
     throw new SwarmError('failed_precondition', `cannot read ${path}: ${errorMessage(error)}`, {

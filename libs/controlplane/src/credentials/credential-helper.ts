@@ -1,9 +1,10 @@
 import { userInfo } from 'node:os';
 
+import { isErrno } from '@skep/io/fs';
 import { z } from 'zod';
 
 import { run } from '@skep/io/process';
-import { SwarmError, defined, errorMessage } from '@skep/kernel';
+import { SwarmError, defined, errorMessage, tryParseJson } from '@skep/kernel';
 import type { RegistryCredentials } from '@skep/model';
 
 const TIMEOUT_MS = 20_000;
@@ -29,7 +30,7 @@ export async function getHelperCredentials(name: string, registry: string): Prom
     const exit = code === null ? 'it was killed by a signal' : `it exited with code ${String(code)}`;
     throw helperError(program, reason === '' ? exit : reason);
   }
-  const parsed = HelperOutput.safeParse(parseJson(output));
+  const parsed = HelperOutput.safeParse(tryParseJson(output));
   if (!parsed.success) {
     throw helperError(program, 'its output is not valid credentials');
   }
@@ -50,19 +51,11 @@ async function runHelper(program: string, input: string): Promise<{ code: number
     });
     return { code: exitCode, output: stdout.toString() };
   } catch (error) {
-    const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
+    const isMissing = isErrno(error, 'ENOENT');
     throw helperError(program, isMissing ? 'it is not installed' : errorMessage(error));
   }
 }
 
 function helperError(program: string, reason: string): SwarmError {
   return new SwarmError('failed_precondition', `${program} returned no credentials: ${reason}`);
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

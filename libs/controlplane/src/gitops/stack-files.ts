@@ -3,6 +3,7 @@ import {
   OVERRIDE_FILE_NAMES,
   decodeText,
   describeUnset,
+  folderOf,
   formatListing,
   joinTexts,
   parseEnvFile,
@@ -183,10 +184,6 @@ async function readAll(
     }
   }
   return found;
-}
-
-function folderOf(path: string): string {
-  return path.slice(0, Math.max(0, path.lastIndexOf('/')));
 }
 
 /** Resolves a referenced path against `folder`. Returns undefined if it leaves the repository. */

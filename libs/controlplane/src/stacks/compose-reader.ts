@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
 
+import { isErrno } from '@skep/io/fs';
 import type { Logger } from 'pino';
 
 import type { ExportInput, StoredText } from '@skep/compose';
@@ -187,7 +188,7 @@ const rankOf = ({ size }: QueuedJob): number => Math.max(size, ORDINARY_LENGTH);
 
 /** Returns the error of the job that was running when the worker exited. */
 export function workerFailure(error: unknown): SwarmError {
-  return error instanceof Error && 'code' in error && error.code === 'ERR_WORKER_OUT_OF_MEMORY'
+  return isErrno(error, 'ERR_WORKER_OUT_OF_MEMORY')
     ? tooLarge('used too much memory')
     : new SwarmError('internal', 'the manager failed to parse the Compose file; see its log for the cause', {
         cause: error,

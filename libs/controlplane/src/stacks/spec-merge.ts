@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import { STACK_IMAGE_LABEL } from '@skep/compose';
+import { isRecord } from '@skep/kernel';
 import { STACK_LABEL, type ServiceSpec } from '@skep/model';
 
 /** The specs that a Compose file yields before and after an edit. */
@@ -43,7 +44,7 @@ function merge(field: string, { now, before, after }: Versions<unknown>): unknow
     return after;
   }
   const given = [now, before, after].filter((version) => version !== undefined);
-  if (given.every(isFields)) {
+  if (given.every(isRecord)) {
     const merged = mergeFields({ now, before: before ?? {}, after: after ?? {} } as Versions<Fields>);
     return after === undefined && Object.keys(merged).length === 0 ? undefined : merged;
   }
@@ -54,9 +55,6 @@ function merge(field: string, { now, before, after }: Versions<unknown>): unknow
   }
   return after;
 }
-
-const isFields = (value: unknown): boolean =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 function mergeFields({ now, before, after }: Versions<Fields>): Fields {
   const at = (fields: Fields, key: string): unknown => (Object.hasOwn(fields, key) ? fields[key] : undefined);

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { sha256OfFile } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
 import type { Upgrade, UpgradePackage } from '@skep/model';
 import type { ReadTx } from '@skep/store';
@@ -12,7 +13,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 
 import { RpcLoopback } from '../transport/testing/rpc-loopback.ts';
 import { PackageCopier } from './package-copier.ts';
-import { PackageStore, sha256Of } from './package-store.ts';
+import { PackageStore } from './package-store.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'skep-copier-'));
 const PART_BYTES = 100;
@@ -66,7 +67,7 @@ beforeAll(async () => {
   const path = join(folder, 'package.tar.gz');
   expect(spawnSync('tar', ['-czf', path, '-C', folder, name]).status).toBe(0);
   data = Uint8Array.from(readFileSync(path));
-  const digest = await sha256Of(path);
+  const digest = await sha256OfFile(path);
   expected = { digest, sizeBytes: data.length, kind: 'tar', architecture: 'amd64', version: '0.2.0' };
 });
 

@@ -15,6 +15,7 @@ import {
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { sha256OfFile } from '@skep/io/fs';
 import { SwarmError, formatBytes } from '@skep/kernel';
 import { UpgradePackage } from '@skep/model';
 
@@ -103,7 +104,7 @@ export class PackageStore {
 
   async #finish(path: string, { digest, sizeBytes }: PackagePart): Promise<UpgradePackage> {
     try {
-      if ((await sha256Of(path)) !== digest) {
+      if ((await sha256OfFile(path)) !== digest) {
         throw new SwarmError(
           'invalid_argument',
           'the digest of the uploaded file does not match; upload it again',
@@ -139,12 +140,4 @@ export class PackageStore {
   #path(digest: string, ending: string): string {
     return join(this.#folder, `${digest}.${ending}`);
   }
-}
-
-export async function sha256Of(path: string): Promise<string> {
-  const hash = createHash('sha256');
-  for await (const chunk of createReadStream(path)) {
-    hash.update(chunk as Buffer);
-  }
-  return hash.digest('hex');
 }

@@ -9,6 +9,7 @@ import {
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { readTextIfPresent } from '@skep/io/fs';
 import { z } from 'zod';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
@@ -143,17 +144,6 @@ export class DataKeys {
       throw new SwarmError('data_loss', `${FILE_NAME} does not contain key ${String(keyId)}`);
     }
     return key;
-  }
-}
-
-function readTextIfPresent(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') {
-      return undefined;
-    }
-    throw error;
   }
 }
 

@@ -1,3 +1,5 @@
+import type { Digest } from './digest.ts';
+
 const FULL_NAME = 'io.containerd.image.name';
 const REF_NAME = 'org.opencontainers.image.ref.name';
 
@@ -10,3 +12,5 @@ export function nameInLayout(annotations: Readonly<Record<string, string>> | und
   const refName = annotations?.[REF_NAME] ?? '';
   return annotations?.[FULL_NAME] ?? (/[:/]/.test(refName) ? refName : undefined);
 }
+
+export const blobPathInLayout = (digest: Digest): string => `blobs/${digest.replace(':', '/')}`;

@@ -1,4 +1,4 @@
-import { SwarmError, defined, fail, ok, type Result } from '@skep/kernel';
+import { SwarmError, defined, fail, isRecord, ok, type Result } from '@skep/kernel';
 import { z } from 'zod';
 import { isDigest, type Digest } from './digest.ts';
 import { MEDIA_TYPES, isIndexType, isManifestType } from './media-types.ts';
@@ -112,10 +112,6 @@ function parseJson(bytes: Uint8Array): Result<unknown> {
       error: new SwarmError('invalid_argument', 'the manifest is not valid JSON', { cause }),
     };
   }
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function isSchema1(document: unknown, contentType: string | undefined): boolean {

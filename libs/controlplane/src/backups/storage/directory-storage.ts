@@ -2,6 +2,7 @@ import { open, readFile, readdir, rename, rm } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 
+import { errnoOf } from '@skep/io/fs';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { BackupStorage } from '../backup-storage.ts';
@@ -55,7 +56,7 @@ export class DirectoryStorage implements BackupStorage {
     try {
       return await readFile(join(this.#path, name));
     } catch (error) {
-      throw codeOf(error) === 'ENOENT'
+      throw errnoOf(error) === 'ENOENT'
         ? new SwarmError('not_found', `${name} not found in ${this.#path} on ${this.#hostname}`)
         : this.#toError(error);
     }
@@ -83,7 +84,7 @@ export class DirectoryStorage implements BackupStorage {
     try {
       await directory.sync();
     } catch (error) {
-      if (codeOf(error) !== 'EINVAL') {
+      if (errnoOf(error) !== 'EINVAL') {
         throw error;
       }
     } finally {
@@ -103,11 +104,7 @@ export class DirectoryStorage implements BackupStorage {
       ENOSPC: `no space left in ${where}`,
       EDQUOT: `disk quota exceeded in ${where} for the user ${user}`,
     };
-    const text = messages[codeOf(error)] ?? `cannot use ${where}: ${errorMessage(error)}`;
+    const text = messages[errnoOf(error)] ?? `cannot use ${where}: ${errorMessage(error)}`;
     return new SwarmError('failed_precondition', text, { cause: error });
   }
-}
-
-function codeOf(error: unknown): string {
-  return (error as NodeJS.ErrnoException).code ?? '';
 }

@@ -1,3 +1,4 @@
+import { errnoOf } from '@skep/io/fs';
 import { backoffMs } from '@skep/kernel';
 
 /** With these limits the delays add up to between 32 and 64 seconds. */
@@ -22,8 +23,6 @@ const TRANSIENT_ERRNOS = new Set([
 
 export const isTransientResponse = (status: number, code: string): boolean =>
   TRANSIENT_STATUSES.has(status) || (status >= 400 && TRANSIENT_CODES.has(code));
-
-export const errnoOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? '';
 
 export const isTransientError = (error: unknown): boolean => TRANSIENT_ERRNOS.has(errnoOf(error));
 

@@ -1,14 +1,16 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
+import { buffer } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { errnoOf } from '@skep/io/fs';
 import { sendRequest } from '@skep/io/http';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { BackupBucket } from '@skep/model';
 
 import { isMetadataAddress, lookUpStorage } from '../../transport/metadata-address.ts';
 import type { BackupStorage } from '../backup-storage.ts';
-import { ATTEMPTS_MAX, errnoOf, isTransientError, isTransientResponse, retryDelayMs } from './s3-retry.ts';
+import { ATTEMPTS_MAX, isTransientError, isTransientResponse, retryDelayMs } from './s3-retry.ts';
 import { signedHeaders } from './s3-signature.ts';
 
 const IDLE_TIMEOUT_MS = 60_000;
@@ -170,7 +172,7 @@ export class S3Storage implements BackupStorage {
         error: () => Object.assign(new Error('no data for 60 seconds'), { code: 'ETIMEDOUT' }),
       },
     });
-    return { status: response.statusCode ?? 0, headers: response.headers, body: await readAll(response) };
+    return { status: response.statusCode ?? 0, headers: response.headers, body: await buffer(response) };
   }
 
   #assertOk(response: S3Response, verb: string): void {
@@ -233,12 +235,4 @@ const codeOf = (response: S3Response): string => tagOf(response, 'Code');
 function tagOf({ body }: S3Response, tag: string): string {
   const text = new RegExp(`<${tag}>([^<]*)</${tag}>`).exec(body.subarray(0, 10_000).toString())?.[1] ?? '';
   return text.slice(0, 300);
-}
-
-async function readAll(response: IncomingMessage): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
 }

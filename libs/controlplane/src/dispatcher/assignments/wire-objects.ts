@@ -15,13 +15,8 @@ import {
   type Service,
   type Task,
 } from '@skep/model';
+import { addressOf } from '@skep/store';
 import type { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
-
-/** Strips the prefix length from an address such as `10.0.1.2/24`. */
-export function plainAddress(cidr: string): string {
-  const slash = cidr.indexOf('/');
-  return slash < 0 ? cidr : cidr.slice(0, slash);
-}
 
 /** Whether a task is sent to its agent: from its assignment until it is removed. */
 export function isAssigned(task: Task): boolean {
@@ -104,7 +99,7 @@ export function toWireService(
   const joined = (service.spec.task.networks ?? []).filter(({ target }) => networkIds.has(target));
   const virtualIps = endpoint.virtualIps
     .filter(({ networkId }) => networkIds.has(networkId))
-    .map(({ networkId, address }) => ({ networkId, address: plainAddress(address) }));
+    .map(({ networkId, address }) => ({ networkId, address: addressOf(address) }));
   const evenPorts = evenPortsOf({ labels: service.spec.labels, ports: ingressPorts });
   if (ingressPorts.length === 0 && joined.length === 0 && virtualIps.length === 0) {
     return undefined;
@@ -163,7 +158,7 @@ export function toWireEndpoint(task: Task, networkId: string): WireEndpoint | un
     serviceId: task.serviceId,
     nodeId: task.nodeId,
     networkId,
-    address: plainAddress(address),
+    address: addressOf(address),
     isServing: task.status.state === 'running' && compareTaskStates(task.desiredState, 'running') <= 0,
   };
 }
@@ -185,7 +180,7 @@ export function toAttachedEndpoint(
     serviceId: '',
     nodeId,
     networkId,
-    address: plainAddress(address),
+    address: addressOf(address),
     isServing: isRunning,
     ...(!sessionSupports(sessionLevel, 'endpointAliases')
       ? {}

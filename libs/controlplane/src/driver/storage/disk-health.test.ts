@@ -1,6 +1,7 @@
+import { isDiskFull } from '@skep/io/fs';
 import { describe, expect, test } from 'vitest';
 
-import { DiskHealth, RECOVERY_MS, STALLED_WRITE_MS, isNoSpace } from './disk-health.ts';
+import { DiskHealth, RECOVERY_MS, STALLED_WRITE_MS } from './disk-health.ts';
 
 describe('a disk', () => {
   test('is slow during a stalled write and for the recovery period after it', () => {
@@ -47,6 +48,6 @@ describe('a disk', () => {
     ['EIO', false],
     [undefined, false],
   ])('recognizes whether error %s means no space', (code, expected) => {
-    expect(isNoSpace(Object.assign(new Error('x'), { code }))).toBe(expected);
+    expect(isDiskFull(Object.assign(new Error('x'), { code }))).toBe(expected);
   });
 });

@@ -52,10 +52,3 @@ export class DiskHealth {
     return this.#isStalled(nowMs) || nowMs - this.#lastStallMs < RECOVERY_MS ? 'slow' : 'ok';
   }
 }
-
-const NO_SPACE_CODES: readonly unknown[] = ['ENOSPC', 'EDQUOT'];
-
-/** Whether an error means that the disk or quota is full, which is recoverable. */
-export function isNoSpace(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && NO_SPACE_CODES.includes(error.code);
-}

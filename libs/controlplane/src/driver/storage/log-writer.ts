@@ -1,5 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 
+import { isDiskFull } from '@skep/io/fs';
 import type { Logger } from 'pino';
 
 import { assert } from '@skep/kernel';
@@ -9,7 +10,7 @@ import type { SnapshotStore } from '../../wal/snapshot-file.ts';
 import type { Wal } from '../../wal/wal.ts';
 import type { WalRecord } from '../../wal/wal-record.ts';
 import { splitWrites } from '../../wal/write-parts.ts';
-import { isNoSpace, type DiskHealth } from './disk-health.ts';
+import type { DiskHealth } from './disk-health.ts';
 
 export interface LogWriterOptions {
   readonly wal: Wal;
@@ -101,7 +102,7 @@ export class LogWriter {
         await this.#write(batch);
         return true;
       } catch (error) {
-        if (!isNoSpace(error)) {
+        if (!isDiskFull(error)) {
           throw error;
         }
         this.#options.health.onNoSpace();

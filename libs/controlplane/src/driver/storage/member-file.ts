@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { readTextIfPresent } from '@skep/io/fs';
 import { z } from 'zod';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, tryParseJson } from '@skep/kernel';
 import type { StoredState } from '@skep/raft';
 
 import { writeFileDurably } from '../../wal/durable-file.ts';
@@ -27,16 +28,11 @@ export type MemberFile = z.infer<typeof memberFileSchema>;
 /** @throws SwarmError `data_loss` when the file is damaged. */
 export function readMemberFile(dataDir: string): MemberFile | undefined {
   const path = join(dataDir, FILE_NAME);
-  let text: string;
-  try {
-    text = readFileSync(path, 'utf8');
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') {
-      return undefined;
-    }
-    throw error;
+  const text = readTextIfPresent(path);
+  if (text === undefined) {
+    return undefined;
   }
-  const parsed = memberFileSchema.safeParse(parseJson(text));
+  const parsed = memberFileSchema.safeParse(tryParseJson(text));
   if (!parsed.success) {
     throw new SwarmError(
       'data_loss',
@@ -44,14 +40,6 @@ export function readMemberFile(dataDir: string): MemberFile | undefined {
     );
   }
   return parsed.data;
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 export function writeMemberFile(dataDir: string, file: MemberFile): void {

@@ -1,10 +1,10 @@
+import { isDiskFull } from '@skep/io/fs';
 import type { Logger } from 'pino';
 
 import type { RaftNode } from '@skep/raft';
 
 import type { SnapshotStore } from '../../wal/snapshot-file.ts';
 import type { Wal } from '../../wal/wal.ts';
-import { isNoSpace } from './disk-health.ts';
 import type { SnapshotPolicy } from '../raft-handle.ts';
 
 export interface SnapshotterOptions extends SnapshotPolicy {
@@ -92,7 +92,7 @@ export class Snapshotter {
         const durMs = Math.round(performance.now() - startedMs);
         logger.info({ logIndex, sizeBytes: data.length, durMs }, 'saved a snapshot');
       } catch (error) {
-        if (!isNoSpace(error)) {
+        if (!isDiskFull(error)) {
           throw error;
         }
         // No data is lost: the log grows until a later snapshot fits on the disk.

@@ -13,11 +13,13 @@ import {
   statSync,
 } from 'node:fs';
 import { Transform, type Readable } from 'node:stream';
+import { errnoOf } from '@skep/io/fs';
 import { chrootThread } from '@skep/io/syscalls';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import { cleanEntryPath } from '../../core/layer-entry.ts';
 import { detectCompression } from '../../core/media-types.ts';
 import { TarReader } from '../../core/tar-reader.ts';
+import { waitReadable } from '../wait-readable.ts';
 import type {
   AdjustJob,
   ArchiveJob,
@@ -178,22 +180,8 @@ async function peekMagic(stream: Readable): Promise<Buffer> {
   return head;
 }
 
-function waitReadable(stream: Readable): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const settle = (error?: unknown): void => {
-      stream.off('readable', settle).off('end', settle).off('error', settle);
-      if (error instanceof Error) {
-        reject(error);
-      } else {
-        resolve();
-      }
-    };
-    stream.on('readable', settle).on('end', settle).on('error', settle);
-  });
-}
-
 function describeStreamError(error: unknown): unknown {
-  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  const code = errnoOf(error);
   if (
     !isSwarmError(error) &&
     (code.startsWith('Z_') || code.startsWith('ZSTD_') || code.startsWith('ERR_ZLIB'))

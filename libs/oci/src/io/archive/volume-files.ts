@@ -21,6 +21,7 @@ import {
 import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 
+import { errnoOf } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
 
 import type { DirectoryListing } from './archive-job.ts';
@@ -153,7 +154,7 @@ function statIfExists(target: string): Stats | undefined {
   try {
     return statSync(target, { throwIfNoEntry: false });
   } catch (error) {
-    if (['ENOENT', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG'].includes(codeOf(error))) {
+    if (['ENOENT', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG'].includes(errnoOf(error))) {
       return undefined;
     }
     throw error;
@@ -177,8 +178,4 @@ function assertFile(stats: Stats, target: string): void {
         : `${target} is a device, pipe or socket, not a regular file`,
     );
   }
-}
-
-function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : '';
 }

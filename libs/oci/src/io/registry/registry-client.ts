@@ -6,6 +6,7 @@ import { isDigest, type Digest } from '../../core/digest.ts';
 import { ACCEPTED_MANIFESTS } from '../../core/media-types.ts';
 import { TAG_PATTERN, familiarName, familiarReference, type ImageReference } from '../../core/reference.ts';
 import { DOCUMENT_BYTES_MAX } from '../store/content-store.ts';
+import { waitReadable } from '../wait-readable.ts';
 import type { Credentials } from './registry-auth.ts';
 import type { RegistryConfig } from './registry-config.ts';
 import { RegistryConnection } from './registry-connection.ts';
@@ -334,17 +335,7 @@ async function skipBytes(stream: Readable, count: number): Promise<void> {
       if (stream.readableEnded) {
         throw new SwarmError('data_loss', 'the registry sent less data than in the previous attempt');
       }
-      await new Promise<void>((resolve, reject) => {
-        const settle = (error?: Error): void => {
-          stream.off('readable', settle).off('end', settle).off('error', settle);
-          if (error instanceof Error) {
-            reject(error);
-          } else {
-            resolve();
-          }
-        };
-        stream.on('readable', settle).on('end', settle).on('error', settle);
-      });
+      await waitReadable(stream);
       continue;
     }
     remaining -= chunk.length;

@@ -1,12 +1,13 @@
 import { lstat, mkdtemp, readFile, realpath, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { errnoOf } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 import type { Digest } from '../../core/digest.ts';
 import { parseImageConfig } from '../../core/image-config.ts';
 import { cleanEntryPath } from '../../core/layer-entry.ts';
-import { nameInLayout } from '../../core/layout-name.ts';
+import { blobPathInLayout, nameInLayout } from '../../core/layout-name.ts';
 import { INDEX_DEPTH_MAX, choosePlatform, parseManifest } from '../../core/manifest.ts';
 import { MEDIA_TYPES } from '../../core/media-types.ts';
 import { formatPlatform, platformDistance, type Platform } from '../../core/platform.ts';
@@ -99,11 +100,7 @@ class ArchiveDirectory {
       const isInside = path.startsWith(`${root}/`);
       return isInside && (await lstat(path)).isFile() ? path : undefined;
     } catch (error: unknown) {
-      if (
-        error instanceof Error &&
-        'code' in error &&
-        ['ENOENT', 'ENOTDIR', 'ELOOP'].includes(String(error.code))
-      ) {
+      if (['ENOENT', 'ENOTDIR', 'ELOOP'].includes(errnoOf(error))) {
         return undefined;
       }
       throw error;
@@ -195,7 +192,7 @@ async function loadOciLayout(request: LoadRequest, source: ArchiveDirectory): Pr
   for (const descriptor of index.value.manifests) {
     const name = nameInLayout(descriptor.annotations);
     const manifest = await readLayoutManifest(source, descriptor.digest, request.platform);
-    const configBytes = await source.readDocument(layoutPath(manifest.config.digest));
+    const configBytes = await source.readDocument(blobPathInLayout(manifest.config.digest));
     if (configBytes === undefined) {
       throw new SwarmError('invalid_argument', `the archive has no blob ${manifest.config.digest}`);
     }
@@ -203,7 +200,7 @@ async function loadOciLayout(request: LoadRequest, source: ArchiveDirectory): Pr
       continue;
     }
     const layerPaths = await Promise.all(
-      manifest.layers.map((layer) => source.require(layoutPath(layer.digest))),
+      manifest.layers.map((layer) => source.require(blobPathInLayout(layer.digest))),
     );
     const references = name === undefined ? [] : [fullReference(name)];
     loaded.push({
@@ -232,7 +229,7 @@ async function readLayoutManifest(
 ): Promise<{ config: { digest: Digest }; layers: readonly { digest: Digest }[] }> {
   let current = digest;
   for (let depth = 0; depth <= INDEX_DEPTH_MAX; depth += 1) {
-    const bytes = await source.readDocument(layoutPath(current));
+    const bytes = await source.readDocument(blobPathInLayout(current));
     const parsed = bytes === undefined ? undefined : parseManifest(bytes);
     if (parsed === undefined) {
       throw new SwarmError('invalid_argument', `the archive has no blob ${current}`);
@@ -253,10 +250,6 @@ async function readLayoutManifest(
     'invalid_argument',
     'the indexes in the archive are nested too deeply or form a cycle',
   );
-}
-
-function layoutPath(digest: Digest): string {
-  return `blobs/${digest.replace(':', '/')}`;
 }
 
 function fullReference(name: string): string {

@@ -1,3 +1,4 @@
+import { errnoOf } from '@skep/io/fs';
 import { sleep } from '@skep/io/timers';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
@@ -34,6 +35,6 @@ function isRetryable(error: unknown): boolean {
   if (isSwarmError(error)) {
     return error.temporary;
   }
-  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  const code = errnoOf(error);
   return code.startsWith('UND_ERR') || code === 'ECONNRESET' || code === 'EPIPE' || code === 'ETIMEDOUT';
 }

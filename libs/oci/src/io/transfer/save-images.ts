@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream';
 import type { Digest } from '../../core/digest.ts';
+import { blobPathInLayout } from '../../core/layout-name.ts';
 import { MEDIA_TYPES } from '../../core/media-types.ts';
 import { familiarReference, parseReferenceParts } from '../../core/reference.ts';
 import { encodeTarHeader, tarEnd, tarPadding } from '../../core/tar-writer.ts';
@@ -42,10 +43,6 @@ function blobsOf(image: StoredImage): Digest[] {
   return [image.manifestDigest, image.id, ...image.manifest.layers.map((layer) => layer.digest)];
 }
 
-function blobPath(digest: Digest): string {
-  return `blobs/${digest.replace(':', '/')}`;
-}
-
 function* document(path: string, text: string): Generator<Uint8Array> {
   const bytes = Buffer.from(text);
   yield encodeTarHeader({ path, type: 'file', sizeBytes: bytes.length });
@@ -55,7 +52,7 @@ function* document(path: string, text: string): Generator<Uint8Array> {
 
 async function* blob(store: ImageStore, digest: Digest): AsyncGenerator<Uint8Array> {
   const sizeBytes = (await store.content.size(digest)) ?? 0;
-  yield encodeTarHeader({ path: blobPath(digest), type: 'file', sizeBytes });
+  yield encodeTarHeader({ path: blobPathInLayout(digest), type: 'file', sizeBytes });
   for await (const chunk of store.content.openBlob(digest) as AsyncIterable<Buffer>) {
     yield chunk;
   }
@@ -86,12 +83,12 @@ async function ociIndex(store: ImageStore, images: readonly SavedImage[]): Promi
 function dockerManifest(images: readonly SavedImage[]): string {
   return JSON.stringify(
     images.map(({ image, references }) => ({
-      Config: blobPath(image.id),
+      Config: blobPathInLayout(image.id),
       RepoTags: references.flatMap((name) => {
         const parsed = parseReferenceParts(name);
         return parsed.ok ? [familiarReference(parsed.value)] : [];
       }),
-      Layers: image.manifest.layers.map((layer) => blobPath(layer.digest)),
+      Layers: image.manifest.layers.map((layer) => blobPathInLayout(layer.digest)),
     })),
   );
 }
