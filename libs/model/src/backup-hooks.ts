@@ -1,4 +1,4 @@
-import { SwarmError, parseDurationMs, tryParseJson } from '@skep/kernel';
+import { SwarmError, defined, parseDurationMs, tryParseJson } from '@skep/kernel';
 import { z } from 'zod';
 
 import type { Labels } from './meta.ts';
@@ -29,12 +29,8 @@ export function parseBackupHooks(labels: Labels = {}): BackupHookSettings {
   const before = parseCommand(labels, BEFORE_LABEL);
   const after = parseCommand(labels, AFTER_LABEL);
   const freezeTimeoutMs = parseTimeout(labels, FREEZE_TIMEOUT_LABEL);
-  return {
-    ...(before === undefined ? {} : { before }),
-    ...(after === undefined ? {} : { after }),
-    timeoutMs: parseTimeout(labels, TIMEOUT_LABEL) ?? DEFAULT_TIMEOUT_MS,
-    ...(freezeTimeoutMs === undefined ? {} : { freezeTimeoutMs }),
-  };
+  const timeoutMs = parseTimeout(labels, TIMEOUT_LABEL) ?? DEFAULT_TIMEOUT_MS;
+  return defined({ before, after, timeoutMs, freezeTimeoutMs });
 }
 
 function parseCommand(labels: Labels, label: string): string[] | undefined {

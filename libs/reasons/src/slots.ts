@@ -20,14 +20,7 @@ export function slotKeyOf(task: Pick<TaskFacts, 'slot' | 'nodeId' | 'id'>): stri
 
 /** Groups a service's tasks by slot, sorted by slot number or, for a global service, by node ID. */
 export function slotsOf(tasks: readonly TaskFacts[]): readonly Slot[] {
-  const groups = new Map<string, TaskFacts[]>();
-  for (const task of tasks) {
-    const key = slotKeyOf(task);
-    const group = groups.get(key) ?? [];
-    group.push(task);
-    groups.set(key, group);
-  }
-  const slots = [...groups].map(([key, group]): Slot => {
+  const slots = [...Map.groupBy(tasks, slotKeyOf)].map(([key, group]): Slot => {
     const sorted = group.toSorted(newestFirst);
     const current = sorted.find((task) => isActive(task)) ?? sorted.find((task) => !isEnded(task));
     const first = sorted[0];

@@ -1,4 +1,4 @@
-import { escapeLine } from '@skep/kernel';
+import { defined, escapeLine } from '@skep/kernel';
 import type { NotificationChannel, NotificationKind, NotificationSeverity } from '@skep/model';
 import { fill, explainFinding, type Reader, type Texts } from '@skep/reasons';
 
@@ -68,11 +68,11 @@ function renderUnescaped(notice: Notice, envelope: Envelope, reader: Reader): Me
     const text = fill(notices.heldText, { count: String(HOURLY_MAX) }) ?? '';
     return { ...header, title: notices.held, lines: [text], things: [] };
   }
-  const things = items.slice(0, 100).map(({ name, stack, finding }) => ({
-    name,
-    ...(stack === undefined ? {} : { stack }),
-    ...(finding === undefined ? {} : { code: finding.code }),
-  }));
+  const things = items
+    .slice(0, 100)
+    .map(({ name, stack, finding }) =>
+      defined<Message['things'][number]>({ name, stack, code: finding?.code }),
+    );
   const [only] = items;
   const common = { ...header, kind, things };
   if (only === undefined || items.length > 1) {

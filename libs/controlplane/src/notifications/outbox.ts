@@ -1,4 +1,4 @@
-import { errorMessage, isSwarmError } from '@skep/kernel';
+import { defined, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Notice } from './decide.ts';
 
@@ -76,12 +76,7 @@ export class Outbox {
 
   statusOf(channel: string): DeliveryStatus {
     const { entries = [], sentAtMs, error, failedAtMs } = this.#queues.get(channel) ?? {};
-    return {
-      waiting: entries.length,
-      ...(sentAtMs === undefined ? {} : { sentAtMs }),
-      ...(error === undefined ? {} : { error }),
-      ...(failedAtMs === undefined ? {} : { failedAtMs }),
-    };
+    return defined({ waiting: entries.length, sentAtMs, error, failedAtMs });
   }
 
   /** Records the result of a test message, which bypasses the queue. */

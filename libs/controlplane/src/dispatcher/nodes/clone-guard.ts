@@ -1,13 +1,12 @@
 import { errorMessage, type Clock, type Timers } from '@skep/kernel';
 import { conditionOf, sessionSupports, type Node } from '@skep/model';
 import { encodeFrame, type ManagerMessage } from '@skep/wire';
-import type { Logger } from 'pino';
 
-import type { ChangesState } from '../../state/state-access.ts';
 import { CLOSE_POLICY, type Channel } from '../../transport/channel.ts';
 import type { AgentSession } from '../session/agent-session.ts';
 import { replaceConditions } from './node-conditions.ts';
 import { gracePeriodMs, systemContext } from './node-status.ts';
+import type { NodeUpdatePorts } from './node-update-ports.ts';
 
 /** How long the current session has to prove that it is alive. A dead one delays its successor by at most this. */
 const PROBE_MS = 2_000;
@@ -22,10 +21,8 @@ const EXPIRY_MS = 45_000;
 const TAKEOVER_MS = 30_000;
 const ADDRESSES_MAX = 8;
 
-interface Ports extends ChangesState {
+interface Ports extends NodeUpdatePorts {
   readonly clock: Clock;
-  readonly log: Logger;
-  readonly newId: () => string;
 }
 
 interface Sessions {

@@ -6,12 +6,11 @@ import { DATA_PATH_CONDITIONS, type Node, type ObservedCondition } from '@skep/m
 import { nodeTitle } from '@skep/orchestrator';
 import type { ReadTx, WriteTx } from '@skep/store';
 import type { DataPathResult } from '@skep/wire';
-import type { Logger } from 'pino';
 
-import type { ChangesState } from '../../state/state-access.ts';
 import type { AgentSession } from '../session/agent-session.ts';
 import { replaceConditions } from './node-conditions.ts';
 import { systemContext } from './node-status.ts';
+import type { NodeUpdatePorts } from './node-update-ports.ts';
 
 /** The maximum number of peer names and IDs in a condition. The remaining peers are only counted. */
 const NAMES_MAX = 4;
@@ -76,15 +75,14 @@ export function applyDataPathResult(tx: WriteTx, nodeId: string, result: DataPat
   replaceConditions(tx, tx.get('node', nodeId) ?? node, conditions, isDataPathKind);
 }
 
-interface Ports extends ChangesState {
-  readonly log: Logger;
-  readonly newId: () => string;
-}
-
 const writes = new WeakMap<AgentSession, Mutex>();
 
 /** Stores the reports of a session in order. A report that changes nothing causes no Raft entry. */
-export function storeDataPath(ports: Ports, session: AgentSession, result: DataPathResult | undefined): void {
+export function storeDataPath(
+  ports: NodeUpdatePorts,
+  session: AgentSession,
+  result: DataPathResult | undefined,
+): void {
   const { nodeId, epoch } = session;
   const isDue = (tx: ReadTx): boolean => {
     const node = tx.get('node', nodeId);

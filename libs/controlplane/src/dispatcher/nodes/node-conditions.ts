@@ -4,19 +4,13 @@ import { defined, errorMessage } from '@skep/kernel';
 import { DATA_PATH_CONDITIONS, type Node, type NodeCondition, type ObservedCondition } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
-import type { Logger } from 'pino';
 
-import type { ChangesState } from '../../state/state-access.ts';
 import type { AgentSession } from '../session/agent-session.ts';
 import { systemContext } from './node-status.ts';
+import type { NodeUpdatePorts } from './node-update-ports.ts';
 
 /** Kinds that the leader observes. An agent can neither raise nor clear them. */
 export const LEADER_KINDS: ReadonlySet<string> = new Set([...DATA_PATH_CONDITIONS, 'cloned']);
-
-interface Ports extends ChangesState {
-  readonly log: Logger;
-  readonly newId: () => string;
-}
 
 /** Replaces the conditions of the kinds in scope. A condition that persists keeps its start time. Records an event per transition. */
 export function replaceConditions(
@@ -73,10 +67,10 @@ function recordTransition(
 
 /** Stores the conditions that agents report. Writes one report per session at a time, so the last one wins. */
 export class ConditionReports {
-  readonly #ports: Ports;
+  readonly #ports: NodeUpdatePorts;
   readonly #writes = new WeakMap<AgentSession, { next: readonly ObservedCondition[] | undefined }>();
 
-  constructor(ports: Ports) {
+  constructor(ports: NodeUpdatePorts) {
     this.#ports = ports;
   }
 

@@ -2,19 +2,13 @@ import { errorMessage } from '@skep/kernel';
 import type { Node } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { AgentMessage } from '@skep/wire';
-import type { Logger } from 'pino';
 
-import type { ChangesState } from '../../state/state-access.ts';
 import { systemContext } from './node-status.ts';
 import { execEndAudit } from './exec-audit.ts';
-
-interface Ports extends ChangesState {
-  readonly log: Logger;
-  readonly newId: () => string;
-}
+import type { NodeUpdatePorts } from './node-update-ports.ts';
 
 export function storeDescription(
-  ports: Ports,
+  ports: NodeUpdatePorts,
   nodeId: string,
   description: NonNullable<Node['description']>,
 ): void {
@@ -27,7 +21,7 @@ export function storeDescription(
 
 /** Audits the end of an exec session. The actor is the node, because the user name is only the node's claim. */
 export function recordExecEnd(
-  ports: Ports,
+  ports: NodeUpdatePorts,
   nodeId: string,
   ended: Extract<AgentMessage, { t: 'shellEnded' }>,
 ): void {

@@ -1,10 +1,10 @@
 import { errorMessage } from '@skep/kernel';
 import type { EventRecord, TaskStatus } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
-import type { Logger } from 'pino';
 
-import type { ChangesState, UpdateContext } from '../../state/state-access.ts';
+import type { UpdateContext } from '../../state/state-access.ts';
 import { heartbeatTimeoutMs, type SilentNode } from './node-liveness.ts';
+import type { NodeUpdatePorts } from './node-update-ports.ts';
 import type { PendingReport } from './status-batcher.ts';
 
 export function heartbeatMs(tx: ReadTx): number {
@@ -60,13 +60,12 @@ export function markNodeDown(
   return true;
 }
 
-interface Ports extends ChangesState {
-  readonly log: Logger;
-  readonly newId: () => string;
-}
-
 /** `epoch` identifies the session that ended, because the store may have a newer one before the dispatcher does. */
-export async function markDown(ports: Ports, { nodeId, epoch }: SilentNode, message: string): Promise<void> {
+export async function markDown(
+  ports: NodeUpdatePorts,
+  { nodeId, epoch }: SilentNode,
+  message: string,
+): Promise<void> {
   try {
     await ports.update(
       {

@@ -10,6 +10,12 @@ export interface EgressPolicy {
   readonly lookup: LookupFunction;
 }
 
+export interface SendOptions {
+  readonly reach: EgressPolicy;
+  /** Timeout of the request, including the response. */
+  readonly limitMs: number;
+}
+
 /** Allows every host except cloud metadata services. */
 export const DEFAULT_EGRESS: EgressPolicy = { isBlocked: isMetadataAddress, lookup: lookUpStorage };
 

@@ -8,14 +8,9 @@ import type { MailDestination } from '@skep/model';
 import { createTransport } from 'nodemailer';
 
 import type { Message } from '../message.ts';
-import { resolveHost, type EgressPolicy } from './egress-policy.ts';
+import { resolveHost, type SendOptions } from './egress-policy.ts';
 import type { ChannelCredentials } from '../channel-credentials.ts';
 import { plainText } from './webhook-bodies.ts';
-
-interface SendOptions {
-  readonly reach: EgressPolicy;
-  readonly limitMs: number;
-}
 
 /** Sends a message by email. @throws SwarmError with a message for the user. */
 export async function sendMail(

@@ -7,7 +7,7 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { WebhookDestination } from '@skep/model';
 
 import type { Message } from '../message.ts';
-import { assertAllowed, type EgressPolicy } from './egress-policy.ts';
+import { assertAllowed, type SendOptions } from './egress-policy.ts';
 import type { ChannelCredentials } from '../channel-credentials.ts';
 import { webhookBody } from './webhook-bodies.ts';
 
@@ -22,12 +22,6 @@ interface WebhookResponse {
   readonly status: number;
   readonly location: string | undefined;
   readonly text: string;
-}
-
-interface SendOptions {
-  readonly reach: EgressPolicy;
-  /** Timeout of the request, including the response. */
-  readonly limitMs: number;
 }
 
 /** Sends a message to a webhook. @throws SwarmError with a message for the user, which never contains the URL. */

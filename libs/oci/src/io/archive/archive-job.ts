@@ -1,4 +1,5 @@
 import type { IdMap } from '../../core/id-map.ts';
+import type { PackOptions } from './pack-archive.ts';
 
 /** A job that runs in a thread chrooted to `root`. */
 export type ArchiveJob =
@@ -39,18 +40,8 @@ export interface UnpackResult {
 }
 
 /** Packs `path` below `root`; the bytes are the job's output. */
-export interface PackJob {
+export interface PackJob extends Omit<PackOptions, 'latestTimeMs' | 'skipsUserXattrs' | 'onFile'> {
   readonly kind: 'pack';
-  readonly root: string;
-  readonly path: string;
-  readonly name: string;
-  readonly asLayer: boolean;
-  /** Absolute paths below the root that are skipped if they are empty files or directories. */
-  readonly skipEmpty?: readonly string[];
-  /** Replaces all modification times. */
-  readonly fixedTimeMs?: number | undefined;
-  /** Maps owners from host IDs to container IDs. */
-  readonly idMap?: IdMap;
 }
 
 /** Runs lstat(2) on paths below `root`. */
