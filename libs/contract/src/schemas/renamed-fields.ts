@@ -58,8 +58,6 @@ function findFields(schema: z.core.$ZodType): readonly Field[] {
   return hasInner ? fieldsOf(schema.unwrap()) : [];
 }
 
-type Json = Readonly<Record<string, unknown>>;
-
 type Naming = 'standard' | 'released' | 'both';
 
 /** Accepts either name of each field. If a value has both, the standard one wins. */

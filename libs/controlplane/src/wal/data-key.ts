@@ -6,7 +6,6 @@ import {
   randomFillSync,
   type KeyObject,
 } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { readTextIfPresent } from '@skep/io/fs';
