@@ -1,3 +1,4 @@
+import { until } from '@skep/kernel/testing';
 import { afterEach, describe, expect, test } from 'vitest';
 
 import type { Task } from '@skep/model';
@@ -6,7 +7,7 @@ import type { ControlPlane } from '../api/control-plane-api.ts';
 import type { UpdateContext } from '../state/state-access.ts';
 import type { StreamChannel, StreamItem } from './stream-api.ts';
 import { FakeAgent } from '../testing/fake-agent.ts';
-import { TestCluster, eventually } from '../testing/test-cluster.ts';
+import { TestCluster } from '../testing/test-cluster.ts';
 
 let cluster: TestCluster;
 let agent: FakeAgent;
@@ -45,7 +46,7 @@ async function start(): Promise<{ readonly leader: ControlPlane; readonly follow
   const follower = await cluster.join(tokens?.manager ?? '', via);
   agent = new FakeAgent(await cluster.joinNode(tokens?.worker ?? '', via), [via]);
   void agent.run();
-  await eventually('session', () => agent.isConnected);
+  await until('session', () => agent.isConnected);
   await leader.update(context(), (tx) => {
     tx.create('service', {
       id: 'service',
@@ -54,7 +55,7 @@ async function start(): Promise<{ readonly leader: ControlPlane; readonly follow
     });
     tx.create('task', newTask('t1', agent.node.nodeId));
   });
-  await eventually('the task runs on both', () =>
+  await until('the task runs on both', () =>
     [leader, follower].every((manager) =>
       manager.view((tx) => tx.get('task', 't1')?.status.state === 'running'),
     ),
@@ -106,12 +107,12 @@ describe('streams', () => {
     const { items } = collect(stream);
     const loggedTaskIds = (): string[] =>
       items.flatMap((item) => (item.type === 'lines' ? [item.taskId] : []));
-    await eventually('the first task speaks', () => loggedTaskIds().includes('t1'));
+    await until('the first task speaks', () => loggedTaskIds().includes('t1'));
     await leader.update(context(), (tx) => tx.create('task', newTask('t2', agent.node.nodeId)));
-    await eventually('the second one too', () => loggedTaskIds().includes('t2'));
+    await until('the second one too', () => loggedTaskIds().includes('t2'));
     expect(agent.closedStreams).toEqual([]);
     stream.close();
-    await eventually('both streams are closed on the agent', () => agent.closedStreams.length === 2);
+    await until('both streams are closed on the agent', () => agent.closedStreams.length === 2);
   });
 
   test("followed task logs end with the task's output, and service logs when the service is removed", async () => {
@@ -121,7 +122,7 @@ describe('streams', () => {
     );
     const ofTask = collect(await leader.openStream({ ...logs, taskId: 't1', follow: true }));
     const ofService = collect(await leader.openStream({ ...logs, serviceId: 'service', follow: true }));
-    await eventually('both speak', () => ofTask.items.length > 0 && ofService.items.length > 1);
+    await until('both speak', () => ofTask.items.length > 0 && ofService.items.length > 1);
     agent.endLogs();
     expect(await ofTask.closed).toBe('end');
     await leader.update(context(), (tx) => tx.remove('service', 'service'));
@@ -137,16 +138,16 @@ describe('streams', () => {
     ];
     const texts = ({ items }: ReturnType<typeof collect>): string[] =>
       items.flatMap((item) => (item.type === 'lines' ? item.lines.map(({ text }) => text) : []));
-    await eventually('they speak', () => logsOf.every((log) => texts(log).length === 1));
+    await until('they speak', () => logsOf.every((log) => texts(log).length === 1));
     const samples = (): number => stats.items.filter(({ type }) => type === 'stats').length;
-    await eventually('a sample', () => samples() === 1);
+    await until('a sample', () => samples() === 1);
     agent.disconnect();
     agent.log('while it was away');
-    await eventually('samples again', () => samples() === 2);
-    await eventually('they read on', () => logsOf.every((log) => texts(log).length === 2));
+    await until('samples again', () => samples() === 2);
+    await until('they read on', () => logsOf.every((log) => texts(log).length === 2));
     agent.log('after it');
     const expected = ['hello from t1', 'while it was away', 'after it'];
-    await eventually('they follow', () => logsOf.every((log) => texts(log).length === 3));
+    await until('they follow', () => logsOf.every((log) => texts(log).length === 3));
     expect(logsOf.map(texts)).toEqual([expected, expected]);
     agent.endLogs();
     expect(await logsOf[0]?.closed).toBe('end');
@@ -164,7 +165,7 @@ describe('streams', () => {
     const { follower } = await start();
     const stream = await follower.openStream({ kind: 'stats', serviceId: 'service', everyMs: 500 });
     const { items } = collect(stream);
-    await eventually('a sample', () => items.some((item) => item.type === 'stats'));
+    await until('a sample', () => items.some((item) => item.type === 'stats'));
     expect(items[0]).toMatchObject({ type: 'stats', nodeId: agent.node.nodeId, stats: [{ taskId: 't1' }] });
     stream.close();
   });

@@ -2,12 +2,13 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { errorMessage, isSwarmError } from '@skep/kernel';
+import { until } from '@skep/kernel/testing';
 import { Store } from '@skep/store';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
 import type { UpdateContext } from '../state/state-access.ts';
-import { TestCluster, eventually } from '../testing/test-cluster.ts';
+import { TestCluster } from '../testing/test-cluster.ts';
 import { findDiverged } from './verdict.ts';
 
 let cluster: TestCluster | undefined;
@@ -96,17 +97,17 @@ test('a diverged manager stops, saves diagnostics, and does not restart', async 
   const token = first.view((tx) => tx.cluster()?.joinTokens.manager) ?? '';
   await group.join(token, group.addr(first.nodeId));
   await addConfig(group, 'for-two');
-  await eventually('the second has applied an entry', () => stores.length === 2);
+  await until('the second has applied an entry', () => stores.length === 2);
   const third = await group.join(token, group.addr(first.nodeId));
-  await eventually('three managers', () => third.status().managers.length === 3);
+  await until('three managers', () => third.status().managers.length === 3);
   await addConfig(group, 'for-three');
-  await eventually('the third has applied an entry', () => stores.length === 3);
+  await until('the third has applied an entry', () => stores.length === 3);
   Object.assign(victim, { store: stores[2] });
   await addConfig(group, 'lost-here');
   for (let i = 0; i < 12; i += 1) {
     await addConfig(group, `after-${String(i)}`);
   }
-  await eventually('it has stopped', () => failures.length > 0, 60_000);
+  await until('it has stopped', () => failures.length > 0, 60_000);
   const message = errorMessage(failures[0]);
   const folder = join(group.folder(third.nodeId), 'raft', 'diverged');
   expect(message).toContain(folder);

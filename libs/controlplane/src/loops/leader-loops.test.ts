@@ -1,10 +1,11 @@
+import { until } from '@skep/kernel/testing';
 import { afterEach, test } from 'vitest';
 
 import { createService } from '@skep/orchestrator/control/service';
 
 import type { UpdateContext } from '../state/state-access.ts';
 import { FakeAgent } from '../testing/fake-agent.ts';
-import { TestCluster, eventually } from '../testing/test-cluster.ts';
+import { TestCluster } from '../testing/test-cluster.ts';
 import { leaderLoops } from './leader-loops.ts';
 
 let cluster: TestCluster | undefined;
@@ -21,7 +22,7 @@ test('schedules a service on a real control plane and runs its tasks over a real
   const addr = cluster.addr(manager.nodeId);
   const agent = new FakeAgent(await cluster.joinNode(token, addr), [addr]);
   void agent.run();
-  await eventually('the worker is ready', () =>
+  await until('the worker is ready', () =>
     manager.view((tx) => tx.get('node', agent.node.nodeId)?.status.state === 'ready'),
   );
   const context: UpdateContext<unknown> = {
@@ -36,7 +37,7 @@ test('schedules a service on a real control plane and runs its tasks over a real
     mode: { type: 'replicated' as const, replicas: 3 },
   };
   const { value } = await manager.update(context, (tx) => createService(tx, spec, { newId }));
-  await eventually('three tasks run', () => {
+  await until('three tasks run', () => {
     const tasks = manager.view((tx) => tx.tasksByService(value.id));
     return tasks.length === 3 && tasks.every((task) => task.status.state === 'running');
   });

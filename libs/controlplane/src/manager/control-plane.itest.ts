@@ -1,4 +1,5 @@
 import { decodeCbor } from '@skep/kernel';
+import { until } from '@skep/kernel/testing';
 import { SESSION_LEVEL, type Task } from '@skep/model';
 import { afterEach, describe, expect, test } from 'vitest';
 
@@ -17,13 +18,7 @@ import type { ControlPlane } from '../api/control-plane-api.ts';
 import type { UpdateContext } from '../state/state-access.ts';
 import { dialChannel } from '../transport/dial-channel.ts';
 import { FakeAgent } from '../testing/fake-agent.ts';
-import {
-  TestCluster,
-  eventually,
-  newNodeKey,
-  requestCertificate,
-  type JoinedNode,
-} from '../testing/test-cluster.ts';
+import { TestCluster, newNodeKey, requestCertificate, type JoinedNode } from '../testing/test-cluster.ts';
 
 let cluster: TestCluster | undefined;
 let agents: FakeAgent[] = [];
@@ -105,11 +100,11 @@ describe('a new cluster', () => {
       nodes: [{ id: manager.nodeId, role: 'manager' }],
     });
     const worker = await agent(tokens(manager).worker, cluster.addr(manager.nodeId));
-    await eventually('the worker is ready', () =>
+    await until('the worker is ready', () =>
       manager.view((tx) => tx.get('node', worker.node.nodeId)?.status.state === 'ready'),
     );
     expect(manager.view((tx) => tx.get('node', worker.node.nodeId)?.spec.role)).toBe('worker');
-    await eventually('the worker knows the ingress network', () =>
+    await until('the worker knows the ingress network', () =>
       [...worker.known].some((key) => key.startsWith('network:')),
     );
   });
@@ -171,41 +166,41 @@ describe('tasks', () => {
       agent(tokens(manager).worker, addr),
       agent(tokens(manager).worker, addr),
     ]);
-    await eventually('both have a session', () => first.isConnected && second.isConnected);
+    await until('both have a session', () => first.isConnected && second.isConnected);
     await manager.update(context(), (tx) => tx.create('task', newTask('t1', first.node.nodeId)));
-    await eventually('the task runs', () =>
+    await until('the task runs', () =>
       manager.view((tx) => tx.get('task', 't1')?.status.state === 'running'),
     );
     expect(second.tasks.size).toBe(0);
-    await eventually('the report is acknowledged', () => first.acked > 0);
+    await until('the report is acknowledged', () => first.acked > 0);
     second.send({
       t: 'status',
       batch: 1000,
       updates: [{ taskId: 't1', status: { state: 'failed', atMs: 1, message: 'not mine' } }],
     });
-    await eventually('the foreign report is acknowledged', () => second.acked > 0);
+    await until('the foreign report is acknowledged', () => second.acked > 0);
     expect(manager.view((tx) => tx.get('task', 't1')?.status.state)).toBe('running');
     await manager.update(context(), (tx) => tx.patch('task', 't1', { desiredState: 'shutdown' }));
-    await eventually('the task is shut down', () =>
+    await until('the task is shut down', () =>
       manager.view((tx) => tx.get('task', 't1')?.status.state === 'shutdown'),
     );
     await manager.update(context(), (tx) => tx.remove('task', 't1'));
-    await eventually('the node has forgotten it', () => first.tasks.size === 0);
+    await until('the node has forgotten it', () => first.tasks.size === 0);
   });
 
   test('marks a silent node down after the grace period, and ready when it reconnects', async () => {
     cluster = new TestCluster();
     const manager = await cluster.bootstrap();
     const worker = await agent(tokens(manager).worker, cluster.addr(manager.nodeId));
-    await eventually('session', () => worker.isConnected);
+    await until('session', () => worker.isConnected);
     const stateOf = (): string | undefined =>
       manager.view((tx) => tx.get('node', worker.node.nodeId)?.status.state);
     worker.stop();
-    await eventually('the node is down', () => stateOf() === 'down', 6_000);
+    await until('the node is down', () => stateOf() === 'down', 6_000);
     const reconnected = new FakeAgent(worker.node, [cluster.addr(manager.nodeId)]);
     agents.push(reconnected);
     void reconnected.run();
-    await eventually('the node is back', () => stateOf() === 'ready');
+    await until('the node is back', () => stateOf() === 'ready');
     expect(manager.view((tx) => tx.get('node', worker.node.nodeId)?.sessionEpoch)).toBe(2);
   });
 });
@@ -217,15 +212,15 @@ test('the leader requests usage reports only from agents that support them', asy
   const { worker } = tokens(manager);
   const older = await agent(worker, addr, 1);
   const newer = await agent(worker, addr, SESSION_LEVEL);
-  await eventually('the leader asks', () => newer.received.some(({ t }) => t === 'measure'));
-  await eventually('the older one is there', () => older.isConnected);
+  await until('the leader asks', () => newer.received.some(({ t }) => t === 'measure'));
+  await until('the older one is there', () => older.isConnected);
   newer.send({
     t: 'usage',
     host: packMetrics(HOST_METRICS, [{ cpus: 4 }]),
     taskIds: ['a'],
     tasks: packMetrics(TASK_METRICS, [{ pids: 3 }]),
   });
-  await eventually('the report is there', () => manager.usage().node(newer.node.nodeId) !== undefined);
+  await until('the report is there', () => manager.usage().node(newer.node.nodeId) !== undefined);
   expect(manager.usage().task(newer.node.nodeId, 'a')?.figures).toEqual({ pids: 3 });
   expect(manager.usage().task(older.node.nodeId, 'a')).toBeUndefined();
   expect(older.received.map(({ t }) => t)).not.toContain('measure');
@@ -239,8 +234,8 @@ describe('three managers', () => {
     const second = await group.join(tokens(first).manager, group.addr(first.nodeId));
     const third = await group.join(tokens(first).manager, group.addr(first.nodeId));
     const worker = await agent(tokens(first).worker, group.addr(second.nodeId));
-    await eventually('three voters', () => first.status().managers.length === 3);
-    await eventually('session with the leader', () => worker.isConnected);
+    await until('three voters', () => first.status().managers.length === 3);
+    await until('session with the leader', () => worker.isConnected);
 
     first.onForwardedRequest((request, fromNodeId) =>
       Promise.resolve({
@@ -255,7 +250,7 @@ describe('three managers', () => {
     await expect(second.update(context(), () => undefined)).rejects.toMatchObject({ code: 'not_leader' });
 
     await first.update(context(), (tx) => tx.create('task', newTask('t1', worker.node.nodeId)));
-    await eventually('the task runs on every manager', () =>
+    await until('the task runs on every manager', () =>
       [first, second, third].every((manager) =>
         manager.view((tx) => tx.get('task', 't1')?.status.state === 'running'),
       ),
@@ -263,7 +258,7 @@ describe('three managers', () => {
     await group.stop(first.nodeId);
     const next = await group.leader();
     await next.update(context(), (tx) => tx.create('task', newTask('t2', worker.node.nodeId)));
-    await eventually('a task of the new leader runs', () =>
+    await until('a task of the new leader runs', () =>
       next.view((tx) => tx.get('task', 't2')?.status.state === 'running'),
     );
   });
@@ -274,7 +269,7 @@ describe('three managers', () => {
     const first = await group.bootstrap();
     const second = await group.join(tokens(first).manager, group.addr(first.nodeId));
     const worker = await group.joinNode(tokens(first).worker, group.addr(first.nodeId));
-    await eventually('two voters', () => second.status().managers.length === 2);
+    await until('two voters', () => second.status().managers.length === 2);
     for (const manager of [first, second]) {
       const channel = await dialChannel({
         addr: group.addr(manager.nodeId),
@@ -294,7 +289,7 @@ describe('three managers', () => {
       channel.close();
     }
     const holder = await agent(tokens(first).worker, group.addr(first.nodeId), SESSION_LEVEL);
-    await eventually('the holder has a session', () => holder.isConnected);
+    await until('the holder has a session', () => holder.isConnected);
     const image = {
       id: 'sha256:a',
       manifest: 'sha256:b',
@@ -323,7 +318,7 @@ describe('three managers', () => {
     const first = await group.bootstrap();
     const second = await group.join(tokens(first).manager, group.addr(first.nodeId));
     const third = await group.join(tokens(first).manager, group.addr(first.nodeId));
-    await eventually('three voters', () => third.status().managers.length === 3);
+    await until('three voters', () => third.status().managers.length === 3);
     let arrived = 0;
     first.onForwardedRequest(async ({ headers }) => {
       if (headers['x-request-id'] === 'made') {
@@ -339,7 +334,7 @@ describe('three managers', () => {
         .forward({ method: 'POST', path: '/api/v1/x', headers: { 'x-request-id': id } })
         .then(String, (error: unknown) => error),
     );
-    await eventually('both are at the leader', () => arrived === 2);
+    await until('both are at the leader', () => arrived === 2);
     await group.stop(first.nodeId);
     const [created, notCreated] = await Promise.all(outcomes);
     expect(created).toMatchObject({
@@ -355,7 +350,7 @@ describe('three managers', () => {
     const first = await group.bootstrap();
     const second = await group.join(tokens(first).manager, group.addr(first.nodeId));
     await group.join(tokens(first).manager, group.addr(first.nodeId));
-    await eventually('three voters', () => first.status().managers.length === 3);
+    await until('three voters', () => first.status().managers.length === 3);
     let release = (): void => undefined;
     const released = new Promise<void>((resolve) => (release = resolve));
     let change: Promise<unknown> | undefined;
@@ -370,11 +365,11 @@ describe('three managers', () => {
     const headers = { 'x-request-id': 'held-up' };
     const outcome = second.forward({ method: 'POST', path: '/api/v1/x', headers }).catch(() => undefined);
     await first.transferLeadership(second.nodeId);
-    await eventually('the second leads', () => second.status().isLeader);
+    await until('the second leads', () => second.status().isLeader);
     await second.transferLeadership(first.nodeId);
-    await eventually('the first leads again', () => first.status().isLeader);
+    await until('the first leads again', () => first.status().isLeader);
     release();
-    await eventually('the change was tried', () => change !== undefined);
+    await until('the change was tried', () => change !== undefined);
     await expect(change).rejects.toMatchObject({ code: 'not_leader' });
     expect(first.view((tx) => tx.get('task', 't1'))).toBeUndefined();
     await outcome;
@@ -385,14 +380,14 @@ describe('three managers', () => {
     const first = await cluster.bootstrap();
     const second = await cluster.join(tokens(first).manager, cluster.addr(first.nodeId));
     const third = await cluster.join(tokens(first).manager, cluster.addr(first.nodeId));
-    await eventually('all reachable', () =>
+    await until('all reachable', () =>
       first.view(
         (tx) => tx.list('node').filter(({ manager }) => manager?.reachability === 'reachable').length === 3,
       ),
     );
     await first.demoteNode(context(), third.nodeId);
-    await eventually('two members', () => first.status().managers.length === 2);
-    await eventually('the node is no manager', () =>
+    await until('two members', () => first.status().managers.length === 2);
+    await until('the node is no manager', () =>
       first.view((tx) => tx.get('node', third.nodeId)?.manager === undefined),
     );
     // Its certificate still has the manager role, but it may neither rejoin nor act as a manager.
@@ -415,7 +410,7 @@ describe('three managers', () => {
       });
     });
     await first.demoteNode(context(), second.nodeId);
-    await eventually('one member', () => first.status().managers.length === 1);
+    await until('one member', () => first.status().managers.length === 1);
     await expect(first.demoteNode(context(), first.nodeId)).rejects.toThrow(
       'attempting to demote the last manager of the swarm',
     );
@@ -426,10 +421,7 @@ test('a restarted manager has replayed its log when start() returns, even withou
   const group = (cluster = new TestCluster());
   const first = await group.bootstrap();
   const second = await group.join(tokens(first).manager, group.addr(first.nodeId));
-  await eventually(
-    'two voters',
-    () => first.status().managers.filter(({ isLearner }) => !isLearner).length === 2,
-  );
+  await until('two voters', () => first.status().managers.filter(({ isLearner }) => !isLearner).length === 2);
   const create = (id: string) => first.update(context(), (tx) => tx.create('task', newTask(id, 'nowhere')));
   const results = await Promise.all(Array.from({ length: 100 }, (_, index) => create(`t${String(index)}`)));
   // The commit index reaches the disk with the next entry.

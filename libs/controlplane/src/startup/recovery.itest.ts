@@ -1,12 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { until } from '@skep/kernel/testing';
 import { updateCluster, requireCluster } from '@skep/orchestrator/control/cluster';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
 import type { UpdateContext } from '../state/state-access.ts';
-import { TestCluster, eventually } from '../testing/test-cluster.ts';
+import { TestCluster } from '../testing/test-cluster.ts';
 import { openBackup } from '../backups/format/backup-file.ts';
 import { isLocked, unlockFolder } from '../autolock/locked-folder.ts';
 import { newUnlockKey, parseUnlockKey, replaceUnlockKey, syncUnlockKey } from '../autolock/unlock-key.ts';
@@ -47,7 +48,7 @@ async function threeManagers(): Promise<{ first: ControlPlane; others: ControlPl
     await group.join(token, group.addr(first.nodeId)),
     await group.join(token, group.addr(first.nodeId)),
   ];
-  await eventually('three managers', () =>
+  await until('three managers', () =>
     [first, ...others].every(
       (manager) => manager.status().managers.length === 3 && manager.status().role !== 'learner',
     ),
@@ -87,7 +88,7 @@ describe('a forced new cluster', () => {
     // New managers can join.
     const token = restarted.view((tx) => tx.cluster()?.joinTokens.manager) ?? '';
     const joined = await (cluster as TestCluster).join(token, (cluster as TestCluster).addr(first.nodeId));
-    await eventually('the new manager has the state', () => configs(joined).length === 2);
+    await until('the new manager has the state', () => configs(joined).length === 2);
   });
 
   test('prevents a split brain with the managers that it removed', async () => {
@@ -100,9 +101,9 @@ describe('a forced new cluster', () => {
     await group.stop(first.nodeId);
     // While they are cut off from the new cluster, the other two have a quorum in the old group.
     const removed = await Promise.all(others.map(({ nodeId }) => group.restart(nodeId)));
-    await eventually('they lead', () => removed.some((manager) => manager.status().isLeader));
+    await until('they lead', () => removed.some((manager) => manager.status().isLeader));
     const survivor = await group.restart(first.nodeId);
-    await eventually('they know', () => removed.every((manager) => manager.status().isLeftBehind === true));
+    await until('they know', () => removed.every((manager) => manager.status().isLeftBehind === true));
     for (const manager of removed) {
       expect(manager.status().leader).toBeUndefined();
       await expect(addConfig(manager, 'lost')).rejects.toThrow('does not have a leader');
@@ -125,16 +126,16 @@ describe('a forced new cluster', () => {
     await group.stop(first.nodeId);
     const token = second.view((tx) => tx.cluster()?.joinTokens.manager) ?? '';
     const fourth = await group.join(token, group.addr((await group.leader()).nodeId));
-    await eventually('four managers', () => fourth.status().managers.length === 4);
+    await until('four managers', () => fourth.status().managers.length === 4);
     await addConfig(await group.leader(), 'lost');
     for (const { nodeId } of [second, third, fourth]) {
       await group.stop(nodeId);
     }
     const survivor = await group.restart(first.nodeId, { origin: { kind: 'forceNewCluster' } });
-    await eventually('it leads', () => survivor.status().isLeader);
+    await until('it leads', () => survivor.status().isLeader);
     await addConfig(survivor, 'kept');
     const removed = await Promise.all([second, third, fourth].map(({ nodeId }) => group.restart(nodeId)));
-    await eventually('they know', () => removed.every((manager) => manager.status().isLeftBehind === true));
+    await until('they know', () => removed.every((manager) => manager.status().isLeftBehind === true));
     expect(survivor.status().isLeader).toBe(true);
     await addConfig(survivor, 'still kept');
     expect(configs(survivor)).toEqual(['kept', 'still kept']);
@@ -165,9 +166,9 @@ describe('backup and restore', () => {
     await addConfig(restored, 'new');
     await group.stop(restored.nodeId);
     const restarted = await group.restart(restored.nodeId);
-    await eventually('the state is back', () => configs(restarted).length === 2);
+    await until('the state is back', () => configs(restarted).length === 2);
     const joined = await group.join(after?.joinTokens.manager ?? '', group.addr(restarted.nodeId));
-    await eventually('the new manager has the state', () => configs(joined).length === 2);
+    await until('the new manager has the state', () => configs(joined).length === 2);
   });
 });
 
@@ -189,7 +190,7 @@ describe('autolock', () => {
     await setLock(await group.leader(), true);
     const key = first.view((tx) => tx.cluster()?.unlockKey) ?? '';
     expect(key).toMatch(/^SWMKEY-1-/);
-    await eventually('all are locked', () => dirs.every((dir) => isLocked(join(dir, 'raft'))));
+    await until('all are locked', () => dirs.every((dir) => isLocked(join(dir, 'raft'))));
     dirs.forEach((dir, i) => {
       expect(keyFile(dir)).not.toContain(plainKeys[i] ?? '');
     });
@@ -207,14 +208,14 @@ describe('autolock', () => {
     ).toThrow(/incorrect unlock key/);
     expect(() => unlockFolder(raftDir, 'nonsense')).toThrow(/unlock key/);
     const unlocked = await group.restart(nodeId, { keyEncryptionKey: unlockFolder(raftDir, key) });
-    await eventually('it is back', () => unlocked.status().leader !== undefined);
+    await until('it is back', () => unlocked.status().leader !== undefined);
 
     await (
       await group.leader()
     ).update(context(), (tx) => {
       replaceUnlockKey(tx, requireCluster(tx), (count) => new Uint8Array(Buffer.alloc(count, 9)));
     });
-    await eventually('the old key opens nothing any more', () =>
+    await until('the old key opens nothing any more', () =>
       dirs.every((dir) => {
         try {
           unlockFolder(join(dir, 'raft'), key);
@@ -225,7 +226,7 @@ describe('autolock', () => {
       }),
     );
     await setLock(await group.leader(), false);
-    await eventually('none is locked', () => dirs.every((dir) => !isLocked(join(dir, 'raft'))));
+    await until('none is locked', () => dirs.every((dir) => !isLocked(join(dir, 'raft'))));
   });
 
   test('does not unwrap the data key while it replays entries from before autolock', async () => {
@@ -235,13 +236,13 @@ describe('autolock', () => {
     const raftDir = join(group.folder(first.nodeId), 'raft');
     await addConfig(first, 'before');
     await setLock(first, true);
-    await eventually('it is locked', () => isLocked(raftDir));
+    await until('it is locked', () => isLocked(raftDir));
     await group.stop(first.nodeId);
     const key = parseUnlockKey(first.view((tx) => tx.cluster()?.unlockKey) ?? '');
     const wasUnlocked: boolean[] = [];
     const restarted = await group.restart(first.nodeId, { keyEncryptionKey: key });
     restarted.onStatus(() => wasUnlocked.push(!isLocked(raftDir)));
-    await eventually('it leads', () => restarted.status().isLeader);
+    await until('it leads', () => restarted.status().isLeader);
     expect(isLocked(raftDir)).toBe(true);
     expect(wasUnlocked).not.toContain(true);
   });

@@ -10,7 +10,7 @@ import { pino } from 'pino';
 import { WebSocket } from 'ws';
 import { z } from 'zod';
 
-import { reservePort } from '@skep/kernel/testing';
+import { reservePort, until } from '@skep/kernel/testing';
 import { encodeFrame, decodeFrame, ErrorRecordSchema, RPC_TABLE, type RpcRequest } from '@skep/wire';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
@@ -185,7 +185,7 @@ export class TestCluster {
   /** Waits for a leader that is ready. */
   async leader(): Promise<ControlPlane> {
     let found: ControlPlane | undefined;
-    await eventually('a leader', () => {
+    await until('a leader', () => {
       found = [...this.managers.values()].find((manager) => manager.status().isLeader);
       return found !== undefined;
     });
@@ -245,16 +245,5 @@ export class TestCluster {
     this.managers.set(manager.nodeId, manager);
     await manager.start();
     return manager;
-  }
-}
-
-/** Polls until `check` returns true. */
-export async function eventually(what: string, check: () => boolean, timeoutMs = 15_000): Promise<void> {
-  const deadlineMs = Date.now() + timeoutMs;
-  while (!check()) {
-    if (Date.now() > deadlineMs) {
-      throw new Error(`not within ${String(timeoutMs)} ms: ${what}`);
-    }
-    await new Promise((resolve) => setTimeout(resolve, 5));
   }
 }
