@@ -2,7 +2,6 @@ import { isDeepEqual, isRecord } from '@skep/kernel';
 
 import type { ServiceSpec, TaskSpec } from './service.ts';
 
-type Fields = Readonly<Record<string, unknown>>;
 type SortKey = (item: unknown) => string;
 
 const compare = (a: string, b: string): number => (a < b ? -1 : Number(a > b));
