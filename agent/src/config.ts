@@ -162,7 +162,6 @@ function configOf(flags: FlagValues, environment: Readonly<Record<string, string
 export interface AgentPaths {
   readonly nodeDir: string;
   readonly raftDir: string;
-  readonly postgresDir: string;
   readonly workerDatabase: string;
   readonly logDir: string;
   readonly pidFile: string;
@@ -170,7 +169,6 @@ export interface AgentPaths {
   readonly dockerSocket: string;
   readonly managerRunDir: string;
   readonly managerSocket: string;
-  readonly managerPidFile: string;
   readonly upgradeDir: string;
 }
 
@@ -179,7 +177,6 @@ export function agentPaths(config: Pick<AgentConfig, 'dataRoot' | 'runRoot'>): A
   return {
     nodeDir: join(dataRoot, 'node'),
     raftDir: join(dataRoot, 'raft'),
-    postgresDir: join(dataRoot, 'postgres'),
     workerDatabase: join(dataRoot, 'worker', 'worker.db'),
     logDir: join(dataRoot, 'log'),
     pidFile: join(runRoot, 'swarmd.pid'),
@@ -187,7 +184,6 @@ export function agentPaths(config: Pick<AgentConfig, 'dataRoot' | 'runRoot'>): A
     dockerSocket: join(runRoot, 'docker.sock'),
     managerRunDir: join(runRoot, 'manager'),
     managerSocket: join(runRoot, 'manager', 'manager.sock'),
-    managerPidFile: join(runRoot, 'manager', 'manager.pid'),
     upgradeDir: join(dataRoot, 'upgrade'),
   };
 }

@@ -54,10 +54,6 @@ export interface NetworkManagerOptions {
   readonly runDir: string;
   readonly logger: Logger;
   readonly naming?: Naming;
-  /** Subnet of Docker's default network, chosen automatically if absent. Used only when the network is created. */
-  readonly defaultSubnet?: string;
-  /** Defaults to `/etc/resolv.conf`. */
-  readonly hostResolvConf?: string;
   /** Defaults to the running kernel's. Some features require a minimum release. */
   readonly kernelRelease?: string;
   /** Output of `nft --version`. Tests set it to get the rules for an older nft. */
@@ -100,7 +96,7 @@ export class NetworkManager implements NetworkApi {
     this.#logger = options.logger.child({ component: 'network' });
     this.#flows = new ConntrackCleaner(this.#logger);
     this.#fastPath = new FastPath(this.#logger, options.kernelRelease ?? release());
-    this.#resolvers = new HostResolvers(options.hostResolvConf, this.#logger);
+    this.#resolvers = new HostResolvers(this.#logger);
     this.#host = new HostNetwork({ naming: this.#naming });
     this.#netns = new NetnsDirectory(join(options.runDir, 'netns'));
     this.#localStore = new LocalNetworkStore(options.stateDir, this.#logger);
@@ -261,21 +257,8 @@ export class NetworkManager implements NetworkApi {
   }
 
   stats(): NetworkStats {
-    const { cluster } = this.#host;
-    const { stats } = this.#reconciler;
-    return {
-      containers: this.#host.containers.size,
-      localNetworks: this.#host.localNetworks.size,
-      clusterNetworks: cluster?.networks.length ?? 0,
-      peers: cluster?.peers.length ?? 0,
-      services: cluster?.services.length ?? 0,
-      endpoints: cluster?.endpoints.length ?? 0,
-      reconciles: stats.passes,
-      lastReconcileMs: stats.lastPassMs,
-      failures: stats.failures,
-      problems: [...stats.problems, ...this.#host.conflictingNetworks().values()],
-      dns: { ...this.#dns.counters },
-    };
+    const { passes, problems } = this.#reconciler.stats;
+    return { reconciles: passes, problems: [...problems, ...this.#host.conflictingNetworks().values()] };
   }
 
   watchPortConflicts(listener: (ports: ReadonlySet<string>) => void): void {
@@ -355,17 +338,8 @@ export class NetworkManager implements NetworkApi {
       this.#host.putLocalNetwork(network);
     }
     if (![...this.#host.localNetworks.values()].some((network) => network.isDefault)) {
-      const subnet = this.#options.defaultSubnet;
-      this.#host.putLocalNetwork(
-        this.#newNetwork(
-          defined({
-            name: 'bridge',
-            options: { 'com.docker.network.bridge.default_bridge': 'true' },
-            ipam: subnet === undefined ? undefined : [{ subnet }],
-          }),
-          true,
-        ),
-      );
+      const options = { 'com.docker.network.bridge.default_bridge': 'true' };
+      this.#host.putLocalNetwork(this.#newNetwork({ name: 'bridge', options }, true));
       this.#persistLocal();
     }
   }

@@ -104,19 +104,7 @@ export class FakeNetworks implements NetworkApi {
   }
 
   stats(): NetworkStats {
-    return {
-      containers: 0,
-      localNetworks: 1,
-      clusterNetworks: 0,
-      peers: 0,
-      services: 0,
-      endpoints: 0,
-      reconciles: 0,
-      lastReconcileMs: 0,
-      failures: 0,
-      problems: [],
-      dns: { queries: 0, forwarded: 0, failures: 0 },
-    };
+    return { reconciles: 0, problems: [] };
   }
 
   async close(): Promise<void> {

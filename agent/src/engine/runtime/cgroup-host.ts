@@ -29,14 +29,12 @@ export interface CgroupHost {
   readonly version: 1 | 2;
   /** The mount point of each controller's hierarchy. On v2 the only key is `unified`. */
   readonly hierarchies: Readonly<Record<string, string>>;
-  /** A hybrid setup whose v2 hierarchy has controllers, which crun does not support. */
-  readonly hasMixedControllers: boolean;
 }
 
 /** Detects the mounted cgroup hierarchies. */
 export function observeCgroups(): CgroupHost {
   if (statfsSync(CGROUP_ROOT).type === CGROUP2_MAGIC) {
-    return { version: 2, hierarchies: { unified: CGROUP_ROOT }, hasMixedControllers: false };
+    return { version: 2, hierarchies: { unified: CGROUP_ROOT } };
   }
   const hierarchies: Record<string, string> = {};
   for (const line of readFileSync('/proc/self/mountinfo', 'utf8').split('\n')) {
@@ -49,7 +47,7 @@ export function observeCgroups(): CgroupHost {
       }
     }
   }
-  return { version: 1, hierarchies, hasMixedControllers: mixedControllers() !== '' };
+  return { version: 1, hierarchies };
 }
 
 /** A process's cgroup in one hierarchy. The v2 hierarchy lists no controllers. */

@@ -25,7 +25,6 @@ function input(config: Partial<ContainerConfig> = {}, more: Partial<OciSpecInput
   return {
     config: { image: 'busybox', ...config },
     effective,
-    containerId: 'a'.repeat(64),
     rootfsPath: '/merged',
     cgroupsPath: '/skep/a',
     user: { uid: 0, gid: 0, additionalGids: [], home: '/root' },
@@ -45,7 +44,6 @@ function input(config: Partial<ContainerConfig> = {}, more: Partial<OciSpecInput
     availableCapabilities: ALL_CAPABILITIES,
     ownOomScoreAdj: 0,
     architecture: 'amd64',
-    cgroupVersion: 2,
     seccompIsAvailable: true,
     ...more,
   };

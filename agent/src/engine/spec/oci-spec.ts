@@ -24,7 +24,6 @@ export type NamespaceChoice =
 export interface OciSpecInput {
   readonly config: ContainerConfig;
   readonly effective: EffectiveConfig;
-  readonly containerId: string;
   readonly rootfsPath: string;
   readonly cgroupsPath: string;
   readonly user: ResolvedUser;
@@ -53,7 +52,6 @@ export interface OciSpecInput {
   readonly architecture: string;
   /** For the `minKernel` conditions of a custom seccomp profile. */
   readonly kernelRelease?: string;
-  readonly cgroupVersion: 1 | 2;
   readonly seccompIsAvailable: boolean;
   readonly appArmorProfile?: string | undefined;
   readonly hooks?: OciHooks | undefined;

@@ -130,18 +130,8 @@ export interface AttachedContainer {
 }
 
 export interface NetworkStats {
-  readonly containers: number;
-  readonly localNetworks: number;
-  readonly clusterNetworks: number;
-  readonly peers: number;
-  readonly services: number;
-  readonly endpoints: number;
-  /** Number of reconcile passes, and the duration of the last one. */
+  /** Number of reconcile passes since the start. */
   readonly reconciles: number;
-  readonly lastReconcileMs: number;
-  /** Number of failed reconcile passes since the start. */
-  readonly failures: number;
   /** Current problems, one message each. Empty if the desired state is applied. */
   readonly problems: readonly string[];
-  readonly dns: { readonly queries: number; readonly forwarded: number; readonly failures: number };
 }

@@ -431,7 +431,6 @@ export class ContainerNetworks implements NetworkProvider {
     return preparedNetwork({
       container,
       networks,
-      gatewayNetworkId: record.gateways.ipv4,
       netnsPath: this.#options.netns.pathOf(container.containerId),
       resolvConf: renderResolvConf({
         host: this.#options.hostResolvers(),

@@ -334,7 +334,6 @@ export function hostAddressesOf(
 export function preparedNetwork(input: {
   readonly container: LocalContainer;
   readonly networks: readonly JoinableNetwork[];
-  readonly gatewayNetworkId: string | undefined;
   readonly netnsPath: string;
   readonly resolvConf: string;
 }): PreparedNetwork {

@@ -25,12 +25,6 @@ export interface DnsSockets {
   readonly tcp: number;
 }
 
-export interface DnsCounters {
-  queries: number;
-  forwarded: number;
-  failures: number;
-}
-
 /** Queries beyond these limits fail and are not queued. */
 const FORWARDS_MAX = 512;
 const FORWARDS_PER_CONTAINER_MAX = 128;
@@ -47,7 +41,6 @@ interface Listener {
 
 /** The embedded DNS server. Serves each container on sockets in its network namespace. */
 export class DnsServer {
-  readonly counters: DnsCounters = { queries: 0, forwarded: 0, failures: 0 };
   readonly #backend: DnsBackend;
   readonly #logger: Logger;
   readonly #listeners = new Map<string, Listener>();
@@ -158,7 +151,6 @@ export class DnsServer {
     if (query === undefined) {
       return undefined;
     }
-    this.counters.queries += 1;
     const decision = this.#backend.decide(containerId, query.question);
     if (decision.type !== 'forward') {
       const bytesMax = request.transport === 'udp' ? query.udpBytesMax : DNS_MESSAGE_BYTES_MAX;
@@ -170,12 +162,10 @@ export class DnsServer {
       this.#forwards >= FORWARDS_MAX ||
       listener.forwards >= FORWARDS_PER_CONTAINER_MAX
     ) {
-      this.counters.failures += 1;
       return writeFailure(query, RCODE.serverFailure);
     }
     this.#forwards += 1;
     listener.forwards += 1;
-    this.counters.forwarded += 1;
     try {
       return await this.#forwarder.forward({
         ...request,
@@ -184,7 +174,6 @@ export class DnsServer {
         openSocketFor: (server) => this.#backend.openSocketFor(containerId, server),
       });
     } catch (err) {
-      this.counters.failures += 1;
       this.#logger.debug({ err, containerId }, 'failed to forward a DNS query');
       return writeFailure(query, RCODE.serverFailure);
     } finally {

@@ -8,12 +8,10 @@ const MAX_AGE_MS = 5000;
 
 /** Caches the host's resolver configuration for a few seconds, because DHCP and VPNs change it. */
 export class HostResolvers {
-  readonly #path: string;
   readonly #logger: Logger;
   #last: { readonly config: ResolverConfig; readonly readAtMs: number } | undefined;
 
-  constructor(path: string | undefined, logger: Logger) {
-    this.#path = path ?? '/etc/resolv.conf';
+  constructor(logger: Logger) {
     this.#logger = logger;
   }
 
@@ -27,7 +25,7 @@ export class HostResolvers {
 
   #text(): string {
     try {
-      return readFileSync(this.#path, 'utf8');
+      return readFileSync('/etc/resolv.conf', 'utf8');
     } catch (err) {
       this.#logger.warn({ err }, 'failed to read the resolver configuration of the host');
       return '';

@@ -106,7 +106,6 @@ describe('a container on a network with IPv6', () => {
     const prepared = preparedNetwork({
       container: ipv6SampleContainer,
       networks: [NETWORK],
-      gatewayNetworkId: NETWORK.id,
       netnsPath: '/n',
       resolvConf: '',
     });

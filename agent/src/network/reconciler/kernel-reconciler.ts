@@ -33,8 +33,6 @@ export interface KernelReconcilerOptions {
 
 export interface ReconcilerStats {
   passes: number;
-  lastPassMs: number;
-  failures: number;
   problems: readonly string[];
 }
 
@@ -55,7 +53,7 @@ const OVERRUN_RESYNC_MS = 10_000;
  * one, so a burst of containers costs only a few child processes.
  */
 export class KernelReconciler {
-  readonly stats: ReconcilerStats = { passes: 0, lastPassMs: 0, failures: 0, problems: [] };
+  readonly stats: ReconcilerStats = { passes: 0, problems: [] };
   readonly #options: KernelReconcilerOptions;
   /** Cache of the kernel's state. */
   #observed: KernelState | undefined;
@@ -120,8 +118,7 @@ export class KernelReconciler {
   }
 
   async #pass(): Promise<void> {
-    const { logger, monotonicMs, fastPath } = this.#options;
-    const startMs = monotonicMs();
+    const { logger, fastPath } = this.#options;
     this.#startWatching();
     let plan = this.#options.plan();
     try {
@@ -160,7 +157,6 @@ export class KernelReconciler {
       this.#schedule(RESYNC_INTERVAL_MS);
       this.#options.onReconciled(plan, isNewTable);
     } catch (error) {
-      this.stats.failures += 1;
       this.stats.problems = [...plan.problems, errorMessage(error)];
       logger.warn({ err: error, retries: this.#retries }, 'failed to apply the network configuration');
       this.#mustObserve = true;
@@ -172,7 +168,6 @@ export class KernelReconciler {
     } finally {
       fastPath.invalidateFlows();
       this.stats.passes += 1;
-      this.stats.lastPassMs = monotonicMs() - startMs;
     }
   }
 

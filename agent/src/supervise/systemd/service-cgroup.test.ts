@@ -2,11 +2,10 @@ import { expect, test } from 'vitest';
 
 import { planCgroupMoves, selectMonitors } from './service-cgroup.ts';
 
-const V2 = { version: 2, hierarchies: { unified: '/sys/fs/cgroup' }, hasMixedControllers: false } as const;
+const V2 = { version: 2, hierarchies: { unified: '/sys/fs/cgroup' } } as const;
 const V1 = {
   version: 1,
   hierarchies: { memory: '/c/memory', cpu: '/c/cpu', cpuacct: '/c/cpu', systemd: '/c/systemd' },
-  hasMixedControllers: false,
 } as const;
 
 test('returns one move under the container cgroup parent on cgroup v2', () => {

@@ -18,9 +18,7 @@ test.each([
       mkdirSync(dirname(join(root, file)), { recursive: true });
       writeFileSync(join(root, file), '');
     }
-    expect(canWeighBlockIo({ version: 2, hierarchies: { unified: root }, hasMixedControllers: false })).toBe(
-      expected,
-    );
+    expect(canWeighBlockIo({ version: 2, hierarchies: { unified: root } })).toBe(expected);
   } finally {
     rmSync(root, { recursive: true });
   }
@@ -30,7 +28,7 @@ test('caches the limits per cgroup setup, and finds no I/O weights without a blk
   const root = mkdtempSync(join(tmpdir(), 'skep-limits-'));
   try {
     writeFileSync(join(root, 'blkio.weight'), '');
-    const withBlkio = { version: 1, hierarchies: { blkio: root }, hasMixedControllers: false } as const;
+    const withBlkio = { version: 1, hierarchies: { blkio: root } } as const;
     const limits = observeHostLimits(withBlkio);
     expect(limits.canWeighBlockIo).toBe(true);
     expect(observeHostLimits({ ...withBlkio, hierarchies: {} }).canWeighBlockIo).toBe(false);

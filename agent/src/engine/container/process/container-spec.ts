@@ -59,7 +59,6 @@ export function makeSpec(
     defined({
       config,
       effective: { ...effective, env: [...links, ...effective.env, ...gpus.env] },
-      containerId: record.id,
       rootfsPath: prepared.rootfs,
       cgroupsPath: cgroupsPathOf(context, record),
       user: { ...user.value, additionalGids: [...user.value.additionalGids, ...gpus.groups] },
@@ -79,7 +78,6 @@ export function makeSpec(
       ownOomScoreAdj: Number(readFileSync('/proc/self/oom_score_adj', 'utf8')),
       architecture: context.architecture,
       kernelRelease: release(),
-      cgroupVersion: context.cgroups.version,
       seccompIsAvailable: context.seccompIsAvailable,
       appArmorProfile: prepareProfile(context, config.security),
       hooks: gpus.hooks,
