@@ -2,8 +2,8 @@ import { X509Certificate } from 'node:crypto';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 
 import { SwarmError } from '@skep/kernel';
+import type { ImagePeer } from '@skep/oci';
 
-import type { ImageSourceNode } from '../engine/api/shared-images.ts';
 import type { NodeTls } from '../cluster/identity-store.ts';
 
 const NODE_UNITS: readonly unknown[] = ['swarm-manager', 'swarm-worker'];
@@ -44,7 +44,7 @@ export function sourceNode(
   { nodeId, addr }: { readonly nodeId: string; readonly addr: string },
   own: NodeTls,
   nowMs: () => number,
-): ImageSourceNode {
+): ImagePeer {
   const tls: ConnectionOptions = {
     ca: own.caPem,
     cert: own.certificatePem,

@@ -199,16 +199,10 @@ export interface AttachedStreams {
 
 export type WaitCondition = 'not-running' | 'next-exit' | 'removed';
 
-export interface ExitStatus {
-  readonly exitCode: number;
-  /** The kernel killed a process of this run for lack of memory. */
-  readonly isOomKilled: boolean;
-  /** The OOM kill did not cause the exit. */
-  readonly hasSurvivedOom?: boolean;
-  readonly finishedAtMs: number;
-  /** The error of a failed start, or empty. */
-  readonly error: string;
-}
+export type ExitStatus = Pick<
+  ContainerState,
+  'exitCode' | 'isOomKilled' | 'hasSurvivedOom' | 'finishedAtMs' | 'error'
+>;
 
 export interface ProcessTable {
   readonly titles: readonly string[];

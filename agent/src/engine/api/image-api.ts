@@ -2,6 +2,8 @@ import type { Readable } from 'node:stream';
 
 import type { PushFormat } from '@skep/oci';
 
+import type { HealthcheckConfig } from './container-config.ts';
+
 /** Never logged. */
 export interface RegistryCredentials {
   readonly username?: string;
@@ -66,15 +68,6 @@ export interface ImageSummary {
   readonly containers: number;
 }
 
-export interface ImageHealthcheck {
-  readonly test: readonly string[];
-  readonly intervalMs?: number;
-  readonly timeoutMs?: number;
-  readonly startPeriodMs?: number;
-  readonly startIntervalMs?: number;
-  readonly retries?: number;
-}
-
 export interface ImageDetails extends ImageSummary {
   readonly variant: string;
   readonly author: string;
@@ -89,7 +82,7 @@ export interface ImageDetails extends ImageSummary {
     readonly volumes: readonly string[];
     readonly labels: Readonly<Record<string, string>>;
     readonly stopSignal: string;
-    readonly healthcheck: ImageHealthcheck | undefined;
+    readonly healthcheck: HealthcheckConfig | undefined;
     readonly shell: readonly string[];
     readonly onBuild: readonly string[];
   };

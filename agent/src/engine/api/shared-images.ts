@@ -1,5 +1,4 @@
-import type { ConnectionOptions, TLSSocket } from 'node:tls';
-
+import type { ImagePeer } from '@skep/oci';
 import type { NodeImage } from '@skep/wire';
 
 import type { ImageApi, PullOptions, PullResult } from './image-api.ts';
@@ -17,23 +16,13 @@ export interface LocalBlob {
   readonly registryNames?: readonly string[];
 }
 
-/** Another node that has an image. */
-export interface ImageSourceNode {
-  readonly id: string;
-  /** host:port */
-  readonly addr: string;
-  readonly tls: ConnectionOptions;
-  /** Returns an error if the TLS peer is not this node. Called before any data is sent. */
-  readonly verify: (socket: TLSSocket) => Error | undefined;
-}
-
 /** An image that other nodes have. */
 export interface ImageAtNodes {
   /** The requested reference, which also becomes the local name. */
   readonly reference: string;
   readonly manifest: string;
   /** Nearest first. */
-  readonly nodes: readonly ImageSourceNode[];
+  readonly nodes: readonly ImagePeer[];
 }
 
 /** Transfers images between this engine and other nodes. */

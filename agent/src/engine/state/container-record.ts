@@ -1,7 +1,13 @@
 import type { IdMap } from '@skep/oci';
 
-import type { ContainerStateName, HealthState, MountPoint, DeclaredConfig } from '../api/container-api.ts';
-import type { BindMountConfig, ContainerConfig } from '../api/container-config.ts';
+import type {
+  ContainerState,
+  ContainerStateName,
+  DeclaredConfig,
+  HealthState,
+  MountPoint,
+} from '../api/container-api.ts';
+import type { BindMountConfig, ContainerConfig, HealthcheckConfig } from '../api/container-config.ts';
 import type { NetworkRequest, PreparedNetwork } from '../api/network-provider.ts';
 
 /** The image's config merged with the container's. Fixed at creation. */
@@ -22,32 +28,17 @@ export interface EffectiveConfig {
 }
 
 /** A health check with all defaults filled in. */
-export interface EffectiveHealthcheck {
-  readonly test: readonly string[];
-  readonly intervalMs: number;
-  readonly timeoutMs: number;
-  readonly startPeriodMs: number;
-  readonly startIntervalMs: number;
-  readonly retries: number;
-}
+export type EffectiveHealthcheck = Required<HealthcheckConfig>;
 
 /** The mutable state of a container. */
-export interface RunState {
-  readonly status: ContainerStateName;
-  readonly pid: number;
+export interface RunState extends Omit<ContainerState, 'health'> {
   /** Start time of `pid` in clock ticks since boot. Guards against PID reuse. */
   readonly pidStartTicks: number;
   readonly conmonPid: number;
-  readonly exitCode: number;
-  readonly isOomKilled: boolean;
   /** Time of the latest OOM kill. Valid only with `isOomKilled`. */
   readonly oomAtMs?: number;
   /** With cgroup v2: the kernel's number of OOM kills at the latest event. */
   readonly oomKills?: number;
-  readonly hasSurvivedOom?: boolean;
-  readonly error: string;
-  readonly startedAtMs: number;
-  readonly finishedAtMs: number;
   readonly restartCount: number;
   /**
    * Suppresses restarts: for `unless-stopped` until the next start by a user, and for `always` until the engine

@@ -5,7 +5,7 @@ import type { NameIndex } from '../dns/dns-names.ts';
 import { subnetConflicts } from './subnet-conflicts.ts';
 import { NODE_INDEX_MAX } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
-import type { Ipv6Facts, PlanInput } from '../state/plan-input.ts';
+import type { HostFacts, PlanInput } from '../state/plan-input.ts';
 import type { ClusterNetworkState, LocalContainer, LocalNetwork } from '../state/state.ts';
 
 export interface HostNetworkOptions {
@@ -13,13 +13,10 @@ export interface HostNetworkOptions {
 }
 
 /** Facts observed on the host that the plan needs. */
-export interface ObservedHost {
-  readonly underlayMtu: number;
-  readonly allRpFilter: number;
-  readonly hasFastPath: boolean;
-  readonly hasNumberedMaps: boolean;
-  /** Absent where the host has no IPv6. */
-  readonly ipv6?: Ipv6Facts;
+export interface ObservedHost extends Pick<
+  HostFacts,
+  'underlayMtu' | 'allRpFilter' | 'hasFastPath' | 'hasNumberedMaps' | 'ipv6'
+> {
   /** Gateways of the host's default routes. */
   readonly gateways?: readonly string[];
   readonly resolvers?: readonly string[];

@@ -1,3 +1,4 @@
+import type { StatsFs } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 
@@ -15,14 +16,7 @@ const RELIEF_POINTS = 5;
 const RELIEF_FACTOR = 1.25;
 
 /** The result of statfs(2). */
-export interface DiskSample {
-  readonly bsize: number;
-  readonly blocks: number;
-  readonly bfree: number;
-  readonly bavail: number;
-  readonly files: number;
-  readonly ffree: number;
-}
+export type DiskSample = Pick<StatsFs, 'bsize' | 'blocks' | 'bfree' | 'bavail' | 'files' | 'ffree'>;
 
 interface Pressure {
   readonly resource: keyof typeof AMPLE;

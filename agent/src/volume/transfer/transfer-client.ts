@@ -4,8 +4,8 @@ import { connect, type TLSSocket } from 'node:tls';
 
 import { sendRequest } from '@skep/io/http';
 import { SwarmError, errorMessage, formatDurationMs } from '@skep/kernel';
+import type { ImagePeer } from '@skep/oci';
 
-import type { ImageSourceNode } from '../../engine/api/shared-images.ts';
 import type { TransferredVolume } from '../local/volume-layout.ts';
 import { HEADERS, PATH_PREFIX, STATUS_OTHER_BASE, decodeError } from './transfer-protocol.ts';
 
@@ -21,11 +21,11 @@ interface SourceRequest {
 
 /** HTTP client for the source node of a move. Each request has its own connection, which `signal` closes. */
 export class TransferClient {
-  readonly #node: ImageSourceNode;
+  readonly #node: ImagePeer;
   readonly #path: string;
   readonly #signal: AbortSignal;
 
-  constructor(node: ImageSourceNode, { transferId, volume }: TransferredVolume, signal: AbortSignal) {
+  constructor(node: ImagePeer, { transferId, volume }: TransferredVolume, signal: AbortSignal) {
     this.#node = node;
     this.#path = `${PATH_PREFIX}${transferId}/${volume}`;
     this.#signal = signal;

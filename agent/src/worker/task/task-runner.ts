@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 
 import type { Limiter } from '@skep/io/concurrency';
 import { sleep } from '@skep/io/timers';
-import { SwarmError, assertNever, defined, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
+import { SwarmError, assertNever, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import {
   imagesOf,
   isTerminalState,
@@ -18,12 +18,11 @@ import type {
   ExitStatus,
   HealthState,
 } from '../../engine/api/container-api.ts';
-import type { ExecApi } from '../../engine/api/exec-api.ts';
 import type { PublishedPort } from '../../engine/api/network-provider.ts';
 import type { ImagePuller } from '../pull/image-puller.ts';
 import { toContainerConfig } from './task-container.ts';
 import { injectedFilesOf, type TaskNode, type Payloads } from './task-files.ts';
-import { TaskHooks } from './task-hooks.ts';
+import { TaskHooks, type HookPorts } from './task-hooks.ts';
 import {
   failedStatus,
   nextStep,
@@ -42,9 +41,8 @@ const WITHDRAW_MS = 300;
 const REMOVE_RETRY_MS = 2_000;
 
 /** Dependencies that all task runners of a node share. */
-export interface RunnerPorts {
+export interface RunnerPorts extends HookPorts {
   readonly containers: ContainerApi;
-  readonly execs: Pick<ExecApi, 'run'>;
   readonly puller: ImagePuller;
   /** Limits concurrent container creations and starts. */
   readonly starts: Limiter;
@@ -55,9 +53,6 @@ export interface RunnerPorts {
   networkReady(): Promise<void>;
   report(taskId: string, status: TaskStatus): void;
   onRemoved(taskId: string): void;
-  nowMs(): number;
-  readonly timers: Timers;
-  readonly log: Logger;
 }
 
 /** Converts an engine listing to the input of the state machine. */
