@@ -4,9 +4,9 @@ import { chmod, chown, mkdir, open, readFile, rename, rm } from 'node:fs/promise
 import { join } from 'node:path';
 
 import { Mutex } from '@skep/io/concurrency';
-import { isDiskFull } from '@skep/io/fs';
+import { isDiskFull, isErrno } from '@skep/io/fs';
 import { WriteRetry } from '@skep/io/write-retry';
-import { SwarmError, errorMessage } from '@skep/kernel';
+import { errorMessage, SwarmError, tryParseJson } from '@skep/kernel';
 import { ManagerAddress, NODE_FILE, type BootstrapSettings } from '@skep/wire';
 import { z } from 'zod';
 
@@ -48,7 +48,7 @@ async function readOptional(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, 'utf8');
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') {
+    if (isErrno(error, 'ENOENT')) {
       return undefined;
     }
     throw error;
@@ -105,11 +105,7 @@ export class IdentityStore {
   /** The content of `addresses.json`. Undefined if it is missing or damaged: it can be recreated from the host. */
   async readAddresses(): Promise<unknown> {
     const text = await readOptional(join(this.#dir, 'addresses.json'));
-    try {
-      return JSON.parse(text ?? '');
-    } catch {
-      return undefined;
-    }
+    return tryParseJson(text ?? '');
   }
 
   async writeAddresses(record: object): Promise<void> {

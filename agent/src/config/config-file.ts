@@ -1,5 +1,7 @@
 import { readFileSync } from 'node:fs';
 
+import { errnoOf } from '@skep/io/fs';
+
 import type { RawSettings } from './raw-settings.ts';
 
 /** The default configuration file. It is optional. */
@@ -16,7 +18,7 @@ export async function readConfigFile(path: string, isOptional: boolean): Promise
   try {
     bytes = readFileSync(path);
   } catch (error) {
-    const code = (error as NodeJS.ErrnoException).code ?? '';
+    const code = errnoOf(error);
     return isOptional && (code === 'ENOENT' || code === 'ENOTDIR')
       ? { settings: [], problems: [] }
       : { settings: [], problems: [`${path}: cannot read the file (${code}): ${hintFor(code)}`] };

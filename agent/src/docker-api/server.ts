@@ -1,9 +1,11 @@
+import { once } from 'node:events';
 import { chmod, chown, unlink } from 'node:fs/promises';
 import { ServerResponse, createServer, type IncomingMessage, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 
 import { API_VERSION_MAX, toErrorResponse, formatApiVersion, parseVersionedPath } from '@skep/docker-api';
+import { isErrno } from '@skep/io/fs';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
 import { ActiveBuilds } from './buildkit/active-builds.ts';
@@ -115,17 +117,11 @@ export class DockerApiServer {
 
   async #createSocket(socketPath: string): Promise<void> {
     await unlink(socketPath).catch((error: unknown) => {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
+      if (!isErrno(error, 'ENOENT')) {
         throw error;
       }
     });
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen(socketPath, () => {
-        this.#server.off('error', reject);
-        resolve();
-      });
-    });
+    await once(this.#server.listen(socketPath), 'listening');
   }
 
   /** Stops listening and closes all connections. Containers keep running. */

@@ -18,6 +18,7 @@ import {
 import type { HostMetrics } from '@skep/wire';
 import { pino, type Logger } from 'pino';
 
+import { readFileOrEmpty } from '../process/optional-files.ts';
 import { LocalVolumes, directoryBytes } from '../volume/local/local-volumes.ts';
 import type { ContainerApi } from './api/container-api.ts';
 import type { DiskUsage, EngineApi, EngineInfo, EventApi } from './api/engine-api.ts';
@@ -468,6 +469,6 @@ async function ensureEngineId(db: StateDb): Promise<string> {
 }
 
 function operatingSystem(): string {
-  const text = existsSync('/etc/os-release') ? readFileSync('/etc/os-release', 'utf8') : '';
+  const text = readFileOrEmpty('/etc/os-release');
   return /^PRETTY_NAME="?(.+?)"?$/m.exec(text)?.[1] ?? 'Linux';
 }

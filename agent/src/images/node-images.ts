@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 
 import { Mutex } from '@skep/io/concurrency';
+import { isErrno } from '@skep/io/fs';
 import { sleep } from '@skep/io/timers';
 import { SwarmError, errorMessage, every, isSwarmError, type Timers } from '@skep/kernel';
 import { MEDIA_TYPES } from '@skep/oci';
@@ -309,7 +310,7 @@ export class NodeImages implements ClusterImages {
     try {
       this.#listener = { server, host, port: await server.listen(port, host) };
     } catch (error) {
-      if (!(error instanceof Error && 'code' in error && error.code === 'EADDRNOTAVAIL')) {
+      if (!isErrno(error, 'EADDRNOTAVAIL')) {
         throw error;
       }
       // The advertised address is not local, as behind NAT, so listen on all addresses.

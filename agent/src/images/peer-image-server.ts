@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
@@ -76,15 +77,9 @@ export class PeerImageServer {
 
   /** Returns the bound port. @throws the system error if the address cannot be bound. */
   async listen(port: number, host?: string): Promise<number> {
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen({ port, host }, () => {
-        this.#server.off('error', reject);
-        this.#server.on('error', (error) => {
-          this.#options.log.warn({ err: errorMessage(error) }, 'image server connection failed');
-        });
-        resolve();
-      });
+    await once(this.#server.listen({ port, host }), 'listening');
+    this.#server.on('error', (error) => {
+      this.#options.log.warn({ err: errorMessage(error) }, 'image server connection failed');
     });
     const address = this.#server.address();
     return typeof address === 'object' && address !== null ? address.port : port;

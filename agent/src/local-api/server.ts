@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { chmodSync, chownSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { dirname } from 'node:path';
@@ -100,13 +101,7 @@ export class LocalApiServer {
   async #listenOnNewSocket(path: string): Promise<void> {
     mkdirSync(dirname(path), { recursive: true });
     rmSync(path, { force: true });
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen(path, () => {
-        this.#server.off('error', reject);
-        resolve();
-      });
-    });
+    await once(this.#server.listen(path), 'listening');
   }
 
   async close(): Promise<void> {

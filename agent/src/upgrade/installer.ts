@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { spawn } from '@skep/io/process';
@@ -6,6 +6,7 @@ import { SwarmError, formatBytes } from '@skep/kernel';
 import type { UpgradeMethod, UpgradePackage } from '@skep/model';
 import { z } from 'zod';
 
+import { readFileOrEmpty } from '../process/optional-files.ts';
 import type { Installation } from './install-method.ts';
 
 /** Limits for the installer output that is reported to users. */
@@ -102,10 +103,7 @@ export class Installer {
 
   /** Returns the most recent installation, which an earlier swarmd may have started. */
   last(): Installation | undefined {
-    const read = (name: string): string => {
-      const path = join(this.#resultFolder, name);
-      return existsSync(path) ? readFileSync(path, 'utf8') : '';
-    };
+    const read = (name: string): string => readFileOrEmpty(join(this.#resultFolder, name));
     const order = read('order.json');
     if (order === '') {
       return undefined;

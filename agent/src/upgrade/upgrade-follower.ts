@@ -1,18 +1,9 @@
-import { createHash } from 'node:crypto';
-import {
-  appendFileSync,
-  createReadStream,
-  existsSync,
-  mkdirSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { sha256OfFile } from '@skep/io/fs';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { UpgradeOrder, UpgradePackage, UpgradeReport } from '@skep/model';
 import type { RpcConnection } from '@skep/wire';
@@ -178,11 +169,7 @@ export class UpgradeFollower {
       }
       appendFileSync(partialPath, data);
     }
-    const hash = createHash('sha256');
-    for await (const chunk of createReadStream(partialPath)) {
-      hash.update(chunk as Buffer);
-    }
-    if (hash.digest('hex') !== digest) {
+    if ((await sha256OfFile(partialPath)) !== digest) {
       rmSync(partialPath, { force: true });
       throw new SwarmError('data_loss', 'the downloaded package is corrupt');
     }

@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+
 import type { DockerApiContext } from '../context.ts';
 import { BuildHistory } from './build-history.ts';
 import type { BuildRun } from './build-run.ts';
@@ -17,12 +19,9 @@ export class ActiveBuilds {
   /** Registers a session, and resolves when the client closes it. */
   async holdSession(session: ClientSession): Promise<void> {
     this.sessions.put(session.id, session);
-    await new Promise<void>((resolve) => {
-      if (session.signal.aborted) {
-        resolve();
-      }
-      session.signal.addEventListener('abort', () => resolve(), { once: true });
-    });
+    if (!session.signal.aborted) {
+      await once(session.signal, 'abort');
+    }
     this.sessions.remove(session.id, session);
   }
 }

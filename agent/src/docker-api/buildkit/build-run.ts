@@ -24,8 +24,7 @@ export class BuildRun {
   /** `SOURCE_DATE_EPOCH` of each result, by image id. */
   readonly epochsMs = new Map<string, number | undefined>();
   readonly #abortController = new AbortController();
-  readonly #returned: Promise<string | undefined>;
-  #settle: { resolve(imageId: string | undefined): void; reject(error: unknown): void } | undefined;
+  readonly #returned = Promise.withResolvers<string | undefined>();
 
   constructor(request: SolveRequest) {
     this.request = request;
@@ -37,25 +36,22 @@ export class BuildRun {
       newId: () => newHexId(randomBytes),
       onMessage: (message) => this.log.append(message),
     });
-    this.#returned = new Promise((resolve, reject) => {
-      this.#settle = { resolve, reject };
-    });
     // Avoids an unhandled rejection: a cancelled build may have no waiter.
-    this.#returned.catch(() => undefined);
+    this.#returned.promise.catch(() => undefined);
   }
 
   /** Completes the build with the image to export, if any. */
   succeed(imageId: string | undefined): void {
-    this.#settle?.resolve(imageId);
+    this.#returned.resolve(imageId);
   }
 
   fail(error: unknown): void {
-    this.#settle?.reject(error);
+    this.#returned.reject(error);
   }
 
   /** Resolves to the image to export, or to undefined if the client only inspected the build. */
   result(): Promise<string | undefined> {
-    return this.#returned;
+    return this.#returned.promise;
   }
 
   /** Cancels all work in progress. */

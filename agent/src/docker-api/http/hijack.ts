@@ -1,6 +1,7 @@
 import type { Duplex, Readable } from 'node:stream';
 
 import { frameHeader, type StreamName } from '@skep/docker-api';
+import { isErrno } from '@skep/io/fs';
 
 import { DetachKeyFilter } from './detach-keys.ts';
 import { writeAll } from './streams.ts';
@@ -113,7 +114,7 @@ async function pumpOutput(source: Readable, socket: Duplex, frame: StreamName | 
       }
     }
   } catch (error) {
-    if (!socket.destroyed && (error as NodeJS.ErrnoException).code !== 'ERR_STREAM_PREMATURE_CLOSE') {
+    if (!socket.destroyed && !isErrno(error, 'ERR_STREAM_PREMATURE_CLOSE')) {
       throw error;
     }
   }

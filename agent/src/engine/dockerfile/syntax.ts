@@ -1,3 +1,5 @@
+import { tryParseJson } from '@skep/kernel';
+
 import { invalid, parseError, withLines, type LineRange } from './errors.ts';
 
 export interface Heredoc {
@@ -143,11 +145,7 @@ function unquote(word: string): string {
 
 /** Returns the value of a JSON array, or undefined for any other text. */
 export function jsonArray(text: string): readonly unknown[] | undefined {
-  try {
-    return text.startsWith('[') ? (JSON.parse(text) as unknown[]) : undefined;
-  } catch {
-    return undefined;
-  }
+  return text.startsWith('[') ? (tryParseJson(text) as unknown[] | undefined) : undefined;
 }
 
 function heredocMarkers(head: Head): readonly string[] {

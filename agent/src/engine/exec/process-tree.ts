@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { isErrno } from '@skep/io/fs';
 import { parseProcStat } from '@skep/kernel';
 
+import { signalProcess } from '../../process/signal.ts';
+
 /** Limits the work for a tree that keeps growing because another process resumes its members. */
 const ROUNDS_MAX = 20;
 
@@ -15,7 +17,7 @@ export interface ProcessTree {
 
 export async function signalTree(tree: ProcessTree, signal: NodeJS.Signals): Promise<void> {
   for (const pid of await findMembers(tree)) {
-    send(pid, signal);
+    signalProcess(pid, signal);
   }
 }
 
@@ -27,12 +29,12 @@ export async function killTree(tree: ProcessTree): Promise<void> {
       count = stopped.size;
       for (const pid of await findMembers(tree)) {
         stopped.add(pid);
-        send(pid, 'SIGSTOP');
+        signalProcess(pid, 'SIGSTOP');
       }
     }
   } finally {
     for (const pid of stopped) {
-      send(pid, 'SIGKILL');
+      signalProcess(pid, 'SIGKILL');
     }
   }
 }
@@ -67,15 +69,5 @@ function parentAndSessionOf(pid: number): readonly number[] {
       return [];
     }
     throw error;
-  }
-}
-
-function send(pid: number, signal: NodeJS.Signals): void {
-  try {
-    process.kill(pid, signal);
-  } catch (error: unknown) {
-    if (!isErrno(error, 'ESRCH')) {
-      throw error;
-    }
   }
 }

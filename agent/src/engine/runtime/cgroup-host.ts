@@ -10,9 +10,12 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 
+import { isErrno } from '@skep/io/fs';
 import { runSync } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
+import { readFileOrEmpty } from '../../process/optional-files.ts';
+import { signalProcess } from '../../process/signal.ts';
 import { MS_BIND, MS_PRIVATE, mount } from './system-calls.ts';
 
 const CGROUP_ROOT = '/sys/fs/cgroup';
@@ -69,8 +72,7 @@ function mixedControllersPath(): string {
 }
 
 function mixedControllers(): string {
-  const path = mixedControllersPath();
-  return existsSync(path) ? readFileSync(path, 'utf8').trim() : '';
+  return readFileOrEmpty(mixedControllersPath()).trim();
 }
 
 /**
@@ -173,27 +175,17 @@ function removeCgroupTree(directory: string): boolean {
     }
   }
   for (const pid of readFileSync(join(directory, 'cgroup.procs'), 'utf8').split('\n')) {
-    killProcess(Number(pid));
+    if (Number(pid) > 0) {
+      signalProcess(Number(pid), 'SIGKILL');
+    }
   }
   try {
     rmdirSync(directory);
     return true;
   } catch (error: unknown) {
-    if (error instanceof Error && 'code' in error && (error.code === 'EBUSY' || error.code === 'ENOENT')) {
-      return error.code === 'ENOENT';
+    if (isErrno(error, 'EBUSY') || isErrno(error, 'ENOENT')) {
+      return isErrno(error, 'ENOENT');
     }
     throw error;
-  }
-}
-
-function killProcess(pid: number): void {
-  try {
-    if (pid > 0) {
-      process.kill(pid, 'SIGKILL');
-    }
-  } catch (error: unknown) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) {
-      throw error;
-    }
   }
 }

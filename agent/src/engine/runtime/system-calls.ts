@@ -2,6 +2,7 @@ import { close, closeSync, fstatSync, openSync, readSync, type Stats } from 'nod
 import { promisify } from 'node:util';
 
 import { Mutex } from '@skep/io/concurrency';
+import { isErrno } from '@skep/io/fs';
 import { callInBackground, errnoName } from '@skep/io/libc/errno';
 import { close as nativeClose, fcntl, openat2 } from '@skep/io/libc/file';
 import { mount as nativeMount, statvfs, umount2 } from '@skep/io/libc/mount';
@@ -231,7 +232,7 @@ export function readInRoot(root: string, path: string, bytesMax: number): string
     return Buffer.concat(chunks).toString('utf8');
   } catch (error: unknown) {
     // A directory reads as an empty file.
-    if (error instanceof Error && 'code' in error && error.code === 'EISDIR') {
+    if (isErrno(error, 'EISDIR')) {
       return '';
     }
     throw error;

@@ -1,6 +1,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { decodeDevice } from '@skep/io/syscalls';
 import { SwarmError } from '@skep/kernel';
 
 import type { BlockIoLimit, DeviceMapping } from '../api/container-config.ts';
@@ -53,16 +54,8 @@ export function resolveDisks(limits: readonly BlockIoLimit[]): ThrottledDisk[] {
         `${shown} is not a block device: specify a disk such as /dev/sda`,
       );
     }
-    return { limit, ...deviceNumbers(stats.rdev) };
+    return { limit, ...decodeDevice(stats.rdev) };
   });
-}
-
-/** Decodes a Linux `dev_t`. */
-function deviceNumbers(rdev: number): { readonly major: number; readonly minor: number } {
-  return {
-    major: ((rdev >> 8) & 0xfff) | (Math.floor(rdev / 2 ** 32) & ~0xfff),
-    minor: (rdev & 0xff) | ((rdev >> 12) & 0xfff00),
-  };
 }
 
 /** All devices of the host, for `--privileged`. */
@@ -91,7 +84,7 @@ function collect(source: string, target: string, permissions: string): GrantedDe
       device: {
         path: target,
         type: stats.isCharacterDevice() ? 'c' : 'b',
-        ...deviceNumbers(rdev),
+        ...decodeDevice(rdev),
         fileMode: stats.mode & 0o777,
         uid: stats.uid,
         gid: stats.gid,

@@ -1,18 +1,10 @@
-import {
-  chmodSync,
-  chownSync,
-  closeSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  rmdirSync,
-  statSync,
-} from 'node:fs';
+import { chmodSync, chownSync, closeSync, existsSync, mkdirSync, rmdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { toHostId, type IdMap } from '@skep/oci';
 
+import { readDirectoryOrEmpty } from '../../process/optional-files.ts';
 import { mountMapped } from '../runtime/mapped-mount.ts';
 import { unmount } from '../runtime/system-calls.ts';
 import { openMapNamespace } from '../runtime/user-namespace.ts';
@@ -176,7 +168,7 @@ export function allowTraversal(directory: string, map: IdMap | undefined): void 
 
 /** Removes the mounts of {@link UserNamespaces.mounted} below a directory, including those left by a crash. */
 export function removeMapped(target: string): void {
-  for (const name of existsSync(target) ? readdirSync(target) : []) {
+  for (const name of readDirectoryOrEmpty(target)) {
     unmount(join(target, name));
     rmdirSync(join(target, name));
   }

@@ -4,6 +4,8 @@
  */
 import { z } from 'zod';
 
+import { tryParseJson } from '@skep/kernel';
+
 const Statement = z.record(z.string(), z.unknown());
 const Entry = z.looseObject({
   chain: z
@@ -103,11 +105,7 @@ export function hasRulesForDevices(table: ForeignTable, devices: readonly string
 }
 
 function entriesOf(text: string): z.infer<typeof Entry>[] {
-  try {
-    return Listing.parse(JSON.parse(text)).nftables;
-  } catch {
-    return [];
-  }
+  return Listing.safeParse(tryParseJson(text)).data?.nftables ?? [];
 }
 
 function filterHookOf({ type, hook }: ChainEntry): FilterHook | undefined {

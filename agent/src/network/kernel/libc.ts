@@ -103,32 +103,27 @@ export function openFilterSocket(): number {
  */
 export function openMonitorSocket(family: 'routes' | 'filters', groups: number): number {
   const protocol = family === 'routes' ? NETLINK_ROUTE : NETLINK_NETFILTER;
-  const fd = check('socket', socket(AF_NETLINK, SOCK_RAW_CLOEXEC, protocol));
-  try {
-    const name = Buffer.alloc(12);
-    name.writeUInt16LE(AF_NETLINK, 0);
-    name.writeUInt32LE(groups, 8);
-    const size = Buffer.alloc(4);
-    size.writeInt32LE(RECEIVE_BUFFER_BYTES);
-    check('setsockopt', setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, size, 4));
-    check('bind', bind(fd, name, name.length));
-    return fd;
-  } catch (error) {
-    closeFd(fd);
-    throw error;
-  }
+  const name = Buffer.alloc(12);
+  name.writeUInt16LE(AF_NETLINK, 0);
+  name.writeUInt32LE(groups, 8);
+  return openReceiver(AF_NETLINK, protocol, name);
 }
 
 /** Opens a packet socket for one EtherType on one device. */
 export function openPacketSocket(deviceIndex: number, etherType: number): number {
+  // struct sockaddr_ll
+  const name = Buffer.alloc(20);
+  name.writeUInt16LE(AF_PACKET, 0);
+  name.writeUInt16BE(etherType, 2);
+  name.writeInt32LE(deviceIndex, 4);
   // Protocol 0 receives nothing until the socket is bound.
-  const fd = check('socket', socket(AF_PACKET, SOCK_RAW_CLOEXEC, 0));
+  return openReceiver(AF_PACKET, 0, name);
+}
+
+/** Opens a raw socket with a large receive buffer, and binds it to `name`. */
+function openReceiver(domain: number, protocol: number, name: Buffer): number {
+  const fd = check('socket', socket(domain, SOCK_RAW_CLOEXEC, protocol));
   try {
-    // struct sockaddr_ll
-    const name = Buffer.alloc(20);
-    name.writeUInt16LE(AF_PACKET, 0);
-    name.writeUInt16BE(etherType, 2);
-    name.writeInt32LE(deviceIndex, 4);
     const size = Buffer.alloc(4);
     size.writeInt32LE(RECEIVE_BUFFER_BYTES);
     check('setsockopt', setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, size, 4));

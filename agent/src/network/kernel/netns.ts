@@ -1,11 +1,9 @@
 import {
   closeSync,
-  existsSync,
   fstatSync,
   lstatSync,
   mkdirSync,
   openSync,
-  readdirSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -14,8 +12,10 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 
+import { isErrno } from '@skep/io/fs';
 import { INVARIANT_EXIT_CODE, SwarmError, errorMessage } from '@skep/kernel';
 
+import { readDirectoryOrEmpty } from '../../process/optional-files.ts';
 import { bindMount, bringUp, detachMount, joinNetwork, unshareNetwork } from './libc.ts';
 
 /**
@@ -149,7 +149,7 @@ export class NetnsDirectory {
     try {
       unlinkSync(path);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
+      if (!isErrno(error, 'ENOENT')) {
         throw new SwarmError('unavailable', `failed to remove ${path} (${errorMessage(error)})`, {
           cause: error,
         });
@@ -166,7 +166,7 @@ export class NetnsDirectory {
   }
 
   list(): string[] {
-    return existsSync(this.#directory) ? readdirSync(this.#directory).sort() : [];
+    return readDirectoryOrEmpty(this.#directory).sort();
   }
 
   close(): void {

@@ -1,4 +1,4 @@
-import type { IpFamily } from '@skep/kernel';
+import { tryParseJson, type IpFamily } from '@skep/kernel';
 import { z } from 'zod';
 
 const ChainListing = z.looseObject({
@@ -16,13 +16,7 @@ const ChainListing = z.looseObject({
 });
 
 function chainsIn(text: string): NonNullable<z.infer<typeof ChainListing>['nftables'][number]['chain']>[] {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    return [];
-  }
-  const { data } = ChainListing.safeParse(json);
+  const { data } = ChainListing.safeParse(tryParseJson(text));
   return (data?.nftables ?? []).flatMap(({ chain }) => (chain === undefined ? [] : [chain]));
 }
 

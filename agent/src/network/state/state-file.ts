@@ -1,7 +1,7 @@
 import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-import { isDiskFull } from '@skep/io/fs';
+import { isDiskFull, isErrno } from '@skep/io/fs';
 import { WriteRetry } from '@skep/io/write-retry';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
@@ -42,7 +42,7 @@ export class StateFile<T> {
     try {
       text = readFileSync(this.#path, 'utf8');
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') {
+      if (isErrno(error, 'ENOENT')) {
         return undefined;
       }
       throw error;

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:net';
 
@@ -110,15 +111,9 @@ export class HeldSocket {
 }
 
 /** Starts listening and resolves when the server is ready. */
-export function startListening(
+export async function startListening(
   server: Server,
   address: { readonly fd: number } | { readonly path: string },
 ): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(address, () => {
-      server.off('error', reject);
-      resolve();
-    });
-  });
+  await once(server.listen(address), 'listening');
 }

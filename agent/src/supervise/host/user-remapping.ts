@@ -1,5 +1,3 @@
-import { existsSync, readFileSync } from 'node:fs';
-
 import { runSync } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { IdMap } from '@skep/oci';
@@ -10,6 +8,7 @@ import {
   resolveIdMap,
   type AccountFiles,
 } from '../../engine/state/subordinate-ids.ts';
+import { readFileOrEmpty } from '../../process/optional-files.ts';
 import { ensureServiceUser } from './service-user.ts';
 
 /**
@@ -29,12 +28,11 @@ export function readUserRemapping(flag: string): IdMap {
 }
 
 function readAccountFiles(): AccountFiles {
-  const read = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
   return {
-    passwd: read('/etc/passwd'),
-    group: read('/etc/group'),
-    subuid: read('/etc/subuid'),
-    subgid: read('/etc/subgid'),
+    passwd: readFileOrEmpty('/etc/passwd'),
+    group: readFileOrEmpty('/etc/group'),
+    subuid: readFileOrEmpty('/etc/subuid'),
+    subgid: readFileOrEmpty('/etc/subgid'),
   };
 }
 

@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { z } from 'zod';
 
+import { readDirectoryOrEmpty } from '../../process/optional-files.ts';
 import type { ProcessRecord } from '../host/process-record.ts';
 
 const Build = z.object({ version: z.string(), digest: z.string() });
@@ -16,7 +17,7 @@ export function installedBuild(program: string, version: string): ManagerBuild {
   const folder = dirname(program);
   const hash = createHash('sha256');
   // A missing program is reported when the manager starts.
-  const names = existsSync(folder) ? readdirSync(folder).filter((each) => each.endsWith('.mjs')) : [];
+  const names = readDirectoryOrEmpty(folder).filter((each) => each.endsWith('.mjs'));
   for (const name of names.sort()) {
     hash.update(`${name}\0`).update(readFileSync(join(folder, name)));
   }

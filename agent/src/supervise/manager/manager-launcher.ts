@@ -19,6 +19,7 @@ import { isDiskFull } from '@skep/io/fs';
 import { runChecked, spawn } from '@skep/io/process';
 import { SwarmError, defined, shellQuote } from '@skep/kernel';
 
+import { readFileOrEmpty } from '../../process/optional-files.ts';
 import { SEMI_SPACE_FLAG } from '../heap/heap-flags.ts';
 import { findExitReason } from './exit-reason.ts';
 import { recordProcess, type ProcessRecord } from '../host/process-record.ts';
@@ -94,9 +95,7 @@ export class DetachedLauncher implements ManagerLauncher {
   }
 
   exitReason(): Promise<string> {
-    return Promise.resolve(
-      findExitReason(existsSync(this.#logFile) ? readFileSync(this.#logFile, 'utf8') : ''),
-    );
+    return Promise.resolve(findExitReason(readFileOrEmpty(this.#logFile)));
   }
 }
 

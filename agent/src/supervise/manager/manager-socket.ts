@@ -3,7 +3,7 @@ import { text as readText } from 'node:stream/consumers';
 
 import { fromProblem } from '@skep/contract';
 import { sendRequest } from '@skep/io/http';
-import { SwarmError, errorMessage } from '@skep/kernel';
+import { errorMessage, SwarmError, tryParseJson } from '@skep/kernel';
 
 /**
  * Sends the unlock key or a backup to a manager that is waiting for it on its socket.
@@ -28,14 +28,6 @@ export async function postToManager(
   const body = await readText(response).catch(unavailable);
   const status = response.statusCode ?? 500;
   if (status >= 300) {
-    throw fromProblem(status, parseJson(body));
-  }
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
+    throw fromProblem(status, tryParseJson(body));
   }
 }

@@ -14,6 +14,7 @@ import { dirname, join } from 'node:path';
 import { SwarmError, sha256Hex } from '@skep/kernel';
 
 import { mount, openPathInRoot, unmount } from '../../engine/runtime/system-calls.ts';
+import { readDirectoryOrEmpty } from '../../process/optional-files.ts';
 import { MOUNT_FLAG } from './mount-options.ts';
 
 /** A volume and the container, or other user, that holds it. */
@@ -21,8 +22,6 @@ interface VolumeUse {
   readonly volume: string;
   readonly holder: string;
 }
-
-const entriesOf = (directory: string): string[] => (existsSync(directory) ? readdirSync(directory) : []);
 
 /**
  * Bind mounts of volume subpaths. Containers control the symbolic links in a volume and can replace them at any time, so
@@ -78,7 +77,7 @@ export class SubpathMounts {
         removeMountPoint(join(parent, name));
       });
       rmdirSync(parent);
-      if (entriesOf(dirname(parent)).length === 0) {
+      if (readDirectoryOrEmpty(dirname(parent)).length === 0) {
         rmdirSync(dirname(parent));
       }
     }
@@ -86,8 +85,8 @@ export class SubpathMounts {
 
   /** The uses that have mounts, including those of an earlier process. */
   list(): VolumeUse[] {
-    return entriesOf(this.#root).flatMap((holder) =>
-      entriesOf(join(this.#root, holder)).map((volume) => ({ holder, volume })),
+    return readDirectoryOrEmpty(this.#root).flatMap((holder) =>
+      readDirectoryOrEmpty(join(this.#root, holder)).map((volume) => ({ holder, volume })),
     );
   }
 

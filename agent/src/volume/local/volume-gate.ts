@@ -44,10 +44,7 @@ function find(holders: ReadonlySet<Holder>, names: readonly string[]): Holder | 
 }
 
 function hold(holders: Set<Holder>, names: readonly string[]): () => void {
-  let resolve = (): void => undefined;
-  const released = new Promise<void>((done) => {
-    resolve = done;
-  });
+  const { promise: released, resolve }: PromiseWithResolvers<void> = Promise.withResolvers();
   const holder = { names, released };
   holders.add(holder);
   return () => {

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, openSync, readSync, writeSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
 
+import { isErrno } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel/errors';
 
 /*
@@ -84,7 +85,7 @@ export class CatalogReader {
       }
     } catch (error: unknown) {
       this.close();
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
+      if (!isErrno(error, 'ENOENT')) {
         throw error;
       }
     }

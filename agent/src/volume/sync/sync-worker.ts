@@ -2,7 +2,7 @@ import { createHmac, randomUUID } from 'node:crypto';
 import { closeSync, openSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { isDiskFull } from '@skep/io/fs';
+import { errnoOf, isDiskFull } from '@skep/io/fs';
 import { chrootThread } from '@skep/io/syscalls';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { ConfinedWorker, trackStreamedBytes } from '@skep/oci/confined';
@@ -14,7 +14,7 @@ import { CatalogReader, CatalogWriter } from './catalog.ts';
 import { noSpace } from './disk-space.ts';
 import { RecordOutput } from './record-output.ts';
 import type { ApplyProgress, CloneOptions, PassOptions, SyncJob } from './sync-job.ts';
-import { displayPath, errorCode } from './syscalls.ts';
+import { displayPath } from './syscalls.ts';
 import { TreeApplier } from './tree-apply.ts';
 import { TreeDiffer } from './tree-diff.ts';
 import { UsageCounter } from './tree-walk.ts';
@@ -41,7 +41,7 @@ worker.serve(async (job) => {
   try {
     return await perform(job as SyncJob, (cleanup) => cleanups.push(cleanup));
   } catch (error: unknown) {
-    throw isDiskFull(error) ? noSpace('the volume catalog', errorCode(error)) : error;
+    throw isDiskFull(error) ? noSpace('the volume catalog', errnoOf(error)) : error;
   } finally {
     worker.leaveRoot();
     for (const cleanup of cleanups.reverse()) {
@@ -87,7 +87,7 @@ function describeError(error: unknown, action: 'read' | 'write', path: string): 
     return error;
   }
   if (isDiskFull(error)) {
-    return noSpace(action === 'write' ? 'the volume' : 'the volume catalog', errorCode(error));
+    return noSpace(action === 'write' ? 'the volume' : 'the volume catalog', errnoOf(error));
   }
   return new SwarmError(
     'internal',

@@ -1,5 +1,6 @@
 import { constants } from 'node:fs';
 
+import { errnoOf } from '@skep/io/fs';
 import { ERRNO, errnoName, lastErrno } from '@skep/io/libc/errno';
 import * as libc from '@skep/io/libc/file';
 import { encodeDevice } from '@skep/io/syscalls';
@@ -64,14 +65,9 @@ function systemError(call: string, code = errnoName()): Error {
   return Object.assign(new Error(`${call} failed: ${code}`), { code });
 }
 
-/** Returns the errno name of a failed system call, or an empty string. */
-export function errorCode(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : '';
-}
-
 /** Whether a call failed because the path was removed or replaced. */
 export function hasVanished(error: unknown): boolean {
-  return VANISHED.has(errorCode(error));
+  return VANISHED.has(errnoOf(error));
 }
 
 /** Converts a path for `node:fs`. */

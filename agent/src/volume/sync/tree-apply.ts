@@ -12,6 +12,7 @@ import {
   symlinkSync,
 } from 'node:fs';
 
+import { isErrno } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel/errors';
 import type { TreeEntry, TreeRecord } from '@skep/wire';
 
@@ -20,7 +21,6 @@ import { writeAt } from './catalog.ts';
 import { DiskSpaceGuard } from './disk-space.ts';
 import {
   allocate,
-  errorCode,
   fsPath,
   makeNode,
   punchHole,
@@ -81,7 +81,7 @@ function createAt<T>(path: string, create: (target: string | Buffer) => T): T {
   try {
     return create(fsPath(path));
   } catch (error: unknown) {
-    if (errorCode(error) !== 'EEXIST') {
+    if (!isErrno(error, 'EEXIST')) {
       throw error;
     }
     removeTree(path);

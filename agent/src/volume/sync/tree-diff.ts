@@ -1,5 +1,6 @@
 import { closeSync, constants, openSync, readlinkSync, statfsSync } from 'node:fs';
 
+import { isErrno } from '@skep/io/fs';
 import type { TreeEntry, TreeRecord } from '@skep/wire';
 import { encodeTreeEntry } from '@skep/wire/tree-codec';
 
@@ -8,7 +9,6 @@ import type { CatalogItem, CatalogReader, CatalogWriter } from './catalog.ts';
 import type { RecordOutput } from './record-output.ts';
 import {
   cloneFile,
-  errorCode,
   fsPath,
   hasVanished,
   inodeKey,
@@ -92,10 +92,10 @@ function openFile(path: string, flags = OPEN_FLAGS | constants.O_NOATIME): numbe
   try {
     return openSync(fsPath(path), flags);
   } catch (error: unknown) {
-    if (hasVanished(error) || errorCode(error) === 'ENXIO') {
+    if (hasVanished(error) || isErrno(error, 'ENXIO')) {
       return undefined;
     }
-    if (errorCode(error) === 'EPERM' && flags !== OPEN_FLAGS) {
+    if (isErrno(error, 'EPERM') && flags !== OPEN_FLAGS) {
       return openFile(path, OPEN_FLAGS);
     }
     throw error;
@@ -208,7 +208,7 @@ export class TreeDiffer {
       entry = describe(path, stat, path);
     } catch (error: unknown) {
       // EINVAL: no longer a symbolic link.
-      if (hasVanished(error) || errorCode(error) === 'EINVAL') {
+      if (hasVanished(error) || isErrno(error, 'EINVAL')) {
         return;
       }
       throw error;

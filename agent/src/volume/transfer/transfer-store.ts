@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
@@ -8,6 +8,7 @@ import { isDiskFull, isErrno, syncDirectory } from '@skep/io/fs';
 import { syncFilesystem } from '@skep/io/syscalls';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
+import { readDirectoryOrEmpty } from '../../process/optional-files.ts';
 import type { LocalVolumes } from '../local/local-volumes.ts';
 import {
   stagingPaths,
@@ -138,7 +139,7 @@ export class TransferStore {
   }
 
   #entries(): string[] {
-    return existsSync(this.#directory) ? readdirSync(this.#directory).toSorted() : [];
+    return readDirectoryOrEmpty(this.#directory).toSorted();
   }
 }
 

@@ -120,12 +120,8 @@ export class TaskHooks {
     const late: HookFailure = { why: `timed out after ${timeout}`, late: timeout };
     const { command, user, privileged, workingDir, env } = hook;
     const config = defined<ExecConfig>({ cmd: command, user, privileged, workingDir, env });
-    let cancel: () => void = () => undefined;
-    const deadline = new Promise<HookFailure>((resolve) => {
-      cancel = this.#ports.timers.after(remainingMs + KILL_MS, () => {
-        resolve(late);
-      });
-    });
+    const deadline = Promise.withResolvers<HookFailure>();
+    const cancel = this.#ports.timers.after(remainingMs + KILL_MS, () => deadline.resolve(late));
     const ended = this.#ports.execs
       .run(containerId, config, { timeoutMs: remainingMs, keepsLast: true })
       .then(
@@ -142,7 +138,7 @@ export class TaskHooks {
       );
     try {
       // Children of a killed hook can keep its output open indefinitely.
-      return await Promise.race([ended, deadline]);
+      return await Promise.race([ended, deadline.promise]);
     } finally {
       cancel();
     }

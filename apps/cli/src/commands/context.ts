@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { hostname } from 'node:os';
+import { buffer } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
 
 import { password as askPassword, confirm, isCancel } from '@clack/prompts';
@@ -209,11 +210,7 @@ function fetchRootCertificate(url: URL): Promise<X509Certificate> {
 
 async function readPassword(isStdin: boolean): Promise<string> {
   if (isStdin) {
-    let text = '';
-    for await (const chunk of process.stdin) {
-      text += String(chunk);
-    }
-    return text.replace(/\r?\n$/, '');
+    return (await buffer(process.stdin)).toString().replace(/\r?\n$/, '');
   }
   const response = await askPassword({ message: 'Password' });
   if (isCancel(response)) {

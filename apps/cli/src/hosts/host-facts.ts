@@ -1,3 +1,5 @@
+import { tryParseJson } from '@skep/kernel';
+
 import type { HostInfo } from '../connection/host-info.ts';
 
 /** The result of inspecting a host. */
@@ -47,18 +49,10 @@ export function parseHostFacts(text: string): HostFacts {
     dataBytes: bytes('data'),
     skep: facts.get('skep'),
     installMethod: facts.get('means'),
-    info: readInfo(facts.get('info')),
+    info: tryParseJson(facts.get('info') ?? '') as HostInfo | undefined,
     isInDockerSwarm: !['inactive', undefined].includes(facts.get('docker')),
     reachableManagers: lines.flatMap(([name, value]) => (name === 'reaches' ? [value] : [])),
   };
-}
-
-function readInfo(text: string | undefined): HostInfo | undefined {
-  try {
-    return text === undefined ? undefined : (JSON.parse(text) as HostInfo);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Whether the host is a member of any cluster. */

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, tryParseJson } from '@skep/kernel';
 
 interface Message {
   readonly id?: number;
@@ -50,12 +50,7 @@ export class Monitor {
   }
 
   #onLine(line: string): void {
-    let message: Message;
-    try {
-      message = JSON.parse(line) as Message;
-    } catch {
-      return;
-    }
+    const message = (tryParseJson(line) ?? {}) as Message;
     const request = message.id === undefined ? undefined : this.#pending.get(message.id);
     if (request === undefined) {
       return; // The greeting or an event.

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, w
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
+import { isErrno } from '@skep/io/fs';
 import { SwarmError, parseProcStat } from '@skep/kernel';
 
 import type { MachineRecord, MachineStatus } from './record.ts';
@@ -104,7 +105,7 @@ export function isAlive(pid: number): boolean {
     process.kill(pid, 0);
     return !isZombie(pid);
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
+    return isErrno(error, 'EPERM');
   }
 }
 

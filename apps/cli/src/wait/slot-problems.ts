@@ -2,6 +2,7 @@ import {
   compareTaskStates,
   crashLoopOf,
   effectiveRestartPolicy,
+  hasExited,
   isTerminalState,
   slotOrNodeOf,
   type CrashLoop,
@@ -65,11 +66,8 @@ function findingOf(problem: SlotProblem, nodeOf: NodeLookup): Finding {
 
 /** Groups tasks by slot, newest first. */
 export function groupBySlot(tasks: readonly Task[]): Task[][] {
-  const slots = new Map<string, Task[]>();
-  for (const task of [...tasks].sort((a, b) => b.createdAtMs - a.createdAtMs)) {
-    const key = `${task.serviceId}/${slotOrNodeOf(task)}`;
-    slots.set(key, [...(slots.get(key) ?? []), task]);
-  }
+  const newestFirst = tasks.toSorted((a, b) => b.createdAtMs - a.createdAtMs);
+  const slots = Map.groupBy(newestFirst, (task) => `${task.serviceId}/${slotOrNodeOf(task)}`);
   return [...slots.values()];
 }
 
@@ -108,10 +106,6 @@ export function findExhaustedSlots(
       slotTasks.every((task) => isTerminalState(task.status.state));
     return isExhausted ? [{ kind: 'gave-up' as const, task: newest, restart }] : [];
   });
-}
-
-function hasExited({ status: { state } }: Task): boolean {
-  return state === 'failed' || state === 'rejected' || state === 'complete';
 }
 
 /** Returns the exited task of a spec version that made its update fail. */

@@ -1,5 +1,6 @@
 import { chmodSync, lchownSync, lstatSync, mkdirSync, type Stats } from 'node:fs';
 
+import { isErrno } from '@skep/io/fs';
 import { rawPath, readLink } from '@skep/io/raw-path';
 import { SwarmError } from '@skep/kernel';
 
@@ -12,7 +13,7 @@ export function statOf(path: string): Stats | undefined {
   try {
     return lstatSync(rawPath(path || '/'), { throwIfNoEntry: false });
   } catch (error: unknown) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOTDIR') {
+    if (isErrno(error, 'ENOTDIR')) {
       return undefined;
     }
     throw error;

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 
 import { newHexId } from '@skep/kernel';
 
-import { readOptional } from '../../container/mounts/managed-files.ts';
+import { readFileOrEmpty } from '../../../process/optional-files.ts';
 import { joinedContainer } from '../../container/process/namespaces.ts';
 import { memoized, type Build } from '../session/build.ts';
 
@@ -36,13 +36,13 @@ export class StageNetwork {
     const { networks } = context;
     if (mode.startsWith('container:')) {
       const { id, state } = joinedContainer(context, mode);
-      const resolvConf = readOptional(context.paths.container(id).resolvConf);
+      const resolvConf = readFileOrEmpty(context.paths.container(id).resolvConf);
       return { namespacePath: `/proc/${String(state.pid)}/ns/net`, resolvConf };
     }
     if (mode === 'host' || mode === 'none' || networks === undefined) {
       return {
         isIsolated: mode !== 'host',
-        resolvConf: readOptional('/etc/resolv.conf'),
+        resolvConf: readFileOrEmpty('/etc/resolv.conf'),
         gateway: '127.0.0.1',
       };
     }

@@ -1,9 +1,10 @@
-import { closeSync, existsSync, fstatSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { closeSync, fstatSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { SwarmError, defined } from '@skep/kernel';
 import { chainIds } from '@skep/oci';
 
+import { readDirectoryOrEmpty } from '../../../process/optional-files.ts';
 import { MOUNT_FLAG } from '../../../volume/local/mount-options.ts';
 import type { ImageMountConfig } from '../../api/container-config.ts';
 import { mount, openPathInRoot, unmount } from '../../runtime/system-calls.ts';
@@ -75,7 +76,7 @@ export function mountImage(
 /** Removes the host's mounts. A running container keeps its own. Idempotent. */
 export function unmountImages(bundle: string): void {
   const directory = join(bundle, DIRECTORY);
-  for (const name of existsSync(directory) ? readdirSync(directory) : []) {
+  for (const name of readDirectoryOrEmpty(directory)) {
     unmount(join(directory, name));
   }
 }

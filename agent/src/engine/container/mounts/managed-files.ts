@@ -5,7 +5,6 @@ import {
   existsSync,
   mkdirSync,
   openSync,
-  readFileSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -15,6 +14,7 @@ import { dirname, join } from 'node:path';
 import { SwarmError } from '@skep/kernel';
 import { toHostOwner, type IdMap } from '@skep/oci';
 
+import { readFileOrEmpty } from '../../../process/optional-files.ts';
 import type { InjectedFile } from '../../api/container-config.ts';
 import type { HostsEntry, PreparedNetwork } from '../../api/network-provider.ts';
 import type { OciMount } from '../../runtime/oci-types.ts';
@@ -74,7 +74,7 @@ export function writeNetworkFiles(
   const extraHosts = config.network?.extraHosts ?? [];
   const hosts =
     isHostNetwork && extraHosts.length === 0
-      ? readOptional('/etc/hosts')
+      ? readFileOrEmpty('/etc/hosts')
       : renderHosts(
           [...links, ...withDomain(network?.hostsEntries ?? [], record)],
           extraHosts,
@@ -82,7 +82,7 @@ export function writeNetworkFiles(
         );
   const resolvConf =
     network?.resolvConf ??
-    (isHostNetwork || config.network?.mode === 'none' ? readOptional('/etc/resolv.conf') : '');
+    (isHostNetwork || config.network?.mode === 'none' ? readFileOrEmpty('/etc/resolv.conf') : '');
   writeFileSync(paths.hosts, hosts, { mode: 0o644 });
   writeFileSync(paths.hostname, `${effective.hostname}\n`, { mode: 0o644 });
   writeFileSync(paths.resolvConf, resolvConf, { mode: 0o644 });
@@ -111,10 +111,6 @@ function withDomain(
           ? { ...entry, names: [`${hostname}.${domainname}`, ...entry.names] }
           : entry,
       );
-}
-
-export function readOptional(path: string): string {
-  return existsSync(path) ? readFileSync(path, 'utf8') : '';
 }
 
 /** Returns the bind mounts of the three network files. */

@@ -1,6 +1,6 @@
-import { isErrno } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
 
+import { signalProcess } from '../../../process/signal.ts';
 import type { ExitStatus } from '../../api/container-api.ts';
 import { processStartTicks, setFrozen } from '../../runtime/oci-runtime.ts';
 import type { ContainerEntry, ContainerRecord } from '../../state/container-record.ts';
@@ -20,15 +20,8 @@ export function isTerminationSignal(signal: number, record: Pick<ContainerRecord
 /** Signals the container's main process. Checks the start time to guard against PID reuse. */
 export function signalContainer(entry: ContainerEntry, signal: number): void {
   const { pid, pidStartTicks } = entry.record.state;
-  if (pid <= 0 || processStartTicks(pid) !== pidStartTicks) {
-    return;
-  }
-  try {
-    process.kill(pid, signal);
-  } catch (error: unknown) {
-    if (!isErrno(error, 'ESRCH')) {
-      throw error;
-    }
+  if (pid > 0 && processStartTicks(pid) === pidStartTicks) {
+    signalProcess(pid, signal);
   }
 }
 

@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { isAbsolute, join, relative, resolve } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 
 import { spawn, waitForExit } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
@@ -46,7 +47,7 @@ export async function openContext(
   }
   if (context === '-') {
     const { head, rest } = await peek(input);
-    return isArchive(head) ? { archive: rest, ...named } : { archive: packDockerfile(await readAll(rest)) };
+    return isArchive(head) ? { archive: rest, ...named } : { archive: packDockerfile(await buffer(rest)) };
   }
   assertDirectory(context);
   // Validate before starting tar, so that an error does not leak the process.
@@ -154,14 +155,6 @@ async function* prepend(head: Buffer, input: Readable): AsyncGenerator<Buffer> {
   if (!input.readableEnded) {
     yield* input as AsyncIterable<Buffer>;
   }
-}
-
-async function readAll(stream: Readable): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of stream as AsyncIterable<Buffer>) {
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
 }
 
 /** Parses `KEY=VALUE` flags. As in Docker, a key without a value takes it from the environment. */

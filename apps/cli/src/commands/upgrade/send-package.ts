@@ -1,9 +1,8 @@
-import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { basename } from 'node:path';
 
 import { UPLOAD_PART_BYTES, type Client } from '@skep/contract';
+import { sha256OfFile } from '@skep/io/fs';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { UpgradePackage } from '@skep/model';
 
@@ -27,7 +26,7 @@ export async function sendPackage(
     if (sizeBytes === 0) {
       throw new SwarmError('invalid_argument', `${path} is empty`);
     }
-    const digest = await digestOf(path);
+    const digest = await sha256OfFile(path);
     const buffer = Buffer.alloc(UPLOAD_PART_BYTES);
     for (let offset = 0; ;) {
       line.show(`${name}: ${String(Math.floor((100 * offset) / sizeBytes))}% uploaded`);
@@ -49,12 +48,4 @@ export async function sendPackage(
   } finally {
     await file.close();
   }
-}
-
-async function digestOf(path: string): Promise<string> {
-  const hash = createHash('sha256');
-  for await (const chunk of createReadStream(path)) {
-    hash.update(chunk as Buffer);
-  }
-  return hash.digest('hex');
 }
