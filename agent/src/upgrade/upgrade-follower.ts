@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { sha256OfFile } from '@skep/io/fs';
-import { SwarmError, errorMessage } from '@skep/kernel';
+import { defined, errorMessage, SwarmError } from '@skep/kernel';
 import type { UpgradeOrder, UpgradePackage, UpgradeReport } from '@skep/model';
 import type { RpcConnection } from '@skep/wire';
 import type { Logger } from 'pino';
@@ -102,11 +102,7 @@ export class UpgradeFollower {
     const names = existsSync(this.#packages) ? await readdir(this.#packages) : [];
     const ready = names.filter((name) => name.endsWith(READY)).map((name) => name.slice(0, -READY.length));
     const installation = this.#ports.installer.last();
-    return {
-      holds: ready,
-      ...(this.#problem === undefined ? {} : { problem: this.#problem }),
-      ...(installation === undefined ? {} : { installation }),
-    };
+    return defined({ holds: ready, problem: this.#problem, installation });
   }
 
   async #execute(order: UpgradeOrder, leader: LeaderConnection): Promise<void> {

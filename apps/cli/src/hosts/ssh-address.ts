@@ -1,4 +1,4 @@
-import { SwarmError } from '@skep/kernel';
+import { defined, SwarmError } from '@skep/kernel';
 
 /** An SSH destination. Missing fields come from the user's SSH configuration. */
 export interface SshAddress {
@@ -46,11 +46,7 @@ export function parseSshAddress(text: string): SshAddress {
   if (port !== undefined && !(/^\d{1,5}$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535)) {
     return throwInvalid(`invalid port "${port}"`);
   }
-  return {
-    host,
-    ...(user === undefined ? {} : { user }),
-    ...(port === undefined ? {} : { port: Number(port) }),
-  };
+  return defined({ host, user, port: port === undefined ? undefined : Number(port) });
 }
 
 export function renderSshAddress({ user, host, port }: SshAddress): string {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { confirm, isCancel } from '@clack/prompts';
 
 import { spawn, waitForExit } from '@skep/io/process';
-import { SwarmError, errorMessage, formatBytes } from '@skep/kernel';
+import { defined, errorMessage, formatBytes, SwarmError } from '@skep/kernel';
 
 import { leaveContexts, removeContexts } from '../../machine/contexts.ts';
 import { dockerEndpointOf } from '../../machine/docker-tls.ts';
@@ -204,12 +204,8 @@ function portsOf(status: MachineStatus | undefined, problemNote: string): string
 function rowOf(name: string): Row {
   const record = readRecord(name);
   const status = readStatus(name);
-  return {
-    name,
-    state: record === undefined ? 'unfinished' : (status?.phase ?? 'off'),
-    ...(record === undefined ? {} : { record }),
-    ...(status === undefined ? {} : { status }),
-  };
+  const state = record === undefined ? 'unfinished' : (status?.phase ?? 'off');
+  return defined({ name, state, record, status });
 }
 
 /** Returns the allocated size of the sparse disk image. */

@@ -1,3 +1,4 @@
+import { defined } from '@skep/kernel';
 import type { ContainerSpec, ServiceSpec, TaskSpec } from '@skep/model';
 
 import {
@@ -75,17 +76,12 @@ type Changer<T> = (part: T, change: ListChange) => Partial<T>;
 
 const inTask =
   (changer: Changer<TaskSpec>): ListFlag['change'] =>
-  (spec, change) => ({ ...spec, task: omitUndefined({ ...spec.task, ...changer(spec.task, change) }) });
+  (spec, change) => ({ ...spec, task: defined<TaskSpec>({ ...spec.task, ...changer(spec.task, change) }) });
 
 const inContainer = (changer: Changer<ContainerSpec>): ListFlag['change'] =>
   inTask((task, change) => ({
-    container: omitUndefined({ ...task.container, ...changer(task.container, change) }),
+    container: defined<ContainerSpec>({ ...task.container, ...changer(task.container, change) }),
   }));
-
-/** Drops undefined properties. */
-function omitUndefined<T extends object>(value: T): T {
-  return compact(value) ?? value;
-}
 
 const payload = (prefix: '' | '/') => (text: string) => {
   const { name, file } = parseFileFlag(text, prefix);
@@ -223,7 +219,7 @@ export const LIST_FLAGS: readonly ListFlag[] = [
     value: 'key=value',
     key: 'key',
     what: 'a service label',
-    change: (spec, change) => omitUndefined({ ...spec, labels: editRecord(spec.labels, change) }),
+    change: (spec, change) => defined({ ...spec, labels: editRecord(spec.labels, change) }),
   },
   {
     name: 'container-label',
