@@ -10,7 +10,6 @@ export interface BusyboxRecipe {
   /** Added as a second layer. */
   readonly files?: readonly ImageFile[];
   readonly config?: ImageRecipe['config'];
-  readonly busyboxPath?: string;
 }
 
 /**
@@ -18,9 +17,8 @@ export interface BusyboxRecipe {
  * need no internet access. The digests are reproducible.
  */
 export function buildBusyboxImage(recipe: BusyboxRecipe = {}): BuiltImage {
-  const path = recipe.busyboxPath ?? BUSYBOX_PATH;
-  const program = readProgram(path);
-  const commands = execFileSync(path, ['--list'], { encoding: 'utf8' })
+  const program = readProgram(BUSYBOX_PATH);
+  const commands = execFileSync(BUSYBOX_PATH, ['--list'], { encoding: 'utf8' })
     .split('\n')
     .filter((name) => name !== '' && name !== 'busybox')
     .sort();

@@ -69,11 +69,6 @@ export class PeerLink {
     return this.isOpen ? this.#localAddress : undefined;
   }
 
-  /** The error of the last attempt. Undefined while connected. */
-  get lastError(): string | undefined {
-    return this.#lastError;
-  }
-
   /** Sends a frame. Drops it and returns false if the link is down or its buffer is full. */
   send(frame: Uint8Array): boolean {
     const socket = this.#socket;
