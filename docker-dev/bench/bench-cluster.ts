@@ -47,7 +47,7 @@ export class BenchCluster {
   }
 
   /** Returns a client of the same cluster that connects to another host. */
-  through(host: string): BenchCluster {
+  via(host: string): BenchCluster {
     return new BenchCluster(this.lab, this.#image, host);
   }
 
@@ -136,7 +136,7 @@ export class BenchCluster {
 
   /** Waits until no host has a container left, running or not. */
   async waitNoContainers(): Promise<void> {
-    const hosts = this.lab.hosts.filter(({ isUp }) => isUp).map(({ paths }) => this.through(paths.name));
+    const hosts = this.lab.hosts.filter(({ isUp }) => isUp).map(({ paths }) => this.via(paths.name));
     await waitUntil(
       'all containers removed',
       async () => {

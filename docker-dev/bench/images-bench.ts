@@ -148,14 +148,14 @@ class ImagesBench {
 
   /** Throws if the progress stream of a pull or push ends with an error. */
   async #expectSuccess({ paths }: Host, path: string): Promise<void> {
-    const progress = await this.#cluster.through(paths.name).call<unknown>('POST', path);
+    const progress = await this.#cluster.via(paths.name).call<unknown>('POST', path);
     if (typeof progress !== 'string' || progress.includes('"errorDetail"')) {
       throw new SwarmError('internal', `${paths.name}: ${path}: ${JSON.stringify(progress).slice(-500)}`);
     }
   }
 
   async #clear({ paths }: Host): Promise<void> {
-    const engine = this.#cluster.through(paths.name);
+    const engine = this.#cluster.via(paths.name);
     const images = await engine.call<{ readonly Id: string }[]>('GET', '/images/json');
     for (const { Id } of images) {
       await engine.call('DELETE', `/images/${Id}?force=1`);

@@ -30,7 +30,7 @@ export async function measureLeaderLoss(
   await cluster.waitRunning(id, TASKS);
   const leader = await cluster.leader();
   const rest = managers.filter((name) => name !== leader);
-  const survivor = cluster.through(rest[0] ?? '');
+  const survivor = cluster.via(rest[0] ?? '');
   const lostId = await survivor.nodeId(leader);
   // Start the clock at the disconnect: killing a host's processes takes time when all hosts share one machine.
   await cluster.lab.switch.unplug(leader);

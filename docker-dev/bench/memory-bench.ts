@@ -59,7 +59,7 @@ async function measureHosts(lab: Lab): Promise<Row[]> {
     const id = await onHost(`round-${String(round)}`, WORKER, ROUND_TASKS);
     await cluster.waitRunning(id, ROUND_TASKS);
     await cluster.removeService(id);
-    await cluster.through(WORKER).waitContainers(tasks);
+    await cluster.via(WORKER).waitContainers(tasks);
   }
   const churned = String(ROUNDS * ROUND_TASKS * scale);
   log(`${churned} more came to ${WORKER} and went`);

@@ -113,7 +113,7 @@ interface Inspected {
 }
 
 async function taskEndpoint(lab: Lab, cluster: BenchCluster, host: string): Promise<TrafficEndpoint> {
-  const engine = cluster.through(host);
+  const engine = cluster.via(host);
   const [container] = await engine.call<{ readonly Id: string }[]>('GET', '/containers/json');
   const { State, NetworkSettings } = await engine.call<Inspected>(
     'GET',

@@ -25,7 +25,7 @@ export class HostClock {
   }
 
   /** Enables the fake clock from the host's next start. */
-  make(): void {
+  enable(): void {
     const bin = join(this.#folder, 'bin');
     mkdirSync(bin, { recursive: true });
     const { PATH: _path, ...variables } = this.#variables();

@@ -139,7 +139,7 @@ export class Lab {
     this.#save();
     this.#hosts = Array.from({ length: hosts }, (_, index) => this.#newHost(index + 1));
     if (hasClocks) {
-      this.#hosts.forEach(({ clock }) => clock.make());
+      this.#hosts.forEach(({ clock }) => clock.enable());
     }
     await Promise.all([this.#startRegistry(), this.#startHosts(log)]);
     log(`sample image ${SAMPLE_IMAGE}`);

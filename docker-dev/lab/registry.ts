@@ -13,13 +13,18 @@ export interface RegistryOptions {
   /** `host:port`, as seen from the hosts. */
   readonly address: string;
   /** Command prefix that enters the registry's network namespace. */
-  readonly at: readonly string[];
+  readonly serverPrefix: readonly string[];
   /** Command prefix that enters a client's network namespace. */
-  readonly from: readonly string[];
+  readonly clientPrefix: readonly string[];
 }
 
 /** Starts Debian's `docker-registry` with plain HTTP and deletes enabled. It outlives this process. */
-export async function serveRegistry({ folder, address, at, from }: RegistryOptions): Promise<ProcessRecord> {
+export async function serveRegistry({
+  folder,
+  address,
+  serverPrefix: at,
+  clientPrefix: from,
+}: RegistryOptions): Promise<ProcessRecord> {
   mkdirSync(folder, { recursive: true });
   const configFile = join(folder, 'config.yml');
   writeFileSync(
@@ -51,7 +56,12 @@ export async function serveRegistry({ folder, address, at, from }: RegistryOptio
 /** Starts the lab's registry in its network namespace. */
 export function startRegistry(lab: LabPaths): Promise<ProcessRecord> {
   const at = ['nsenter', `--net=/run/netns/${namespaceName(lab.name, 'registry')}`];
-  return serveRegistry({ folder: lab.registryDir, address: REGISTRY, at, from: inClient(lab) });
+  return serveRegistry({
+    folder: lab.registryDir,
+    address: REGISTRY,
+    serverPrefix: at,
+    clientPrefix: inClient(lab),
+  });
 }
 
 /** Returns the command prefix that enters the lab's client namespace. */

@@ -30,7 +30,7 @@ const KEY = join(CACHE, 'server-key');
 export interface ServersOptions {
   /** Path of Skep's package. Its dependencies are cached on the disks but not installed. */
   readonly deb: string;
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 /** Returns a command line that runs `argv` on the servers' network, outside any server. */
@@ -73,7 +73,12 @@ export class Servers {
   async startRegistry(): Promise<string> {
     const address = `${GATEWAY_ADDRESS}:5000`;
     const folder = join(this.#scratch, 'registry');
-    this.#registry = await serveRegistry({ folder, address, at: outside([]), from: outside([]) });
+    this.#registry = await serveRegistry({
+      folder,
+      address,
+      serverPrefix: outside([]),
+      clientPrefix: outside([]),
+    });
     for (const kind of ['web', 'sample'] as const) {
       await pushImage(outside([]), kind, [`${address}/skep/${kind}:latest`]);
     }
@@ -101,12 +106,12 @@ export class Servers {
     this.#machines.push(
       runLong({ argv: outside(qemu), signal, timeoutMs: MAX_LIFETIME_MS, env }).catch((error: unknown) => {
         if (!signal.aborted) {
-          this.#options.say(String(error));
+          this.#options.log(String(error));
         }
       }),
     );
     const server = new Server(this, name, addressOf(number));
-    await server.untilUp();
+    await server.waitForSsh();
     return server;
   }
 
@@ -122,7 +127,7 @@ export class Servers {
   }
 
   async #provideDisk(release: ServerRelease): Promise<MachineImage> {
-    const { deb, say: log } = this.#options;
+    const { deb, log } = this.#options;
     const dependencies = await must(['dpkg-deb', '--field', deb, 'Depends', 'Recommends']);
     const key = readFileSync(`${KEY}.pub`, 'utf8');
     const digest = serverDigest(release, dependencies + key);
@@ -138,7 +143,7 @@ export class Servers {
         files: FILES,
         bootstrap: (directory, sources) => serverArguments({ release, customize }, directory, sources),
       },
-      { scratch, signal: this.#shutdown.signal, say: log },
+      { scratch, signal: this.#shutdown.signal, log },
     );
   }
 }
@@ -172,7 +177,7 @@ export class Server {
     return stdout.trim();
   }
 
-  async untilUp(): Promise<void> {
+  async waitForSsh(): Promise<void> {
     const isUp = async (): Promise<boolean> => (await this.run('true', 20_000)).exitCode === 0;
     await waitUntil(`${this.name} is up`, isUp, { timeoutMs: BOOT_TIMEOUT_MS, everyMs: 1_000 });
   }

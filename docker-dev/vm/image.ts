@@ -22,7 +22,7 @@ export interface BuildContext {
   /** Scratch directory on the same filesystem as the cache. */
   readonly scratch: string;
   readonly signal: AbortSignal;
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 /** A disk image's contents and cache directory. */
@@ -57,7 +57,7 @@ export async function provideDisk(plan: DiskPlan, context: BuildContext): Promis
   return { root: join(folder, 'root.img'), kernel: join(folder, 'vmlinuz'), initrd: join(folder, 'initrd') };
 }
 
-async function build(plan: DiskPlan, { scratch, signal, say: log }: BuildContext): Promise<void> {
+async function build(plan: DiskPlan, { scratch, signal, log }: BuildContext): Promise<void> {
   const files = join(scratch, 'rootfs');
   const staging = join(scratch, 'image');
   mkdirSync(staging);

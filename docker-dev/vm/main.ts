@@ -26,7 +26,7 @@ async function runTests(options: VmOptions, signal: AbortSignal): Promise<TestOu
   removeStale(recipeDigest());
   const scratch = createRunFolder();
   try {
-    const image = await provideImage({ scratch, signal, say: log });
+    const image = await provideImage({ scratch, signal, log });
     log('packing the project');
     const project = await createProjectDisk({ scratch, signal, guest: options });
     const report = join(scratch, 'report.img');

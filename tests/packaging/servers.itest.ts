@@ -52,7 +52,7 @@ beforeAll(async () => {
     return;
   }
   folder = mkdtempSync(join(tmpdir(), 'skep-servers-'));
-  servers = new Servers({ deb: packageOf(OLD), say: log });
+  servers = new Servers({ deb: packageOf(OLD), log });
   for (const version of [OLD, NEW]) {
     const options = ['--no-build', '--quick', '--only', 'deb', '--version', version, '--out', folder];
     await must([...NODE, join(ROOT, 'tools/package.mjs'), ...options]);

@@ -273,11 +273,11 @@ export class Worker {
   }
 
   /** A simulation, which supplies a runtime, has no registry credentials. */
-  #credentialsSource(): Pick<ImagePullerOptions, 'askLogin'> {
+  #credentialsSource(): Pick<ImagePullerOptions, 'getCredentials'> {
     const { runtime, identity, state } = this.#options;
     const client = managerClient(state, identity);
     return runtime === undefined
-      ? { askLogin: async (request) => (await client.call('pullCredentials', request)).login }
+      ? { getCredentials: async (request) => (await client.call('pullCredentials', request)).login }
       : {};
   }
 

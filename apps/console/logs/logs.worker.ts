@@ -85,7 +85,7 @@ function acknowledge(bytes: number): void {
 }
 
 function reportErrors(): void {
-  post({ t: 'troubles', refused: errors.refused, notes: errors.notes });
+  post({ t: 'troubles', refused: errors.error, notes: errors.notes });
 }
 
 function markHealthy(): void {

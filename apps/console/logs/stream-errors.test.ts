@@ -35,7 +35,7 @@ test('an error for one source is not permanent while others deliver lines', () =
   errors.recordError({ code: 'not_found', message: 'no service b' });
   errors.markHealthy();
   expect(errors.isPermanent).toBe(false);
-  expect(errors.refused?.message).toBe('no service b');
+  expect(errors.error?.message).toBe('no service b');
   errors.connected();
   expect(errors.isPermanent).toBe(false);
 });
@@ -46,10 +46,10 @@ test('keeps a warning during a reconnect, and clears it when the connection is h
   errors.recordStatus(lost(1), 0);
   errors.recordStatus(skipped, 0);
   errors.connected();
-  expect([errors.refused?.message, errors.notes.length]).toEqual(['no leader', 2]);
+  expect([errors.error?.message, errors.notes.length]).toEqual(['no leader', 2]);
   errors.recordStatus(lost(2), 0);
   expect([errors.markHealthy(), errors.markHealthy()]).toEqual([true, false]);
-  expect(errors.refused).toBeUndefined();
+  expect(errors.error).toBeUndefined();
   // The dropped lines are still missing.
   expect(errors.notes).toEqual([skipped, lost(2)]);
 });

@@ -26,7 +26,7 @@ export class StreamErrors {
   #connection = 0;
   #isHealthy = false;
 
-  get refused(): StreamError | undefined {
+  get error(): StreamError | undefined {
     return this.#error;
   }
 

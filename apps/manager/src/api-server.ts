@@ -142,7 +142,7 @@ export class ApiServer {
     server.use(
       jsonBody({
         identify: (request) => this.#app?.get(Authenticator).authenticate(request),
-        deployerRights: () => controlPlane.view(deployerPermissionsIn),
+        deployerPermissions: () => controlPlane.view(deployerPermissionsIn),
       }),
     );
     server.use((error: unknown, request: Request, response: Response, _next: NextFunction) => {
@@ -217,7 +217,7 @@ export class ApiServer {
       const metrics = this.#app?.get(MetricsService);
       metrics?.observe(operation, response.statusCode, seconds);
       if (context.problem !== undefined) {
-        metrics?.refused(context.problem);
+        metrics?.countError(context.problem);
       }
       logger.debug(
         {

@@ -112,7 +112,7 @@ async function originOf(
       return { kind: 'forceNewCluster' };
     case 'restore': {
       const { header, data, history } = await startupServer.waitForBackup();
-      await RestoredHistory.keep(join(dataRoot, 'raft'), header.logIndex, history);
+      await RestoredHistory.stage(join(dataRoot, 'raft'), header.logIndex, history);
       return { kind: 'restore', logIndex: header.logIndex, data };
     }
     case 'run':

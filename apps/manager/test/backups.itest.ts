@@ -249,7 +249,7 @@ test('lists images that exist only on nodes in the backup', async () => {
     digests,
   });
   const images = [image('built', 'a', []), image('pulled', 'b', [`docker.io/library/pulled@${digest('c')}`])];
-  cluster.first.imageBook.record(cluster.first.nodeId, {
+  cluster.first.imageIndex.record(cluster.first.nodeId, {
     t: 'images',
     images: [...images, image('unused', 'd', [])],
   });

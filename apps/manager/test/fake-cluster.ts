@@ -141,9 +141,9 @@ export class FakeManager implements ControlPlane {
   /** Resource usage of nodes and tasks that `usage` returns. */
   usageView: UsageView = { node: () => undefined, task: () => undefined };
   /** Images on each node. */
-  readonly imageBook = new ImageIndex();
+  readonly imageIndex = new ImageIndex();
   readonly images = new ImageResolver({
-    index: this.imageBook,
+    index: this.imageIndex,
     clock: { monotonicMs: () => performance.now() },
     view: (fn) => this.view(fn),
   });
@@ -168,7 +168,7 @@ export class FakeManager implements ControlPlane {
       clock: { nowMs: () => Date.now(), monotonicMs: () => performance.now() },
       timers: processTimers,
       log: { debug: ignore, info: ignore, warn: ignore },
-      imageBook: this.imageBook,
+      imageIndex: this.imageIndex,
       view: (fn) => this.view(fn),
       update: (context, fn) => this.update(context, fn),
       onApplied: (callback) => this.store.onApplied(callback),

@@ -163,12 +163,12 @@ test('restores every record type unchanged, and a repeated restore is idempotent
   records.push({ logIndex: 2, seq: 0, record: stack(1, 'ada', 'services: {web: {image: a}}\n') });
   await before.write(toStatements(CLUSTER, records, cipher));
   const saved = await copy(before);
-  expect(saved).toMatchObject({ records: 1204, isWhole: true });
+  expect(saved).toMatchObject({ records: 1204, isComplete: true });
   const expected = await recordsIn(before);
   expect(summarize(expected).at(0)).toBe('1202 audit s1199');
   expect(expected).toContainEqual({ logIndex: 1, seq: 1, record: event('web') });
   for (let attempt = 0; attempt < 2; attempt += 1) {
-    await RestoredHistory.keep(restoreDir, 1202, saved.file);
+    await RestoredHistory.stage(restoreDir, 1202, saved.file);
     await new Log(1202).project(after);
     expect(await recordsIn(after)).toEqual(expected);
   }
@@ -214,7 +214,7 @@ test('a restore resumes after a database outage and does not delay new records',
     log.append(audit(`s${String(index)}`));
   }
   await log.project(before);
-  await RestoredHistory.keep(restoreDir, 3000, (await copy(before)).file);
+  await RestoredHistory.stage(restoreDir, 3000, (await copy(before)).file);
   const restored = new Log(3000);
   restored.append(audit('new'));
   const victim = fixture.external('again');
@@ -242,7 +242,7 @@ test('a database that outlived the cluster retains its audit entries and events 
   log.append(audit('lost-b'), event('lost-b'), service(4, 3), stack(2, 'lost'));
   await log.project(before);
   for (const attempt of ['new', 'newer']) {
-    await RestoredHistory.keep(restoreDir, 2, saved.file);
+    await RestoredHistory.stage(restoreDir, 2, saved.file);
     const restored = new Log(2);
     restored.append(audit(attempt), event(attempt), stack(2, attempt));
     await restored.project(before);
@@ -266,12 +266,12 @@ test('a backup with missing or corrupt history neither clears the database nor b
   const log = new Log();
   log.append(audit('one'));
   await log.project(before);
-  await RestoredHistory.keep(restoreDir, 1);
+  await RestoredHistory.stage(restoreDir, 1);
   const restored = new Log(1);
   restored.append(audit('two'));
   await restored.project(before);
   expect(summarize(await recordsIn(before))).toEqual(['2 audit two', '1 audit one']);
-  await RestoredHistory.keep(restoreDir, 2, Buffer.from('no history at all'));
+  await RestoredHistory.stage(restoreDir, 2, Buffer.from('no history at all'));
   const again = new Log(2);
   again.append(audit('three'));
   await again.project(before);

@@ -165,7 +165,7 @@ test('an encrypted spec of any size is a valid spec that cannot replace its serv
 
 test('the history of a restored backup is encrypted while it waits for a database', async () => {
   const directory = mkdtempSync(join(fixture.dir, 'restored-'));
-  await RestoredHistory.keep(directory, 7, Buffer.from('MARKER-backup'));
+  await RestoredHistory.stage(directory, 7, Buffer.from('MARKER-backup'));
   const projector = projectorOf('restored', fixture.external(), directory);
   projector.start();
   await projector.stop();

@@ -42,7 +42,7 @@ function addNode(id: string, level = 7): void {
 function reportImage(nodeId: string, build: string, names = ['docker.io/library/app:latest']): void {
   const image = { id: `sha256:${build}`, manifest: `sha256:m${build}`, names, digests: [] };
   const images = [{ ...image, platform: 'linux/amd64', sizeBytes: 1 }];
-  manager.imageBook.record(nodeId, { t: 'images', port: 7946, images });
+  manager.imageIndex.record(nodeId, { t: 'images', port: 7946, images });
 }
 
 const specOf = (image: string, replicas = 1) => ({
@@ -73,7 +73,7 @@ test('pins a tag to its current digest on each write', async () => {
     image: 'other:latest@sha256:m4',
   });
   // The builder is gone. Another node has the image without its tag.
-  manager.imageBook.forget('builder');
+  manager.imageIndex.forget('builder');
   reportImage('other', '3', []);
   expect(await put('app', 2)).toBe('app:latest@sha256:m3');
 });

@@ -16,14 +16,14 @@ export type Problem =
       readonly kind: 'quorum';
       readonly key: string;
       readonly family: 'bad';
-      readonly trouble: Finding;
+      readonly cause: Finding;
     }
   | {
       readonly kind: 'manager' | 'node';
       readonly key: string;
       readonly family: 'bad' | 'warn';
       readonly node: NodeFacts;
-      readonly trouble: Finding;
+      readonly cause: Finding;
     }
   | {
       readonly kind: 'service';
@@ -47,19 +47,19 @@ const ORDER: readonly Problem['kind'][] = ['quorum', 'manager', 'service', 'node
 export function problemsOf(cluster: Cluster): readonly Problem[] {
   const problems: Problem[] = [];
   if (!cluster.quorum) {
-    problems.push({ kind: 'quorum', key: 'quorum', family: 'bad', trouble: quorumFinding(cluster.nodes) });
+    problems.push({ kind: 'quorum', key: 'quorum', family: 'bad', cause: quorumFinding(cluster.nodes) });
   }
   for (const node of cluster.nodes) {
-    const trouble = nodeProblem(node, cluster.nodes);
-    if (trouble?.code === 'manager.lost') {
+    const cause = nodeProblem(node, cluster.nodes);
+    if (cause?.code === 'manager.lost') {
       const family = faultTolerance(cluster.nodes).tolerance === 0 ? 'bad' : 'warn';
-      problems.push({ kind: 'manager', key: node.id, family, node, trouble });
-    } else if (trouble !== undefined && nodeState(node).family === 'bad') {
-      problems.push({ kind: 'node', key: node.id, family: 'bad', node, trouble });
+      problems.push({ kind: 'manager', key: node.id, family, node, cause });
+    } else if (cause !== undefined && nodeState(node).family === 'bad') {
+      problems.push({ kind: 'node', key: node.id, family: 'bad', node, cause });
     }
     for (const finding of conditionFindings(node)) {
       const key = `${node.id}/${finding.code}`;
-      problems.push({ kind: 'node', key, family: 'warn', node, trouble: finding });
+      problems.push({ kind: 'node', key, family: 'warn', node, cause: finding });
     }
   }
   for (const { service, summary } of cluster.services) {

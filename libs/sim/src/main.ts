@@ -51,7 +51,7 @@ interface Plan {
   readonly first: number;
   readonly count: number;
   readonly plant: string | undefined;
-  readonly isKeeping: boolean;
+  readonly keepsGoing: boolean;
   readonly isVerbose: boolean;
   readonly endsAtMs: number;
 }
@@ -72,7 +72,7 @@ function planOf(
     first,
     count,
     plant,
-    isKeeping: keep,
+    keepsGoing: keep,
     isVerbose: verbose || seed !== undefined,
     endsAtMs: Number(seconds) > 0 ? performance.now() + Number(seconds) * 1000 : Number.POSITIVE_INFINITY,
   };
@@ -116,7 +116,7 @@ async function runAll(plan: Plan, world: World): Promise<number> {
     if (run.failure !== undefined) {
       printFailure({ ...run, failure: run.failure });
       exitCode = EXIT_CODES[run.failure.kind];
-      if (!plan.isKeeping) {
+      if (!plan.keepsGoing) {
         break;
       }
       appendFileSync(REGRESSIONS, `${world} ${String(seed)} ${run.failure.property}\n`);

@@ -349,7 +349,7 @@ export class ImageManager implements ImageApi {
       archive: tar,
       scratchRoot: scratch,
       platform: choosePlatform(options.platform),
-      isPlatformAsked: options.platform !== undefined,
+      isPlatformRequired: options.platform !== undefined,
       onLayer: (diffId, currentBytes) => {
         options.onProgress?.({ id: shortDigest(diffId), status: 'Loading layer', currentBytes });
       },

@@ -32,17 +32,17 @@ describe.each([
   const at = (last: string): string => `${base}${family === 4 ? '.' : ':'}${last}`;
   const size = family === 4 ? '/24' : '/120';
   const first = family === 4 ? at('0') : at('');
-  const choose = (wanted: Partial<AddressPool>, taken: readonly string[] = []): AddressPool =>
-    choosePool({ ...request, family, wanted, taken });
+  const choose = (requested: Partial<AddressPool>, taken: readonly string[] = []): AddressPool =>
+    choosePool({ ...request, family, requested, taken });
 
   test('are normalized', () => {
-    const wanted = {
+    const requested = {
       subnet: `${first}${size}`,
       gateway: at(free),
       range: `${at(family === 4 ? '128' : '80')}${family === 4 ? '/25' : '/121'}`,
       auxiliary: { nas: at('1') },
     };
-    expect(choose({ ...wanted, gateway: wanted.gateway.toUpperCase() })).toEqual(wanted);
+    expect(choose({ ...requested, gateway: requested.gateway.toUpperCase() })).toEqual(requested);
   });
 
   test('use the lowest non-auxiliary address as their gateway', () => {
@@ -56,8 +56,8 @@ describe.each([
     [{ subnet: `${first}${size}`, gateway: at('5'), auxiliary: { a: at('5') } }, 'and an auxiliary address'],
     [{ subnet: other }, `is not a valid IPv${String(family)} network`],
     [{ subnet: 'x' }, `subnet: "x" is not a valid IPv${String(family)} network`],
-  ])('reject %j', (wanted, message) => {
-    expect(() => choose(wanted)).toThrow(message);
+  ])('reject %j', (requested, message) => {
+    expect(() => choose(requested)).toThrow(message);
   });
 
   test('must not overlap an existing subnet, except a default route', () => {
@@ -94,14 +94,15 @@ describe.each([
 
   test('are the requested ones, unless in use or outside the subnet', () => {
     const taken = new Set([at(3)]);
-    const wanted = (address: string): string => chooseAddress({ ...addressRequest, taken, wanted: address });
-    expect(wanted(at(5).toUpperCase())).toBe(at(5));
+    const requested = (address: string): string =>
+      chooseAddress({ ...addressRequest, taken, requested: address });
+    expect(requested(at(5).toUpperCase())).toBe(at(5));
     for (const used of [at(1), at(3), family === 4 ? '10.0.0.0' : 'fd00:7::', family === 4 ? at(7) : at(1)]) {
-      expect(() => wanted(used)).toThrow(/already in use/);
+      expect(() => requested(used)).toThrow(/already in use/);
     }
-    expect(() => wanted(at(9))).toThrow(`not in ${pool.subnet}`);
-    expect(() => wanted('ten')).toThrow(`is not a valid IPv${String(family)} address`);
-    expect(() => wanted(family === 4 ? 'fd00::1' : '10.0.0.2')).toThrow(
+    expect(() => requested(at(9))).toThrow(`not in ${pool.subnet}`);
+    expect(() => requested('ten')).toThrow(`is not a valid IPv${String(family)} address`);
+    expect(() => requested(family === 4 ? 'fd00::1' : '10.0.0.2')).toThrow(
       `is not a valid IPv${String(family)} address`,
     );
   });

@@ -40,7 +40,7 @@ export interface PoolRequest {
   readonly networkName: string;
   readonly family: IpFamily;
   /** Already validated by `checkPools`. A subnet is chosen if it has none. */
-  readonly wanted?: PoolSpec | undefined;
+  readonly requested?: PoolSpec | undefined;
   /** Subnets of other networks and of the host. Those of the other family are ignored. */
   readonly taken: readonly string[];
   /** A value unique to this host, from which its IPv6 ULA prefix is derived. */
@@ -53,20 +53,20 @@ export interface PoolRequest {
  * @throws SwarmError `invalid_argument`, `failed_precondition` (overlap) or `resource_exhausted` (no pool left).
  */
 export function choosePool(request: PoolRequest): AddressPool {
-  const { networkName, family, wanted = {} } = request;
+  const { networkName, family, requested = {} } = request;
   const field = `network ${networkName}`;
   const taken = request.taken
     .map(parsePrefix)
     .filter((prefix) => prefix !== undefined)
     .filter((prefix) => prefix.family === family && prefix.prefixLength > 0);
   const subnet =
-    wanted.subnet === undefined
+    requested.subnet === undefined
       ? freeSubnet(request, taken)
-      : requireUsable(requirePrefix(wanted.subnet, `${field}: subnet`, family), taken, field);
-  const { auxiliary = {}, range } = wanted;
+      : requireUsable(requirePrefix(requested.subnet, `${field}: subnet`, family), taken, field);
+  const { auxiliary = {}, range } = requested;
   return defined({
     subnet: formatPrefix(subnet),
-    gateway: gatewayOf(subnet, wanted, field),
+    gateway: gatewayOf(subnet, requested, field),
     range: range === undefined ? undefined : formatPrefix(requirePrefix(range, `${field}: ip range`, family)),
     auxiliary: Object.keys(auxiliary).length === 0 ? undefined : auxiliary,
   });
@@ -108,14 +108,14 @@ export interface AddressRequest {
   /** Addresses in use, in canonical form and without prefix length. */
   readonly taken: ReadonlySet<string>;
   /** The address that the user requested, without prefix length. */
-  readonly wanted?: string | undefined;
+  readonly requested?: string | undefined;
 }
 
 /**
  * Chooses a container's address: the requested one, else the lowest free one.
  * @throws SwarmError `invalid_argument`, `already_exists` (the requested one is in use) or `resource_exhausted`.
  */
-export function chooseAddress({ networkName, pool, taken, wanted }: AddressRequest): string {
+export function chooseAddress({ networkName, pool, taken, requested }: AddressRequest): string {
   const subnet = requirePrefix(pool.subnet);
   const { family } = subnet;
   const reserved = new Set([pool.gateway, ...Object.values(pool.auxiliary ?? {})].map(canonical));
@@ -124,18 +124,18 @@ export function chooseAddress({ networkName, pool, taken, wanted }: AddressReque
   }
   reserved.add(formatIp({ family, value: subnet.first }));
   const isFree = (address: string): boolean => !taken.has(address) && !reserved.has(address);
-  if (wanted !== undefined) {
-    const address = requireIp(wanted, 'address', family);
+  if (requested !== undefined) {
+    const address = requireIp(requested, 'address', family);
     if (!containsIp(subnet, address)) {
       throw new SwarmError(
         'invalid_argument',
-        `address ${wanted} is not in ${pool.subnet}, the subnet of network ${networkName}`,
+        `address ${requested} is not in ${pool.subnet}, the subnet of network ${networkName}`,
       );
     }
     if (!isFree(formatIp(address))) {
       throw new SwarmError(
         'already_exists',
-        `address ${wanted} of network ${networkName} is already in use; choose another one`,
+        `address ${requested} of network ${networkName} is already in use; choose another one`,
       );
     }
     return formatIp(address);

@@ -194,7 +194,7 @@ export class ContainerNetworks implements NetworkProvider {
     const created = planAttachment({
       containerId,
       interfaceName: freeInterfaceName(container.attachments, attachment),
-      wanted: attachment,
+      request: attachment,
       network,
       taken: this.#taken(network.id),
     });
@@ -398,7 +398,7 @@ export class ContainerNetworks implements NetworkProvider {
         planAttachment({
           containerId: request.containerId,
           interfaceName: freeInterfaceName(planned, requested, request.attachments),
-          wanted: requested,
+          request: requested,
           network,
           taken: this.#taken(network.id),
         }),

@@ -43,7 +43,7 @@ describe('attachments', () => {
       planAttachment({
         containerId: 'c',
         interfaceName: 'eth0',
-        wanted: defined({ network, ipv4Address }),
+        request: defined({ network, ipv4Address }),
         network: findNetwork(NETWORKS, network),
         taken: new Set(['172.17.0.2']),
       });

@@ -101,7 +101,7 @@ export function interfaceMtu(network: JoinableNetwork, underlayMtu: number): num
 export interface AttachmentInput {
   readonly containerId: string;
   readonly interfaceName: string;
-  readonly wanted: NetworkAttachment;
+  readonly request: NetworkAttachment;
   readonly network: JoinableNetwork;
   /** Addresses of both families in use on this network, without prefix length. */
   readonly taken: ReadonlySet<string>;
@@ -109,14 +109,14 @@ export interface AttachmentInput {
 
 /** Plans one interface: its IP addresses, MAC address and endpoint. */
 export function planAttachment(input: AttachmentInput): LocalAttachment {
-  const { network, wanted, containerId } = input;
+  const { network, request, containerId } = input;
   if (network.kind === 'local' && network.network.configOnly !== undefined) {
     throw new SwarmError(
       'permission_denied',
       `cannot create endpoint on configuration-only network ${network.name}; create a network with --config-from`,
     );
   }
-  if (network.kind === 'overlay' && wanted.ipv4Address === undefined) {
+  if (network.kind === 'overlay' && request.ipv4Address === undefined) {
     throw new SwarmError(
       'unimplemented',
       `network ${network.name} is an overlay network, and the managers have not allocated an address on it; ` +
@@ -143,13 +143,13 @@ export function planAttachment(input: AttachmentInput): LocalAttachment {
     networkId: network.id,
     endpointId: endpointIdOf(containerId, network.id),
     interfaceName: input.interfaceName,
-    macAddress: inheritedMac(input) ?? checkedMac(wanted.macAddress) ?? containerMac(address),
-    sysctls: parseEndpointOptions(wanted.driverOptions).sysctls,
+    macAddress: inheritedMac(input) ?? checkedMac(request.macAddress) ?? containerMac(address),
+    sysctls: parseEndpointOptions(request.driverOptions).sysctls,
     ...ipv4,
     ipv6,
-    ...linkLocalOf(network, wanted),
-    aliases: wanted.aliases ?? [],
-    ...linksOf(wanted),
+    ...linkLocalOf(network, request),
+    aliases: request.aliases ?? [],
+    ...linksOf(request),
   });
 }
 
@@ -173,11 +173,11 @@ export function linksOf({ links }: Pick<NetworkAttachment, 'links'>): Pick<Local
 }
 
 /** In passthru mode, a single container takes over the parent interface with its MAC address. */
-function inheritedMac({ network, wanted, taken }: AttachmentInput): string | undefined {
+function inheritedMac({ network, request, taken }: AttachmentInput): string | undefined {
   const inherited = network.kind === 'local' ? network.network.macvlan?.macAddress : undefined;
   if (
     inherited !== undefined &&
-    (taken.size > 0 || (checkedMac(wanted.macAddress) ?? inherited) !== inherited)
+    (taken.size > 0 || (checkedMac(request.macAddress) ?? inherited) !== inherited)
   ) {
     throw new SwarmError(
       'failed_precondition',
@@ -189,15 +189,15 @@ function inheritedMac({ network, wanted, taken }: AttachmentInput): string | und
 
 /** Returns the requested address, or the lowest free address of the first pool that has one. */
 function allocateAddress(
-  { network, wanted: attachment, taken }: AttachmentInput,
+  { network, request: attachment, taken }: AttachmentInput,
   family: IpFamily,
 ): LocalAttachment['ipv6'] {
-  const wanted = family === 4 ? attachment.ipv4Address : attachment.ipv6Address;
+  const requested = family === 4 ? attachment.ipv4Address : attachment.ipv6Address;
   const pools =
-    wanted === undefined ? poolsOfFamily(network, family) : [requirePool(network, wanted, family)];
+    requested === undefined ? poolsOfFamily(network, family) : [requirePool(network, requested, family)];
   for (const pool of pools) {
     try {
-      const address = chooseAddress({ networkName: network.name, pool, taken, wanted });
+      const address = chooseAddress({ networkName: network.name, pool, taken, requested });
       return { address, prefixLength: Number(pool.subnet.split('/')[1]) };
     } catch (error) {
       if (pool === pools.at(-1) || !isSwarmError(error, 'resource_exhausted')) {
@@ -231,10 +231,10 @@ function requirePool(network: JoinableNetwork, address: string, family: IpFamily
 /** Returns the requested interface name, else the lowest `ethN` that is free and that none of `all` requests. */
 export function freeInterfaceName(
   attachments: readonly LocalAttachment[],
-  wanted?: NetworkAttachment,
+  request?: NetworkAttachment,
   all: readonly NetworkAttachment[] = [],
 ): string {
-  const requested = parseEndpointOptions(wanted?.driverOptions).interfaceName;
+  const requested = parseEndpointOptions(request?.driverOptions).interfaceName;
   const existing = attachments.map(({ interfaceName }) => interfaceName);
   if (requested !== undefined) {
     if (existing.includes(requested)) {

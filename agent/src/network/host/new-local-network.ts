@@ -123,7 +123,7 @@ function allocatePools(input: NewNetworkInput, mayOverlapHost: boolean): Partial
     for (const poolSpec of requested.length === 0 ? [{}] : requested) {
       const ofHost = mayOverlapHost && poolSpec.subnet !== undefined ? [] : hostSubnets;
       const taken = [...input.taken, ...ofHost, ...pools.map(({ subnet }) => subnet)];
-      pools.push(choosePool({ networkName: spec.name, family, wanted: poolSpec, taken, hostSeed }));
+      pools.push(choosePool({ networkName: spec.name, family, requested: poolSpec, taken, hostSeed }));
     }
     return pools;
   };

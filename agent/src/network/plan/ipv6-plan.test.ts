@@ -77,7 +77,7 @@ describe('a container on a network with IPv6', () => {
     planAttachment({
       containerId: 'c',
       interfaceName: 'eth0',
-      wanted: defined({ network: 'six', ipv6Address }),
+      request: defined({ network: 'six', ipv6Address }),
       network: NETWORK,
       taken: new Set(taken),
     });
@@ -90,12 +90,12 @@ describe('a container on a network with IPv6', () => {
     expect(plan([], 'FD00:6::00AA').ipv6?.address).toBe('fd00:6::aa');
     expect(() => plan(['fd00:6::aa'], 'fd00:6::aa')).toThrow(/already in use/);
     const [four] = joinableNetworks([SAMPLE_BRIDGE], []);
-    const wanted = { network: 'bridge', ipv6Address: 'fd00::5' };
+    const request = { network: 'bridge', ipv6Address: 'fd00::5' };
     expect(() =>
       planAttachment({
         containerId: 'c',
         interfaceName: 'eth0',
-        wanted,
+        request,
         network: four ?? NETWORK,
         taken: new Set(),
       }),

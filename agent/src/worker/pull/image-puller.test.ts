@@ -22,7 +22,7 @@ function aPuller(): { readonly puller: ImagePuller; readonly pulledAs: (string |
   const puller = new ImagePuller(images, {
     log: pino({ level: 'silent' }),
     nowMs: () => 0,
-    askLogin: ({ taskId, refused }) =>
+    getCredentials: ({ taskId, refused }) =>
       Promise.resolve(refused.length > 0 ? undefined : { id: taskId, credentials: { username: taskId } }),
   });
   return { puller, pulledAs };

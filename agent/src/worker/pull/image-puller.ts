@@ -20,7 +20,7 @@ export interface ImagePullerOptions {
   /** Defaults to the process timers. */
   readonly timers?: Timers;
   /** If absent, all pulls are anonymous. */
-  readonly askLogin?: GetPullCredentials;
+  readonly getCredentials?: GetPullCredentials;
   /** If absent, all images are pulled from their registry. */
   readonly obtain?: ObtainImage | undefined;
 }
@@ -50,7 +50,7 @@ export class ImagePuller {
     this.#log = options.log;
     this.#nowMs = options.nowMs;
     this.#timers = options.timers ?? processTimers;
-    this.#getCredentials = options.askLogin ?? (() => Promise.resolve(undefined));
+    this.#getCredentials = options.getCredentials ?? (() => Promise.resolve(undefined));
     this.#obtain = options.obtain ?? ((_image, pull) => pull());
   }
 

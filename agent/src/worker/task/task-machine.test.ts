@@ -72,7 +72,7 @@ describe('nextStep', () => {
     ['creates the container while preparing', situation('preparing', 'running', none), 'prepare'],
     ['reports ready once the container exists', situation('preparing', 'running', created), 'report ready'],
     ['sets up the container of a ready task', situation('ready', 'ready', created), 'makeReady'],
-    ['waits after the setup', situation('ready', 'ready', created, { isMadeReady: true }), 'wait'],
+    ['waits after the setup', situation('ready', 'ready', created, { isPrepared: true }), 'wait'],
     ['skips the setup of a task with mounts', waitingFor({ mounts: [VOLUME] }), 'wait'],
     ['skips the setup of a task with host ports', waitingFor({}, [{ ...PORT, publishMode: 'host' }]), 'wait'],
     ['sets up a task with ingress ports', waitingFor({}, [{ ...PORT, publishMode: 'ingress' }]), 'makeReady'],

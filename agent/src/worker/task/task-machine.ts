@@ -53,7 +53,7 @@ export interface TaskSnapshot {
   readonly health?: HealthState | undefined;
   readonly postStart: PostStart;
   /** Whether `makeReady` has been called for the container. */
-  readonly isMadeReady?: boolean;
+  readonly isPrepared?: boolean;
   /** The error message of a failed pre_stop hook. */
   readonly preStopFailure?: string | undefined;
   readonly nowMs: number;
@@ -277,7 +277,7 @@ export function nextStep(snapshot: TaskSnapshot): TaskStep {
         : report(snapshot, { state: 'ready', message: 'prepared' });
     case 'ready':
       if (compareTaskStates(task.desiredState, 'running') < 0) {
-        return snapshot.isMadeReady === true || mayConflictWithPredecessor(task)
+        return snapshot.isPrepared === true || mayConflictWithPredecessor(task)
           ? WAIT
           : { kind: 'makeReady' };
       }

@@ -121,7 +121,7 @@ export class TaskRunner {
   #isAssigned = true;
   #isStopping = false;
   #isStarting = false;
-  #isMadeReady = false;
+  #isPrepared = false;
   #health: HealthState | undefined;
   readonly #hooks: TaskHooks;
   #isRunning = false;
@@ -223,7 +223,7 @@ export class TaskRunner {
       health: this.#health,
       postStart: this.#hooks.postStartOf(this.#task),
       preStopFailure: this.#hooks.preStopFailure,
-      isMadeReady: this.#isMadeReady,
+      isPrepared: this.#isPrepared,
       nowMs: this.#ports.nowMs(),
     };
   }
@@ -321,7 +321,7 @@ export class TaskRunner {
 
   /** Sets up the container while its predecessor stops. Errors are reported when they recur during the start. */
   async #makeReady(): Promise<void> {
-    this.#isMadeReady = true;
+    this.#isPrepared = true;
     const id = this.containerId ?? '';
     await this.#ports.networkReady();
     const setup = this.#ports.starts(async () => {

@@ -67,7 +67,7 @@ export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnap
   }
   const problem = findCrashLoops(tasks, nowMs)[0] ?? findFirstProblem(tasks);
   const cause = findUpdateFailure(tasks, target.specVersion) ?? problem;
-  const changed = evaluateUpdate(target, view, { cause, telling: context });
+  const changed = evaluateUpdate(target, view, { cause, context });
   if (changed !== undefined) {
     return changed === 'waiting' ? waiting(text, cause) : fail(changed.code, changed.reason, cause);
   }
@@ -123,7 +123,7 @@ function waiting(text: string, problem: SlotProblem | undefined): Convergence {
 function evaluateUpdate(
   target: ServiceTarget,
   view: ServiceView,
-  { cause, telling: context }: { readonly cause: SlotProblem | undefined; readonly telling: MessageContext },
+  { cause, context }: { readonly cause: SlotProblem | undefined; readonly context: MessageContext },
 ): { readonly code: ErrorCode; readonly reason: string } | 'waiting' | undefined {
   const state = view.updateStatus?.state;
   const by = pausedBy(view);

@@ -144,11 +144,11 @@ function DiagnosticLine({
 }
 
 export function Diagnostics({
-  remarks: diagnostics,
+  diagnostics,
   family,
   onGo,
 }: {
-  readonly remarks: readonly FieldProblem[];
+  readonly diagnostics: readonly FieldProblem[];
   readonly family: 'bad' | 'warn';
   readonly onGo?: PlanPanelProps['onGo'];
 }) {
@@ -189,7 +189,7 @@ export function PlanPanel({ plan, onGo }: PlanPanelProps) {
   const { tasksStarted, tasksRestarted, tasksStopped } = plan.impact;
   return (
     <div className="space-y-3">
-      <Diagnostics remarks={plan.blockers} family="bad" onGo={onGo} />
+      <Diagnostics diagnostics={plan.blockers} family="bad" onGo={onGo} />
       {changed.length === 0 && plan.blockers.length === 0 ? (
         <p className="flex items-center gap-2 text-muted">
           <StateGlyph glyph="complete" family="ok" />
@@ -209,7 +209,7 @@ export function PlanPanel({ plan, onGo }: PlanPanelProps) {
       {drifted.length === 0 ? null : <DriftList actions={drifted} />}
       {unchanged.length === 0 || changed.length === 0 ? null : <UnchangedList actions={unchanged} />}
       <Diagnostics
-        remarks={plan.warnings.filter((warning) => !isShownWithAction(warning, changed))}
+        diagnostics={plan.warnings.filter((warning) => !isShownWithAction(warning, changed))}
         family="warn"
         onGo={onGo}
       />

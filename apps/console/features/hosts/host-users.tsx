@@ -13,22 +13,24 @@ const SHOWN_MAX = 3;
 interface HostUsersProps {
   /** Containers with their node ids. */
   readonly users: readonly (HostUserView & { readonly nodeId: string })[];
-  readonly isWhole?: boolean;
+  readonly isExpanded?: boolean;
   /** Text shown if there are no users. It is a prop because its French gender depends on the resource. */
   readonly unused?: string;
 }
 
 /** Lists the services and standalone containers that use an image or a volume. */
-export function HostUsers({ users, isWhole = false, unused }: HostUsersProps) {
+export function HostUsers({ users, isExpanded = false, unused }: HostUsersProps) {
   const t = useTranslations('hosts');
   const groups = groupUsers(users);
-  const shown = isWhole ? groups : groups.slice(0, SHOWN_MAX);
+  const shown = isExpanded ? groups : groups.slice(0, SHOWN_MAX);
   if (groups.length === 0) {
     return <span className="text-muted">{unused ?? t('unused')}</span>;
   }
   return (
     <span
-      className={isWhole ? 'flex flex-wrap gap-x-3 gap-y-1' : 'flex gap-2 overflow-hidden whitespace-nowrap'}
+      className={
+        isExpanded ? 'flex flex-wrap gap-x-3 gap-y-1' : 'flex gap-2 overflow-hidden whitespace-nowrap'
+      }
     >
       {shown.map(({ key, name, service, taskId, containerId, nodeId, isRunning, count }) => (
         <span key={key} className={isRunning ? '' : 'text-muted'}>

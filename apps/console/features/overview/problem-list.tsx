@@ -20,7 +20,7 @@ function NodeLine({ problem }: { readonly problem: Extract<Problem, { kind: 'man
   const t = useTranslations('overview');
   const label = useStateLabel();
   const describe = useExplainFinding();
-  const { node, trouble } = problem;
+  const { node, cause } = problem;
   const href = routes.node({ name: nodeName(node), id: node.id });
   return (
     <>
@@ -30,11 +30,11 @@ function NodeLine({ problem }: { readonly problem: Extract<Problem, { kind: 'man
           <span className={FAMILY_TEXT[problem.family]}>{label(nodeState(node))}</span>
         </p>
         <p className="text-xs break-words text-muted">
-          {describe(trouble).headline}
-          {trouble.sinceMs === undefined ? null : (
+          {describe(cause).headline}
+          {cause.sinceMs === undefined ? null : (
             <>
               {' '}
-              · <RelTime atMs={trouble.sinceMs} />
+              · <RelTime atMs={cause.sinceMs} />
             </>
           )}
         </p>
@@ -51,7 +51,7 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
   const describe = useExplainFinding();
   switch (problem.kind) {
     case 'quorum':
-      return <p className="flex-1 font-medium">{describe(problem.trouble).headline}</p>;
+      return <p className="flex-1 font-medium">{describe(problem.cause).headline}</p>;
     case 'manager':
     case 'node':
       return <NodeLine problem={problem} />;

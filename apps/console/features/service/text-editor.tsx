@@ -19,7 +19,7 @@ import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useLiveNames } from '../stacks/editor/use-live-names.ts';
-import { remarksOf } from '../stacks/editor/use-stack-plan.ts';
+import { toDiagnostics } from '../stacks/editor/use-stack-plan.ts';
 
 const PLAN_DEBOUNCE_MS = 600;
 
@@ -57,8 +57,11 @@ export function TextEditor(props: TextEditorProps) {
     PLAN_DEBOUNCE_MS,
   );
   const plan = planQuery.data;
-  const remarks = useMemo(
-    () => [...remarksOf(plan?.blockers ?? [], 'error'), ...remarksOf(plan?.warnings ?? [], 'warning')],
+  const diagnostics = useMemo(
+    () => [
+      ...toDiagnostics(plan?.blockers ?? [], 'error'),
+      ...toDiagnostics(plan?.warnings ?? [], 'warning'),
+    ],
     [plan],
   );
   const goTo = (line: number, column: number) => editor.current?.goTo(line, column);
@@ -95,7 +98,7 @@ export function TextEditor(props: TextEditorProps) {
             ref={editor}
             text={text}
             label={label}
-            diagnostics={remarks}
+            diagnostics={diagnostics}
             names={names}
             onChange={onChange}
             onSubmit={() => void apply()}

@@ -45,7 +45,11 @@ export function CopyUsers({
         ),
       )}
       {services.size > 0 && containers.length === 0 ? null : (
-        <HostUsers users={containers.map((user) => ({ ...user, nodeId }))} isWhole={isExpanded} unused="–" />
+        <HostUsers
+          users={containers.map((user) => ({ ...user, nodeId }))}
+          isExpanded={isExpanded}
+          unused="–"
+        />
       )}
     </span>
   );

@@ -104,7 +104,7 @@ test('the service list rerenders only the rows whose tasks changed', async ({ pa
   );
   await takeRenders(page);
   const burst = await sendBurst(manager, socket, ({ serviceId }) => selected.has(serviceId));
-  const { commits, places } = await takeRenders(page);
+  const { commits, regions: places } = await takeRenders(page);
   expectWithinBudget(burst, commits);
   expect(sorted(places.filter((place) => place !== 'page'))).toEqual(
     sorted(burst.tasks.map(({ serviceId }) => serviceId)),
@@ -118,7 +118,7 @@ test('the map rerenders only the nodes whose tasks changed', async ({ page, mana
   const selected = new Set(nodes.slice(0, 10).map(({ id }) => id));
   await takeRenders(page);
   const burst = await sendBurst(manager, socket, ({ nodeId }) => selected.has(nodeId ?? ''));
-  const { commits, places } = await takeRenders(page);
+  const { commits, regions: places } = await takeRenders(page);
   expectWithinBudget(burst, commits);
   const nameOf = (id: string | undefined) => nodes.find((node) => node.id === id)?.description?.hostname;
   expect(sorted(places.filter((place) => place !== 'page'))).toEqual(
@@ -132,12 +132,12 @@ test('a service page rerenders only for its own tasks', async ({ page, manager }
   await expect(page.getByText('Tasks by slot')).toBeVisible();
   await takeRenders(page);
   const others = await sendBurst(manager, socket, ({ serviceId }) => serviceId !== service?.id);
-  const { commits, places } = await takeRenders(page);
+  const { commits, regions: places } = await takeRenders(page);
   expectWithinBudget(others, commits);
   expect(places).toEqual([]);
 
   await sendBurst(manager, socket, ({ serviceId }) => serviceId === service?.id);
-  expect((await takeRenders(page)).places).toEqual(['page']);
+  expect((await takeRenders(page)).regions).toEqual(['page']);
 });
 
 /** Apart from the initial snapshot, a page's cost must not grow with the cluster. */
@@ -184,7 +184,7 @@ test.describe('with 1,200 services and 4,000 tasks', () => {
       expect(await page.locator('tr[data-row]').count()).toBeLessThan(100);
       await takeRenders(page);
       const burst = await sendBurst(manager, socket, ({ serviceId }) => serviceId === first?.id);
-      const { commits, places } = await takeRenders(page);
+      const { commits, regions: places } = await takeRenders(page);
       expect(commits).toBeLessThanOrEqual(burst.messages.length * COMMITS_PER_MESSAGE);
       expect(places.filter((place) => place !== 'page')).toEqual([row]);
     }

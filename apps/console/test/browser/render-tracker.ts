@@ -17,7 +17,7 @@ interface Renders {
   /**
    * The table rows and map nodes that rendered, or `page` for other content. The layout around the page is excluded.
    */
-  readonly places: readonly string[];
+  readonly regions: readonly string[];
 }
 
 /** Runs in the page before any other script. */
@@ -64,7 +64,7 @@ function installRenderHook(): void {
       },
     },
     takeRenders: (): Renders => {
-      const taken: Renders = { commits, places: [...places] };
+      const taken: Renders = { commits, regions: [...places] };
       commits = 0;
       places.clear();
       return taken;

@@ -46,7 +46,7 @@ export class HostsService {
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(AuditLog) private readonly notes: AuditLog,
+    @Inject(AuditLog) private readonly auditLog: AuditLog,
   ) {
     this.client = new HostClient(controlPlane);
   }
@@ -102,7 +102,10 @@ export class HostsService {
     const sent = candidates.filter(({ credentials }) => credentials !== undefined).slice(0, CREDENTIALS_MAX);
     for (const { id, registry } of sent) {
       const target = { kind: 'registryLogin', id, name: registry };
-      void this.notes.recordRepeatedCredentialUse({ target, sentTo: `nodes for a request to ${registry}` });
+      void this.auditLog.recordRepeatedCredentialUse({
+        target,
+        sentTo: `nodes for a request to ${registry}`,
+      });
     }
     return sent.flatMap(({ credentials }) => credentials ?? []);
   }
@@ -114,7 +117,7 @@ export class HostsService {
     note: Pick<AuditNote, 'action' | 'target'> & { readonly detail?: AuditDetail },
   ): Promise<void> {
     const detail = [...coded('onNode', node), ...partsOf(note.detail)];
-    return this.notes.record(
+    return this.auditLog.record(
       principal,
       { requestId, from: principal.from },
       { action: note.action, target: note.target, outcome: 'ok', ...detailFields(detail) },

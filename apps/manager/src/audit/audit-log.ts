@@ -50,7 +50,7 @@ export class AuditLog {
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(LeaderClient) private readonly door: LeaderClient,
+    @Inject(LeaderClient) private readonly leader: LeaderClient,
     @Inject(CONFIG) private readonly config: ManagerConfig,
     @Inject(Ids) private readonly ids: Ids,
     @Inject(LOGGER) private readonly logger: Logger,
@@ -59,7 +59,7 @@ export class AuditLog {
   /** Resolves when the entry is written or the write has failed. */
   async record(principal: Principal, request: Request, note: AuditNote): Promise<void> {
     try {
-      if (!this.door.hasLeader()) {
+      if (!this.leader.hasLeader()) {
         throw new Error('no leader');
       }
       if (this.controlPlane.status().isLeader) {

@@ -18,7 +18,7 @@ export class FailureAudit {
   #pending = 0;
 
   constructor(
-    @Inject(AuditLog) private readonly notes: AuditLog,
+    @Inject(AuditLog) private readonly auditLog: AuditLog,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
@@ -29,7 +29,7 @@ export class FailureAudit {
     }
     this.logger.info({ requestId, op: operation, code: error.code }, 'request rejected');
     this.#write(() =>
-      this.notes.record(
+      this.auditLog.record(
         principal,
         { requestId, from },
         {
@@ -50,7 +50,7 @@ export class FailureAudit {
   ): void {
     const { action, user } = attempt;
     this.#write(() =>
-      this.notes.write({ name: 'unknown', from, via: 'console' }, requestId, {
+      this.auditLog.write({ name: 'unknown', from, via: 'console' }, requestId, {
         action,
         target: { kind: 'user', ...(user === undefined ? {} : { id: user.id, name: user.name }) },
         outcome: 'denied',

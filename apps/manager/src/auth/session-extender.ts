@@ -16,7 +16,7 @@ export class SessionExtender {
 
   constructor(
     @Inject(SessionService) private readonly sessions: SessionService,
-    @Inject(LeaderClient) private readonly door: LeaderClient,
+    @Inject(LeaderClient) private readonly leader: LeaderClient,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
@@ -28,7 +28,7 @@ export class SessionExtender {
       sessionId === undefined ||
       this.#inFlight.has(sessionId) ||
       context.isForwarded ||
-      !this.door.hasLeader() ||
+      !this.leader.hasLeader() ||
       !this.sessions.needsExtension(principal)
     ) {
       return;
@@ -47,7 +47,7 @@ export class SessionExtender {
     if (principal === undefined) {
       return;
     }
-    const response = await this.door.forward({
+    const response = await this.leader.forward({
       method: 'POST',
       path: `${API_PREFIX}/session/extend`,
       headers: { [FROM_HEADER]: from, 'x-request-id': requestId },

@@ -38,7 +38,7 @@ export const KNOWN_UNTIL_HEADER = 'x-skep-known-until';
 export class LeaderInterceptor implements NestInterceptor {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(LeaderClient) private readonly door: LeaderClient,
+    @Inject(LeaderClient) private readonly leader: LeaderClient,
     @Inject(FailureAudit) private readonly failures: FailureAudit,
   ) {}
 
@@ -53,7 +53,7 @@ export class LeaderInterceptor implements NestInterceptor {
     const endpoint: Endpoint = ENDPOINTS[operation];
     const request = http.getRequest<Request>();
     if (!endpoint.isWrite && !endpoint.isAtLeader) {
-      const sinceMs = this.door.leaderlessSinceMs;
+      const sinceMs = this.leader.leaderlessSinceMs;
       if (sinceMs !== undefined) {
         response.setHeader(KNOWN_UNTIL_HEADER, new Date(sinceMs).toISOString());
       }
@@ -109,10 +109,10 @@ export class LeaderInterceptor implements NestInterceptor {
         throw new SwarmError('not_leader', 'this manager is no longer the leader');
       }
       // A newly elected leader may have stale state, including permissions.
-      await this.door.waitForLeader();
+      await this.leader.waitForLeader();
       return undefined;
     }
-    return this.door.forward(
+    return this.leader.forward(
       defined({
         method: request.method,
         path: request.originalUrl,

@@ -28,7 +28,7 @@ export class HealthService {
     @Inject(DATABASE) private readonly database: Database,
     @Inject(PROJECTOR) private readonly projector: Projector,
     @Inject(RaftReporter) private readonly raft: RaftReporter,
-    @Inject(LeaderClient) private readonly door: LeaderClient,
+    @Inject(LeaderClient) private readonly leader: LeaderClient,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {
     this.#mark = { rev: controlPlane.status().commitRev, atMs: clock.monotonicMs() };
@@ -55,7 +55,7 @@ export class HealthService {
         role: 'manager',
       },
       rev: status.appliedRev,
-      quorum: this.door.hasLeader(),
+      quorum: this.leader.hasLeader(),
       leader: status.leader?.nodeId ?? null,
       lagMs: this.#lagMs(status),
       managers: this.managers(),
@@ -74,7 +74,7 @@ export class HealthService {
     if (status.isLeftBehind === true) {
       return 'left behind by the cluster';
     }
-    if (!this.door.hasLeader()) {
+    if (!this.leader.hasLeader()) {
       return 'no leader';
     }
     if (status.isLeader && status.disk === 'full') {

@@ -20,7 +20,7 @@ import { markStale, type Freshness } from '../views/node-freshness.ts';
 export class RaftReporter {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(LeaderClient) private readonly door: LeaderClient,
+    @Inject(LeaderClient) private readonly leader: LeaderClient,
   ) {}
 
   view(): RaftView {
@@ -29,11 +29,11 @@ export class RaftReporter {
       status.managers.map((manager) =>
         toMember(tx, manager, {
           leaderId: status.leader?.nodeId,
-          knowledge: { selfId: status.nodeId, leaderlessSinceMs: this.door.leaderlessSinceMs },
+          freshness: { selfId: status.nodeId, leaderlessSinceMs: this.leader.leaderlessSinceMs },
         }),
       ),
     );
-    const hasQuorum = this.door.hasLeader();
+    const hasQuorum = this.leader.hasLeader();
     return {
       nodeId: status.nodeId,
       leaderId: status.leader?.nodeId ?? null,
@@ -93,10 +93,10 @@ function diskAdvice(disk: ControlPlaneStatus['disk']): string[] {
 function toMember(
   tx: ReadTx,
   manager: ManagerInfo,
-  { leaderId, knowledge }: { readonly leaderId: string | undefined; readonly knowledge: Freshness },
+  { leaderId, freshness }: { readonly leaderId: string | undefined; readonly freshness: Freshness },
 ): RaftMemberView {
   const stored = tx.get('node', manager.nodeId);
-  const node = stored === undefined ? undefined : markStale(stored, knowledge);
+  const node = stored === undefined ? undefined : markStale(stored, freshness);
   return defined({
     raftId: manager.raftId,
     nodeId: manager.nodeId,

@@ -35,7 +35,7 @@ test('merges the records of several tables, newest first', async () => {
 test('round-trips records with line breaks and long texts', async () => {
   const entries = [audit(3, 'two\nlines \u2028 and \r more'), audit(2, 'x'.repeat(100_000)), audit(1)];
   const { file, ...metadata } = await copyHistory(Readable.from(entries), NO_LIMIT);
-  expect(metadata).toEqual({ records: 3, sinceMs: 1001, isWhole: true });
+  expect(metadata).toEqual({ records: 3, sinceMs: 1001, isComplete: true });
   expect(await all(readHistory(Readable.from([file])))).toEqual(entries);
   expect(await all(readHistory(Readable.from([file.subarray(0, 10), file.subarray(10)])))).toEqual(entries);
   const none = await copyHistory(Readable.from([]), NO_LIMIT);
@@ -50,12 +50,12 @@ test('drops the oldest records at the size limit and at the deadline', async () 
   };
   const bytesMax = 100_000;
   const small = await copyHistory(long(), { bytesMax, isLate: () => false });
-  expect(small).toMatchObject({ isWhole: false, sinceMs: 1_001_001 - small.records });
+  expect(small).toMatchObject({ isComplete: false, sinceMs: 1_001_001 - small.records });
   expect(small.file.byteLength).toBeGreaterThanOrEqual(bytesMax);
   expect(small.file.byteLength).toBeLessThan(5 * bytesMax);
   let calls = 0;
   const short = await copyHistory(long(), { bytesMax: Infinity, isLate: () => (calls += 1) > 50 });
-  expect(short).toMatchObject({ records: 50, isWhole: false });
+  expect(short).toMatchObject({ records: 50, isComplete: false });
 });
 
 test('skips a record of a newer version and reports corruption', async () => {

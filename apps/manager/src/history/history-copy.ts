@@ -18,7 +18,7 @@ interface HistoryCopy {
   /** Time of the oldest record. */
   readonly sinceMs?: number;
   /** False if older records were omitted. */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
 }
 
 /** Merges several sources that are each sorted newest first. */
@@ -56,12 +56,12 @@ export async function copyHistory(
   let sizeBytes = 0;
   let records = 0;
   let sinceMs: number | undefined;
-  let isWhole = true;
+  let isComplete = true;
   const lines = async function* (): AsyncGenerator<string, void, void> {
     let text = '';
     for await (const entry of entries) {
       if (sizeBytes >= bytesMax || isLate()) {
-        isWhole = false;
+        isComplete = false;
         break;
       }
       text += `${JSON.stringify(entry)}\n`;
@@ -80,7 +80,7 @@ export async function copyHistory(
       sizeBytes += chunk.byteLength;
     }
   });
-  const metadata = { records, isWhole, ...(sinceMs === undefined ? {} : { sinceMs }) };
+  const metadata = { records, isComplete, ...(sinceMs === undefined ? {} : { sinceMs }) };
   return { file: Buffer.concat(chunks), ...metadata };
 }
 

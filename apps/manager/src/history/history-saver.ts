@@ -42,12 +42,12 @@ export class HistorySaver {
     const deadlineMs = this.clock.monotonicMs() + COPY_MS;
     const limits = { bytesMax: BYTES_MAX, isLate: () => this.clock.monotonicMs() > deadlineMs };
     try {
-      const { file, records, sinceMs, isWhole } = await this.database.transaction((tx) =>
+      const { file, records, sinceMs, isComplete } = await this.database.transaction((tx) =>
         copyHistory(storedRecords(tx, clusterId, historyCipherOf(this.controlPlane)), limits),
       );
       const metadata = {
         ...(sinceMs === undefined ? {} : { sinceMs }),
-        ...(isWhole ? {} : { isCut: true }),
+        ...(isComplete ? {} : { isCut: true }),
       };
       return { file, saved: { records, ...metadata } };
     } catch (error) {

@@ -74,7 +74,7 @@ export class Projector {
       restoredIn === undefined
         ? undefined
         : new RestoredHistory(restoredIn, {
-            makeRoom: (logIndex) => rewindHistory(database, clusterId(), logIndex),
+            rewind: (logIndex) => rewindHistory(database, clusterId(), logIndex),
             write: async (records) => {
               // A backup that an older version took of an encrypted database holds ciphertext.
               const { cipher } = encryption();

@@ -16,7 +16,7 @@ const LABEL = 'restored backup';
 
 interface RestoredHistoryPorts {
   /** Frees the log indexes after `logIndex` in the database. See `rewindHistory`. */
-  readonly makeRoom: (logIndex: number) => Promise<void>;
+  readonly rewind: (logIndex: number) => Promise<void>;
   /** Must not overwrite existing records. */
   readonly write: (records: readonly IndexedRecord[]) => Promise<void>;
   readonly cipher: () => HistoryCipher;
@@ -48,7 +48,7 @@ export class RestoredHistory {
    * Stores the history on disk, replacing that of an earlier attempt. Call it before the cluster restarts at
    * `logIndex`.
    */
-  static async keep(folder: string, logIndex: number, history?: Uint8Array): Promise<void> {
+  static async stage(folder: string, logIndex: number, history?: Uint8Array): Promise<void> {
     const files = filesIn(folder);
     removeFiles(files);
     if (history !== undefined) {
@@ -78,7 +78,7 @@ export class RestoredHistory {
     const { begun, settled, encrypted } = this.#files;
     const logIndex = Number(readIfExists(begun) ?? readIfExists(settled) ?? Number.NaN);
     if (existsSync(begun)) {
-      await this.#ports.makeRoom(logIndex);
+      await this.#ports.rewind(logIndex);
       renameSync(begun, settled);
     }
     if (Number.isNaN(logIndex) || !existsSync(encrypted)) {

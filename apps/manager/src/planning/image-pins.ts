@@ -73,7 +73,7 @@ export class ImagePins {
   }
 
   /** Returns a locally built image with the digest of its latest build. @throws as `pinned` does. */
-  builtNow(image: string): string | undefined {
+  latestBuild(image: string): string | undefined {
     const pinned = this.controlPlane.view((tx) => this.controlPlane.images.pinned(tx, image));
     return pinned === image ? undefined : pinned;
   }

@@ -31,7 +31,7 @@ const authorizer: StackAuthorizer<Caller> = {
   assertMayDeploy: (tx, { principal }) => {
     authorize(tx, principal, { access: 'stack.write', nowMs: tx.nowMs });
   },
-  withinHostRights: (tx, { principal }, change) => enforceHostPermissions(tx, principal.role, change),
+  enforceHostPermissions: (tx, { principal }, change) => enforceHostPermissions(tx, principal.role, change),
   reviewHostAccess: (tx, { principal: { role } }, before, places) => {
     const { warnings, blockers } = hostFindings(tx, defined({ before, role, places }));
     return { warnings: [...warnings], blockers: [...blockers] };

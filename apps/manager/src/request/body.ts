@@ -51,14 +51,14 @@ function isBodyParserError(error: unknown): error is BodyParserError {
 interface AuthPorts {
   readonly identify: (request: Request) => Principal | undefined;
   /** Returns the host permissions granted to deployers. */
-  readonly deployerRights: () => readonly HostPermission[];
+  readonly deployerPermissions: () => readonly HostPermission[];
 }
 
 /**
  * Middleware that parses JSON bodies after authentication. Anonymous clients may send a body only to public operations,
  * and only authorized clients may send a large one. Errors name the problem and its position.
  */
-export function jsonBody({ identify, deployerRights }: AuthPorts): RequestHandler {
+export function jsonBody({ identify, deployerPermissions: deployerRights }: AuthPorts): RequestHandler {
   return (request: Request, response: Response, next: NextFunction) => {
     if (endpointOf(request.method, request.path)?.body === Bytes) {
       // The handler streams the body after the guard has admitted the request.

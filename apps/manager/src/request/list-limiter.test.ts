@@ -4,17 +4,17 @@ import { ListLimiter } from './list-limiter.ts';
 
 test('limits concurrency, queues in FIFO order and rejects when the queue is full', async () => {
   const limiter = new ListLimiter({ running: 1, waiting: 2 });
-  const releaseFirst = await limiter.take();
+  const releaseFirst = await limiter.acquire();
   const order: string[] = [];
-  const second = limiter.take().then((release) => {
+  const second = limiter.acquire().then((release) => {
     order.push('second');
     return release;
   });
-  const third = limiter.take().then((release) => {
+  const third = limiter.acquire().then((release) => {
     order.push('third');
     return release;
   });
-  await expect(limiter.take()).rejects.toMatchObject({
+  await expect(limiter.acquire()).rejects.toMatchObject({
     code: 'resource_exhausted',
     details: { retryAfterSeconds: 2 },
   });
@@ -26,5 +26,5 @@ test('limits concurrency, queues in FIFO order and rejects when the queue is ful
   releaseSecond();
   (await third)();
   expect(order).toEqual(['second', 'third']);
-  (await limiter.take())();
+  (await limiter.acquire())();
 });

@@ -26,7 +26,7 @@ export class ListLimiter {
    * Waits for a slot and returns the function that releases it.
    * @throws SwarmError `resource_exhausted` (with `retryAfterSeconds`) if the queue is full.
    */
-  async take(): Promise<() => void> {
+  async acquire(): Promise<() => void> {
     if (this.#running >= this.#limits.running) {
       if (this.#waiting.length >= this.#limits.waiting) {
         throw new SwarmError(

@@ -37,7 +37,7 @@ export class LongListInterceptor implements NestInterceptor {
   }
 
   async #acquire(response: Response): Promise<void> {
-    const release = await this.#limiter.take();
+    const release = await this.#limiter.acquire();
     if (response.destroyed) {
       release();
       return;

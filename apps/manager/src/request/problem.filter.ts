@@ -28,7 +28,7 @@ export class ProblemFilter implements ExceptionFilter {
 }
 
 /** Sends the leader's error response unchanged. */
-function relay(response: Response, { answer }: RelayedError): void {
+function relay(response: Response, { response: answer }: RelayedError): void {
   for (const name of ['content-type', 'retry-after', 'set-cookie']) {
     const value = answer.headers[name];
     if (value !== undefined) {

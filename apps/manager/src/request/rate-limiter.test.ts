@@ -5,7 +5,7 @@ import { RateLimiter } from './rate-limiter.ts';
 test('blocks only the sender over the limit, until the next minute', () => {
   const limit = new RateLimiter(2);
   const record = (nowMs: number) => {
-    limit.refused('a', nowMs);
+    limit.record('a', nowMs);
   };
   record(1000);
   expect(limit.waitSeconds('a', 1000)).toBeUndefined();

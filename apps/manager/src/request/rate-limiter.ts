@@ -19,7 +19,7 @@ export class RateLimiter {
       : Math.ceil(((this.#minute + 1) * MINUTE_MS - nowMs) / 1000);
   }
 
-  refused(sender: string, nowMs: number): void {
+  record(sender: string, nowMs: number): void {
     this.#advanceWindow(nowMs);
     if (this.#counts.size < KEYS_MAX || this.#counts.has(sender)) {
       this.#counts.set(sender, (this.#counts.get(sender) ?? 0) + 1);

@@ -32,7 +32,7 @@ export function toGitView(
     setAtMs: git.setAtMs,
     deployedAtMs: git.deployedAtMs,
     isReplaced: git.revision !== revision,
-    lastPollAtMs: memory.lookedAtMs,
+    lastPollAtMs: memory.polledAtMs,
     nextPollAtMs: nextMs === undefined ? undefined : Math.max(nowMs, nextMs),
     hostKeys: git.hostKeys === undefined ? undefined : fingerprintsOf(git.hostKeys),
   });

@@ -14,8 +14,8 @@ type Resize = Extract<ExecClientFrame, { t: 'resize' }>;
 /** The options that all exec sockets share. */
 export const EXEC_SOCKET: Omit<SocketOptions, 'path' | 'access'> = {
   isCompressed: false,
-  farewell: ({ code, message }): ExecServerFrame => ({ t: 'err', code, message }),
-  refusalCode: 1000,
+  closingFrame: ({ code, message }): ExecServerFrame => ({ t: 'err', code, message }),
+  errorCloseCode: 1000,
 };
 
 interface Parts {
@@ -53,7 +53,7 @@ export abstract class BaseExecGateway
   handleDisconnect(connection: Connection): void {
     const session = this.#sessions.get(connection);
     this.#sessions.delete(connection);
-    if (session?.isKept === true && !this.#isAuthorized(connection)) {
+    if (session?.isResumable === true && !this.#isAuthorized(connection)) {
       session.send({ type: 'hangUp' });
     }
     session?.close();
@@ -72,7 +72,7 @@ export abstract class BaseExecGateway
   @SubscribeMessage('close')
   end(@By() connection: Connection): void {
     const session = this.#sessions.get(connection);
-    if (session?.isKept !== true) {
+    if (session?.isResumable !== true) {
       throw new SwarmError(
         'failed_precondition',
         'close is only valid with keep: true; other sessions end when the connection closes',

@@ -9,12 +9,12 @@ import { awaitFirstFrame } from './open-sockets.ts';
 /** The options that all log sockets share. */
 export const LOG_SOCKET: Omit<SocketOptions, 'path' | 'access'> = {
   isCompressed: true,
-  farewell: ({ code, message }): LogsServerFrame => ({ t: 'error', code, message }),
-  refusalCode: 1000,
+  closingFrame: ({ code, message }): LogsServerFrame => ({ t: 'error', code, message }),
+  errorCloseCode: 1000,
 };
 
 interface Session {
-  readonly saidStart: () => void;
+  readonly onStart: () => void;
   reader: LogReader | undefined;
 }
 
@@ -28,7 +28,7 @@ export abstract class BaseLogsGateway
   protected abstract read(connection: Connection, frame: Start, opened: (reader: LogReader) => void): void;
 
   handleConnection(connection: Connection): void {
-    const session: Session = { saidStart: awaitFirstFrame(connection.socket, 'no start'), reader: undefined };
+    const session: Session = { onStart: awaitFirstFrame(connection.socket, 'no start'), reader: undefined };
     this.#sessions.set(connection, session);
     connection.onAck = (bytes) => session.reader?.ack(bytes);
   }
@@ -47,7 +47,7 @@ export abstract class BaseLogsGateway
     if (session.reader !== undefined) {
       throw new SwarmError('failed_precondition', 'start was already sent');
     }
-    session.saidStart();
+    session.onStart();
     this.read(connection, frame, (reader) => {
       session.reader = reader;
     });

@@ -25,10 +25,10 @@ export interface SocketOptions {
   /** Compression is worth it for JSON state, not for terminals. */
   readonly isCompressed: boolean;
   /** Builds the last frame, which reports why the socket is closed. */
-  readonly farewell: (error: SwarmError) => unknown;
+  readonly closingFrame: (error: SwarmError) => unknown;
   /** Builds the response to an invalid frame. Default: the closing frame. */
-  readonly refusal?: (error: SwarmError) => unknown;
-  readonly refusalCode: number;
+  readonly errorFrame?: (error: SwarmError) => unknown;
+  readonly errorCloseCode: number;
 }
 
 /** Resolves when the frame is handled. Any error has been sent to the client by then. */
@@ -75,7 +75,7 @@ export class Connection {
       try {
         this.#receive(data, isBinary);
       } catch (error: unknown) {
-        this.refuse(error);
+        this.fail(error);
       }
     });
   }
@@ -93,11 +93,11 @@ export class Connection {
   }
 
   /** Sends an error frame and closes the socket. */
-  refuse(thrown: unknown): void {
+  fail(thrown: unknown): void {
     const error = toSwarmError(thrown);
-    const { refusal, farewell, refusalCode } = this.#options;
+    const { errorFrame: refusal, closingFrame, errorCloseCode: refusalCode } = this.#options;
     if (this.socket.readyState === this.socket.OPEN) {
-      this.socket.send(JSON.stringify((refusal ?? farewell)(error)));
+      this.socket.send(JSON.stringify((refusal ?? closingFrame)(error)));
     }
     this.socket.close(refusalCode, refusalCode === 1000 ? undefined : error.message.slice(0, 100));
   }
@@ -129,7 +129,7 @@ export class Connection {
       try {
         await (this.#isEnded ? undefined : handler(frame));
       } catch (error: unknown) {
-        this.refuse(error);
+        this.fail(error);
       }
     });
   }
@@ -184,6 +184,6 @@ export const By = ConnectedSocket;
 @Injectable()
 export class FrameFilter implements ExceptionFilter {
   catch(thrown: unknown, host: ArgumentsHost): void {
-    host.switchToWs().getClient<Connection>().refuse(thrown);
+    host.switchToWs().getClient<Connection>().fail(thrown);
   }
 }

@@ -44,7 +44,7 @@ export class ContainerExecGateway extends BaseExecGateway {
     );
     return {
       channel,
-      isKept: shell !== undefined,
+      isResumable: shell !== undefined,
       hasOwnCodes: true,
       started: { t: 'started', container, node: host.node },
     };

@@ -27,13 +27,17 @@ interface Requester {
 export class ExecAuditor {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(LeaderClient) private readonly door: LeaderClient,
+    @Inject(LeaderClient) private readonly leader: LeaderClient,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
-  async note({ principal, context }: Requester, taskId: string, program: string | undefined): Promise<void> {
+  async record(
+    { principal, context }: Requester,
+    taskId: string,
+    program: string | undefined,
+  ): Promise<void> {
     try {
-      if (!this.door.hasLeader()) {
+      if (!this.leader.hasLeader()) {
         throw new Error('no leader');
       }
       if (this.controlPlane.status().isLeader) {

@@ -14,7 +14,7 @@ const EARLY_BYTES_MAX = 1024 * 1024;
 export interface OpenedExec {
   readonly channel: StreamChannel;
   /** Whether the session is resumable: its terminal outlives the socket. */
-  readonly isKept: boolean;
+  readonly isResumable: boolean;
   /** Whether errors carry the node's own error codes. */
   readonly hasOwnCodes: boolean;
   readonly started: Extract<ExecServerFrame, { t: 'started' }>;
@@ -43,8 +43,8 @@ export class ExecSession {
     this.#onStart = onStart;
   }
 
-  get isKept(): boolean {
-    return this.#opened?.isKept === true;
+  get isResumable(): boolean {
+    return this.#opened?.isResumable === true;
   }
 
   /** @throws SwarmError `failed_precondition` if called twice. */
@@ -58,7 +58,7 @@ export class ExecSession {
 
   /** Sends `started` at once or, for a resumable session, when the node has reported the session's position. */
   attach(opened: OpenedExec, isTty: boolean): void {
-    const { channel, isKept, started } = opened;
+    const { channel, isResumable: isKept, started } = opened;
     if (this.#socket.readyState !== this.#socket.OPEN) {
       channel.close();
       return;
@@ -72,9 +72,9 @@ export class ExecSession {
     channel.onClose((error) => {
       this.#channel = undefined;
       if (error !== undefined) {
-        this.tell({ t: 'err', code: this.#codeOf(error), message: error.message });
+        this.sendFrame({ t: 'err', code: this.#codeOf(error), message: error.message });
       } else if (isKept && !this.#hasExited) {
-        this.tell({ t: 'err', code: 'taken', message: 'this shell was opened in another window' });
+        this.sendFrame({ t: 'err', code: 'taken', message: 'this shell was opened in another window' });
       }
       closeWhenRead(this.#socket);
     });
@@ -82,7 +82,7 @@ export class ExecSession {
       this.#output(item);
     });
     if (!isKept) {
-      this.tell(started);
+      this.sendFrame(started);
     }
     // Early input may have paused the socket.
     this.#socket.resume();
@@ -120,12 +120,12 @@ export class ExecSession {
 
   #release(bytes: number): void {
     this.#unacked = Math.max(0, this.#unacked - bytes);
-    if (this.isKept && bytes > 0) {
+    if (this.isResumable && bytes > 0) {
       this.send({ type: 'shown', bytes });
     }
   }
 
-  tell(frame: ExecServerFrame): void {
+  sendFrame(frame: ExecServerFrame): void {
     if (this.#socket.readyState === this.#socket.OPEN) {
       this.#socket.send(JSON.stringify(frame));
     }
@@ -138,12 +138,12 @@ export class ExecSession {
 
   #output(item: StreamItem): void {
     if (item.type === 'shell' && this.#opened !== undefined) {
-      this.tell({ ...this.#opened.started, session: item.place });
+      this.sendFrame({ ...this.#opened.started, session: item.place });
     } else if (item.type === 'exit') {
       this.#hasExited = true;
-      this.tell({ t: 'exit', code: item.exitCode });
+      this.sendFrame({ t: 'exit', code: item.exitCode });
     } else if (item.type === 'notice') {
-      this.tell({ t: 'err', code: item.code, message: item.message });
+      this.sendFrame({ t: 'err', code: item.code, message: item.message });
     } else if (item.type === 'output') {
       const bytes = this.#isTty
         ? item.data

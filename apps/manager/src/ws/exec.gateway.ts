@@ -41,7 +41,7 @@ export class ExecGateway extends BaseExecGateway {
     const { principal } = connection;
     const shell = resumableExecOptions(this.controlPlane, frame, { principal, nodeId: task.nodeId });
     if (frame.resume === undefined) {
-      await this.auditor.note(connection, task.id, frame.cmd?.[0]);
+      await this.auditor.record(connection, task.id, frame.cmd?.[0]);
     }
     const channel = await this.controlPlane.openStream(
       defined({ kind: 'exec', taskId: task.id, ...commandOf(frame), shell }),
@@ -49,7 +49,7 @@ export class ExecGateway extends BaseExecGateway {
     const isKept = shell !== undefined;
     return {
       channel,
-      isKept,
+      isResumable: isKept,
       // Clients of resumable sessions need the code to decide whether to reconnect.
       hasOwnCodes: isKept,
       started: { t: 'started', taskId: task.id, node: this.sources.task(task.id).node },

@@ -30,7 +30,7 @@ export interface OpenSocket {
   readonly principal: Principal;
   readonly access: Access;
   /** Builds the last frame, which reports why the socket is closed. */
-  readonly farewell: (error: SwarmError) => unknown;
+  readonly closingFrame: (error: SwarmError) => unknown;
   /** Stops the work that runs for the socket. Called once, when either side closes it. */
   readonly release: () => void;
 }
@@ -69,7 +69,7 @@ export class OpenSockets implements OnApplicationShutdown {
   }
 
   /** @throws SwarmError `resource_exhausted` if a socket limit is reached. */
-  assertPlace(principal: Principal): void {
+  assertCapacity(principal: Principal): void {
     const own = [...this.#sockets].filter(
       (open) => userKeyOf(open.principal) === userKeyOf(principal),
     ).length;
@@ -160,12 +160,12 @@ export function userKeyOf({ userId, tokenId, id }: Principal): string {
 
 /** Sends the reason and closes the socket. Further messages from the client are ignored. */
 export function closeWithError(
-  { socket, farewell }: Pick<OpenSocket, 'socket' | 'farewell'>,
+  { socket, closingFrame }: Pick<OpenSocket, 'socket' | 'closingFrame'>,
   error: SwarmError,
 ): void {
   socket.removeAllListeners('message');
   if (socket.readyState === socket.OPEN) {
-    socket.send(JSON.stringify(farewell(error)));
+    socket.send(JSON.stringify(closingFrame(error)));
   }
   closeOrTerminate(socket, CLOSINGS[error.code] ?? { code: 1011, reason: 'internal error' });
 }

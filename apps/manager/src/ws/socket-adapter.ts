@@ -61,7 +61,7 @@ export class SocketAdapter implements WebSocketAdapter<GatewayRoute, Connection,
 
   constructor(
     @Inject(Authenticator) private readonly authenticator: Authenticator,
-    @Inject(SessionExtender) private readonly keeper: SessionExtender,
+    @Inject(SessionExtender) private readonly extender: SessionExtender,
     @Inject(OpenSockets) private readonly sockets: OpenSockets,
     @Inject(LOGGER) private readonly logger: Logger,
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
@@ -151,9 +151,9 @@ export class SocketAdapter implements WebSocketAdapter<GatewayRoute, Connection,
       assertSameOrigin(request, { isChange: false });
     }
     assertAccess(principal, 'signed-in');
-    this.keeper.touch(context);
+    this.extender.touch(context);
     const { route, match } = found;
-    const { access, farewell, isCompressed } = route.options;
+    const { access, closingFrame, isCompressed } = route.options;
     const denial = this.#denial(principal, route.options);
     if (denial !== undefined && principal.kind !== 'user') {
       throw denial;
@@ -165,7 +165,7 @@ export class SocketAdapter implements WebSocketAdapter<GatewayRoute, Connection,
     server.handleUpgrade(request, socket, head, (accepted) => {
       this.#track(accepted);
       if (denial !== undefined) {
-        closeWithError({ socket: accepted, farewell }, denial);
+        closeWithError({ socket: accepted, closingFrame }, denial);
         return;
       }
       const connection = new Connection(accepted, { context, principal, params }, route.options);
@@ -173,14 +173,14 @@ export class SocketAdapter implements WebSocketAdapter<GatewayRoute, Connection,
       const release = (): void => {
         connection.end();
       };
-      this.sockets.add({ socket: accepted, principal, access, farewell, release });
+      this.sockets.add({ socket: accepted, principal, access, closingFrame, release });
     });
   }
 
   #denial(principal: Principal, { access }: SocketOptions): SwarmError | undefined {
     try {
       assertAccess(principal, access, this.controlPlane.view(deployerPermissionsIn));
-      this.sockets.assertPlace(principal);
+      this.sockets.assertCapacity(principal);
       return undefined;
     } catch (error: unknown) {
       return toSwarmError(error);

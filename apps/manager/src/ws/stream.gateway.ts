@@ -36,7 +36,7 @@ const HEALTH_CHECK_MS = 500;
 interface Session {
   readonly connection: Connection;
   readonly stats: StatsFeed;
-  readonly saidHello: () => void;
+  readonly onHello: () => void;
   client: StreamClient | undefined;
 }
 
@@ -45,9 +45,9 @@ type FrameOf<T extends StreamClientFrame['t']> = Extract<StreamClientFrame, { t:
 const OPTIONS: SocketOptions = {
   ...SOCKETS.stream,
   isCompressed: true,
-  farewell: (): StreamServerFrame => ({ t: 'gap', why: 'perms' }),
-  refusal: ({ code, message }): StreamServerFrame => ({ t: 'error', code, message }),
-  refusalCode: 1007,
+  closingFrame: (): StreamServerFrame => ({ t: 'gap', why: 'perms' }),
+  errorFrame: ({ code, message }): StreamServerFrame => ({ t: 'error', code, message }),
+  errorCloseCode: 1007,
 };
 
 /** Serves the state stream: a welcome, a snapshot or the missed deltas, then every change that this manager applies. */
@@ -105,7 +105,7 @@ export class StreamGateway
       }
     });
     const saidHello = awaitFirstFrame(socket, 'no hello');
-    this.#sessions.set(connection, { connection, stats, saidHello, client: undefined });
+    this.#sessions.set(connection, { connection, stats, onHello: saidHello, client: undefined });
   }
 
   handleDisconnect(connection: Connection): void {
@@ -146,7 +146,7 @@ export class StreamGateway
     if (session === undefined) {
       return;
     }
-    session.saidHello();
+    session.onHello();
     const { principal } = connection;
     session.client?.close();
     this.feed.flush();

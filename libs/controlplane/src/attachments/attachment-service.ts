@@ -60,8 +60,8 @@ export class AttachmentService {
         }
         return setAttachments(tx, { nodeId, containers }, env);
       });
-      if (value.isWhole) {
-        return { t: 'attached', places: value.places.map(toWire) };
+      if (value.isComplete) {
+        return { t: 'attached', places: value.results.map(toWire) };
       }
     }
   }

@@ -17,7 +17,7 @@ import { StorageDestination, type BackupHostPorts, type BackupSource } from './s
 const PROBE_ATTEMPTS = 3;
 
 interface Ports extends BackupSource, Omit<BackupLoopPorts, 'open' | 'localImages' | 'areImagesKnown'> {
-  readonly imageBook: ImageIndex;
+  readonly imageIndex: ImageIndex;
 }
 
 interface StageOptions {
@@ -46,8 +46,8 @@ export class ClusterBackups implements LeaderDuty {
     this.#loop = new BackupLoop({
       ...ports,
       open: (access) => new StorageDestination(ports, this.#requireHost(), access),
-      localImages: (tx) => localImages(tx, ports.imageBook),
-      areImagesKnown: () => ports.imageBook.isComplete(ports.clock.monotonicMs()),
+      localImages: (tx) => localImages(tx, ports.imageIndex),
+      areImagesKnown: () => ports.imageIndex.isComplete(ports.clock.monotonicMs()),
     });
   }
 

@@ -11,13 +11,13 @@ import type { ImageToSave } from './backup-destination.ts';
  * remains in the result, without nodes, if an earlier backup has it. The new backup then reports it as missing, and retention
  * keeps the earlier copy.
  */
-export function localImages(tx: ReadTx, book: ImageIndex): ImageToSave[] {
+export function localImages(tx: ReadTx, index: ImageIndex): ImageToSave[] {
   const specs = tx.list('service').flatMap(({ spec, previousSpec }) => [spec, previousSpec ?? spec]);
   const names = new Set(specs.flatMap(({ task }) => imagesOf(task.container)));
   const saved = new Set(tx.list('backup').flatMap(({ images = [] }) => images.map(({ name }) => name)));
   return [...names].sort().flatMap((name) => {
     const reference = parseImageName(name);
-    const copies = book.copiesOf(reference);
+    const copies = index.copiesOf(reference);
     const isLocal =
       copies.length === 0
         ? saved.has(name)

@@ -24,7 +24,7 @@ export class FetchTimeout {
   }
 
   /** Pauses the timeout while `work` runs. */
-  async without<T>(work: () => Promise<T>): Promise<T> {
+  async pauseDuring<T>(work: () => Promise<T>): Promise<T> {
     this.stop();
     try {
       return await work();

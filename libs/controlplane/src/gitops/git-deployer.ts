@@ -20,11 +20,11 @@ export type GitSettings = GitLocation &
 export interface GitDeployRequest<C> {
   readonly name: string;
   readonly caller: C;
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   /** New settings, which are stored if the deploy succeeds. Default: the stored ones. */
   readonly settings?: GitSettings;
   /** Deploys the head commit even if it is already deployed. */
-  readonly isWhole?: boolean;
+  readonly isForced?: boolean;
   /** The manager started it, on a schedule or after a webhook. */
   readonly isPoll?: boolean;
   /** Reverts manual changes. */
@@ -62,12 +62,12 @@ export class GitDeployer<C extends Requester> {
   /** Returns the plan of a deploy from a repository. Stores nothing. */
   async plan(
     { prune, reset, ...location }: GitLocation & { readonly prune?: boolean; readonly reset?: boolean },
-    { name, caller, limitMs }: GitDeployRequest<C>,
+    { name, caller, timeoutMs }: GitDeployRequest<C>,
   ): Promise<Plan> {
     const fetched = await this.#fetcher.read(name, location, {
       caller,
       purpose: 'plan',
-      limitMs,
+      timeoutMs,
       parse: this.#parse,
       signal: this.#signal,
     });
@@ -82,20 +82,20 @@ export class GitDeployer<C extends Requester> {
   }
 
   async #deploy(request: GitDeployRequest<C>): Promise<DeployResult | undefined> {
-    const { name, caller, limitMs, settings, isWhole, reset } = request;
+    const { name, caller, timeoutMs, settings, isForced, reset } = request;
     const stored = this.#ports.view((tx) => tx.byName('stack', name)?.git);
     const effective = settings ?? stored;
     if (effective === undefined) {
       throw settingsChanged(name);
     }
-    const known = settings === undefined && isWhole !== true ? stored?.commit.id : undefined;
+    const deployedCommit = settings === undefined && isForced !== true ? stored?.commit.id : undefined;
     const purpose = request.isPoll === true ? 'poll' : 'deploy';
     const fetched = await this.#fetcher.read(name, effective, {
       caller,
       owner: effective.owner,
       purpose,
-      limitMs,
-      known,
+      timeoutMs,
+      deployedCommit,
       parse: this.#parse,
       signal: this.#signal,
     });
@@ -120,7 +120,7 @@ export class GitDeployer<C extends Requester> {
         throw settingsChanged(name);
       }
       // An earlier deploy that timed out may have been committed during the fetch.
-      if (known !== undefined && current?.git?.commit.id !== known) {
+      if (deployedCommit !== undefined && current?.git?.commit.id !== deployedCommit) {
         throw new SwarmError('cancelled', `stack ${name} was deployed during the sync; try again`);
       }
       return gitState(effective, fetched, { deployedAtMs: nowMs, revision: (current?.revision ?? 0) + 1 });

@@ -147,7 +147,7 @@ test('a sync from an earlier term does not replace a newer commit', async () => 
   await pass(0);
   sync.head = 'b';
   const release = sync.holdNextSync();
-  const stale = sync.controller.deploy({ name: 'shop', caller: CALLER, limitMs: 1000, isWhole: true });
+  const stale = sync.controller.deploy({ name: 'shop', caller: CALLER, timeoutMs: 1000, isForced: true });
   await pass(0);
   sync.loop.stop();
   sync.head = 'c';
@@ -187,7 +187,7 @@ test('a failed change of the settings keeps a pending webhook', async () => {
   sync.head = 'b';
   await sync.controller.requestPoll('shop');
   sync.find.mockRejectedValueOnce(new SwarmError('not_found', 'no such branch'));
-  const order = { name: 'shop', caller: CALLER, limitMs: 1000, settings: { ...GIT, ref: 'missing' } };
+  const order = { name: 'shop', caller: CALLER, timeoutMs: 1000, settings: { ...GIT, ref: 'missing' } };
   await expect(sync.controller.deploy(order)).rejects.toThrow('no such branch');
   await pass(4000);
   expect(sync.deployed).toEqual(['b']);

@@ -60,7 +60,7 @@ export class GitSyncController<C extends Requester> implements Controller {
    * @throws SwarmError `not_leader` or `unavailable` if the webhook must be sent again.
    */
   async requestPoll(name: string): Promise<void> {
-    this.#setState(name, { isAsked: true });
+    this.#setState(name, { isRequested: true });
     this.#term.wake();
     await this.#ports.confirmLeadership();
     this.#abort.signal.throwIfAborted();
@@ -72,20 +72,20 @@ export class GitSyncController<C extends Requester> implements Controller {
 
   /** Deploys the head commit. Returns undefined if it is already deployed. */
   deploy(request: GitDeployRequest<C>): Promise<DeployResult | undefined> {
-    const { name, limitMs, settings } = request;
+    const { name, timeoutMs, settings } = request;
     const { clock } = this.#ports;
-    return this.withLock(name, limitMs, async () => {
+    return this.withLock(name, timeoutMs, async () => {
       // New settings may fail without a poll of the stored ones, so they do not satisfy a webhook.
       if (settings === undefined) {
-        this.#setState(name, { isAsked: false });
+        this.#setState(name, { isRequested: false });
       }
       try {
         const deployed = await this.#deployer.deploy(request);
-        this.#setState(name, { lookedAtMs: clock.nowMs(), failures: 0 });
+        this.#setState(name, { polledAtMs: clock.nowMs(), failures: 0 });
         return deployed;
       } catch (error) {
         if (settings === undefined) {
-          this.#setState(name, { lookedAtMs: clock.nowMs(), failures: this.stateOf(name).failures + 1 });
+          this.#setState(name, { polledAtMs: clock.nowMs(), failures: this.stateOf(name).failures + 1 });
         }
         throw error;
       }
@@ -121,7 +121,7 @@ export class GitSyncController<C extends Requester> implements Controller {
     this.#pollCount += 1;
     try {
       const caller = this.#ports.callerFor(owner);
-      const deployed = await this.deploy({ name, caller, limitMs: POLL_TIMEOUT_MS, isPoll: true });
+      const deployed = await this.deploy({ name, caller, timeoutMs: POLL_TIMEOUT_MS, isPoll: true });
       if (deployed !== undefined) {
         log.info({ stack: name, revision: deployed.stack.revision }, 'stack deployed from git');
       }

@@ -2,14 +2,14 @@ import { backoffMs } from '@skep/kernel';
 import type { Stack, StackGit } from '@skep/model';
 
 export interface PollState {
-  readonly lookedAtMs?: number;
+  readonly polledAtMs?: number;
   /** Consecutive failed polls. */
   readonly failures: number;
   /** A webhook has requested a poll that has not started yet. */
-  readonly isAsked: boolean;
+  readonly isRequested: boolean;
 }
 
-export const INITIAL_POLL_STATE: PollState = { failures: 0, isAsked: false };
+export const INITIAL_POLL_STATE: PollState = { failures: 0, isRequested: false };
 
 const MINUTE_MS = 60_000;
 /** The longest backoff after failures, unless the poll interval is longer. */
@@ -23,7 +23,7 @@ export const WEBHOOK_DEBOUNCE_MS = 2000;
  */
 export function nextPollMs(
   { everyMs, webhookSecret }: Pick<StackGit, 'everyMs' | 'webhookSecret'>,
-  { lookedAtMs, failures, isAsked }: PollState,
+  { polledAtMs: lookedAtMs, failures, isRequested: isAsked }: PollState,
 ): number | undefined {
   if (everyMs === undefined && webhookSecret === undefined) {
     return undefined;

@@ -27,9 +27,9 @@ export interface ReadOptions<C> {
   readonly owner?: StackGitOwner | undefined;
   readonly signal: AbortSignal;
   readonly purpose: 'plan' | 'deploy' | 'poll';
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   /** The ID of the deployed commit, which is not fetched again. */
-  readonly known?: string | undefined;
+  readonly deployedCommit?: string | undefined;
   readonly parse: (text: ComposeText) => Promise<ParsedCompose>;
 }
 
@@ -89,16 +89,16 @@ export class StackFetcher<C extends Requester> {
   async #fetch(
     name: string,
     { place: location, source }: { readonly place: GitLocation; readonly source: GitSource },
-    { limitMs, known, parse, signal }: ReadOptions<C>,
+    { timeoutMs, deployedCommit, parse, signal }: ReadOptions<C>,
   ): Promise<FetchedStack | undefined> {
-    const timeout = new FetchTimeout(this.#ports, limitMs, source.address.host);
+    const timeout = new FetchTimeout(this.#ports, timeoutMs, source.address.host);
     try {
       return await this.#ports.withRepository(
         source,
         AbortSignal.any([signal, timeout.signal]),
         async (repository) => {
           const found = await repository.find(location.ref);
-          if (found.commit === known) {
+          if (found.commit === deployedCommit) {
             return undefined;
           }
           const commit = await repository.fetch(found);
@@ -108,7 +108,7 @@ export class StackFetcher<C extends Requester> {
               read: (paths) => repository.read(commit.id, paths),
               list: (path) => repository.list(commit.id, path),
             },
-            (text) => timeout.without(() => parse(text)),
+            (text) => timeout.pauseDuring(() => parse(text)),
           );
           return { commit, stack, hostKeys: await repository.hostKeys() };
         },

@@ -229,7 +229,7 @@ export class ManagerComponents {
       clusterId,
       timers: processTimers,
       log: this.#log.child({ component: 'backups' }),
-      imageBook: dispatcher.images,
+      imageIndex: dispatcher.images,
       onApplied: (callback) => replica.store.onApplied(callback),
       // A deposed leader learns of its successor here, which stops the loop.
       confirmLeadership: () => catchUp(raft, replica),

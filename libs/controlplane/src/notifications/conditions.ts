@@ -168,14 +168,14 @@ function problemCondition(
       return undefined;
     case 'manager':
     case 'node': {
-      const { kind, node, trouble } = problem;
+      const { kind, node, cause } = problem;
       if (kind === 'node' && problem.family === 'warn') {
         // See `nodeConditions`.
         return undefined;
       }
       const key = `${kind}:${node.id}`;
       // A node has a minute to reconnect, for example after an election.
-      return { key, kind, severity, name: nodeName(node), finding: trouble, holdMs: MINUTE_MS };
+      return { key, kind, severity, name: nodeName(node), finding: cause, holdMs: MINUTE_MS };
     }
     case 'service': {
       const { service, state } = problem;

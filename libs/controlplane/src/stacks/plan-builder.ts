@@ -21,7 +21,7 @@ export interface ObjectChange {
   readonly before: PlannedObject | undefined;
   readonly after: PlannedObject | undefined;
   /** See StackChange. */
-  readonly wanted?: ServiceSpec | undefined;
+  readonly desired?: ServiceSpec | undefined;
 }
 
 /** Returns the effect of a change on one object and, for a service, on its tasks. */
@@ -31,9 +31,9 @@ export function toPlanAction(tx: WriteTx, change: ObjectChange): PlanAction {
   const changes =
     change.op === 'remove' ? [] : fieldChanges(toReadable(tx, before), current).filter(isSignificant);
   const drift =
-    change.wanted === undefined
+    change.desired === undefined
       ? []
-      : fieldChanges(current, readableSpec(tx, change.wanted)).filter(isSignificant);
+      : fieldChanges(current, readableSpec(tx, change.desired)).filter(isSignificant);
   const tasks =
     kind === 'service'
       ? taskImpact(tx, before as Service | undefined, change.op === 'remove' ? undefined : (after as Service))

@@ -53,7 +53,7 @@ export class StackBatches<C extends Requester> {
     const done: StackChange[] = [];
     try {
       const value = await dryRun(this.#ports, caller, (tx) =>
-        this.#ports.authorizer.withinHostRights(tx, caller, change.validate),
+        this.#ports.authorizer.enforceHostPermissions(tx, caller, change.validate),
       );
       await this.#writeBatches(caller, change, done);
       return await change.finish(value, done);

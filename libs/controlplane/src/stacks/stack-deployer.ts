@@ -54,13 +54,13 @@ export interface DeployResult extends Omit<ResponseOf<'deployStack'>, 'item'> {
 
 interface Outcome extends Deployed {
   /** Warnings about conditions of the cluster that may prevent tasks from starting. */
-  readonly doubts: readonly FieldProblem[];
+  readonly warnings: readonly FieldProblem[];
   readonly volumes: VolumeProblems;
 }
 
 interface DeployRequest<C> {
   readonly stack: DesiredStack;
-  readonly how: DeployOptions;
+  readonly options: DeployOptions;
   readonly packed: string | undefined;
   readonly planId: string | undefined;
   readonly follow: GitStateUpdate | undefined;
@@ -92,12 +92,12 @@ export class StackDeployer<C extends Requester> {
         caller,
         (tx) =>
           this.#deploy(tx, stack, {
-            how: { prune: body.prune !== false, isReset: body.reset === true, isBlind: true },
+            options: { prune: body.prune !== false, isReset: body.reset === true, isBlind: true },
             caller,
           }),
         stack.hostAccessPositions,
       );
-      const { actions, doubts, volumes } = value;
+      const { actions, warnings: doubts, volumes } = value;
       return toPlan({
         ...base,
         actions,
@@ -128,8 +128,8 @@ export class StackDeployer<C extends Requester> {
     const packed = await this.sources.pack(stack);
     await this.#ports.images.settle(stack.services, caller);
     const allWarnings = follow === undefined ? [...warnings, ...this.#gitWarnings(name)] : warnings;
-    const how = defined<DeployOptions>({ prune: prune !== false, isReset: reset === true, message });
-    const request = { stack, how, packed, planId: body.planId, follow, caller };
+    const options = defined<DeployOptions>({ prune: prune !== false, isReset: reset === true, message });
+    const request = { stack, options, packed, planId: body.planId, follow, caller };
     this.#batches.assertUnlocked(name);
     const { value, rev } = await this.#write(request)
       .catch((error: unknown) => {
@@ -148,7 +148,7 @@ export class StackDeployer<C extends Requester> {
       plan: toPlan({
         baseRev,
         actions: value.actions,
-        warnings: orderWarnings(allWarnings, [...value.doubts, ...value.volumes.warnings]),
+        warnings: orderWarnings(allWarnings, [...value.warnings, ...value.volumes.warnings]),
       }),
       ...(messages.length === 0 ? {} : { warnings: messages }),
     };
@@ -158,7 +158,7 @@ export class StackDeployer<C extends Requester> {
   #write(request: DeployRequest<C>, validated?: Outcome): Promise<UpdateResult<Outcome>> {
     const { stack, packed, follow, caller } = request;
     const { name } = stack;
-    const write = (how: DeployOptions) =>
+    const write = (options: DeployOptions) =>
       this.#ports.writer.write<Outcome>(
         caller,
         {
@@ -177,7 +177,10 @@ export class StackDeployer<C extends Requester> {
         },
         (tx) => {
           const git = follow?.(tx.byName('stack', name), tx.nowMs);
-          const deployed = this.#deploy(tx, stack, { how: defined({ ...request.how, git, ...how }), caller });
+          const deployed = this.#deploy(tx, stack, {
+            options: defined({ ...request.options, git, ...options }),
+            caller,
+          });
           assertNoBlockers(deployed.volumes);
           assertPlan(request.planId, deployed.actions);
           recordHistory(tx, deployed, caller);
@@ -194,32 +197,33 @@ export class StackDeployer<C extends Requester> {
   }
 
   #writeInBatches(request: DeployRequest<C>, tooLarge: unknown): Promise<UpdateResult<Outcome>> {
-    const { stack, how, caller } = request;
+    const { stack, options, caller } = request;
     const { name } = stack;
     const after = (done: readonly StackChange[]): DeployOptions => {
       const services = done.filter(({ kind, op }) => kind === 'service' && op !== 'remove');
-      return { ...how, deployed: new Map(services.map((service) => [service.name, service.id])) };
+      return { ...options, deployed: new Map(services.map((service) => [service.name, service.id])) };
     };
     return this.#batches.apply(caller, {
       name,
       action: 'stack.deploy',
       validate: (tx) => {
-        if (!fitsInBatches(tx, this.#input(tx, stack, { how, caller }))) {
+        if (!fitsInBatches(tx, this.#input(tx, stack, { options, caller }))) {
           throw tooLarge;
         }
-        const outcome = this.#deploy(tx, stack, { how, caller });
+        const outcome = this.#deploy(tx, stack, { options, caller });
         assertNoBlockers(outcome.volumes);
         assertPlan(request.planId, outcome.actions);
         return outcome;
       },
       batch: (tx, limit, done) => {
-        const input = this.#input(tx, stack, { how: after(done), caller });
+        const input = this.#input(tx, stack, { options: after(done), caller });
         const changes = deployStackBatch(tx, { ...input, limit }, this.#ports);
         const revision = (tx.byName('stack', name)?.revision ?? 0) + 1;
-        recordServiceChanges(tx, { name, revision, message: how.message }, changes, caller);
+        recordServiceChanges(tx, { name, revision, message: options.message }, changes, caller);
         return changes;
       },
-      finish: (outcome, done) => this.#write({ ...request, how: after(done), planId: undefined }, outcome),
+      finish: (outcome, done) =>
+        this.#write({ ...request, options: after(done), planId: undefined }, outcome),
     });
   }
 
@@ -265,7 +269,7 @@ export class StackDeployer<C extends Requester> {
   #input(
     tx: WriteTx,
     stack: DesiredStack,
-    { how, caller }: Pick<DeployRequest<C>, 'how' | 'caller'>,
+    { options, caller }: Pick<DeployRequest<C>, 'options' | 'caller'>,
   ): DeployStackInput {
     return {
       name: stack.name,
@@ -275,7 +279,7 @@ export class StackDeployer<C extends Requester> {
       services: stack.services,
       images: this.#ports.images.ofStack(tx, stack.services),
       oneShotCandidates: stack.oneShotCandidates,
-      ...how,
+      ...options,
       ...stack.stored,
       deployedBy: caller.principal.name,
     };
@@ -284,12 +288,12 @@ export class StackDeployer<C extends Requester> {
   #deploy(
     tx: WriteTx,
     stack: DesiredStack,
-    { how, caller }: { readonly how: DeployOptions; readonly caller: C },
+    { options, caller }: { readonly options: DeployOptions; readonly caller: C },
   ): Outcome {
     // The caller may have lost the permission while the file was parsed.
     this.#ports.authorizer.assertMayDeploy(tx, caller);
     const before = snapshotOf(tx, stack.name);
-    const result = deployStack(tx, this.#input(tx, stack, { how, caller }), this.#ports);
+    const result = deployStack(tx, this.#input(tx, stack, { options, caller }), this.#ports);
     const actions = result.changes
       .filter(({ op, id }) => op !== 'remove' || !isOldVersion(before.get(id)))
       .map((change) =>
@@ -318,7 +322,7 @@ export class StackDeployer<C extends Requester> {
     return {
       stack: result.stack,
       actions,
-      doubts: [...sockets, ...addressWarnings(tx, stack.name), ...builds],
+      warnings: [...sockets, ...addressWarnings(tx, stack.name), ...builds],
       volumes,
     };
   }

@@ -19,7 +19,7 @@ export interface StackAuthorizer<C> {
   /** @throws SwarmError unless the caller has the permission `stack.write` in this state. */
   assertMayDeploy(tx: WriteTx, caller: C): void;
   /** Runs `change`. @throws SwarmError if it gives a service host access that the caller may not grant. */
-  withinHostRights<T>(tx: WriteTx, caller: C, change: (tx: WriteTx) => T): T;
+  enforceHostPermissions<T>(tx: WriteTx, caller: C, change: (tx: WriteTx) => T): T;
   /** Reports the host access that the services in `tx` have gained since `before`. */
   reviewHostAccess(
     tx: ReadTx,

@@ -98,13 +98,13 @@ export class UpgradeController implements Controller {
 
   #next(tx: ReadTx, upgrade: Upgrade): Upgrade {
     const nowMs = this.#ports.clock.nowMs();
-    const knowledge: UpgradeLeaderState = {
+    const state: UpgradeLeaderState = {
       nowMs,
       reportOf: (nodeId) => this.#reports.get(nodeId),
       holds: (digest) => this.#ports.packages.find(digest) !== undefined,
       isBehind: (nodeId) => this.#ports.isBehind(nodeId),
     };
-    return advanceUpgrade(upgrade, observeCluster(tx, knowledge), nowMs);
+    return advanceUpgrade(upgrade, observeCluster(tx, state), nowMs);
   }
 
   async #advance(): Promise<void> {

@@ -24,7 +24,7 @@ export interface Membership {
   readonly network: Network;
   readonly aliases: readonly string[];
   /** The static VIP, if the spec sets one. */
-  readonly wanted?: string | undefined;
+  readonly requested?: string | undefined;
 }
 
 /**
@@ -49,7 +49,7 @@ export function membershipsOf(tx: ReadTx, spec: Service['spec']): Result<Members
       return fail('failed_precondition', `network ${target} not found`, { details: { network: target } });
     }
     if (isOverlay(network.spec)) {
-      memberships.push({ network, aliases: aliases ?? [], wanted: ipv4Address });
+      memberships.push({ network, aliases: aliases ?? [], requested: ipv4Address });
     }
   }
   const waiting = memberships.find(({ network }) => network.ipam === undefined);
@@ -79,7 +79,7 @@ export function chooseEndpoint(
     return memberships;
   }
   const virtualIps: ServiceEndpoint['virtualIps'] = [];
-  for (const { network, wanted: staticIp } of memberships.value) {
+  for (const { network, requested: staticIp } of memberships.value) {
     const previous = service.endpoint?.virtualIps.find(({ networkId }) => networkId === network.id);
     if (previous !== undefined && (staticIp === undefined || previous.address.startsWith(`${staticIp}/`))) {
       virtualIps.push(previous);
@@ -88,7 +88,7 @@ export function chooseEndpoint(
     const address =
       staticIp === undefined
         ? allocator.choose(tx, network)
-        : staticAddress(tx, network, { wanted: staticIp, service });
+        : staticAddress(tx, network, { requested: staticIp, service });
     if (!address.ok) {
       return address;
     }
@@ -101,7 +101,7 @@ export function chooseEndpoint(
 function staticAddress(
   tx: ReadTx,
   network: Network,
-  { wanted: staticIp, service }: { readonly wanted: string; readonly service: Service },
+  { requested: staticIp, service }: { readonly requested: string; readonly service: Service },
 ): Result<string> {
   const pool = (network.ipam ?? []).find((config) => staticAddressProblem(staticIp, [config]) === undefined);
   const owner = tx.ownerOfAddress(network.id, staticIp);

@@ -24,10 +24,12 @@ class AttachmentFixture extends TestStore {
 
   /** Reports a node's containers. Returns `<address>` or `<code>: <message>` for each requested network. */
   report(nodeId: string, ...containers: NodeContainer[]): string[] {
-    const { places, isWhole } = this.run((tx) => setAttachments(tx, { nodeId, containers }, this));
+    const { results: places, isComplete } = this.run((tx) =>
+      setAttachments(tx, { nodeId, containers }, this),
+    );
     checkUniqueAllocations(this.view);
     expect(findAddressLeak(this.view)).toBeUndefined();
-    expect(isWhole).toBe(true);
+    expect(isComplete).toBe(true);
     return places.map((result) =>
       'error' in result ? `${result.error.code}: ${result.error.message}` : result.address,
     );

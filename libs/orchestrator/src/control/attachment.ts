@@ -40,14 +40,14 @@ export type AttachmentResult = {
 
 /**
  * Reconciles a node's attachments with `containers`, the full list of its standalone containers on overlay networks.
- * Releases the attachments of unlisted containers. Each request succeeds or fails independently. If `isWhole` is false,
+ * Releases the attachments of unlisted containers. Each request succeeds or fails independently. If `isComplete` is false,
  * the batch limit was reached and the caller repeats the call.
  */
 export function setAttachments(
   tx: WriteTx,
   { nodeId, containers }: { readonly nodeId: string; readonly containers: readonly NodeContainer[] },
   env: ControlEnv & { readonly allocator: AddressAllocator },
-): { readonly places: readonly AttachmentResult[]; readonly isWhole: boolean } {
+): { readonly results: readonly AttachmentResult[]; readonly isComplete: boolean } {
   if (tx.get('node', nodeId) === undefined) {
     throw new SwarmError('not_found', `node ${nodeId} is not part of this cluster`);
   }
@@ -68,14 +68,14 @@ export function setAttachments(
   const results: AttachmentResult[] = [];
   for (const container of containers) {
     if (changes >= CHANGES_MAX) {
-      return { places: results, isWhole: false };
+      return { results, isComplete: false };
     }
     const before = existing.get(container.containerId);
     const allocated = allocateAddresses(tx, container, { before, allocator: env.allocator });
-    results.push(...allocated.places);
+    results.push(...allocated.results);
     changes += writeAttachment(tx, { nodeId, container, before, networks: allocated.networks }, env) ? 1 : 0;
   }
-  return { places: results, isWhole: changes < CHANGES_MAX };
+  return { results, isComplete: changes < CHANGES_MAX };
 }
 
 /** Returns whether the store changed. */
@@ -111,13 +111,13 @@ function allocateAddresses(
   tx: ReadTx,
   { containerId, networks }: NodeContainer,
   context: { readonly before: Attachment | undefined; readonly allocator: AddressAllocator },
-): { readonly places: AttachmentResult[]; readonly networks: NetworkAttachment[] } {
+): { readonly results: AttachmentResult[]; readonly networks: NetworkAttachment[] } {
   const results: AttachmentResult[] = [];
   const joined = new Map<string, NetworkAttachment>();
   for (const request of networks) {
     try {
       const network = resolveNetwork(tx, request.network);
-      const address = addressFor(tx, network, { wish: request, ...context });
+      const address = addressFor(tx, network, { request, ...context });
       const aliases = request.aliases.length > 0 ? { aliases: [...request.aliases] } : {};
       joined.set(network.id, { networkId: network.id, addresses: [address], ...aliases });
       const { name: networkName } = network.spec;
@@ -129,7 +129,7 @@ function allocateAddresses(
       results.push({ containerId, network: request.network, error });
     }
   }
-  return { places: results, networks: [...joined.values()] };
+  return { results, networks: [...joined.values()] };
 }
 
 /** Returns an address in CIDR notation. @throws SwarmError if none can be allocated. */
@@ -137,13 +137,13 @@ function addressFor(
   tx: ReadTx,
   network: Network,
   context: {
-    readonly wish: AttachmentRequest;
+    readonly request: AttachmentRequest;
     readonly before: Attachment | undefined;
     readonly allocator: AddressAllocator;
   },
 ): string {
   const { name, attachable } = network.spec;
-  const staticIp = context.wish.address;
+  const staticIp = context.request.address;
   const held = context.before?.networks.find(({ networkId }) => networkId === network.id)?.addresses[0];
   if (held !== undefined && (staticIp === undefined || addressOf(held) === staticIp)) {
     return held;

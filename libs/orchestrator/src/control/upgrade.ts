@@ -55,7 +55,7 @@ export function beginUpgrade(tx: WriteTx, input: UpgradeInput, env: ControlEnv):
     );
   }
   const plan = planClusterUpgrade(tx, input.packages);
-  const [blocker] = plan.refusals;
+  const [blocker] = plan.blockers;
   if (plan.missing.length > 0 && !input.skipMissing) {
     const nodes = plan.missing.map(({ name, reason }) => `${name}: ${reason}`).join('\n');
     throw new SwarmError(

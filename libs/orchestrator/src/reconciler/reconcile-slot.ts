@@ -100,7 +100,7 @@ function reconcileTasks(slot: Slot, input: ReconcileInput, plan: TaskPlan): Slot
   const isFinished = kept.length === 0 && created === undefined && isSlotFinished(slot, input);
   const facts = slotFacts(slot, {
     service,
-    wanted: kept,
+    desired: kept,
     stopping,
     isFinished,
     hasSuccessor: created !== undefined,

@@ -99,7 +99,7 @@ export function slotFacts(
   slot: Slot,
   input: {
     readonly service: Service;
-    readonly wanted: readonly Task[];
+    readonly desired: readonly Task[];
     readonly stopping: readonly Task[];
     readonly hasSuccessor: boolean;
     readonly isFinished: boolean;
@@ -107,8 +107,8 @@ export function slotFacts(
 ): SlotFacts {
   return {
     slot,
-    current: input.wanted.filter((task) => isTaskCurrent(input.service, task)),
-    outdated: input.wanted.filter((task) => !isTaskCurrent(input.service, task)),
+    current: input.desired.filter((task) => isTaskCurrent(input.service, task)),
+    outdated: input.desired.filter((task) => !isTaskCurrent(input.service, task)),
     stopping: input.stopping,
     hasSuccessor: input.hasSuccessor,
     isFinished: input.isFinished,

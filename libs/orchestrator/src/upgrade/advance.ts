@@ -18,7 +18,7 @@ export interface ObservedNode {
   /** Whether the agent reports installations. A downgraded agent may not. */
   readonly reportsInstallations: boolean;
   /** Undefined on workers. */
-  readonly manager: { readonly isLeader: boolean; readonly isWell: boolean } | undefined;
+  readonly manager: { readonly isLeader: boolean; readonly isHealthy: boolean } | undefined;
   /** The tasks that have been running stably on the node. */
   readonly taskIds: readonly string[];
   /** The node's latest report. Undefined until this leader receives one. */
@@ -238,7 +238,7 @@ class UpgradePass {
     if (!isSameVersion(observed.version, target)) {
       return `the node runs ${observed.version} instead of ${target}`;
     }
-    return observed.manager?.isWell === false ? 'the manager on this node is unreachable' : undefined;
+    return observed.manager?.isHealthy === false ? 'the manager on this node is unreachable' : undefined;
   }
 
   #watch(node: UpgradeNode, observed: ObservedNode): UpgradeNode {

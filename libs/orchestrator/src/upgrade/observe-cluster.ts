@@ -20,7 +20,8 @@ export interface UpgradeLeaderState {
 /** Builds the input of a reconcile pass from the store and the leader's state. */
 export function observeCluster(tx: ReadTx, leader: UpgradeLeaderState): ObservedCluster {
   const { reportOf, holds, isBehind, nowMs } = leader;
-  const isWell = ({ id, manager }: Node): boolean => manager?.reachability === 'reachable' && !isBehind(id);
+  const isHealthy = ({ id, manager }: Node): boolean =>
+    manager?.reachability === 'reachable' && !isBehind(id);
   return {
     node: (nodeId): ObservedNode | undefined => {
       const node = tx.get('node', nodeId);
@@ -34,7 +35,7 @@ export function observeCluster(tx: ReadTx, leader: UpgradeLeaderState): Observed
             manager:
               node.manager === undefined
                 ? undefined
-                : { isLeader: node.manager.isLeader, isWell: isWell(node) },
+                : { isLeader: node.manager.isLeader, isHealthy: isHealthy(node) },
             taskIds: tx
               .tasksByNode(nodeId)
               .filter((task) => hasSettled(task, nowMs))
@@ -44,7 +45,7 @@ export function observeCluster(tx: ReadTx, leader: UpgradeLeaderState): Observed
     },
     unhealthyManagers: tx
       .list('node')
-      .filter((node) => node.manager !== undefined && !isWell(node))
+      .filter((node) => node.manager !== undefined && !isHealthy(node))
       .map(nameOfNode),
     holds,
     failureOf: (taskId) => {

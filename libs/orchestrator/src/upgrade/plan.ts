@@ -23,7 +23,7 @@ export interface UpgradePlan {
   /** The nodes that cannot be upgraded, and why. */
   readonly missing: readonly { readonly nodeId: string; readonly name: string; readonly reason: string }[];
   /** Why the upgrade cannot start. Empty if it can. */
-  readonly refusals: readonly string[];
+  readonly blockers: readonly string[];
 }
 
 /** Maps `uname -m` to the package architecture. */
@@ -60,7 +60,7 @@ export function planUpgrade(
       planned.push({ nodeId, name, version, package: isUpToDate ? undefined : found });
     }
   }
-  return { nodes: planned, missing, refusals: blockersOf(ordered, planned, isLocked) };
+  return { nodes: planned, missing, blockers: blockersOf(ordered, planned, isLocked) };
 }
 
 /** Returns the package for a node, or a message that explains why there is none. */

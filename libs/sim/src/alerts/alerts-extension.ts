@@ -79,7 +79,7 @@ export class AlertsExtension implements ControllersExtension {
       });
     }
     schedulePoisson(
-      { queue: world.queue, random, isOn: () => world.isHarmful },
+      { queue: world.queue, random, isOn: () => world.isSafetyPhase },
       VOLUME_EVENTS_PER_MINUTE,
       () => {
         this.#volumeCount += 1;
@@ -158,11 +158,11 @@ export class AlertsExtension implements ControllersExtension {
     const { world, random, plant } = this.#context;
     const term = this.#terms.get(nodeId);
     const failures = this.#failures.get(message.id) ?? 0;
-    const isFailing = world.isHarmful && failures < FAILURES_PER_MESSAGE_MAX && random.chance(0.3);
+    const isFailing = world.isSafetyPhase && failures < FAILURES_PER_MESSAGE_MAX && random.chance(0.3);
     const latencyMs = 1 + random.nextInt(100);
     if (!isFailing || random.chance(0.5)) {
       world.queue.after(latencyMs, () => {
-        world.trace.note(world.queue.nowMs, 'alert', message.title);
+        world.trace.record(world.queue.nowMs, 'alert', message.title);
         world.check(() => this.#receiver.receive(message));
       });
     }

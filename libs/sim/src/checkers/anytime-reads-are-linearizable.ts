@@ -11,7 +11,7 @@ export class AnytimeReadsAreLinearizable {
   }
 
   /** Registers a read and returns its context. */
-  ask(lastCommitted: number): number {
+  begin(lastCommitted: number): number {
     this.#count += 1;
     this.#open.set(this.#count, lastCommitted);
     return this.#count;

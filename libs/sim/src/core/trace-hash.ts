@@ -6,7 +6,7 @@ export class TraceHash {
   #high = 0x1234567;
 
   /** Adds an event to the hash. */
-  note(...values: readonly (number | string)[]): void {
+  record(...values: readonly (number | string)[]): void {
     for (const item of values) {
       if (typeof item === 'number') {
         this.#mix(item & 0xffff);

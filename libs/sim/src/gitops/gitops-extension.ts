@@ -74,7 +74,7 @@ export class GitOpsExtension implements ControllersExtension {
 
   start(): void {
     const { world, random } = this.#context;
-    const schedule = { queue: world.queue, random, isOn: () => world.isHarmful };
+    const schedule = { queue: world.queue, random, isOn: () => world.isSafetyPhase };
     schedulePoisson(schedule, PUSHES_PER_MINUTE, () => this.#polled.repository.push());
     schedulePoisson(schedule, PUSHES_PER_MINUTE, () => this.#pushWithWebhook());
     schedulePoisson(schedule, PUSHES_PER_MINUTE / 4, () => this.#syncManually(random.pick(this.#stacks)));
@@ -151,7 +151,7 @@ export class GitOpsExtension implements ControllersExtension {
     this.#newestTerm = Math.max(this.#newestTerm, raftStatus().term);
     const deposed = this.#leaders().find((leader) => leader.nodeId !== nodeId);
     world.queue.after(100, () => {
-      if (deposed !== undefined && world.isHarmful) {
+      if (deposed !== undefined && world.isSafetyPhase) {
         this.#pushWithWebhook(deposed);
       }
     });
@@ -200,7 +200,7 @@ export class GitOpsExtension implements ControllersExtension {
   /** A user requests a sync, or tries to switch to a branch that does not exist. */
   #syncManually({ name, settings }: SyncedStack): void {
     const leader = this.#anyLeader();
-    const order = { name, caller: CALLER, limitMs: 20_000 };
+    const order = { name, caller: CALLER, timeoutMs: 20_000 };
     const change = this.#context.random.chance(0.5) ? { settings: { ...settings, ref: 'missing' } } : {};
     leader?.process.whenAwake(() => {
       leader.loop.current?.deploy({ ...order, ...change }).catch(() => undefined);
@@ -215,7 +215,7 @@ export class GitOpsExtension implements ControllersExtension {
   /** One round trip to the Git server. While faults are injected, it may fail or hang until it is aborted. */
   async #respond(manager: ManagerParts, signal: AbortSignal): Promise<void> {
     const { world, random } = this.#context;
-    const isFailing = world.isHarmful && random.chance(0.1);
+    const isFailing = world.isSafetyPhase && random.chance(0.1);
     const isHanging = isFailing && random.chance(0.3);
     signal.throwIfAborted();
     await new Promise<void>((resolve) => {
@@ -234,7 +234,7 @@ export class GitOpsExtension implements ControllersExtension {
   /** The latency of one step of a sync. During some slow steps, the leadership moves away and returns. */
   #delay({ nodeId, process }: ManagerParts): Promise<void> {
     const { world, random } = this.#context;
-    const isSlow = world.isHarmful && random.chance(0.1);
+    const isSlow = world.isSafetyPhase && random.chance(0.1);
     const others = [...this.#managers.keys()].filter((other) => other !== nodeId);
     if (this.#hasFailovers && isSlow && others.length > 0 && random.chance(0.3)) {
       const other = random.pick(others);
@@ -272,7 +272,7 @@ export class GitOpsExtension implements ControllersExtension {
     const { queue, trace } = this.#context.world;
     const previous = stack.deployed.commit;
     const text = `stack ${stack.name} deployed commit ${String(deployed.commit)} after commit ${String(previous)}`;
-    trace.note(queue.nowMs, text);
+    trace.record(queue.nowMs, text);
     if (deployed.commit === previous) {
       throw new Violation('anytime_oneDeployPerCommit', text);
     }

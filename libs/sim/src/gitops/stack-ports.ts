@@ -20,7 +20,7 @@ export function stackPorts(
     history: { stackSource: unused },
     authorizer: {
       assertMayDeploy: () => undefined,
-      withinHostRights: (tx, _caller, change) => change(tx),
+      enforceHostPermissions: (tx, _caller, change) => change(tx),
       reviewHostAccess: () => NO_PROBLEMS,
       maskFor: () => undefined,
     },

@@ -41,17 +41,17 @@ export class GroupHistory {
     return present(this.#safeties[this.#epochOf(raftId).group], 'group');
   }
 
-  isOfNewest(raftId: number): boolean {
+  isInNewestEpoch(raftId: number): boolean {
     return this.#epochOf(raftId).group === this.#safeties.length - 1;
   }
 
   /** Reports whether a member has stopped after learning that it was removed. */
-  isLeftBehind(raftId: number): boolean {
+  isEvicted(raftId: number): boolean {
     return this.#evicted.has(raftId);
   }
 
   /** Registers a founding member. */
-  found(raftId: number): void {
+  addFounder(raftId: number): void {
     this.#epochs.set(raftId, { group: 0, begunMs: 0 });
   }
 
@@ -61,7 +61,7 @@ export class GroupHistory {
   }
 
   /** Starts a new epoch whose only member is `raftId`. */
-  beginAnew(raftId: number, nowMs: number): void {
+  startEpoch(raftId: number, nowMs: number): void {
     this.#epochs.set(raftId, { group: this.#safeties.push(new RaftSafety()) - 1, begunMs: nowMs });
   }
 
@@ -69,7 +69,7 @@ export class GroupHistory {
    * Reports whether the receiver admits the sender. A removed sender is notified and stops. Before the first recovery
    * all senders are admitted, so removed members can disrupt the group, which real connections would prevent.
    */
-  lets({ from, to }: Route): boolean {
+  admits({ from, to }: Route): boolean {
     const receiver = this.#members.get(to);
     if (this.#safeties.length === 1 || receiver?.isUp !== true) {
       return true;
@@ -99,7 +99,7 @@ export class GroupHistory {
     for (const { raftId: from, node } of this.#members.values()) {
       for (const { raftId: to } of node?.membership.members ?? []) {
         if (!isCut(from, to)) {
-          this.lets({ from, to });
+          this.admits({ from, to });
         }
       }
     }
@@ -109,11 +109,11 @@ export class GroupHistory {
    * Returns the members that still run in an old epoch although they know a member of the newest one. A member whose
    * peers have all stopped cannot lead, and one that had removed the survivor was instructed to.
    */
-  leftOver(): readonly number[] {
+  staleMembers(): readonly number[] {
     return [...this.#members.values()]
       .filter(({ raftId, node }) => {
         const peers = node?.membership.members ?? [];
-        return !this.isOfNewest(raftId) && peers.some((member) => this.isOfNewest(member.raftId));
+        return !this.isInNewestEpoch(raftId) && peers.some((member) => this.isInNewestEpoch(member.raftId));
       })
       .map(({ raftId }) => raftId);
   }

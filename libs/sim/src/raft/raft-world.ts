@@ -70,7 +70,7 @@ export class RaftWorld {
     this.#lastRaftId = founders.length;
     const stored = bootstrapState(founders);
     for (const { raftId } of founders) {
-      this.#groups.found(raftId);
+      this.#groups.addFounder(raftId);
       this.#addMember(raftId).disk.format(stored);
     }
   }
@@ -86,7 +86,7 @@ export class RaftWorld {
       observer: {
         onSend: (message) => {
           this.#groups.safetyOf(raftId).onMessage(message);
-          this.#trace.note(this.#queue.nowMs, message.type, message.from, message.to, message.term);
+          this.#trace.record(this.#queue.nowMs, message.type, message.from, message.to, message.term);
           return this.#network.send(message);
         },
         onLeader: (leader) => {
@@ -110,13 +110,13 @@ export class RaftWorld {
 
   #onApplied({ raftId, application }: SimMember<SimApplication>): void {
     const { logIndex, digest } = application;
-    this.#trace.note(raftId, logIndex, digest);
+    this.#trace.record(raftId, logIndex, digest);
     this.#groups.safetyOf(raftId).onApplied(raftId, logIndex, digest);
   }
 
   #deliver(message: Message): void {
     const member = this.#members.get(message.to);
-    const isUp = member?.isUp === true && this.#groups.lets(message);
+    const isUp = member?.isUp === true && this.#groups.admits(message);
     if (isUp) {
       member.receive(message);
     }
@@ -179,7 +179,7 @@ export class RaftWorld {
       this.#isolateOneMember();
     }
     const { survivor, lost } = recoverByForce([...this.#members.values()], this.#random, memberOf);
-    this.#groups.beginAnew(survivor.raftId, this.#queue.nowMs);
+    this.#groups.startEpoch(survivor.raftId, this.#queue.nowMs);
     survivor.start();
     this.#network.partition(
       [survivor.raftId],
@@ -209,7 +209,7 @@ export class RaftWorld {
   }
 
   #checkLogs(): void {
-    const running = this.#running().filter(({ raftId }) => this.#groups.isOfNewest(raftId));
+    const running = this.#running().filter(({ raftId }) => this.#groups.isInNewestEpoch(raftId));
     this.#groups.safety.checkLogs(running.map((member) => member.running));
   }
 
@@ -277,7 +277,7 @@ export class RaftWorld {
     }
     const member = this.#random.pick(running);
     const safety = this.#groups.safetyOf(member.raftId);
-    member.read(safety.reads.ask(safety.lastCommitted));
+    member.read(safety.reads.begin(safety.lastCommitted));
   }
 
   #startNemesis(): void {
@@ -320,7 +320,7 @@ export class RaftWorld {
   #crashMember(member: SimMember<SimApplication>): void {
     this.#crashCount += 1;
     member.crash();
-    this.#trace.note(this.#queue.nowMs, 'crash', member.raftId);
+    this.#trace.record(this.#queue.nowMs, 'crash', member.raftId);
     if (this.#random.chance(this.scenario.flipShare)) {
       member.disk.flipBit(this.#random);
     }
@@ -330,7 +330,7 @@ export class RaftWorld {
   /** Restarts a member after a delay. A corrupt log fails the start, and is restored for the next attempt. */
   #startLater(member: SimMember<SimApplication>): void {
     this.#queue.after(50 + this.#random.nextInt(8_000), () => {
-      if (member.isUp || this.#groups.isLeftBehind(member.raftId)) {
+      if (member.isUp || this.#groups.isEvicted(member.raftId)) {
         return;
       }
       if (!startUnlessDamaged(member)) {
@@ -429,12 +429,12 @@ export class RaftWorld {
   /** The liveness phase. Stops all faults and checks eventually_allAgree: all members reach the same state. */
   #converge(): number {
     this.#isSafetyPhase = false;
-    this.#network.calm();
+    this.#network.stopFaults();
     for (const member of this.#members.values()) {
-      member.calm();
+      member.stopFaults();
       member.resume();
       member.disk.unflip();
-      if (!member.isUp && !this.#groups.isLeftBehind(member.raftId)) {
+      if (!member.isUp && !this.#groups.isEvicted(member.raftId)) {
         member.start();
       }
       member.pump();
@@ -453,18 +453,18 @@ export class RaftWorld {
       }
     }
     const details = this.#describe();
-    checkOneGroup(this.#groups.leftOver(), details);
+    checkOneGroup(this.#groups.staleMembers(), details);
     throw new Violation('eventually_allAgree', details);
   }
 
   #isConverged(committedBefore: number): boolean {
     const leaders = this.#running().filter(
-      ({ raftId, node }) => node?.isLeader === true && this.#groups.isOfNewest(raftId),
+      ({ raftId, node }) => node?.isLeader === true && this.#groups.isInNewestEpoch(raftId),
     );
     const leader = leaders[0]?.node;
     if (
       leader === undefined ||
-      this.#groups.leftOver().length > 0 ||
+      this.#groups.staleMembers().length > 0 ||
       leaders.length > 1 ||
       this.#groups.safety.lastCommitted <= committedBefore
     ) {

@@ -173,7 +173,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
   }
 
   /** Stops injecting disk latency. */
-  calm(): void {
+  stopFaults(): void {
     this.#isFaultFree = true;
   }
 

@@ -63,7 +63,7 @@ export class SimNetwork {
   }
 
   /** Stops injecting faults. */
-  calm(): void {
+  stopFaults(): void {
     this.heal();
     this.#faults = { latencyMs: [1, 5], lossShare: 0, duplicateShare: 0, reorderShare: 0 };
   }

@@ -165,7 +165,7 @@ export class SimBackups {
         if (manager.ports.view((tx) => tx.get('volume', volumeIdOf(node, name))?.stale) !== undefined) {
           continue;
         }
-        const hasFailed = world.isHarmful && random.chance(scenario.snapshotFailureShare);
+        const hasFailed = world.isSafetyPhase && random.chance(scenario.snapshotFailureShare);
         if (hasFailed && plant !== 'hideSnapshotError') {
           saved.push({ node, name, error: 'the containers could not be frozen' });
           continue;
@@ -211,7 +211,7 @@ export class SimBackups {
     signal.throwIfAborted();
     return new Promise((resolve, reject) => {
       manager.process.post(1 + random.nextInt(OPERATION_MS_MAX), () => {
-        if (world.isHarmful && random.chance(scenario.destinationFailureShare)) {
+        if (world.isSafetyPhase && random.chance(scenario.destinationFailureShare)) {
           reject(new SwarmError('unavailable', 'the backup destination did not respond'));
         } else {
           settle(effect, resolve, reject)();

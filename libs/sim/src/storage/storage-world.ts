@@ -100,14 +100,14 @@ export class StorageWorld implements WorldExtension {
   /** @throws Violation if an invariant is violated. */
   async run(): Promise<StorageRun> {
     const world = this.#world;
-    const schedule = { queue: world.queue, random: this.#random, isOn: () => world.isHarmful };
+    const schedule = { queue: world.queue, random: this.#random, isOn: () => world.isSafetyPhase };
     world.every(WRITE_MS, () => {
       world.hosts.forEach(({ nodeId, agent }) =>
         agent.engine.running.forEach((each) => this.#write(nodeId, each)),
       );
     });
     world.every(REMEDY_MS, () => {
-      if (!world.isHarmful) {
+      if (!world.isSafetyPhase) {
         world.guard(world.requests.command(this.#workload.remedy));
       }
     });
@@ -263,7 +263,7 @@ export class StorageWorld implements WorldExtension {
       nodeId,
       workMs: request.ask === 'pullVolume' ? PULL_WAIT_MS : 0,
       effect: () => {
-        this.#world.trace.note(this.#world.queue.nowMs, nodeId, request.ask);
+        this.#world.trace.record(this.#world.queue.nowMs, nodeId, request.ask);
         return this.#disk(nodeId).handle(request) as HostResponse<R['ask']>;
       },
     });

@@ -97,7 +97,7 @@ export class VolumeSessions {
           return;
         }
         const respond = settle(effect, resolve, reject);
-        const isLost = world.isHarmful && random.chance(scenario.lostResponseShare);
+        const isLost = world.isSafetyPhase && random.chance(scenario.lostResponseShare);
         if (isLost) {
           from.process.whenAwake(() => reject(new SwarmError('unavailable', 'the stream was reset')), life);
         } else if (!world.network.isCut(number, session.manager.number)) {

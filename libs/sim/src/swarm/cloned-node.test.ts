@@ -92,7 +92,7 @@ class CloneFixture {
       ...endpoint,
       describeEngine: () => ({ version: '1', labels: this.#labels }),
       role: () => 'worker',
-      roleWanted: noop,
+      onDesiredRole: noop,
       engine: new SimEngine({
         host: OTHER_HOST,
         queue,

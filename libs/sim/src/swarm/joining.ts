@@ -28,7 +28,7 @@ export function requestJoin(network: JoinNetwork, host: SimHost, onJoined: (raft
     });
   };
   const target = network.random.pick(network.hosts);
-  if (target === host || !target.manager.isWanted) {
+  if (target === host || !target.manager.isEnabled) {
     retry(RETRY_MS);
     return;
   }
@@ -47,7 +47,7 @@ export function requestJoin(network: JoinNetwork, host: SimHost, onJoined: (raft
   transmit(network, host.number, target.number, () => {
     const { plane } = target.manager;
     target.manager.process.whenAwake(() => {
-      plane?.takeIn({ nodeId: host.nodeId, addr: addressOf(host.number) }).then(
+      plane?.addManager({ nodeId: host.nodeId, addr: addressOf(host.number) }).then(
         (raftId) => {
           respond(() => {
             onJoined(raftId);

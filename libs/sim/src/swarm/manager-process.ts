@@ -9,7 +9,7 @@ export interface ManagerProcessPorts {
   readonly process: SimProcess;
   readonly newMember: (raftId: number) => SimMember<SimManager>;
   /** Sends join requests until one succeeds or the process crashes. */
-  readonly askToJoin: (onJoined: (raftId: number) => void) => void;
+  readonly requestJoin: (onJoined: (raftId: number) => void) => void;
 }
 
 /**
@@ -28,7 +28,7 @@ export class ManagerProcess {
   }
 
   /** Bootstraps a single-member group and starts. */
-  found(self: Member): void {
+  bootstrap(self: Member): void {
     this.#isEnabled = true;
     this.#member = this.#ports.newMember(self.raftId);
     this.#member.disk.format(bootstrapState([self]));
@@ -41,7 +41,7 @@ export class ManagerProcess {
   }
 
   /** Whether the host should run a manager. */
-  get isWanted(): boolean {
+  get isEnabled(): boolean {
     return this.#isEnabled;
   }
 
@@ -57,7 +57,7 @@ export class ManagerProcess {
       return startUnlessDamaged(this.#member);
     }
     this.process.start();
-    this.#ports.askToJoin((raftId) => {
+    this.#ports.requestJoin((raftId) => {
       this.#member = this.#ports.newMember(raftId);
       this.#member.start();
     });

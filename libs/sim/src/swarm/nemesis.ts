@@ -7,8 +7,8 @@ import type { WorldContext } from './world-context.ts';
 /** Schedules the faults of the safety phase. */
 export function startNemesis(world: WorldContext): void {
   const { scenario, random, queue } = world;
-  const schedule = { queue, random, isOn: () => world.isHarmful };
-  const managers = (): readonly SimHost[] => world.hosts.filter(({ manager }) => manager.isWanted);
+  const schedule = { queue, random, isOn: () => world.isSafetyPhase };
+  const managers = (): readonly SimHost[] => world.hosts.filter(({ manager }) => manager.isEnabled);
   schedulePoisson(schedule, scenario.managerCrashPerMinute, () => {
     crashManager(world, random.pick(managers()), true);
   });
@@ -65,7 +65,7 @@ function crashManager(
   }
   const { random } = world;
   world.crashCount += 1;
-  world.trace.note(world.queue.nowMs, 'manager crash', number);
+  world.trace.record(world.queue.nowMs, 'manager crash', number);
   world.connections.died(manager.process, isHostAlive);
   manager.crash();
   if (random.chance(world.scenario.flipShare)) {
@@ -77,7 +77,7 @@ function crashManager(
 /** Restarts a manager after a delay. A corrupt log fails the start, and is restored for the next attempt. */
 function startManagerLater(world: WorldContext, manager: ManagerProcess, downtimeMs = 50): void {
   world.queue.after(downtimeMs + world.random.nextInt(8_000), () => {
-    if (manager.isWanted && !manager.process.isUp && !manager.start()) {
+    if (manager.isEnabled && !manager.process.isUp && !manager.start()) {
       world.refusalCount += 1;
       manager.member?.disk.unflip();
       startManagerLater(world, manager);
@@ -95,7 +95,7 @@ function crashAgent(
     return;
   }
   world.crashCount += 1;
-  world.trace.note(world.queue.nowMs, isPowerLoss ? 'power loss' : 'agent crash', number);
+  world.trace.record(world.queue.nowMs, isPowerLoss ? 'power loss' : 'agent crash', number);
   world.connections.died(agent.process, !isPowerLoss);
   if (isPowerLoss) {
     agent.powerLoss();
@@ -120,7 +120,7 @@ function partition(world: WorldContext): void {
 }
 
 function pause(world: WorldContext, { agent, manager }: SimHost): void {
-  const isManager = manager.isWanted && world.random.chance(0.5);
+  const isManager = manager.isEnabled && world.random.chance(0.5);
   const durationMs = 500 + world.random.nextInt(6_000);
   if (isManager) {
     manager.pause();

@@ -35,7 +35,7 @@ export class Requests {
   }
 
   /** Whether no request is in flight. */
-  get areAnswered(): boolean {
+  get areSettled(): boolean {
     return this.#settledCount === this.#count;
   }
 
@@ -57,7 +57,7 @@ export class Requests {
       if (!isSwarmError(error)) {
         throw error;
       }
-      this.#world.trace.note(requestId, error.code);
+      this.#world.trace.record(requestId, error.code);
       return false;
     } finally {
       this.#settledCount += 1;
@@ -65,7 +65,7 @@ export class Requests {
   }
 
   /** Retries a command until it is acknowledged. */
-  insist(command: Command, onDone: () => void): void {
+  retryUntilAcknowledged(command: Command, onDone: () => void): void {
     let isDone = false;
     const attempt = (): void => {
       if (isDone) {

@@ -36,7 +36,7 @@ function assumeRole(world: WorldContext, host: SimHost, role: NodeRole): void {
     return;
   }
   host.role = role;
-  world.trace.note(world.queue.nowMs, role, host.number);
+  world.trace.record(world.queue.nowMs, role, host.number);
   if (role === 'manager') {
     host.manager.start();
   } else {

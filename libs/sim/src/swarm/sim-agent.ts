@@ -17,7 +17,7 @@ export interface SimAgentOptions {
   readonly describeEngine: () => NodeDescription['engine'] | undefined;
   readonly role: () => NodeRole;
   /** Called when the managers report the node's desired role. */
-  readonly roleWanted: (role: NodeRole) => void;
+  readonly onDesiredRole: (role: NodeRole) => void;
   readonly process: SimProcess;
   readonly engine: SimEngine;
   readonly random: Prng;
@@ -82,7 +82,7 @@ export class SimAgent {
       managersChanged: (managers) => {
         this.#managers = managers;
       },
-      roleRequested: this.#options.roleWanted,
+      roleRequested: this.#options.onDesiredRole,
       removed: () => {
         throw new Error(`${this.nodeId} was told that it is not part of the cluster`);
       },

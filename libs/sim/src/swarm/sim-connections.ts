@@ -116,7 +116,7 @@ class AgentEnd extends EventEmitter implements RpcSocket {
 
   received(frame: Uint8Array | undefined): void {
     if (frame === undefined) {
-      this.over();
+      this.finish();
     } else if (!this.#isClosed) {
       this.emit('message', Buffer.from(frame));
     }
@@ -130,14 +130,14 @@ class AgentEnd extends EventEmitter implements RpcSocket {
 
   close(): void {
     this.pipe?.send(undefined);
-    this.over();
+    this.finish();
   }
 
   terminate(): void {
     this.close();
   }
 
-  over(error?: Error): void {
+  finish(error?: Error): void {
     if (!this.#isClosed) {
       this.#isClosed = true;
       if (error !== undefined) {
@@ -198,7 +198,7 @@ class ManagerEnd implements Channel {
   close(_code?: number, reason = ''): void {
     if (this.isOpen) {
       this.pipe?.send(undefined);
-      this.over(reason);
+      this.finish(reason);
     }
   }
 
@@ -208,7 +208,7 @@ class ManagerEnd implements Channel {
 
   received(frame: Uint8Array | undefined): void {
     if (frame === undefined) {
-      this.over('closed');
+      this.finish('closed');
     } else if (this.#onFrame === undefined) {
       this.#buffered.push(frame);
     } else if (this.isOpen) {
@@ -216,7 +216,7 @@ class ManagerEnd implements Channel {
     }
   }
 
-  over(reason: string): void {
+  finish(reason: string): void {
     if (this.isOpen) {
       this.isOpen = false;
       this.#onClose?.(1000, reason);
@@ -254,7 +254,7 @@ export class SimConnections {
     const socket = new AgentEnd();
     const fail = (afterMs: number, message: string): void => {
       queue.after(afterMs, () => {
-        agent.process.whenAwake(() => socket.over(new Error(message)), agent.life);
+        agent.process.whenAwake(() => socket.finish(new Error(message)), agent.life);
       });
     };
     const delayMs = latencyMs[0] + random.nextInt(latencyMs[1] - latencyMs[0] + 1);
@@ -280,7 +280,7 @@ export class SimConnections {
       socket.received(frame === undefined ? undefined : toAgent(frame));
     };
     channel.pipe = new Pipe(this.#ports, { from: managerEnd, to: agent }, receive, () =>
-      channel.over('reset'),
+      channel.finish('reset'),
     );
     socket.pipe = new Pipe(
       this.#ports,
@@ -291,7 +291,7 @@ export class SimConnections {
           channel.received(received);
         }
       },
-      () => socket.over(),
+      () => socket.finish(),
     );
     this.#onProcessDeath(agent.process, () => socket.pipe?.send(undefined));
     this.#onProcessDeath(manager.process, () => channel.pipe?.send(undefined));

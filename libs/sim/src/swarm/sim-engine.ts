@@ -73,7 +73,7 @@ export class SimEngine {
   }
 
   /** Stops injecting random failures. Broken images still fail. */
-  calm(): void {
+  stopFaults(): void {
     this.#isFaultFree = true;
   }
 

@@ -76,7 +76,7 @@ export class SimGroup {
   }
 
   /** Adds another manager and returns its Raft ID. */
-  async takeIn(joining: { readonly nodeId: string; readonly addr: string }): Promise<number> {
+  async addManager(joining: { readonly nodeId: string; readonly addr: string }): Promise<number> {
     const admin = this.#ensureAdmin();
     admin.assertLeader();
     const { raftId } = await admin.addMember({ addr: joining.addr }, joining.nodeId);
@@ -115,7 +115,7 @@ export class SimGroup {
         self: (): Member => ({ raftId: node.raftId, ...self }),
         newRaftId,
         reportAddress: () => Promise.reject(new Error('no address changes here')),
-        isOpenToAll: false,
+        admitsAll: false,
         logger: silentLog,
       });
       if (this.#admitted !== undefined) {

@@ -216,9 +216,9 @@ export class SimManager implements MemberApplication {
   }
 
   /** Adds another manager and returns its Raft ID. */
-  takeIn(joining: { readonly nodeId: string; readonly addr: string }): Promise<number> {
+  addManager(joining: { readonly nodeId: string; readonly addr: string }): Promise<number> {
     this.#announce(joining.nodeId);
-    return this.#group.takeIn(joining);
+    return this.#group.addManager(joining);
   }
 
   accept(channel: Channel): void {

@@ -61,7 +61,7 @@ export class SwarmWorld implements WorldContext {
   readonly #swarmPlant: SwarmPlant | undefined;
   readonly #workload: Workload;
   readonly #extension: WorldExtension | undefined;
-  isHarmful = true;
+  isSafetyPhase = true;
   crashCount = 0;
   refusalCount = 0;
   /** The host of each member. Joining members get IDs far above the founder's. */
@@ -90,7 +90,7 @@ export class SwarmWorld implements WorldContext {
       random: this.#root.fork('connections'),
       latencyMs: this.scenario.latencyMs,
       isCut: (from, to) => this.network.isCut(from, to),
-      trace: (from, to, bytes) => this.trace.note(this.queue.nowMs, from, to, bytes),
+      trace: (from, to, bytes) => this.trace.record(this.queue.nowMs, from, to, bytes),
     });
     this.hosts = Array.from({ length: this.scenario.hosts }, (_, i) => this.#newHost(i + 1));
     const ids = this.#root.fork('ids');
@@ -116,7 +116,7 @@ export class SwarmWorld implements WorldContext {
       address,
       describeEngine: () => this.#extension?.engineOf?.(nodeId),
       role: () => host.role,
-      roleWanted: (role) => {
+      onDesiredRole: (role) => {
         followRole(this, host, role);
       },
       process,
@@ -134,7 +134,7 @@ export class SwarmWorld implements WorldContext {
     const manager = new ManagerProcess({
       process: managerProcess,
       newMember: (raftId) => this.#newMember(host, raftId),
-      askToJoin: (onJoined) => {
+      requestJoin: (onJoined) => {
         requestJoin(this.#joinNetwork, host, onJoined);
       },
     });
@@ -163,13 +163,13 @@ export class SwarmWorld implements WorldContext {
       onStarted: (_host, container) => {
         const { taskId } = container;
         this.check(() => this.#extension?.onContainer?.(host, container));
-        this.trace.note(this.queue.nowMs, 'start', taskId);
+        this.trace.record(this.queue.nowMs, 'start', taskId);
         this.check(() => this.#checkers.onStarted(host, taskId));
       },
       onEnded: (_host, container) => {
         const { taskId, exitCode } = container;
         this.#extension?.onContainer?.(host, container);
-        this.trace.note(this.queue.nowMs, 'end', taskId, exitCode);
+        this.trace.record(this.queue.nowMs, 'end', taskId, exitCode);
         this.#checkers.onEnded(taskId);
       },
     });
@@ -237,7 +237,7 @@ export class SwarmWorld implements WorldContext {
     const { logIndex, replica } = application;
     if (logIndex % DIGEST_EVERY === 0) {
       const digest = replica.store.digest();
-      this.trace.note(raftId, logIndex, digest);
+      this.trace.record(raftId, logIndex, digest);
       this.#safety.onApplied(raftId, logIndex, digest);
     }
   }
@@ -295,7 +295,7 @@ export class SwarmWorld implements WorldContext {
 
   #onSend(message: Message): boolean {
     this.#safety.onMessage(message);
-    this.trace.note(this.queue.nowMs, message.type, message.from, message.to, message.term);
+    this.trace.record(this.queue.nowMs, message.type, message.from, message.to, message.term);
     return this.network.send(message);
   }
 
@@ -374,9 +374,9 @@ export class SwarmWorld implements WorldContext {
       this.hosts.forEach(({ agent }) => agent.checkpoint());
     });
     const [first, ...others] = this.hosts;
-    first?.manager.found({ raftId: 1, nodeId: first.nodeId, addr: addressOf(first.number) });
+    first?.manager.bootstrap({ raftId: 1, nodeId: first.nodeId, addr: addressOf(first.number) });
     let isCreated = false;
-    this.requests.insist(
+    this.requests.retryUntilAcknowledged(
       (tx) => {
         createSimCluster(tx, this.hosts);
         this.#extension?.setUp?.(tx);
@@ -414,7 +414,7 @@ export class SwarmWorld implements WorldContext {
   }
 
   #startWorkload(): void {
-    const schedule = { queue: this.queue, random: this.random, isOn: () => this.isHarmful };
+    const schedule = { queue: this.queue, random: this.random, isOn: () => this.isSafetyPhase };
     schedulePoisson(schedule, this.scenario.commandsPerMinute, () => {
       this.guard(this.requests.command(this.#extension?.nextCommand?.() ?? this.#workload.next()));
     });
@@ -431,29 +431,29 @@ export class SwarmWorld implements WorldContext {
 
   /** The liveness phase. Stops all faults, then waits for the cluster to converge without leaks. */
   async #converge(): Promise<number> {
-    this.isHarmful = false;
-    this.network.calm();
+    this.isSafetyPhase = false;
+    this.network.stopFaults();
     for (const { agent, manager } of this.hosts) {
-      agent.engine.calm();
+      agent.engine.stopFaults();
       agent.process.resume();
       if (!agent.process.isUp) {
         agent.start();
       }
       manager.member?.disk.unflip();
-      manager.member?.calm();
-      if (manager.isWanted && !manager.process.isUp) {
+      manager.member?.stopFaults();
+      if (manager.isEnabled && !manager.process.isUp) {
         manager.start();
       }
       manager.resume();
     }
     // Drain pending requests, so that none commits after the repair. Requests to crashed managers never settle.
     const drainDeadlineMs = this.queue.nowMs + DRAIN_TIMEOUT_MS;
-    while (!this.requests.areAnswered && this.queue.nowMs < drainDeadlineMs) {
+    while (!this.requests.areSettled && this.queue.nowMs < drainDeadlineMs) {
       await this.#runUntil(this.queue.nowMs + LIVENESS_CHECK_MS);
     }
     const startedMs = this.queue.nowMs;
     const repair = { isDone: false };
-    this.requests.insist(repairAll, () => {
+    this.requests.retryUntilAcknowledged(repairAll, () => {
       repair.isDone = true;
     });
     const deadlineMs = startedMs + this.scenario.livenessMs;

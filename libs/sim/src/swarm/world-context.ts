@@ -15,7 +15,7 @@ export interface WorldContext extends RequestsContext {
   readonly hosts: readonly SimHost[];
   readonly requests: Requests;
   /** True while faults are injected. */
-  readonly isHarmful: boolean;
+  readonly isSafetyPhase: boolean;
   crashCount: number;
   /** Starts that failed on a corrupt log. */
   refusalCount: number;

@@ -83,7 +83,7 @@ export class HostUpgrader {
       return;
     }
     this.#installation = { run, attempt, words: '' };
-    world.trace.note(world.queue.nowMs, 'install', host.number);
+    world.trace.record(world.queue.nowMs, 'install', host.number);
     world.check(() => checker.onStarted(host.nodeId, host.role));
     this.#ports.onInstall();
     const finish = (exitCode: number): void => {
@@ -91,7 +91,7 @@ export class HostUpgrader {
       checker.onEnded(host.nodeId);
     };
     world.queue.after(1 + random.nextInt(INSTALL_MS_MAX), () => {
-      if (world.isHarmful && random.chance(INSTALL_FAILURE_SHARE)) {
+      if (world.isSafetyPhase && random.chance(INSTALL_FAILURE_SHARE)) {
         finish(1);
         return;
       }
@@ -109,7 +109,7 @@ export class HostUpgrader {
     const { world, host } = this.#ports;
     world.queue.after(RESTART_CHECK_MS, () => {
       const { agent, manager } = host;
-      if (agent.process.isUp && !agent.process.isPaused && manager.isWanted === manager.process.isUp) {
+      if (agent.process.isUp && !agent.process.isPaused && manager.isEnabled === manager.process.isUp) {
         run();
       } else {
         this.#whenRestarted(run);

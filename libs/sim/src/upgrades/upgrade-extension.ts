@@ -60,7 +60,7 @@ export class UpgradeExtension implements ControllersExtension {
     this.#legacy = managers.length > 1 && random.chance(0.5) ? random.pick(managers) : undefined;
     const checker = new AnytimeUpgradeLimitHolds(this.#settings.parallel);
     const onInstall = (): void => {
-      if (world.isHarmful && random.chance(FAILOVER_SHARE)) {
+      if (world.isSafetyPhase && random.chance(FAILOVER_SHARE)) {
         world.queue.after(0, () => this.#transferLeadership(random.pick(managers)));
       }
     };
@@ -84,7 +84,7 @@ export class UpgradeExtension implements ControllersExtension {
       world.every(OPERATOR_MS, () => this.#operate());
     });
     world.every(LEGACY_ELECTION_MS, () => {
-      if (world.isHarmful && this.#legacy !== undefined && this.#upgrade?.state === 'running') {
+      if (world.isSafetyPhase && this.#legacy !== undefined && this.#upgrade?.state === 'running') {
         this.#transferLeadership(this.#legacy);
       }
     });

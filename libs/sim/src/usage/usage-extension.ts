@@ -154,7 +154,7 @@ export class UsageExtension implements ControllersExtension {
     isAvailable: () => true,
     insert: (rows) => {
       const { world, random } = this.#context;
-      if (world.isHarmful && random.chance(0.3)) {
+      if (world.isSafetyPhase && random.chance(0.3)) {
         return Promise.reject(new Error('connection reset'));
       }
       rows.forEach(({ at }) => this.#archivedHours.add(at.getTime() / HOUR_MS));

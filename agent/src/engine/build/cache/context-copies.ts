@@ -98,7 +98,7 @@ export type FileVersions = ReadonlyMap<string, string | undefined>;
 
 export interface ContextChanges {
   readonly removed: readonly string[];
-  readonly wanted: ReadonlySet<string>;
+  readonly requested: ReadonlySet<string>;
 }
 
 /** Compares the copy of a context with what the client has now. */
@@ -109,6 +109,6 @@ export function contextChanges(cached: FileVersions, listing: readonly ListedFil
     version === undefined || cached.get(path) !== version;
   const isCurrent = removed.length === 0 && !listing.some(isChanged);
   // Replacing a file changes the time of its directory and separates it from its hard links.
-  const wanted = isCurrent ? [] : listing.filter((file) => !file.hasContent || isChanged(file));
-  return { removed, wanted: new Set(wanted.map(({ path }) => path)) };
+  const requested = isCurrent ? [] : listing.filter((file) => !file.hasContent || isChanged(file));
+  return { removed, requested: new Set(requested.map(({ path }) => path)) };
 }

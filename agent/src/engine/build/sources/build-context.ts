@@ -111,13 +111,13 @@ async function syncContext(
         const compared =
           request.noCache === true ? listed.map((file) => ({ ...file, version: undefined })) : listed;
         changes = contextChanges(copy.versions, compared);
-        return changes.wanted;
+        return changes.requested;
       }),
     );
     if (changes.removed.length > 0) {
       await files.run('remove', { root: copy.directory, paths: changes.removed }, signal);
     }
-    await (changes.wanted.size > 0 ? unpackContext(build, archive, copy.directory) : buffer(archive));
+    await (changes.requested.size > 0 ? unpackContext(build, archive, copy.directory) : buffer(archive));
   } catch (error: unknown) {
     contextCopies.discard(copy);
     throw error;
@@ -125,7 +125,7 @@ async function syncContext(
   const updated = {
     ...copy,
     versions: new Map(listing.map(({ path, version }) => [path, version])),
-    digests: changes.wanted.size + changes.removed.length > 0 ? new Map<string, string>() : copy.digests,
+    digests: changes.requested.size + changes.removed.length > 0 ? new Map<string, string>() : copy.digests,
     sizeBytes: listing.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
   };
   workspace.defer(() => contextCopies.keep(key, updated));

@@ -44,8 +44,8 @@ const versionsOf = (nodes: readonly UpgradeNode[]): string =>
 /** Describes the remaining work. Printed once, at the start. */
 export function describeStart({ nodes, parallel }: UpgradeView): string {
   const remaining = nodes.filter(({ step }) => step !== 'done');
-  const pace = parallel === 1 ? 'one at a time' : `${String(parallel)} workers at a time`;
-  return `Upgrading ${plural(remaining.length, 'node')} to ${versionsOf(remaining)}, ${pace}: ${namesOf(remaining)}`;
+  const rate = parallel === 1 ? 'one at a time' : `${String(parallel)} workers at a time`;
+  return `Upgrading ${plural(remaining.length, 'node')} to ${versionsOf(remaining)}, ${rate}: ${namesOf(remaining)}`;
 }
 
 /** Describes the current step in one line. */

@@ -220,8 +220,8 @@ function holdOf({ doneAtMs, old }: SlotState, policy: RolloutPolicy, isLast: boo
   }
   const monitorEndMs = doneAtMs + toMs(policy.monitorNs);
   const delayEndMs = doneAtMs + toMs(policy.delayNs);
-  const isBesideOld = policy.order === 'start-first' && old.some((task) => isActive(task));
-  return isLast || (isBesideOld && monitorEndMs >= delayEndMs)
+  const overlapsOld = policy.order === 'start-first' && old.some((task) => isActive(task));
+  return isLast || (overlapsOld && monitorEndMs >= delayEndMs)
     ? { kind: 'watching', untilMs: monitorEndMs }
     : { kind: 'delay', untilMs: delayEndMs };
 }

@@ -37,7 +37,7 @@ interface StackEditorProps {
   readonly onDone: () => void;
   /** A template's parameter form, and the variables that it sets. */
   readonly questions?: ReactNode;
-  readonly answered?: readonly string[];
+  readonly templateVariables?: readonly string[];
   readonly waitsFor?: MissingInput | undefined;
 }
 
@@ -66,7 +66,7 @@ function useDeploy(value: StackDraft, plan: StackPlan) {
 
 /** Compose file editor with inline errors, beside the plan and the deploy button. */
 export function StackEditor(props: StackEditorProps) {
-  const { value, onChange, isNameFixed, onDone, questions, answered = NONE, waitsFor } = props;
+  const { value, onChange, isNameFixed, onDone, questions, templateVariables = NONE, waitsFor } = props;
   const t = useTranslations('stackEditor');
   const r = useTranslations('revisions');
   const router = useRouter();
@@ -149,7 +149,7 @@ export function StackEditor(props: StackEditorProps) {
             ref={editor}
             text={value.source}
             label={t('editor')}
-            diagnostics={plan.remarks}
+            diagnostics={plan.diagnostics}
             names={names}
             onChange={(source) => {
               onChange({ ...value, source });
@@ -173,7 +173,7 @@ export function StackEditor(props: StackEditorProps) {
         {questions}
         <StackFilesPanel files={plan.files} missing={plan.missing} />
         <StackVariables
-          answered={answered}
+          templateVariables={templateVariables}
           texts={plan.texts}
           environment={plan.files.environment}
           values={value.variables}
@@ -243,8 +243,8 @@ function PlanResult({ plan, hasName, waitsFor, onGo }: PlanResultProps) {
       ) : (
         <>
           <p className="font-semibold text-bad">{t('errors', { count: blockers.length })}</p>
-          <Diagnostics remarks={blockers} family="bad" onGo={onGo} />
-          <Diagnostics remarks={query.data?.warnings ?? []} family="warn" onGo={onGo} />
+          <Diagnostics diagnostics={blockers} family="bad" onGo={onGo} />
+          <Diagnostics diagnostics={query.data?.warnings ?? []} family="warn" onGo={onGo} />
         </>
       )}
     </div>

@@ -15,16 +15,22 @@ interface StackVariablesProps {
   readonly environment: Values;
   readonly values: Values;
   /** Variables that the template form sets. */
-  readonly answered: readonly string[];
+  readonly templateVariables: readonly string[];
   readonly onChange: (values: Values) => void;
 }
 
 /** Panel with an input for each `${NAME}` in the Compose files. */
-export function StackVariables({ texts, environment, values, answered, onChange }: StackVariablesProps) {
+export function StackVariables({
+  texts,
+  environment,
+  values,
+  templateVariables,
+  onChange,
+}: StackVariablesProps) {
   const t = useTranslations('stackEditor');
   const variables = useMemo(
-    () => variablesOf(texts.join('\n')).filter(({ name }) => !answered.includes(name)),
-    [texts, answered],
+    () => variablesOf(texts.join('\n')).filter(({ name }) => !templateVariables.includes(name)),
+    [texts, templateVariables],
   );
   if (variables.length === 0) {
     return null;

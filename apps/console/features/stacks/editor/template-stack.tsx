@@ -77,7 +77,7 @@ export function TemplateStack({ template }: { readonly template: Template }) {
             });
           }
         }}
-        answered={template.questions.map(({ name }) => name)}
+        templateVariables={template.questions.map(({ name }) => name)}
         questions={
           <TemplateQuestions
             questions={template.questions}

@@ -29,7 +29,7 @@ export interface StackPlan {
   readonly current: Plan | undefined;
   /** Errors from the plan or from a rejected deploy. */
   readonly blockers: readonly FieldProblem[];
-  readonly remarks: readonly EditorDiagnostic[];
+  readonly diagnostics: readonly EditorDiagnostic[];
   readonly isTooLarge: boolean;
   readonly files: StackFiles;
   /** Referenced paths that have no attached file. */
@@ -42,7 +42,7 @@ export interface StackPlan {
   readonly hasDeployError: boolean;
 }
 
-export function remarksOf(
+export function toDiagnostics(
   problems: readonly FieldProblem[],
   severity: EditorDiagnostic['severity'],
 ): readonly EditorDiagnostic[] {
@@ -103,8 +103,8 @@ export function useStackPlan(
     () => [...(query.data?.blockers ?? NONE), ...fieldProblems(query.error), ...deployProblems],
     [query.data, query.error, deployProblems],
   );
-  const remarks = useMemo(
-    () => [...remarksOf(blockers, 'error'), ...remarksOf(query.data?.warnings ?? NONE, 'warning')],
+  const diagnostics = useMemo(
+    () => [...toDiagnostics(blockers, 'error'), ...toDiagnostics(query.data?.warnings ?? NONE, 'warning')],
     [blockers, query.data],
   );
   const recordError = useCallback(
@@ -118,7 +118,7 @@ export function useStackPlan(
     query,
     current,
     blockers,
-    remarks,
+    diagnostics,
     isTooLarge,
     files,
     missing,

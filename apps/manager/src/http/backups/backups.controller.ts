@@ -28,7 +28,7 @@ export class BackupsController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
-    @Inject(AuditLog) private readonly notes: AuditLog,
+    @Inject(AuditLog) private readonly auditLog: AuditLog,
     @Inject(Ids) private readonly ids: Ids,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}
@@ -110,7 +110,7 @@ export class BackupsController {
     const { job } = this.controlPlane.backups.startJob(body);
     if (body.type === 'restore-images') {
       const { principal, requestId } = caller;
-      await this.notes.record(
+      await this.auditLog.record(
         principal,
         { requestId, from: principal.from },
         {
@@ -147,7 +147,7 @@ export class BackupsController {
   /** A backup holds every secret, so the request is audited before the backup starts. */
   async #auditBackup(caller: Caller): Promise<void> {
     const { place } = this.controlPlane.view(requireBackupPlan);
-    await this.notes.recordDisclosure(caller, 'cluster.backup', `to ${formatBackupDestination(place)}`);
+    await this.auditLog.recordDisclosure(caller, 'cluster.backup', `to ${formatBackupDestination(place)}`);
   }
 
   #toView(plan: BackupPlan): BackupScheduleView {

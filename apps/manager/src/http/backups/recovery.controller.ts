@@ -23,13 +23,13 @@ export class RecoveryController {
     @Inject(Writer) private readonly writer: Writer,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
-    @Inject(AuditLog) private readonly notes: AuditLog,
+    @Inject(AuditLog) private readonly auditLog: AuditLog,
     @Inject(HistorySaver) private readonly history: HistorySaver,
   ) {}
 
   @Handles('getUnlockKey')
   async getUnlockKey(@From() caller: Caller): Promise<UnlockKeyView> {
-    await this.notes.recordDisclosure(caller, 'unlockKey.read');
+    await this.auditLog.recordDisclosure(caller, 'unlockKey.read');
     return this.controlPlane.view((tx) => ({ unlockKey: requireCluster(tx).unlockKey ?? null }));
   }
 
@@ -48,7 +48,7 @@ export class RecoveryController {
     const history = await this.history.copy();
     const createdAtMs = this.clock.nowMs();
     const { file, rev } = await this.controlPlane.backup(body.passphrase, history.file);
-    await this.notes.recordDisclosure(caller, 'cluster.backup', `state of index ${String(rev)}`);
+    await this.auditLog.recordDisclosure(caller, 'cluster.backup', `state of index ${String(rev)}`);
     return {
       clusterId: this.controlPlane.status().clusterId,
       rev,

@@ -42,7 +42,7 @@ export class ClusterController {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
     @Inject(RaftReporter) private readonly raft: RaftReporter,
-    @Inject(AuditLog) private readonly notes: AuditLog,
+    @Inject(AuditLog) private readonly auditLog: AuditLog,
     @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
   ) {}
 
@@ -91,7 +91,7 @@ export class ClusterController {
   @Handles('getJoinTokens')
   async getJoinTokens(@From() caller: Caller): Promise<JoinTokensView> {
     const tokens = this.#joinTokens();
-    await this.notes.recordDisclosureOnce(caller, 'joinToken.read', JSON.stringify(tokens));
+    await this.auditLog.recordDisclosureOnce(caller, 'joinToken.read', JSON.stringify(tokens));
     return tokens;
   }
 

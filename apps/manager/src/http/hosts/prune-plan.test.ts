@@ -8,8 +8,8 @@ const at = { nodeId: 'n1', node: 'worker-1' };
 const ALL: PruneOptions = {
   kinds: ['container', 'image', 'volume'],
   withNamed: true,
-  wantedImages: [],
-  wantedVolumes: [],
+  serviceImages: [],
+  serviceVolumes: [],
   imageNeed: () => undefined,
   boundServices: () => [],
 };
@@ -60,7 +60,7 @@ test('counts a shared layer once, and not while a remaining image uses it', () =
 
 test('keeps an image that a service pins by manifest digest after its tag has moved', () => {
   const images = ['old', 'other'].map((id) => ({ ...image(id, {}), tags: [], manifest: `sha256:${id}` }));
-  const options = { ...ALL, wantedImages: ['app:1@sha256:old'] };
+  const options = { ...ALL, serviceImages: ['app:1@sha256:old'] };
   const plan = planPruneOf(at, { containers: [], images, volumes: [] }, options);
   expect(plan.map(({ id }) => id)).toEqual(['other']);
 });
@@ -71,13 +71,13 @@ test('keeps named volumes by default, and images that a service references', () 
     images: [image('web', {}), image('old', {})],
     volumes: [volume('data', []), volume('f00', [], true)],
   };
-  const options = { ...ALL, withNamed: false, wantedImages: ['docker.io/library/web:1'] };
+  const options = { ...ALL, withNamed: false, serviceImages: ['docker.io/library/web:1'] };
   expect(names(planPruneOf(at, content, options))).toEqual(['old:1', 'f00']);
 });
 
 test('keeps the volume of a service without running tasks', () => {
   const volumes = ['shop_data', 'slot-1', 'slot', 'old', 'web-data'].map((name) => volume(name, []));
-  const options = { ...ALL, wantedVolumes: ['shop_data', 'slot-{{.Task.Slot}}', '{{.Service.Name}}-data'] };
+  const options = { ...ALL, serviceVolumes: ['shop_data', 'slot-{{.Task.Slot}}', '{{.Service.Name}}-data'] };
   expect(names(planPruneOf(at, { containers: [], images: [], volumes }, options))).toEqual(['slot', 'old']);
 });
 

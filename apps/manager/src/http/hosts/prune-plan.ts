@@ -18,9 +18,9 @@ export interface PruneOptions {
   /** Also prune named volumes. */
   readonly withNamed: boolean;
   /** Images that services reference. They are kept even on nodes without a task. */
-  readonly wantedImages: readonly string[];
+  readonly serviceImages: readonly string[];
   /** Volume sources in service specs. They are kept, so that a database scaled to zero keeps its data. */
-  readonly wantedVolumes: readonly string[];
+  readonly serviceVolumes: readonly string[];
   readonly imageNeed: ImageNeed;
   /** The services that are bound to a volume on a node. */
   readonly boundServices: (nodeId: string, volume: string) => readonly string[];
@@ -35,7 +35,7 @@ export function planPruneOf(at: NodeRef, content: HostContent, options: PruneOpt
   const removed = new Set(stopped.map(({ id }) => id));
   const isFree = (usedBy: readonly ContainerReference[]): boolean =>
     usedBy.every(({ containerId }) => removed.has(containerId));
-  const referenced = new Set(options.wantedImages.flatMap(lookupNames));
+  const referenced = new Set(options.serviceImages.flatMap(lookupNames));
   const images = content.images.filter(
     (image) =>
       isFree(image.usedBy) &&
@@ -46,7 +46,7 @@ export function planPruneOf(at: NodeRef, content: HostContent, options: PruneOpt
     ({ name, usedBy, isAnonymous }) =>
       isFree(usedBy) &&
       options.boundServices(at.nodeId, name).length === 0 &&
-      (isAnonymous || (options.withNamed && !isMounted(name, options.wantedVolumes))),
+      (isAnonymous || (options.withNamed && !isMounted(name, options.serviceVolumes))),
   );
   return [
     ...stopped.map(({ id, name }) => ({ kind: 'container' as const, ...at, id, name })),

@@ -52,8 +52,8 @@ export class PruneController {
       boundServices: (nodeId: string, volume: string) =>
         this.hosts.view((tx) => servicesBoundTo(tx, nodeId, volume)),
       withNamed: query.named === true,
-      wantedImages: containerSpecs.map(({ image }) => image),
-      wantedVolumes: containerSpecs.flatMap(({ mounts = [] }) =>
+      serviceImages: containerSpecs.map(({ image }) => image),
+      serviceVolumes: containerSpecs.flatMap(({ mounts = [] }) =>
         mounts.flatMap(({ type, source }) => (type === 'volume' && source !== undefined ? source : [])),
       ),
     };

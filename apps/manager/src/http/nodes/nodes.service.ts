@@ -32,7 +32,7 @@ export class NodesService {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
-    @Inject(LeaderClient) private readonly door: LeaderClient,
+    @Inject(LeaderClient) private readonly leader: LeaderClient,
   ) {}
 
   list(query: RequestOf<'listNodes'>['query'], reader: Reader): ResponseOf<'listNodes'> {
@@ -71,7 +71,7 @@ export class NodesService {
   }
 
   get #freshness(): Freshness {
-    return { selfId: this.controlPlane.nodeId, leaderlessSinceMs: this.door.leaderlessSinceMs };
+    return { selfId: this.controlPlane.nodeId, leaderlessSinceMs: this.leader.leaderlessSinceMs };
   }
 
   patch({ params, query, body }: RequestOf<'patchNode'>, caller: Caller): Promise<ResponseOf<'patchNode'>> {

@@ -24,7 +24,7 @@ export class NotificationsController {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(NOTIFICATION_LOOP) private readonly loop: NotificationLoop,
     @Inject(Writer) private readonly writer: Writer,
-    @Inject(AuditLog) private readonly notes: AuditLog,
+    @Inject(AuditLog) private readonly auditLog: AuditLog,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
   ) {}
@@ -78,7 +78,7 @@ export class NotificationsController {
     }
     const tested = await controller.sendTest(channel);
     const target = { kind: 'notificationChannel', name: channel };
-    await this.notes.record(
+    await this.auditLog.record(
       principal,
       { requestId, from: principal.from },
       { action: 'notificationChannel.test', target, outcome: 'ok' },

@@ -27,7 +27,7 @@ export class ComparisonsService {
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(AuditLog) private readonly notes: AuditLog,
+    @Inject(AuditLog) private readonly auditLog: AuditLog,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
@@ -48,14 +48,14 @@ export class ComparisonsService {
         { details: { retryAfterSeconds } },
       );
     }
-    this.#limit.refused(user, nowMs);
+    this.#limit.record(user, nowMs);
     const { secret, isEqual } = this.controlPlane.view((tx) => {
       const found = resolveSecret(tx, ref);
       const other =
         otherRef === undefined ? Buffer.from(data ?? '', 'base64') : resolveSecret(tx, otherRef).data;
       return { secret: found, isEqual: isSame(found.data, other) };
     });
-    await this.notes.record(
+    await this.auditLog.record(
       principal,
       { requestId, from: principal.from },
       {

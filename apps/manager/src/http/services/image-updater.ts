@@ -24,7 +24,7 @@ interface PullTarget {
   /**
    * The node that queries the registry. A node that runs the service is preferred, because it can reach the registry.
    */
-  readonly asker: string;
+  readonly resolverNode: string;
 }
 
 /**
@@ -43,9 +43,9 @@ export class ImageUpdater {
     target: { readonly ref: string; readonly query: RequestOf<'pullService'>['query'] },
     caller: Caller,
   ): Promise<ResponseOf<'pullService'>> {
-    const { service, tag, asker: resolverNode, ...tasks } = this.hosts.view((tx) => find(tx, target.ref));
+    const { service, tag, resolverNode, ...tasks } = this.hosts.view((tx) => find(tx, target.ref));
     const image =
-      this.pins.builtNow(tag) ?? `${tag}@${await this.digestNow({ service, tag, asker: resolverNode })}`;
+      this.pins.latestBuild(tag) ?? `${tag}@${await this.resolveDigest({ service, tag, resolverNode })}`;
     const digest = image.slice(image.indexOf('@') + 1);
     if (await this.#isCurrent(service, digest, tasks)) {
       return {
@@ -77,8 +77,8 @@ export class ImageUpdater {
   }
 
   /** Resolves a tag in the registry. @throws the SwarmError that the node returns. */
-  async digestNow(
-    { service, tag, asker: resolverNode }: Pick<PullTarget, 'service' | 'tag' | 'asker'>,
+  async resolveDigest(
+    { service, tag, resolverNode }: Pick<PullTarget, 'service' | 'tag' | 'resolverNode'>,
     timeoutMs = RESOLVE_MS,
   ): Promise<string> {
     const logins = this.hosts.credentialsFor(tag, service.id);
@@ -126,7 +126,7 @@ function find(tx: ReadTx, ref: string): PullTarget {
     tag,
     runningTasks: running.map(({ id }) => id),
     taskNodes: nodesOf(running),
-    asker: resolverNode,
+    resolverNode,
   };
 }
 

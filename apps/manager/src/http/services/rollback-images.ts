@@ -25,7 +25,7 @@ interface Version {
 export class RollbackImages {
   constructor(
     @Inject(HostsService) private readonly hosts: HostsService,
-    @Inject(ImageUpdater) private readonly newerImages: ImageUpdater,
+    @Inject(ImageUpdater) private readonly imageUpdater: ImageUpdater,
   ) {}
 
   /**
@@ -39,16 +39,18 @@ export class RollbackImages {
     if (tag === undefined || container.image.includes('@') || isDeepEqual(spec.task, service.spec.task)) {
       return spec;
     }
-    const { tasks, asker } = this.hosts.view((tx) => ({
+    const { tasks, resolverNode } = this.hosts.view((tx) => ({
       tasks: tasksOf(tx, service.id, version),
-      asker: resolverNodeOf(tx, service.id),
+      resolverNode: resolverNodeOf(tx, service.id),
     }));
-    if (tasks.length === 0 || asker === undefined) {
+    if (tasks.length === 0 || resolverNode === undefined) {
       return spec;
     }
     const [ran, now] = await Promise.all([
       this.#digestThatRan(tasks),
-      this.newerImages.digestNow({ service, tag, asker }, QUERY_TIMEOUT_MS).catch(() => undefined),
+      this.imageUpdater
+        .resolveDigest({ service, tag, resolverNode }, QUERY_TIMEOUT_MS)
+        .catch(() => undefined),
     ]);
     return ran === undefined || now === undefined || ran === now
       ? spec

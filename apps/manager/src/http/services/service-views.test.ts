@@ -62,7 +62,7 @@ test('serializes only changed services, and each text equals the view', () => {
     const tx = fixture.view;
     const reading = { nodeOf: snapshotNodes(tx), nowMs: NOW, reader };
     const before = stringify.mock.calls.length;
-    const texts = tx.list('service').map((service) => lines.line(subjectOf(tx, service), reading));
+    const texts = tx.list('service').map((service) => lines.serialize(subjectOf(tx, service), reading));
     const count = stringify.mock.calls.length - before;
     expect(texts.map((text) => JSON.parse(text) as unknown)).toEqual(
       tx.list('service').map((service) => viewOf(subjectOf(tx, service), reading)),
@@ -80,7 +80,7 @@ test('serializes only changed services, and each text equals the view', () => {
     expect(list()).toBe(2);
     fixture.change((tx) => tx.patch('node', 'n1', { status: { state: 'down', addr: '10.0.0.1' } }));
     expect(list()).toBe(3);
-    lines.forget();
+    lines.clear();
     fixture.change((tx) => tx.patch('node', 'n1', { status: { state: 'ready', addr: '10.0.0.1' } }));
     expect(list()).toBe(3);
     expect(list()).toBe(1);

@@ -40,7 +40,7 @@ export function viewOf(subject: ServiceSubject, context: ViewContext): ServiceVi
 interface Evaluation {
   readonly view: ServiceView;
   /** Whether the view can be cached. A problem depends on the time and on the reader's language. */
-  readonly isSettled: boolean;
+  readonly isCacheable: boolean;
 }
 
 function evaluate({ service, tasks }: ServiceSubject, { nodeOf, nowMs, reader }: ViewContext): Evaluation {
@@ -49,7 +49,7 @@ function evaluate({ service, tasks }: ServiceSubject, { nodeOf, nowMs, reader }:
   const { family } = summary.state;
   return {
     view: withWhy({ ...service, tasks: countIn(service, tasks, nodeOf) }, problem, reader),
-    isSettled: problem === undefined && (family === 'ok' || family === 'off'),
+    isCacheable: problem === undefined && (family === 'ok' || family === 'off'),
   };
 }
 
@@ -58,26 +58,26 @@ export class ServiceJsonCache {
   #entries = new WeakMap<Service, CacheEntry>();
   #timer: NodeJS.Timeout | undefined;
 
-  line(subject: ServiceSubject, context: ViewContext): string {
+  serialize(subject: ServiceSubject, context: ViewContext): string {
     const { service, tasks } = subject;
     const { nodeOf } = context;
     const cached = this.#entries.get(service);
     if (cached !== undefined && isSame(cached, tasks, nodeOf)) {
       return cached.text;
     }
-    const { view, isSettled } = evaluate(subject, context);
+    const { view, isCacheable: isSettled } = evaluate(subject, context);
     const text = JSON.stringify(view);
     if (isSettled) {
       this.#entries.set(service, { tasks, nodes: tasks.map((task) => nodeOfTask(task, nodeOf)), text });
       this.#timer ??= setTimeout(() => {
-        this.forget();
+        this.clear();
       }, CACHE_TTL_MS).unref();
     }
     return text;
   }
 
   /** Clears the cache. */
-  forget(): void {
+  clear(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#entries = new WeakMap();

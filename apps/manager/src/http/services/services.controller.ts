@@ -18,9 +18,9 @@ export class ServicesController {
   constructor(
     @Inject(ServicesService) private readonly services: ServicesService,
     @Inject(HistoryReader) private readonly history: HistoryReader,
-    @Inject(ImageUpdater) private readonly newerImages: ImageUpdater,
-    @Inject(RollbackImages) private readonly pastImages: RollbackImages,
-    @Inject(ServiceComposeService) private readonly texts: ServiceComposeService,
+    @Inject(ImageUpdater) private readonly imageUpdater: ImageUpdater,
+    @Inject(RollbackImages) private readonly rollbackImages: RollbackImages,
+    @Inject(ServiceComposeService) private readonly compose: ServiceComposeService,
   ) {}
 
   @Handles('listServices')
@@ -47,7 +47,7 @@ export class ServicesController {
     @Input() { params }: RequestOf<'exportService'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'exportService'>> {
-    return this.texts.export(params.service, caller);
+    return this.compose.export(params.service, caller);
   }
 
   @Handles('planService')
@@ -55,7 +55,7 @@ export class ServicesController {
     @Input() { params, body }: RequestOf<'planService'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'planService'>> {
-    return this.texts.plan(params.service, body, caller);
+    return this.compose.plan(params.service, body, caller);
   }
 
   @Handles('putService')
@@ -103,10 +103,10 @@ export class ServicesController {
     const service = this.services.get(params.service);
     if (body?.revision === undefined) {
       const { previousSpec: spec, previousSpecVersion: specVersion = 0 } = service;
-      const previous = spec && (await this.pastImages.pinned(service, { spec, specVersion }));
+      const previous = spec && (await this.rollbackImages.pinned(service, { spec, specVersion }));
       return this.services.rollback({ ...target, image: previous?.task.container.image }, caller);
     }
-    const spec = await this.pastImages.pinned(service, {
+    const spec = await this.rollbackImages.pinned(service, {
       spec: await this.history.serviceSpec(service.id, body.revision),
       specVersion: body.revision,
     });
@@ -129,7 +129,7 @@ export class ServicesController {
     @Input() { params, query }: RequestOf<'pullService'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'pullService'>> {
-    return this.newerImages.pull({ ref: params.service, query }, caller);
+    return this.imageUpdater.pull({ ref: params.service, query }, caller);
   }
 
   @Handles('pauseRollout')

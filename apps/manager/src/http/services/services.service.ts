@@ -89,7 +89,7 @@ export class ServicesService {
       return { page: { ...found, items, rev: tx.logIndex }, nodeOf: snapshotNodes(tx) };
     });
     const context = { nodeOf, nowMs: this.clock.nowMs(), reader };
-    return listResponse(page, (subject) => this.#jsonCache.line(subject, context));
+    return listResponse(page, (subject) => this.#jsonCache.serialize(subject, context));
   }
 
   /** Returns a service with the explanation of its problem, if any. */

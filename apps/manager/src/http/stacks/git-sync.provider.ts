@@ -25,7 +25,7 @@ export const gitSyncProvider: FactoryProvider<GitSync> = {
   ) => {
     const { nodeId, hostname, newId, clock, log } = duties.ports;
     const prefix = `skep-git-${nodeId}-`;
-    GitRepository.tidy(prefix).catch((error: unknown) => {
+    GitRepository.removeStaleDirectories(prefix).catch((error: unknown) => {
       log.warn({ reason: errorMessage(error) }, 'failed to remove old git directories');
     });
     const ports: GitOpsPorts<Caller> = {

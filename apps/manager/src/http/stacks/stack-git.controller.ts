@@ -41,7 +41,7 @@ export class StackGitController {
     @Input() { params, body }: RequestOf<'syncStackGit'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'syncStackGit'>> {
-    return this.service.look(params.stack, body?.reset, caller);
+    return this.service.syncNow(params.stack, body?.reset, caller);
   }
 
   @Handles('lookAtStackGit')

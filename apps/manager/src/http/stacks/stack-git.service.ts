@@ -45,7 +45,7 @@ export class StackGitService {
   }
 
   plan(name: string, body: RequestOf<'planStackGit'>['body'], caller: Caller): Promise<Plan> {
-    return this.#controller().plan(defined(body), { name, caller, limitMs: LIMIT_MS });
+    return this.#controller().plan(defined(body), { name, caller, timeoutMs: LIMIT_MS });
   }
 
   /** Deploys from a repository and keeps the stack in sync with it. An existing webhook keeps its secret. */
@@ -63,7 +63,7 @@ export class StackGitService {
       webhookSecret,
       ...this.#setBy(caller),
     });
-    const deployed = await this.#controller().deploy({ name, caller, limitMs: LIMIT_MS, settings, reset });
+    const deployed = await this.#controller().deploy({ name, caller, timeoutMs: LIMIT_MS, settings, reset });
     return this.#toResponse(
       name,
       deployed,
@@ -93,7 +93,7 @@ export class StackGitService {
     const newSecret = webhook === true ? webhookSecret : undefined;
     if (Object.keys(sourceChanges).length > 0 || prune !== undefined || forgetHostKey === true) {
       const settings = defined<GitSettings>({ ...previous, ...changes });
-      const deployed = await this.#controller().deploy({ name, caller, limitMs: LIMIT_MS, settings });
+      const deployed = await this.#controller().deploy({ name, caller, timeoutMs: LIMIT_MS, settings });
       return this.#toResponse(name, deployed, newSecret);
     }
     const { rev } = await this.#controller().withLock(name, LIMIT_MS, () =>
@@ -107,11 +107,11 @@ export class StackGitService {
   }
 
   /** Deploys the latest commit, unless it is already deployed. */
-  async look(name: string, reset: boolean | undefined, caller: Caller): Promise<StackGitDeployed> {
+  async syncNow(name: string, reset: boolean | undefined, caller: Caller): Promise<StackGitDeployed> {
     const { revision } = this.controlPlane.view((tx) => requireStackGit(tx, name));
-    const isWhole =
+    const isForced =
       reset === true || this.controlPlane.view((tx) => resolveStack(tx, name)).revision !== revision;
-    const request = { name, caller, limitMs: LIMIT_MS, isWhole, reset };
+    const request = { name, caller, timeoutMs: LIMIT_MS, isForced, reset };
     return this.#toResponse(name, await this.#controller().deploy(request));
   }
 

@@ -36,7 +36,7 @@ export class WebhookController {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly logger: Logger,
-    @Inject(LeaderClient) private readonly door: LeaderClient,
+    @Inject(LeaderClient) private readonly leader: LeaderClient,
     @Inject(GIT_SYNC) private readonly sync: GitSync,
   ) {}
 
@@ -58,14 +58,14 @@ export class WebhookController {
     const secret = this.controlPlane.view((tx) => tx.byName('stack', name)?.git?.webhookSecret);
     const isProven = await verifySecret(request, secret ?? this.#decoySecret);
     if (!isProven || secret === undefined) {
-      this.#limit.refused(sender, this.clock.nowMs());
+      this.#limit.record(sender, this.clock.nowMs());
       this.logger.info({ requestId, from, stack: name.slice(0, 64) }, 'webhook request rejected');
       throw new SwarmError('permission_denied', 'missing or invalid webhook signature or token');
     }
     if (isForwarded && !this.controlPlane.status().isLeader) {
       throw new SwarmError('not_leader', 'this manager is no longer the leader');
     }
-    const response = await this.door.forward({
+    const response = await this.leader.forward({
       method: 'POST',
       path: webhookPath(name),
       headers: { 'x-request-id': requestId, authorization: `Bearer ${secret}` },

@@ -117,7 +117,7 @@ export class GaugeSet {
     );
   }
 
-  show(samples: Iterable<Sample>, usage: readonly UsageMetrics[] = []): void {
+  replace(samples: Iterable<Sample>, usage: readonly UsageMetrics[] = []): void {
     for (const gauge of this.#gauges.values()) {
       gauge.reset();
     }

@@ -95,15 +95,15 @@ export class MetricsService implements OnApplicationShutdown {
     this.#requests.observe({ operation, status: String(status) }, seconds);
   }
 
-  refused(code: string): void {
+  countError(code: string): void {
     this.#errors.inc({ code });
   }
 
   async text(): Promise<string> {
     const [disk, usage] = await Promise.all([this.#diskSamples(), this.usage.metrics()]);
-    this.#failures.look();
+    this.#failures.poll();
     const health = this.health.view();
-    this.#gauges.show([...this.#managerSamples(health), ...disk, ...this.#clusterSamples(health)], usage);
+    this.#gauges.replace([...this.#managerSamples(health), ...disk, ...this.#clusterSamples(health)], usage);
     return this.#registry.metrics();
   }
 

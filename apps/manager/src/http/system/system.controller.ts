@@ -25,7 +25,7 @@ export class SystemController {
     @Inject(MetricsService) private readonly metrics: MetricsService,
     @Inject(UsageMetricsService) private readonly usage: UsageMetricsService,
     @Inject(Authenticator) private readonly authenticator: Authenticator,
-    @Inject(AuditLog) private readonly notes: AuditLog,
+    @Inject(AuditLog) private readonly auditLog: AuditLog,
     @Inject(ExecAuditor) private readonly auditor: ExecAuditor,
   ) {}
 
@@ -72,7 +72,7 @@ export class SystemController {
     if (!contextOf(request).isForwarded) {
       throw unknownRoute();
     }
-    return this.usage.own();
+    return this.usage.local();
   }
 
   /** Writes an audit entry that a follower forwarded. */
@@ -83,7 +83,7 @@ export class SystemController {
     if (!context.isForwarded || principal === undefined) {
       throw unknownRoute();
     }
-    await this.notes.write(actorOf(principal), context.requestId, parseNote(request.query));
+    await this.auditLog.write(actorOf(principal), context.requestId, parseNote(request.query));
     response.status(204).end();
   }
 

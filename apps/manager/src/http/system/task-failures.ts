@@ -58,13 +58,13 @@ export class FailureWatch {
     this.#subscription = source.watch({
       onReady: () => {
         this.#timer ??= setTimeout(() => {
-          this.look();
+          this.poll();
         }, POLL_MS);
       },
     });
   }
 
-  look(): void {
+  poll(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     for (;;) {

@@ -22,7 +22,7 @@ export class UsageMetricsService {
   ) {}
 
   /** Returns the metrics that this manager holds. */
-  own(): UsageMetrics[] {
+  local(): UsageMetrics[] {
     return this.controlPlane.view((tx) => usageMetrics(tx, this.controlPlane.usage()));
   }
 
@@ -30,7 +30,7 @@ export class UsageMetricsService {
   async metrics(): Promise<readonly UsageMetrics[]> {
     const { isLeader, leader } = this.controlPlane.status();
     if (isLeader || leader === undefined) {
-      return isLeader ? this.own() : [];
+      return isLeader ? this.local() : [];
     }
     try {
       const request = this.controlPlane.forward({ method: 'GET', path: USAGE_METRICS_PATH, headers: {} });

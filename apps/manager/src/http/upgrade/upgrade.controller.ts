@@ -54,11 +54,11 @@ export class UpgradeController {
   plan(@Input() { body }: RequestOf<'planUpgrade'>): ResponseOf<'planUpgrade'> {
     const packages = this.#packages(body.packages);
     return this.controlPlane.view((tx) => {
-      const { nodes, missing, refusals } = planClusterUpgrade(tx, packages);
+      const { nodes, missing, blockers } = planClusterUpgrade(tx, packages);
       return {
         nodes: nodes.map((node) => defined({ ...node })),
         missing: [...missing],
-        blockers: [...refusals],
+        blockers: [...blockers],
       };
     });
   }

@@ -16,7 +16,7 @@ export interface GroupAdminOptions {
   /** Sends this member's address to the leader. */
   readonly reportAddress: (leader: Member, self: Member) => Promise<unknown>;
   /** If true, any node with a manager certificate may join. Otherwise only those passed to {@link GroupAdmin.admit}. */
-  readonly isOpenToAll: boolean;
+  readonly admitsAll: boolean;
   readonly logger: Logger;
 }
 
@@ -47,7 +47,7 @@ export class GroupAdmin {
   }
 
   #assertAdmitted(nodeId: string): void {
-    if (this.#options.isOpenToAll || this.#admitted?.has(nodeId) === true) {
+    if (this.#options.admitsAll || this.#admitted?.has(nodeId) === true) {
       return;
     }
     if (this.#admitted === undefined) {

@@ -123,7 +123,7 @@ class RaftThread {
           raftId,
           addr,
         }),
-      isOpenToAll: options.admission !== 'named',
+      admitsAll: options.admission !== 'named',
       logger,
     });
   }

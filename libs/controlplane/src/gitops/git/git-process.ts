@@ -17,7 +17,7 @@ export interface GitCall {
 export interface GitResult {
   readonly isOk: boolean;
   readonly output: Buffer;
-  readonly said: string;
+  readonly stderr: string;
 }
 
 /**
@@ -42,5 +42,5 @@ export async function runGit({ args, env, input = '', outputBytesMax, signal }: 
     }
     throw error;
   });
-  return { isOk: exitCode === 0, output: stdout, said: stderr.slice(-STDERR_BYTES_MAX) };
+  return { isOk: exitCode === 0, output: stdout, stderr: stderr.slice(-STDERR_BYTES_MAX) };
 }

@@ -129,7 +129,7 @@ export class GitRepository {
   }
 
   /** Removes the temporary directories that a killed manager left behind. */
-  static async tidy(prefix: string): Promise<void> {
+  static async removeStaleDirectories(prefix: string): Promise<void> {
     for (const name of await readdir(tmpdir())) {
       if (name.startsWith(prefix)) {
         await rm(join(tmpdir(), name), { recursive: true, force: true });
@@ -164,7 +164,7 @@ export class GitRepository {
       const { config = '' } = repositoryFiles(this.#source.address, 'sha256');
       await writeFile(join(this.#folder, 'config'), config);
     }
-    const { said } = await this.#run([...FETCH, '--depth=1', 'origin', `+${name}:${FETCHED}`]);
+    const { stderr: said } = await this.#run([...FETCH, '--depth=1', 'origin', `+${name}:${FETCHED}`]);
     this.#isPartial = !said.includes('filtering not recognized');
     const log = await this.#run(['log', '-1', '--format=%H%n%s', FETCHED]);
     const [id = '', subject = ''] = log.output.toString('utf8').split('\n');
@@ -257,7 +257,7 @@ export class GitRepository {
       const errorContext = errorContextOf(this.#source, this.#context);
       const message =
         failure === undefined
-          ? gitErrorMessage(result.said, errorContext)
+          ? gitErrorMessage(result.stderr, errorContext)
           : connectionErrorMessage(failure, errorContext);
       throw new SwarmError('failed_precondition', message);
     }

@@ -79,12 +79,12 @@ describe('a multi-platform archive', () => {
     ['arm64', arm64],
     ['amd64', amd64],
   ])('loads the image for %s', async (architecture, expected) => {
-    const loaded = await load(blobs, { platform: { os: 'linux', architecture }, isPlatformAsked: true });
+    const loaded = await load(blobs, { platform: { os: 'linux', architecture }, isPlatformRequired: true });
     expect(loaded.map((each) => each.image.id)).toEqual([expected.imageId]);
   });
 
   test('rejects a single-platform archive for another platform', async () => {
-    const options = { platform: { os: 'linux', architecture: 'arm64' }, isPlatformAsked: true };
+    const options = { platform: { os: 'linux', architecture: 'arm64' }, isPlatformRequired: true };
     const request = { store, scratchRoot: root, ...options };
     const archive = (image: BuiltImage): Readable => Readable.from([buildArchive(image, ['box:1'])]);
     await expect(loadImages({ ...request, archive: archive(amd64) })).rejects.toMatchObject({

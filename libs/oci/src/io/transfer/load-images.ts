@@ -35,7 +35,7 @@ export interface LoadRequest {
   /** The platform to select from a multi-platform image. */
   readonly platform: Platform;
   /** Whether to skip images for other platforms. */
-  readonly isPlatformAsked?: boolean;
+  readonly isPlatformRequired?: boolean;
   readonly onLayer?: (diffId: Digest, currentBytes: number) => void;
 }
 
@@ -68,11 +68,11 @@ export async function loadImages(request: LoadRequest): Promise<readonly LoadedI
     const loaded =
       dockerManifest === undefined ? [] : await loadDockerArchive(request, source, dockerManifest);
     // Docker's manifest lists one platform for each image. The others are only in the OCI layout.
-    const hasOthers = request.isPlatformAsked === true && (await source.path('index.json')) !== undefined;
+    const hasOthers = request.isPlatformRequired === true && (await source.path('index.json')) !== undefined;
     if (loaded.length === 0 && (dockerManifest === undefined || hasOthers)) {
       loaded.push(...(await loadOciLayout(request, source)));
     }
-    if (loaded.length === 0 && request.isPlatformAsked === true) {
+    if (loaded.length === 0 && request.isPlatformRequired === true) {
       throw new SwarmError('not_found', `the archive has no image for ${formatPlatform(request.platform)}`);
     }
     return loaded;
@@ -211,8 +211,8 @@ async function loadOciLayout(request: LoadRequest, source: ArchiveDirectory): Pr
   return loaded;
 }
 
-function matchesPlatform({ isPlatformAsked, platform }: LoadRequest, configBytes: Buffer): boolean {
-  if (isPlatformAsked !== true) {
+function matchesPlatform({ isPlatformRequired, platform }: LoadRequest, configBytes: Buffer): boolean {
+  if (isPlatformRequired !== true) {
     return true;
   }
   const config = parseImageConfig(configBytes);

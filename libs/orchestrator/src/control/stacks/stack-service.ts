@@ -23,7 +23,7 @@ export interface StackChange {
   readonly id: string;
   readonly name: string;
   /** Set for a service whose definition is unchanged: the spec from the file, which may differ from the running one. */
-  readonly wanted?: ServiceSpec;
+  readonly desired?: ServiceSpec;
 }
 
 interface ServiceDeploy {
@@ -66,7 +66,7 @@ export function deployService(
     op: changeService(tx, existing, target),
     id: existing.id,
     name: spec.name,
-    ...(isUnchanged ? { wanted: fromFile } : {}),
+    ...(isUnchanged ? { desired: fromFile } : {}),
   };
 }
 
