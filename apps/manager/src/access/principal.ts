@@ -31,7 +31,6 @@ export function actorOf(principal: Principal): Actor {
   return { name: principal.id, from: principal.from, via: principal.via };
 }
 
-/** Returns the administrator principal of the local socket. */
 export function localPrincipal(hostname: string, via: string | undefined): Principal {
   const parsed = Actor.shape.via.safeParse(via);
   return {

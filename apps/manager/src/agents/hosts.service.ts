@@ -110,7 +110,6 @@ export class HostsService {
     return sent.flatMap(({ credentials }) => credentials ?? []);
   }
 
-  /** Writes an audit entry for an operation on a host. */
   audit(
     { principal, requestId }: Pick<Caller, 'principal' | 'requestId'>,
     { node }: NodeRef,

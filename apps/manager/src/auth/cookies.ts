@@ -13,7 +13,6 @@ export interface SessionCookie {
   readonly maxAgeSeconds: number;
 }
 
-/** Returns the value of the `Set-Cookie` header. */
 export function formatSessionCookie(cookie: SessionCookie): string {
   const attributes = ['Path=/', 'HttpOnly', 'SameSite=Strict', `Max-Age=${String(cookie.maxAgeSeconds)}`];
   if (cookie.isSecure) {
@@ -22,7 +21,6 @@ export function formatSessionCookie(cookie: SessionCookie): string {
   return [`${sessionCookieName(cookie.isSecure)}=${cookie.value}`, ...attributes].join('; ');
 }
 
-/** Returns one cookie of a `Cookie` header. */
 export function readCookie(header: string | undefined, name: string): string | undefined {
   for (const part of (header ?? '').split(';')) {
     const equals = part.indexOf('=');

@@ -5,7 +5,6 @@ import type { ControlEnv } from '@skep/orchestrator/control/env';
 
 import { RANDOM_BYTES } from './tokens.ts';
 
-/** Generates the IDs of new objects. */
 @Injectable()
 export class Ids implements ControlEnv {
   constructor(@Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes) {}

@@ -8,7 +8,6 @@ export function findNode(tx: ReadTx, ref: string, selfId: string): Node {
   return resolveNode(tx, ref === 'self' ? selfId : ref);
 }
 
-/** Returns the display name of a node. */
 export function nodeName(node: Node): string {
   const name = node.spec.name ?? '';
   return name === '' ? (node.description?.hostname ?? node.id) : name;

@@ -74,7 +74,6 @@ const LEFT_BEHIND =
   'this manager no longer receives changes from the cluster. The node is demoted to a worker automatically when ' +
   'it reaches the other managers; if that does not happen, run "swarm leave --force" on it and join again';
 
-/** Returns advice about the disk that holds the Raft log. */
 function diskAdvice(disk: ControlPlaneStatus['disk']): string[] {
   switch (disk) {
     case 'ok':

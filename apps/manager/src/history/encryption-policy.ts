@@ -7,7 +7,6 @@ import { HistoryCipher } from './history-cipher.ts';
 /** Releases that cannot read an encrypted history. */
 const OLDER_RELEASE = /^0\.[12]\./;
 
-/** Determines how the history is stored. */
 interface EncryptionPolicy {
   readonly isEncrypted: boolean;
   /** Whether an older manager is in the cluster; it writes plaintext rows to a shared database. */

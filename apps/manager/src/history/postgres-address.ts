@@ -86,7 +86,6 @@ async function assertSessionKind(client: Client, kind: ConnectionConfig['session
   }
 }
 
-/** Whether the server accepts connections. */
 export async function canConnect(address: PostgresAddress): Promise<boolean> {
   try {
     const client = await connect(address);

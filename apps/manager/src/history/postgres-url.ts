@@ -15,7 +15,6 @@ const AUTH_METHODS = ['password', 'md5', 'scram-sha-256', 'gss', 'sspi', 'oauth'
 /** Parameters of node-postgres that earlier versions passed on. */
 const DRIVER_TIMEOUTS = ['lock_timeout', 'idle_in_transaction_session_timeout'];
 
-/** The configuration of one connection attempt. */
 export interface ConnectionConfig extends ClientConfig {
   readonly enableChannelBinding?: boolean;
   /** `channel_binding=require`. */

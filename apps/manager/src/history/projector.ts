@@ -130,7 +130,6 @@ export class Projector {
     await Promise.all([this.#encrypting, this.#purging]);
   }
 
-  /** Schedules a projection pass. */
   wake(): void {
     this.#isPending = true;
     if (!this.#isRunning && !this.#isClosed && this.#options.database.reason === undefined) {

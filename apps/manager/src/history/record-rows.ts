@@ -4,7 +4,6 @@ import type { HistoryEntry, HistoryRecord } from '@skep/model';
 import type { HistoryCipher } from './history-cipher.ts';
 import { json, sql, type Statement } from './sql.ts';
 
-/** A record with its position in the log. */
 export type IndexedRecord = Omit<HistoryEntry, 'id'>;
 
 type RecordOf<T extends HistoryRecord['type']> = Extract<HistoryRecord, { type: T }>;

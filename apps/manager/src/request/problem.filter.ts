@@ -38,7 +38,6 @@ function relay(response: Response, { response: answer }: RelayedError): void {
   response.status(answer.status).send(Buffer.from(answer.body));
 }
 
-/** Responds with the problem document for `thrown`. */
 export function sendProblem(
   request: Request,
   response: Response,

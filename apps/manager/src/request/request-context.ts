@@ -10,7 +10,6 @@ import type { Principal } from '../access/principal.ts';
 /** The listener that received a request. `local` is the Unix socket, whose users are administrators. */
 export type ListenerKind = 'local' | 'network';
 
-/** The metadata of a request. */
 export interface RequestContext {
   readonly requestId: string;
   readonly listener: ListenerKind;

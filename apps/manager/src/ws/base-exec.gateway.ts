@@ -11,7 +11,6 @@ import { awaitFirstFrame } from './open-sockets.ts';
 export type ExecStart = Extract<ExecClientFrame, { t: 'start' }>;
 type Resize = Extract<ExecClientFrame, { t: 'resize' }>;
 
-/** The options that all exec sockets share. */
 export const EXEC_SOCKET: Omit<SocketOptions, 'path' | 'access'> = {
   isCompressed: false,
   closingFrame: ({ code, message }): ExecServerFrame => ({ t: 'err', code, message }),

@@ -6,7 +6,6 @@ import { By, Frame, type Connection, type SocketOptions } from './connection.ts'
 import type { LogReader, Start } from './log-reader.ts';
 import { awaitFirstFrame } from './open-sockets.ts';
 
-/** The options that all log sockets share. */
 export const LOG_SOCKET: Omit<SocketOptions, 'path' | 'access'> = {
   isCompressed: true,
   closingFrame: ({ code, message }): LogsServerFrame => ({ t: 'error', code, message }),

@@ -33,7 +33,6 @@ export function isGone({ isPaused }: Pick<WebSocket, 'isPaused'>, hasPong: boole
   return !hasPong && !isPaused;
 }
 
-/** The route of one gateway. */
 interface GatewayRoute {
   readonly options: SocketOptions;
   readonly pattern: RegExp;

@@ -22,7 +22,6 @@ const RESPONSE_MS = 25_000;
 const STILL_RUNNING =
   'the operation is still running after 25 seconds and continues; "swarm backup ls" shows the result';
 
-/** REST endpoints for scheduled backups. */
 @Controller()
 export class BackupsController {
   constructor(

@@ -4,7 +4,6 @@ import type { HostImage } from '@skep/wire';
 import type { NodeRef } from '../../agents/hosts.service.ts';
 import { lookupNames, namesOf, displayName } from './image-names.ts';
 
-/** The images that a node reported. */
 export interface ImagesOfNode {
   readonly at: NodeRef;
   readonly answer: readonly HostImage[];

@@ -12,7 +12,6 @@ import { HostsService, type NodeRef } from '../../agents/hosts.service.ts';
 import { ANY_NODE, exactImage, type ExactImage } from './image-resolution.ts';
 import { imageNeeds, isDeletedBy } from './prune-needs.ts';
 
-/** REST endpoints for the images of hosts. */
 @Controller()
 export class ImagesController {
   constructor(@Inject(HostsService) private readonly hosts: HostsService) {}

@@ -15,7 +15,6 @@ import type { Caller } from '../../request/request-context.ts';
 import { toVolumeView } from './host-views.ts';
 import { HOST_WORK_MS, HostsService } from '../../agents/hosts.service.ts';
 
-/** REST endpoints for the volumes of hosts and their files. */
 @Controller()
 export class VolumesController {
   constructor(@Inject(HostsService) private readonly hosts: HostsService) {}

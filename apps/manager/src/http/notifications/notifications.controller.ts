@@ -17,7 +17,6 @@ import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toChannelSettings } from './channel-view.ts';
 import { NOTIFICATION_LOOP } from './notifications.provider.ts';
 
-/** REST endpoints for notification channels. */
 @Controller()
 export class NotificationsController {
   constructor(

@@ -23,7 +23,6 @@ const LIMIT_MS = 20_000;
 type PutBody = RequestOf<'deployStackGit'>['body'];
 type PatchBody = RequestOf<'updateStackGit'>['body'];
 
-/** Handles the API requests for GitOps stacks. */
 @Injectable()
 export class StackGitService {
   constructor(

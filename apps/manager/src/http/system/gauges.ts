@@ -96,7 +96,6 @@ const GAUGES = {
 
 type GaugeName = keyof typeof GAUGES;
 
-/** One value of a gauge. */
 export interface Sample {
   readonly name: GaugeName;
   readonly labels?: Readonly<Record<string, string>>;
