@@ -6,11 +6,11 @@ import { join } from 'node:path';
 
 import { createControlPlane, type ControlPlane, type ControlPlaneOptions } from '@skep/controlplane';
 import { unpackTexts } from '@skep/controlplane/stacks';
+import { trustSystemCas } from '@skep/io/system-cas';
 import { processTimers, systemClock } from '@skep/io/timers';
 import { INVARIANT_EXIT_CODE, defined, errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import { trustHostCertificates } from './core/host-certificates.ts';
 import { createLogger } from './core/logger.ts';
 import { apiUrl, listenAddress, readConfig, type ManagerConfig } from './core/config.ts';
 import { ApiServer } from './api-server.ts';
@@ -31,7 +31,7 @@ async function main(): Promise<void> {
   const config = readConfig(process.argv.slice(2));
   // Child processes must not inherit the database password.
   delete process.env['DATABASE_URL'];
-  trustHostCertificates();
+  trustSystemCas();
   const logger = createLogger(config.logLevel);
   process.on('uncaughtException', (error) => {
     logger.fatal({ err: error }, 'manager failed');

@@ -198,7 +198,7 @@ test('every connection of the pools presents the client certificate', async () =
 test("sslrootcert=system trusts the host's certificate authorities", async () => {
   const module = (path: string): string => JSON.stringify(new URL(`../src/${path}`, import.meta.url).href);
   const script = `
-    (await import(${module('core/host-certificates.ts')})).trustHostCertificates();
+    (await import('@skep/io/system-cas')).trustSystemCas();
     console.log(await (await import(${module('history/postgres-address.ts')})).canConnect({ url: process.env.URL }));`;
   const env = { SSL_CERT_FILE: file('ca.crt'), URL: urlOf('app@localhost', 'sslrootcert=system') };
   const args = ['--import', 'tsx', '--input-type=module', '--eval', script];

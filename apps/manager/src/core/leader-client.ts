@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { ControlPlane, ForwardedResponse, ForwardedRequest } from '@skep/controlplane';
 import { sleep } from '@skep/io/timers';
-import { SwarmError, isSwarmError, type Clock } from '@skep/kernel';
+import { SwarmError, isSwarmError, isRecord, tryParseJson, type Clock } from '@skep/kernel';
 
 import { CLOCK, CONTROL_PLANE } from './tokens.ts';
 
@@ -110,10 +110,6 @@ function isNotLeader(response: ForwardedResponse): boolean {
 }
 
 function codeOf(response: ForwardedResponse): unknown {
-  try {
-    const body: unknown = JSON.parse(Buffer.from(response.body).toString('utf8'));
-    return typeof body === 'object' && body !== null && 'code' in body ? body.code : undefined;
-  } catch {
-    return undefined;
-  }
+  const body = tryParseJson(Buffer.from(response.body).toString('utf8'));
+  return isRecord(body) ? body['code'] : undefined;
 }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import { MASKED_VALUE, roleHolds } from '@skep/contract';
+import { isRecord } from '@skep/kernel';
 import { FILE_DIGEST_LABEL, type Role } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
@@ -26,7 +27,7 @@ function maskField(value: unknown, key: string, parent: string): unknown {
   if (Array.isArray(value)) {
     return maskList(value, key, parent);
   }
-  if (!isFields(value)) {
+  if (!isRecord(value)) {
     return value;
   }
   if (key === 'options' && (parent === 'driver' || parent === 'logDriver')) {
@@ -126,15 +127,11 @@ function restore(desired: unknown, masked: unknown, current: unknown): unknown {
       return restore(item, masked[index], current[index]);
     });
   }
-  return isFields(desired) && isFields(masked) && isFields(current)
+  return isRecord(desired) && isRecord(masked) && isRecord(current)
     ? mapFields(desired, (field, name) => restore(field, masked[name], current[name]))
     : desired;
 }
 
 function mapFields(fields: Fields, map: (value: unknown, name: string) => unknown): Fields {
   return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, map(value, name)]));
-}
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -1,4 +1,4 @@
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, tryParseJson } from '@skep/kernel';
 
 /** The query of every list, after validation. */
 export interface ListQuery {
@@ -93,13 +93,9 @@ function encodeCursor(key: Key): string {
 }
 
 function decodeCursor(text: string): Key {
-  try {
-    const key: unknown = JSON.parse(Buffer.from(text, 'base64url').toString('utf8'));
-    if (Array.isArray(key) && typeof key[0] === 'string' && typeof key[1] === 'string') {
-      return [key[0], key[1]];
-    }
-  } catch {
-    // Reported below.
+  const key = tryParseJson(Buffer.from(text, 'base64url').toString('utf8'));
+  if (Array.isArray(key) && typeof key[0] === 'string' && typeof key[1] === 'string') {
+    return [key[0], key[1]];
   }
   throw new SwarmError('invalid_argument', 'invalid cursor; use the value of "next" from the previous page');
 }
