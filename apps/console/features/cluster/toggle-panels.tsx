@@ -13,29 +13,25 @@ import { Panel } from '../../ui/layout/panel.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
-const SETTINGS = {
-  maskSensitiveValues: { messages: 'settings.masking', flag: '--mask-sensitive-values' },
-  volumeFailover: { messages: 'storage.failover', flag: '--volume-failover' },
-} as const;
+const FLAGS = { maskSensitiveValues: '--mask-sensitive-values', volumeFailover: '--volume-failover' };
 
 interface TogglePanelProps {
-  readonly setting: keyof typeof SETTINGS;
+  readonly setting: keyof typeof FLAGS;
+  readonly t: (key: 'title' | 'enable' | 'disable' | 'enabledText' | 'disabledText') => string;
   readonly isEnabled: boolean;
   readonly state: ComponentProps<typeof StateBadge>['state'];
   readonly children?: ReactNode;
 }
 
 /** Shows a boolean cluster setting, with a button that changes it after a confirmation. */
-function TogglePanel({ setting, isEnabled, state, children }: TogglePanelProps) {
-  const { messages, flag } = SETTINGS[setting];
-  const t = useTranslations(messages);
+function TogglePanel({ setting, t, isEnabled, state, children }: TogglePanelProps) {
   const blocked = useBlocked('cluster.write');
   const settled = useWaitForRevision();
   const toggle = useConfirmation((enable: boolean) => ({
     title: enable ? t('enable') : t('disable'),
     text: enable ? t('enabledText') : t('disabledText'),
     confirm: enable ? t('enable') : t('disable'),
-    command: `swarm update ${flag}=${String(enable)}`,
+    command: `swarm update ${FLAGS[setting]}=${String(enable)}`,
     act: async () => {
       await settled((await call('patchCluster', { body: { [setting]: enable } })).rev);
     },
@@ -57,11 +53,12 @@ function TogglePanel({ setting, isEnabled, state, children }: TogglePanelProps) 
 
 /** The setting that hides environment values, command lines and config contents from viewers and operators. */
 export function ValueMasking({ cluster }: { readonly cluster: Pick<ClusterView, 'maskSensitiveValues'> }) {
+  const t = useTranslations('settings.masking');
   const isEnabled = cluster.maskSensitiveValues === true;
   const state: TogglePanelProps['state'] = isEnabled
     ? { family: 'ok', glyph: 'complete', label: 'masking.enabled' }
     : { family: 'warn', glyph: 'attention', label: 'masking.disabled' };
-  return <TogglePanel setting="maskSensitiveValues" isEnabled={isEnabled} state={state} />;
+  return <TogglePanel setting="maskSensitiveValues" t={t} isEnabled={isEnabled} state={state} />;
 }
 
 /** The setting that lets a task start without its data while the node of its volume is unavailable. */
@@ -77,7 +74,7 @@ export function VolumeFailover({
     ? { family: 'warn', glyph: 'attention', label: 'failover.enabled' }
     : { family: 'ok', glyph: 'complete', label: 'failover.disabled' };
   return (
-    <TogglePanel setting="volumeFailover" isEnabled={isEnabled} state={state}>
+    <TogglePanel setting="volumeFailover" t={t} isEnabled={isEnabled} state={state}>
       {isEnabled && cluster.recovery !== undefined ? <p>{t('suspended')}</p> : null}
     </TogglePanel>
   );
