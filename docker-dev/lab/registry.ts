@@ -22,8 +22,8 @@ export interface RegistryOptions {
 export async function serveRegistry({
   folder,
   address,
-  serverPrefix: at,
-  clientPrefix: from,
+  serverPrefix,
+  clientPrefix,
 }: RegistryOptions): Promise<ProcessRecord> {
   mkdirSync(folder, { recursive: true });
   const configFile = join(folder, 'config.yml');
@@ -38,7 +38,7 @@ export async function serveRegistry({
     ].join('\n'),
   );
   const log = openSync(join(folder, 'registry.log'), 'a');
-  const [program, ...args] = [...at, 'docker-registry', 'serve', configFile];
+  const [program, ...args] = [...serverPrefix, 'docker-registry', 'serve', configFile];
   const child = spawn(program, args, {
     stdio: ['ignore', log, log],
     detached: true,
@@ -47,7 +47,7 @@ export async function serveRegistry({
   closeSync(log);
   child.unref();
   const record = recordProcess(child.pid ?? 0);
-  const probe = [...from, 'busybox', 'wget', '-q', '-O', '/dev/null', `http://${address}/v2/`];
+  const probe = [...clientPrefix, 'busybox', 'wget', '-q', '-O', '/dev/null', `http://${address}/v2/`];
   const isReady = async (): Promise<boolean> => (await run(probe)).exitCode === 0;
   await waitUntil('the registry answers', isReady, { timeoutMs: 15_000, everyMs: 100 });
   return record;
@@ -55,11 +55,11 @@ export async function serveRegistry({
 
 /** Starts the lab's registry in its network namespace. */
 export function startRegistry(lab: LabPaths): Promise<ProcessRecord> {
-  const at = ['nsenter', `--net=/run/netns/${namespaceName(lab.name, 'registry')}`];
+  const serverPrefix = ['nsenter', `--net=/run/netns/${namespaceName(lab.name, 'registry')}`];
   return serveRegistry({
     folder: lab.registryDir,
     address: REGISTRY,
-    serverPrefix: at,
+    serverPrefix,
     clientPrefix: inClient(lab),
   });
 }
@@ -76,13 +76,13 @@ export function pushSample(lab: LabPaths, kind: SampleKind, references: readonly
   return pushImage(inClient(lab), kind, references);
 }
 
-/** @param from command prefix that enters a namespace from which the registry is reachable */
+/** @param clientPrefix command prefix that enters a namespace from which the registry is reachable */
 export async function pushImage(
-  from: readonly string[],
+  clientPrefix: readonly string[],
   kind: SampleKind,
   references: readonly string[],
 ): Promise<void> {
   const script = fileURLToPath(new URL('../images/push.ts', import.meta.url));
   const node = [process.execPath, '--disable-warning=ExperimentalWarning'];
-  await must([...from, ...node, script, kind, ...references]);
+  await must([...clientPrefix, ...node, script, kind, ...references]);
 }

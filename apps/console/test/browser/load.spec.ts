@@ -104,9 +104,9 @@ test('the service list rerenders only the rows whose tasks changed', async ({ pa
   );
   await takeRenders(page);
   const burst = await sendBurst(manager, socket, ({ serviceId }) => selected.has(serviceId));
-  const { commits, regions: places } = await takeRenders(page);
+  const { commits, regions } = await takeRenders(page);
   expectWithinBudget(burst, commits);
-  expect(sorted(places.filter((place) => place !== 'page'))).toEqual(
+  expect(sorted(regions.filter((place) => place !== 'page'))).toEqual(
     sorted(burst.tasks.map(({ serviceId }) => serviceId)),
   );
 });
@@ -118,10 +118,10 @@ test('the map rerenders only the nodes whose tasks changed', async ({ page, mana
   const selected = new Set(nodes.slice(0, 10).map(({ id }) => id));
   await takeRenders(page);
   const burst = await sendBurst(manager, socket, ({ nodeId }) => selected.has(nodeId ?? ''));
-  const { commits, regions: places } = await takeRenders(page);
+  const { commits, regions } = await takeRenders(page);
   expectWithinBudget(burst, commits);
   const nameOf = (id: string | undefined) => nodes.find((node) => node.id === id)?.description?.hostname;
-  expect(sorted(places.filter((place) => place !== 'page'))).toEqual(
+  expect(sorted(regions.filter((place) => place !== 'page'))).toEqual(
     sorted(burst.tasks.map(({ nodeId }) => nameOf(nodeId))),
   );
 });
@@ -132,9 +132,9 @@ test('a service page rerenders only for its own tasks', async ({ page, manager }
   await expect(page.getByText('Tasks by slot')).toBeVisible();
   await takeRenders(page);
   const others = await sendBurst(manager, socket, ({ serviceId }) => serviceId !== service?.id);
-  const { commits, regions: places } = await takeRenders(page);
+  const { commits, regions } = await takeRenders(page);
   expectWithinBudget(others, commits);
-  expect(places).toEqual([]);
+  expect(regions).toEqual([]);
 
   await sendBurst(manager, socket, ({ serviceId }) => serviceId === service?.id);
   expect((await takeRenders(page)).regions).toEqual(['page']);
@@ -184,9 +184,9 @@ test.describe('with 1,200 services and 4,000 tasks', () => {
       expect(await page.locator('tr[data-row]').count()).toBeLessThan(100);
       await takeRenders(page);
       const burst = await sendBurst(manager, socket, ({ serviceId }) => serviceId === first?.id);
-      const { commits, regions: places } = await takeRenders(page);
+      const { commits, regions } = await takeRenders(page);
       expect(commits).toBeLessThanOrEqual(burst.messages.length * COMMITS_PER_MESSAGE);
-      expect(places.filter((place) => place !== 'page')).toEqual([row]);
+      expect(regions.filter((place) => place !== 'page')).toEqual([row]);
     }
   });
 

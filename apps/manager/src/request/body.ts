@@ -58,7 +58,7 @@ interface AuthPorts {
  * Middleware that parses JSON bodies after authentication. Anonymous clients may send a body only to public operations,
  * and only authorized clients may send a large one. Errors name the problem and its position.
  */
-export function jsonBody({ identify, deployerPermissions: deployerRights }: AuthPorts): RequestHandler {
+export function jsonBody({ identify, deployerPermissions }: AuthPorts): RequestHandler {
   return (request: Request, response: Response, next: NextFunction) => {
     if (endpointOf(request.method, request.path)?.body === Bytes) {
       // The handler streams the body after the guard has admitted the request.
@@ -76,7 +76,8 @@ export function jsonBody({ identify, deployerPermissions: deployerRights }: Auth
       next();
       return;
     }
-    const denial = access === 'public' ? undefined : denialOf(identify(request), access, deployerRights());
+    const denial =
+      access === 'public' ? undefined : denialOf(identify(request), access, deployerPermissions());
     if (denial?.code === 'unauthenticated') {
       throw denial;
     }
@@ -96,10 +97,10 @@ function hasBody({ headers }: Request): boolean {
 function denialOf(
   principal: Principal | undefined,
   access: Access,
-  deployerRights: readonly HostPermission[],
+  deployerPermissions: readonly HostPermission[],
 ): SwarmError | undefined {
   try {
-    assertAccess(principal, access, deployerRights);
+    assertAccess(principal, access, deployerPermissions);
     return undefined;
   } catch (error: unknown) {
     if (isSwarmError(error)) {

@@ -55,12 +55,12 @@ export function toClusterView(cluster: Cluster): ClusterView {
     notificationChannels: _channels,
     notified: _notified,
     changedFrom: _changedFrom,
-    deployerRights,
+    deployerRights: deployerPermissions,
     ...rest
   } = cluster;
   return {
     ...rest,
-    ...(deployerRights === undefined ? {} : { deployerPermissions: deployerRights }),
+    ...(deployerPermissions === undefined ? {} : { deployerPermissions }),
     ca: defined({
       certificatePem: ca.certificatePem,
       fingerprint: fingerprintOf(ca.certificatePem),
@@ -199,10 +199,10 @@ export function toStackView(tx: ReadTx, stack: Stack, services: readonly Service
 
 export function toMeView(
   principal: Principal,
-  deployerRights: readonly HostPermission[],
+  deployerPermissions: readonly HostPermission[],
   client: { readonly acceptsNewPermissions: boolean },
 ): MeView {
-  const all = [...permissionsOf(principal.role, deployerRights)];
+  const all = [...permissionsOf(principal.role, deployerPermissions)];
   return defined({
     principal: principal.id,
     name: principal.name,

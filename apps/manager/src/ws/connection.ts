@@ -95,11 +95,11 @@ export class Connection {
   /** Sends an error frame and closes the socket. */
   fail(thrown: unknown): void {
     const error = toSwarmError(thrown);
-    const { errorFrame: refusal, closingFrame, errorCloseCode: refusalCode } = this.#options;
+    const { errorFrame, closingFrame, errorCloseCode } = this.#options;
     if (this.socket.readyState === this.socket.OPEN) {
-      this.socket.send(JSON.stringify((refusal ?? closingFrame)(error)));
+      this.socket.send(JSON.stringify((errorFrame ?? closingFrame)(error)));
     }
-    this.socket.close(refusalCode, refusalCode === 1000 ? undefined : error.message.slice(0, 100));
+    this.socket.close(errorCloseCode, errorCloseCode === 1000 ? undefined : error.message.slice(0, 100));
   }
 
   #receive(data: RawData, isBinary: boolean): void {

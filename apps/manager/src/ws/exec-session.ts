@@ -58,7 +58,7 @@ export class ExecSession {
 
   /** Sends `started` at once or, for a resumable session, when the node has reported the session's position. */
   attach(opened: OpenedExec, isTty: boolean): void {
-    const { channel, isResumable: isKept, started } = opened;
+    const { channel, isResumable, started } = opened;
     if (this.#socket.readyState !== this.#socket.OPEN) {
       channel.close();
       return;
@@ -73,7 +73,7 @@ export class ExecSession {
       this.#channel = undefined;
       if (error !== undefined) {
         this.sendFrame({ t: 'err', code: this.#codeOf(error), message: error.message });
-      } else if (isKept && !this.#hasExited) {
+      } else if (isResumable && !this.#hasExited) {
         this.sendFrame({ t: 'err', code: 'taken', message: 'this shell was opened in another window' });
       }
       closeWhenRead(this.#socket);
@@ -81,7 +81,7 @@ export class ExecSession {
     channel.onItem((item) => {
       this.#output(item);
     });
-    if (!isKept) {
+    if (!isResumable) {
       this.sendFrame(started);
     }
     // Early input may have paused the socket.

@@ -46,12 +46,12 @@ export class ExecGateway extends BaseExecGateway {
     const channel = await this.controlPlane.openStream(
       defined({ kind: 'exec', taskId: task.id, ...commandOf(frame), shell }),
     );
-    const isKept = shell !== undefined;
+    const isResumable = shell !== undefined;
     return {
       channel,
-      isResumable: isKept,
+      isResumable,
       // Clients of resumable sessions need the code to decide whether to reconnect.
-      hasOwnCodes: isKept,
+      hasOwnCodes: isResumable,
       started: { t: 'started', taskId: task.id, node: this.sources.task(task.id).node },
     };
   }

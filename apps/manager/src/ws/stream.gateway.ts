@@ -104,8 +104,8 @@ export class StreamGateway
         socket.send(JSON.stringify(frame satisfies StreamServerFrame));
       }
     });
-    const saidHello = awaitFirstFrame(socket, 'no hello');
-    this.#sessions.set(connection, { connection, stats, onHello: saidHello, client: undefined });
+    const onHello = awaitFirstFrame(socket, 'no hello');
+    this.#sessions.set(connection, { connection, stats, onHello, client: undefined });
   }
 
   handleDisconnect(connection: Connection): void {

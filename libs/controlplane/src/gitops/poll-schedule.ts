@@ -23,18 +23,18 @@ export const WEBHOOK_DEBOUNCE_MS = 2000;
  */
 export function nextPollMs(
   { everyMs, webhookSecret }: Pick<StackGit, 'everyMs' | 'webhookSecret'>,
-  { polledAtMs: lookedAtMs, failures, isRequested: isAsked }: PollState,
+  { polledAtMs, failures, isRequested }: PollState,
 ): number | undefined {
   if (everyMs === undefined && webhookSecret === undefined) {
     return undefined;
   }
-  if (lookedAtMs === undefined) {
+  if (polledAtMs === undefined) {
     return 0;
   }
   const retryMs = Math.max(everyMs ?? 0, backoffMs(failures - 1, { baseMs: MINUTE_MS, maxMs: RETRY_MS_MAX }));
-  const waits = [isAsked ? WEBHOOK_DEBOUNCE_MS : undefined, failures > 0 ? retryMs : everyMs];
+  const waits = [isRequested ? WEBHOOK_DEBOUNCE_MS : undefined, failures > 0 ? retryMs : everyMs];
   const waitMs = Math.min(...waits.filter((wait) => wait !== undefined));
-  return Number.isFinite(waitMs) ? lookedAtMs + waitMs : undefined;
+  return Number.isFinite(waitMs) ? polledAtMs + waitMs : undefined;
 }
 
 /** Returns the stacks whose repositories are due for a poll. `states` is keyed by stack name. */

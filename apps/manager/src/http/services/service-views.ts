@@ -65,9 +65,9 @@ export class ServiceJsonCache {
     if (cached !== undefined && isSame(cached, tasks, nodeOf)) {
       return cached.text;
     }
-    const { view, isCacheable: isSettled } = evaluate(subject, context);
+    const { view, isCacheable } = evaluate(subject, context);
     const text = JSON.stringify(view);
-    if (isSettled) {
+    if (isCacheable) {
       this.#entries.set(service, { tasks, nodes: tasks.map((task) => nodeOfTask(task, nodeOf)), text });
       this.#timer ??= setTimeout(() => {
         this.clear();

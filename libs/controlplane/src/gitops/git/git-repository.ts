@@ -164,8 +164,8 @@ export class GitRepository {
       const { config = '' } = repositoryFiles(this.#source.address, 'sha256');
       await writeFile(join(this.#folder, 'config'), config);
     }
-    const { stderr: said } = await this.#run([...FETCH, '--depth=1', 'origin', `+${name}:${FETCHED}`]);
-    this.#isPartial = !said.includes('filtering not recognized');
+    const { stderr } = await this.#run([...FETCH, '--depth=1', 'origin', `+${name}:${FETCHED}`]);
+    this.#isPartial = !stderr.includes('filtering not recognized');
     const log = await this.#run(['log', '-1', '--format=%H%n%s', FETCHED]);
     const [id = '', subject = ''] = log.output.toString('utf8').split('\n');
     return { id, subject: subject.slice(0, 200) };
