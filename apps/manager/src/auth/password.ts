@@ -1,6 +1,7 @@
 import { hash, verify } from '@node-rs/argon2';
 import { Injectable } from '@nestjs/common';
 
+import { limitConcurrency } from '@skep/io/concurrency';
 import { SwarmError } from '@skep/kernel';
 
 /** The binding's value for Argon2id. It is a const enum and cannot be imported. */
@@ -16,8 +17,8 @@ const WAITING_MAX = 32;
 /** Hashes and verifies passwords. Concurrency is limited, so that sign-ins cannot exhaust the manager's memory. */
 @Injectable()
 export class PasswordHasher {
-  #running = 0;
-  readonly #waiting: (() => void)[] = [];
+  readonly #limit = limitConcurrency(CONCURRENCY_MAX);
+  #pending = 0;
   #decoy: Promise<string> | undefined;
 
   /** Returns an Argon2id hash in the PHC string format. */
@@ -37,21 +38,14 @@ export class PasswordHasher {
   }
 
   async #withSlot<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#running >= CONCURRENCY_MAX) {
-      if (this.#waiting.length >= WAITING_MAX) {
-        throw new SwarmError(
-          'resource_exhausted',
-          'too many concurrent sign-ins; try again in a few seconds',
-        );
-      }
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    if (this.#pending >= CONCURRENCY_MAX + WAITING_MAX) {
+      throw new SwarmError('resource_exhausted', 'too many concurrent sign-ins; try again in a few seconds');
     }
-    this.#running += 1;
+    this.#pending += 1;
     try {
-      return await work();
+      return await this.#limit(work);
     } finally {
-      this.#running -= 1;
-      this.#waiting.shift()?.();
+      this.#pending -= 1;
     }
   }
 }

@@ -146,9 +146,7 @@ export class GroupAdmin {
    */
   transfer(nodeId: string | undefined, done: (error?: unknown) => void): void {
     const { node, loop } = this.#options;
-    if (!this.#isLeader) {
-      throw loop.withLeader(new SwarmError('not_leader', 'this manager is not the leader'));
-    }
+    this.assertLeader();
     const { followers, membership, term } = node.status();
     const voters = followers
       .filter((item) => item.raftId !== node.raftId && membership.voters.includes(item.raftId))
