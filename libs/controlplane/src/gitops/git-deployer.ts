@@ -177,7 +177,15 @@ function gitState(
 ): StackGit {
   const { address, ref, secret, everyMs, webhookSecret, variables, isPruneOff, owner, setAtMs } = settings;
   return defined({
-    ...{ address, ref, secret, everyMs, webhookSecret, variables, isPruneOff, owner, setAtMs },
+    address,
+    ref,
+    secret,
+    everyMs,
+    webhookSecret,
+    variables,
+    isPruneOff,
+    owner,
+    setAtMs,
     paths: [...stack.paths],
     hostKeys,
     commit: commit satisfies GitCommit,

@@ -152,23 +152,23 @@ describe('nextPollMs', () => {
   const MINUTE = 60_000;
 
   test('schedules no poll without an interval or a webhook', () => {
-    expect(at({}, { lookedAtMs: 5, failures: 3, isAsked: true })).toBeUndefined();
+    expect(at({}, { polledAtMs: 5, failures: 3, isRequested: true })).toBeUndefined();
   });
 
   test('polls at once on a new leader, at the interval, and soon after a webhook', () => {
     const five = { everyMs: 5 * MINUTE };
     expect([at(five, {}), at({ webhookSecret: 'x' }, {})]).toEqual([0, 0]);
-    expect(at(five, { lookedAtMs: MINUTE })).toBe(6 * MINUTE);
-    expect(at(five, { lookedAtMs: MINUTE, isAsked: true })).toBeLessThan(MINUTE + 10_000);
-    expect(at({ webhookSecret: 'x' }, { lookedAtMs: MINUTE })).toBeUndefined();
+    expect(at(five, { polledAtMs: MINUTE })).toBe(6 * MINUTE);
+    expect(at(five, { polledAtMs: MINUTE, isRequested: true })).toBeLessThan(MINUTE + 10_000);
+    expect(at({ webhookSecret: 'x' }, { polledAtMs: MINUTE })).toBeUndefined();
   });
 
   test('backs off after failures, up to 15 minutes or the poll interval', () => {
     const waits = [1, 2, 5, 50].map(
-      (failures) => at({ webhookSecret: 'x' }, { lookedAtMs: 0, failures })! / MINUTE,
+      (failures) => at({ webhookSecret: 'x' }, { polledAtMs: 0, failures })! / MINUTE,
     );
     expect(waits).toEqual([1, 2, 15, 15]);
-    expect(at({ everyMs: 60 * MINUTE }, { lookedAtMs: 0, failures: 1 })).toBe(60 * MINUTE);
+    expect(at({ everyMs: 60 * MINUTE }, { polledAtMs: 0, failures: 1 })).toBe(60 * MINUTE);
   });
 });
 

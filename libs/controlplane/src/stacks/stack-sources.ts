@@ -139,7 +139,9 @@ export class StackSources {
           .map(({ name, labels, templating }) => ({ name, labels, templating })),
         configs: this.#ports.view((tx) =>
           stack.configs.filter(isManaged).map(({ name, labels, data, templating }) => ({
-            ...{ name, labels, templating },
+            name,
+            labels,
+            templating,
             data: data ?? tx.byName('config', name)?.data,
           })),
         ),
