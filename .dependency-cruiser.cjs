@@ -294,7 +294,7 @@ module.exports = {
           '^libs/oci/src/confined\\.ts$',
           '^libs/wire/src/tree-codec\\.ts$',
           '^libs/(kernel|oci)/src/testing/index\\.ts$',
-          '^libs/kernel/src/(backoff|closest|deep-equal|errors|host-port|ip|shell-quote|units)\\.ts$',
+          '^libs/kernel/src/(backoff|closest|deep-equal|errors|host-port|ip|json|shell-quote|units)\\.ts$',
           '^libs/io/src/',
           '^libs/compose/src/testing/used-keys\\.ts$',
           '^libs/compose/src/text/env-file\\.ts$',
