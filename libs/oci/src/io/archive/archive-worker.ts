@@ -19,7 +19,7 @@ import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import { cleanEntryPath } from '../../core/layer-entry.ts';
 import { detectCompression } from '../../core/media-types.ts';
 import { TarReader } from '../../core/tar-reader.ts';
-import { waitReadable } from '../wait-readable.ts';
+import { waitReadable } from '../confined/wait-readable.ts';
 import type {
   AdjustJob,
   ArchiveJob,

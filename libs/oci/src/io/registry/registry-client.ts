@@ -6,7 +6,7 @@ import { isDigest, type Digest } from '../../core/digest.ts';
 import { ACCEPTED_MANIFESTS } from '../../core/media-types.ts';
 import { TAG_PATTERN, familiarName, familiarReference, type ImageReference } from '../../core/reference.ts';
 import { DOCUMENT_BYTES_MAX } from '../store/content-store.ts';
-import { waitReadable } from '../wait-readable.ts';
+import { waitReadable } from '../confined/wait-readable.ts';
 import type { Credentials } from './registry-auth.ts';
 import type { RegistryConfig } from './registry-config.ts';
 import { RegistryConnection } from './registry-connection.ts';
