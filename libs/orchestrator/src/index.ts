@@ -1,7 +1,6 @@
 export { allocateNetwork, allocateService, allocateTask } from './allocator/allocate.ts';
 export { unknownHostAddresses } from './allocator/host-ranges.ts';
 export { AddressAllocator } from './allocator/ipam.ts';
-export { ingressNetwork } from './allocator/vip.ts';
 export {
   copyHealthOf,
   hookFailure,
@@ -23,8 +22,8 @@ export { dueBackup, nextBackupTime } from './backups/timing.ts';
 export { forecastTasks } from './forecast/forecast.ts';
 export { canStoreRolloutState } from './nodes/manager-level.ts';
 export { nodeTitle } from './nodes/node-name.ts';
-export { fitsOf, hasLocalData, type NodeFit } from './placement/fit.ts';
-export { groupTasks, scheduleTasks, type TaskGroup } from './placement/schedule-tasks.ts';
+export { fitsOf, hasLocalData } from './placement/fit.ts';
+export { groupTasks, scheduleTasks } from './placement/schedule-tasks.ts';
 export { ORPHAN_AFTER_MS } from './reaper/plan-reap.ts';
 export { reapService, reapTasks, removeServiceIfEmpty } from './reaper/reap-service.ts';
 export { applyTaskPlan } from './reconciler/apply-task-plan.ts';
@@ -36,16 +35,13 @@ export {
 } from './reconciler/reconcile-incremental.ts';
 export { reconcileService } from './reconciler/reconcile-service.ts';
 export { recordWait, blockingDependency } from './reconciler/start-order.ts';
-export type { PendingScaleUp, ReconcileInput, TaskPlan } from './reconciler/task-plan.ts';
-export { demandOf, type Demand } from './scheduler/demand.ts';
-export type { Explanation } from './scheduler/explain.ts';
+export type { PendingScaleUp, TaskPlan } from './reconciler/task-plan.ts';
+export { demandOf } from './scheduler/demand.ts';
 export { NodeSet } from './scheduler/node-set.ts';
-export { scheduleGroup, type GroupResult } from './scheduler/schedule.ts';
-export { isAlive, isActive } from './tasks/slot.ts';
-export { isTaskCurrent, specChange, type SpecChange } from './tasks/spec-change.ts';
+export { isActive } from './tasks/slot.ts';
+export { isTaskCurrent } from './tasks/spec-change.ts';
 export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
 export { observeCluster, type UpgradeLeaderState } from './upgrade/observe-cluster.ts';
-export type { UpgradePlan } from './upgrade/plan.ts';
 export { adoptTasks } from './volumes/adopt.ts';
 export { evictionOf, heldNodeOf } from './volumes/holds.ts';
 export {
@@ -74,5 +70,5 @@ export {
   type TransferStep,
 } from './volumes/transfer-steps.ts';
 export { VolumeIndex, isFailoverEnabled } from './volumes/volume-index.ts';
-export { copyNodeState, isCopyLost } from './volumes/wait-reasons.ts';
+export { copyNodeState } from './volumes/wait-reasons.ts';
 export { volumeWarnings } from './volumes/warnings.ts';
