@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 
-import { checkMachine, installMissing } from './prerequisites.mjs';
 import { CHILD_ENV, NODE, ROOT, installPackages, reportSetupErrors } from './prepare.mjs';
+import { checkMachine, installMissing } from './prerequisites.mjs';
 
 const args = process.argv.slice(2);
 const log = (line) => process.stderr.write(`${line}\n`);

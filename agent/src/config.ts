@@ -6,8 +6,8 @@ import { SwarmError, VERSION, defined } from '@skep/kernel';
 import { DEFAULT_DOMAIN } from '@skep/oci';
 
 import { readFlags } from './config/flags.ts';
-import type { RawSettings } from './config/raw-settings.ts';
 import { MIRROR, bytesOf, parseWatermarks } from './config/options.ts';
+import type { RawSettings } from './config/raw-settings.ts';
 import { describeSettings, mergeSettings, type FlagValues } from './config/settings.ts';
 
 /** Build shown to clients; the release build replaces it. */

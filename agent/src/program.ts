@@ -17,11 +17,6 @@ import { trustSystemCas } from '@skep/io/system-cas';
 import { DELAY_MAX_MS, processTimers } from '@skep/io/timers';
 import { INVARIANT_EXIT_CODE, SwarmError, errorMessage, isJournal, journalLine, logFile } from '@skep/kernel';
 
-import { enterPrivateMountNamespace } from './engine/runtime/cgroup-host.ts';
-import { CONFIG_FILE, readConfigFile } from './config/config-file.ts';
-import { findMissingOnHost, withInstalledPaths } from './config/installed.ts';
-import { formatUsage } from './config/help.ts';
-import { hidePasswordsInCommandLine } from './config/hide-passwords.ts';
 import {
   PRODUCT_VERSION,
   agentPaths,
@@ -30,13 +25,18 @@ import {
   type AgentConfig,
   type CommandLine,
 } from './config.ts';
-import { getActivatedSockets, withInheritableSockets } from './supervise/systemd/socket-activation.ts';
+import { CONFIG_FILE, readConfigFile } from './config/config-file.ts';
+import { formatUsage } from './config/help.ts';
+import { hidePasswordsInCommandLine } from './config/hide-passwords.ts';
+import { findMissingOnHost, withInstalledPaths } from './config/installed.ts';
+import { enterPrivateMountNamespace } from './engine/runtime/cgroup-host.ts';
+import { releaseMemoryWhenIdle, processMemory } from './supervise/heap/idle-memory.ts';
+import { formatRecord, isProcessAlive, parseRecord, recordProcess } from './supervise/host/process-record.ts';
 import { takeHostService } from './supervise/systemd/host-service.ts';
 import { isHostShuttingDown } from './supervise/systemd/host-shutdown.ts';
-import { releaseMemoryWhenIdle, processMemory } from './supervise/heap/idle-memory.ts';
 import { rejectPendingConnections } from './supervise/systemd/reject-pending.ts';
+import { getActivatedSockets, withInheritableSockets } from './supervise/systemd/socket-activation.ts';
 import { Swarmd } from './swarmd.ts';
-import { formatRecord, isProcessAlive, parseRecord, recordProcess } from './supervise/host/process-record.ts';
 
 /** Shutdown deadline; containers keep running. During a host shutdown, systemd enforces the deadline instead. */
 const STOP_TIMEOUT_MS = 10_000;

@@ -2,8 +2,8 @@ import { benchOptions, figureTable, median, type BenchFigure } from '@skep/kerne
 
 import type { Lab } from '../lab/lab.ts';
 import { BenchCluster } from './bench-cluster.ts';
-import { measureManyTasks, measureOneReplica, measureOverlay } from './measure-deploys.ts';
 import { hasDocker, withDockerLab } from './docker-lab.ts';
+import { measureManyTasks, measureOneReplica, measureOverlay } from './measure-deploys.ts';
 import { measureLeaderLoss } from './measure-failover.ts';
 import { withTemporaryLab } from './temporary-lab.ts';
 

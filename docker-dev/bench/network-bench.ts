@@ -5,7 +5,6 @@ import { benchOptions, median, type BenchFigure } from '@skep/kernel/testing';
 
 import { must } from '../lab/command.ts';
 import { hostPaths, labPaths } from '../lab/paths.ts';
-import { withTemporaryLab } from './temporary-lab.ts';
 import {
   ECHO_PORT,
   withEchoServer,
@@ -15,6 +14,7 @@ import {
   type NetworkPath,
   type NetworkPaths,
 } from './network-paths.ts';
+import { withTemporaryLab } from './temporary-lab.ts';
 
 /**
  * Benchmarks container networking: cross-host throughput and latency against plain VXLAN, DNS, and the cost of one

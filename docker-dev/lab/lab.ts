@@ -20,8 +20,8 @@ import {
   type LabPaths,
 } from './paths.ts';
 import { isAlive, signalProcess, waitUntil, type ProcessRecord } from './processes.ts';
-import { inClient, pushSample, startRegistry } from './registry.ts';
 import { SKEP_ENGINE, SKEP_WITHOUT_DATABASE, assertPrerequisites, type HostEngine } from './program.ts';
+import { inClient, pushSample, startRegistry } from './registry.ts';
 import { Switch } from './switch.ts';
 
 const API_PORT = 8377;

@@ -4,8 +4,8 @@ import { ERROR_MAPPINGS, isSwarmError, errorMessage } from '@skep/kernel';
 
 import { passThrough } from './command.ts';
 import { Lab } from './lab.ts';
-import { LABS_ROOT } from './paths.ts';
 import { acquireLock } from './lock.ts';
+import { LABS_ROOT } from './paths.ts';
 
 /** The lab's CLI: `npm run lab -- <command>`. With --json, a command prints exactly one JSON value. */
 const program = new Command('lab')

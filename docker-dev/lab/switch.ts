@@ -1,5 +1,5 @@
-import { CLIENT_ADDRESS, REGISTRY_ADDRESS, namespaceName } from './paths.ts';
 import { must, run } from './command.ts';
+import { CLIENT_ADDRESS, REGISTRY_ADDRESS, namespaceName } from './paths.ts';
 
 const BRIDGE = 'switch';
 const PARTITION_TABLE = 'skeplab';

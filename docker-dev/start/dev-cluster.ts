@@ -17,9 +17,9 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import { removeCgroup, remainingCgroups } from '../lab/cgroups.ts';
 import { run } from '../lab/command.ts';
 import { callSocket, mustCall } from '../lab/local-api.ts';
+import { isAlive, recordProcess, signalProcess, waitUntil, type ProcessRecord } from '../lab/processes.ts';
 import { CHECKOUT, agentArgv, type AgentPaths } from '../lab/program.ts';
 import { readableProgram } from '../lab/readable-program.ts';
-import { isAlive, recordProcess, signalProcess, waitUntil, type ProcessRecord } from '../lab/processes.ts';
 
 export interface DevClusterConfig extends AgentPaths {
   readonly root: string;

@@ -10,8 +10,8 @@ import { errorMessage } from '@skep/kernel';
 import { sampleArchives } from '../images/archive.ts';
 import { mustCall } from '../lab/local-api.ts';
 import { waitUntil } from '../lab/processes.ts';
-import { assertPortsFree } from './ports.ts';
 import { DevCluster, type DevClusterConfig } from './dev-cluster.ts';
+import { assertPortsFree } from './ports.ts';
 
 const ROOT = '/var/lib/skep-start';
 const RUN_ROOT = '/run/skep';

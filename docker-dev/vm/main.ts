@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 
 import { createRunFolder, removeCache, removeStale } from './cache.ts';
-import { provideImage } from './image.ts';
 import { recipeDigest } from './image-recipe.ts';
+import { provideImage } from './image.ts';
 import { chooseAccelerator, runMachine } from './machine.ts';
 import { USAGE, readOptions, type VmOptions } from './options.ts';
 import { createProjectDisk } from './project-disk.ts';

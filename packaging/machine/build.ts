@@ -14,8 +14,8 @@ import { fileURLToPath } from 'node:url';
 import { runChecked } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
-import { runLong } from './long-command.ts';
 import { bootstrapArguments, sourcesFor } from './bootstrap.ts';
+import { runLong } from './long-command.ts';
 import { customizeScript, essentialScript, machineBootstrap, type MachineArchitecture } from './recipe.ts';
 
 const GUEST_FILES = fileURLToPath(new URL('./rootfs', import.meta.url));

@@ -6,7 +6,6 @@ import { expect, test, type BrowserContext, type Page } from '@playwright/test';
 
 import { testSize } from '@skep/kernel/testing';
 
-import { testWorkflows } from './workflows.ts';
 import { CountingUser } from './counting-user.ts';
 import {
   IMAGE,
@@ -20,6 +19,7 @@ import {
   tasksOf,
   typeInto,
 } from './swarm-lab.ts';
+import { testWorkflows } from './workflows.ts';
 
 /** One serial scenario on a real three-manager swarm, from the setup link to a manager failure. */
 test.describe.configure({ mode: 'serial' });

@@ -2,9 +2,9 @@ import { expect, test, type Page } from '@playwright/test';
 
 import { REGISTRY } from '@skep/lab';
 
-import { WebhookReceiver } from './webhook-receiver.ts';
 import { CountingUser } from './counting-user.ts';
 import { IMAGE, consoleUrl, createService, docker, lab, rowOf, swarm, tasksOf } from './swarm-lab.ts';
+import { WebhookReceiver } from './webhook-receiver.ts';
 
 const WEB = `${REGISTRY}/skep/web`;
 const CONVERGE = { timeout: 40_000 };

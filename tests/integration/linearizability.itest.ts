@@ -7,9 +7,9 @@ import { testSize } from '@skep/kernel/testing';
 import { mustCall, waitUntil } from '@skep/lab';
 
 import { byKey, check } from '../linearizability/checker.ts';
+import { resolveInDoubtWrites } from '../linearizability/in-doubt-writes.ts';
 import { RegisterClient, type RecordedOperation } from '../linearizability/register-client.ts';
 import { registerModel, type RegisterInput } from '../linearizability/register.ts';
-import { resolveInDoubtWrites } from '../linearizability/in-doubt-writes.ts';
 import { LabFixture } from './lab-fixture.ts';
 
 /** Each round injects every kind of fault once. Rounds repeat for SKEP_LINEARIZABILITY_SECONDS; SKEP_SEED repeats a run. */

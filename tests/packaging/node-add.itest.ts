@@ -8,8 +8,8 @@ import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vi
 
 import { must, run } from '@skep/lab';
 
-import { PACKAGES_TIMEOUT_MS, VERSION, copyPackages } from './test-packages.ts';
 import { LOCK_DEFAULT_CGROUP, SCENARIO_TIMEOUT_MS, onNewHost, removeCgroups } from './test-host.ts';
+import { PACKAGES_TIMEOUT_MS, VERSION, copyPackages } from './test-packages.ts';
 
 // servers.itest.ts runs the same commands against hosts with systemd.
 

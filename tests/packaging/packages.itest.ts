@@ -6,8 +6,8 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 
 import { must } from '@skep/lab';
 
-import { PACKAGES_TIMEOUT_MS, VERSION, copyPackages } from './test-packages.ts';
 import { LOCK_DEFAULT_CGROUP, SCENARIO_TIMEOUT_MS, onNewHost, removeCgroups } from './test-host.ts';
+import { PACKAGES_TIMEOUT_MS, VERSION, copyPackages } from './test-packages.ts';
 
 vi.setConfig({ testTimeout: SCENARIO_TIMEOUT_MS });
 

@@ -4,9 +4,9 @@ import { describe, expect, test } from 'vitest';
 
 import { readCommandLine } from '../config.ts';
 import { parseConfigFile, readConfigFile } from './config-file.ts';
-import { isSetting } from './raw-settings.ts';
 import { formatUsage } from './help.ts';
 import { Flags, OPTIONS } from './options.ts';
+import { isSetting } from './raw-settings.ts';
 
 const PACKAGED = new URL('../../../packaging/etc/swarmd.yaml', import.meta.url);
 

@@ -2,8 +2,8 @@ import { parseArgs } from 'node:util';
 
 import { closest } from '@skep/kernel';
 
-import { normalizeOptionName, type RawSetting, type RawSettings, type OptionName } from './raw-settings.ts';
 import { OPTIONS } from './options.ts';
+import { normalizeOptionName, type RawSetting, type RawSettings, type OptionName } from './raw-settings.ts';
 
 /** Parses the command line and reports unknown or malformed flags. Values are validated later. */
 export function readFlags(args: readonly string[]): RawSettings {

@@ -1,5 +1,5 @@
-import type { OptionName } from './raw-settings.ts';
 import { Flags, OPTIONS } from './options.ts';
+import type { OptionName } from './raw-settings.ts';
 
 /** The documentation of one option, for `swarmd --help` and docs/reference/swarmd.md. Backticks mark literal text. */
 export interface OptionHelp {

@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 
 import { expect, test } from 'vitest';
 
-import { isSetting, type OptionName } from './raw-settings.ts';
 import { OPTION_HELP, describeDefault } from './help.ts';
 import { OPTIONS } from './options.ts';
+import { isSetting, type OptionName } from './raw-settings.ts';
 
 const UPDATE = 'UPDATE_GOLDEN=1 npx vitest run agent/src/config/page.test.ts';
 

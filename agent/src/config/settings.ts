@@ -2,8 +2,8 @@ import type { z } from 'zod';
 
 import { withoutCredentials } from '@skep/io/proxy';
 
-import { isSetting, type RawSetting, type RawSettings, type OptionName } from './raw-settings.ts';
 import { Flags, OPTIONS } from './options.ts';
+import { isSetting, type RawSetting, type RawSettings, type OptionName } from './raw-settings.ts';
 
 export type FlagValues = z.infer<typeof Flags>;
 

@@ -2,6 +2,7 @@ import { LineCounter, isAlias, isMap, isScalar, isSeq, parseDocument, type Docum
 
 import { closest } from '@skep/kernel';
 
+import { OPTIONS } from './options.ts';
 import {
   isSetting,
   normalizeOptionName,
@@ -9,7 +10,6 @@ import {
   type RawSettings,
   type OptionName,
 } from './raw-settings.ts';
-import { OPTIONS } from './options.ts';
 
 const TRUE: readonly string[] = ['true', 'yes', 'on', '1'];
 const FALSE: readonly string[] = ['false', 'no', 'off', '0'];

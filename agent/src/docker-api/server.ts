@@ -12,6 +12,7 @@ import { ActiveBuilds } from './buildkit/active-builds.ts';
 import { buildkitRoutes } from './buildkit/gateway.ts';
 import type { DockerApiContext } from './context.ts';
 import { Exchange } from './http/exchange.ts';
+import { hijackableRequestClass } from './http/hijackable-request.ts';
 import { Router, type Route } from './http/router.ts';
 import { buildRoutes } from './routes/builds.ts';
 import { containerStreamRoutes } from './routes/container-streams.ts';
@@ -29,7 +30,6 @@ import { systemRoutes } from './routes/system.ts';
 import { taskRoutes } from './routes/tasks.ts';
 import { volumeRoutes } from './routes/volumes.ts';
 import { unservedRoutes, withRejections } from './support/enforce.ts';
-import { hijackableRequestClass } from './http/hijackable-request.ts';
 
 /** Group, mode and origin of the listening socket. */
 export interface SocketOptions {

@@ -5,8 +5,8 @@ import type { TLSSocket } from 'node:tls';
 import type { StoredImage } from '@skep/oci';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import type { TransferProgress } from '../engine/api/image-api.ts';
 import type { NodeTls } from '../cluster/identity-store.ts';
+import type { TransferProgress } from '../engine/api/image-api.ts';
 import { sourceNode } from './node-identity.ts';
 import { ClusterCertificates } from './testing/cluster-certificates.ts';
 import { ImageHost } from './testing/image-host.ts';

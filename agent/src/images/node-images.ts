@@ -7,6 +7,8 @@ import { SwarmError, errorMessage, every, isSwarmError, type Timers } from '@ske
 import { MEDIA_TYPES } from '@skep/oci';
 import type { AgentMessage, ImageSource, RpcResponse } from '@skep/wire';
 
+import type { MembershipState, NodeTls } from '../cluster/identity-store.ts';
+import { managerClient } from '../cluster/manager-client.ts';
 import type { EventApi } from '../engine/api/engine-api.ts';
 import type { PullOptions, PullResult } from '../engine/api/image-api.ts';
 import type {
@@ -15,13 +17,11 @@ import type {
   ResolvedImage,
   SharedImages,
 } from '../engine/api/shared-images.ts';
-import type { MembershipState, NodeTls } from '../cluster/identity-store.ts';
-import { managerClient } from '../cluster/manager-client.ts';
-import { PeerImageServer, type NodeRoute } from './peer-image-server.ts';
 import { ImageLocator } from './image-locator.ts';
 import { ImageReporter } from './image-reporter.ts';
 import { sourceNode } from './node-identity.ts';
 import { obtainImage } from './obtain-image.ts';
+import { PeerImageServer, type NodeRoute } from './peer-image-server.ts';
 
 /** Interval at which the server picks up a renewed certificate or retries listening. */
 const CHECK_MS = 30_000;

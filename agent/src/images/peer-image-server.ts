@@ -9,10 +9,10 @@ import type { Logger } from 'pino';
 import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
 import { REGISTRY_NAMES_HEADER } from '@skep/oci';
 
-import type { LocalBlob, SharedImages } from '../engine/api/shared-images.ts';
 import type { NodeTls } from '../cluster/identity-store.ts';
-import { parseBlobRequest, parseRange, type BlobRequest, type ByteRange } from './blob-request.ts';
+import type { LocalBlob, SharedImages } from '../engine/api/shared-images.ts';
 import { BandwidthLimiter } from './bandwidth-limiter.ts';
+import { parseBlobRequest, parseRange, type BlobRequest, type ByteRange } from './blob-request.ts';
 import { nodeIdOf } from './node-identity.ts';
 
 const CONNECTIONS_MAX = 256;

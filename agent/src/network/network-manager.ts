@@ -6,14 +6,22 @@ import { SwarmError, defined, newHexId } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import type { NetworkProvider } from '../engine/api/network-provider.ts';
+import type {
+  LocalNetworkSpec,
+  NetworkApi,
+  NetworkStats,
+  NetworkDetails,
+  ServiceView,
+} from './api/network-api.ts';
+import { ConntrackCleaner } from './conntrack/conntrack-cleaner.ts';
 import { ContainerNetworks } from './container/container-networks.ts';
 import { decideDns } from './dns/dns-answer.ts';
 import { DnsServer } from './dns/dns-server.ts';
 import { HostResolvers } from './dns/host-resolvers.ts';
-import { ConntrackCleaner } from './conntrack/conntrack-cleaner.ts';
+import { FastPath } from './fastpath/fast-path.ts';
 import { HostNetwork } from './host/host-network.ts';
-import { HostPorts } from './ports/host-ports.ts';
-import { KernelReconciler } from './reconciler/kernel-reconciler.ts';
+import { findByReference, listViews, serviceViews } from './host/network-views.ts';
+import { newLocalNetwork } from './host/new-local-network.ts';
 import { NetnsDirectory } from './kernel/netns.ts';
 import { checkNftVersion } from './kernel/nft-version.ts';
 import { ipv6Obstacle, observeIpv6, observeKernel, observeNftJson, readSysctl } from './kernel/observe.ts';
@@ -26,23 +34,15 @@ import {
   parseNonBridges,
   parseUnderlayMtu,
 } from './kernel/parse-ip.ts';
-import { findByReference, listViews, serviceViews } from './host/network-views.ts';
 import { releaseParents, withParent } from './macvlan/parent-links.ts';
-import type {
-  LocalNetworkSpec,
-  NetworkApi,
-  NetworkStats,
-  NetworkDetails,
-  ServiceView,
-} from './api/network-api.ts';
-import { newLocalNetwork } from './host/new-local-network.ts';
 import { plainElements } from './nft/parse-nft.ts';
 import { nftTableOf } from './nft/render-nft.ts';
 import { planNetworks } from './plan/plan.ts';
+import { HostPorts } from './ports/host-ports.ts';
+import { KernelReconciler } from './reconciler/kernel-reconciler.ts';
+import { LocalNetworkStore } from './state/local-network-store.ts';
 import { DEFAULT_NAMING } from './state/naming.ts';
 import type { Naming } from './state/naming.ts';
-import { FastPath } from './fastpath/fast-path.ts';
-import { LocalNetworkStore } from './state/local-network-store.ts';
 import { ClusterFile, StateFile } from './state/state-file.ts';
 import { poolsOf, type ClusterNetworkState, type LocalNetwork, type PredefinedIds } from './state/state.ts';
 import { writeDelayMs } from './state/write-delay.ts';

@@ -4,8 +4,8 @@ import { UPGRADE_LABEL, type UpgradeMethod } from '@skep/model';
 import type { RpcClient } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import { Installer } from './installer.ts';
 import { detectInstallMethod } from './install-method.ts';
+import { Installer } from './installer.ts';
 import { UpgradeFollower } from './upgrade-follower.ts';
 
 export interface HostUpgradeOptions {

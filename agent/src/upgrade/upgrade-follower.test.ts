@@ -18,9 +18,9 @@ import type { RpcConnection } from '@skep/wire';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
+import { detectInstallMethod } from './install-method.ts';
 import { Installer } from './installer.ts';
 import { UpgradeFollower } from './upgrade-follower.ts';
-import { detectInstallMethod } from './install-method.ts';
 
 const FILE = Buffer.from('a package that arrives in several parts');
 const DEB: UpgradePackage = {

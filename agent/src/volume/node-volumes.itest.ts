@@ -15,6 +15,7 @@ import {
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
+import type { NodeTls } from '../cluster/identity-store.ts';
 import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import { mount, unmount } from '../engine/runtime/system-calls.ts';
 import { EngineFixture } from '../engine/testing/engine-fixture.ts';
@@ -22,7 +23,6 @@ import { PeerImageServer } from '../images/peer-image-server.ts';
 import { ClusterCertificates } from '../images/testing/cluster-certificates.ts';
 import { FailingProxy } from '../images/testing/image-host.ts';
 import { HostQueryHandler } from '../worker/host-queries.ts';
-import type { NodeTls } from '../cluster/identity-store.ts';
 import { loadImage, saveImage } from './image-archives.ts';
 import { NodeVolumes } from './node-volumes.ts';
 

@@ -4,13 +4,14 @@ import { SwarmError, errorMessage, type Timers } from '@skep/kernel';
 import type { HostResponse, VolumeReport, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
 import type { Logger } from 'pino';
 
+import type { NodeTls } from '../cluster/identity-store.ts';
 import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { NodeRoute } from '../images/peer-image-server.ts';
-import type { NodeTls } from '../cluster/identity-store.ts';
 import { runBackupHook } from './backup-hook.ts';
 import { DirectoryFinder } from './find-directory.ts';
 import { isMountNeeded } from './local/mount-options.ts';
+import type { CommitRequest } from './local/volume-records.ts';
 import { snapshotVolumes, type SnapshotPorts } from './sync/snapshot.ts';
 import { TreeSync } from './sync/tree-sync.ts';
 import { PATH_PREFIX } from './transfer/transfer-protocol.ts';
@@ -18,7 +19,6 @@ import { TransferSource } from './transfer/transfer-source.ts';
 import { TransferStore } from './transfer/transfer-store.ts';
 import { TransferTarget, type StageRequest } from './transfer/transfer-target.ts';
 import { VolumeInventory } from './volume-inventory.ts';
-import type { CommitRequest } from './local/volume-records.ts';
 
 export interface NodeVolumesOptions {
   readonly engine: Pick<Engine, 'volumes' | 'containers' | 'execs' | 'events' | 'freezer'>;

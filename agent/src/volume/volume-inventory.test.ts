@@ -9,8 +9,8 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { EventBus } from '../engine/state/event-bus.ts';
 import { DirectoryFinder } from './find-directory.ts';
-import { VolumeInventory } from './volume-inventory.ts';
 import type { VolumeRecord } from './local/volume-records.ts';
+import { VolumeInventory } from './volume-inventory.ts';
 
 let root: string;
 

@@ -5,8 +5,8 @@ import { HOST_RESPONSES, type HostRequest } from '@skep/wire';
 
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { PullOptions } from '../engine/api/image-api.ts';
-import { PullTracker } from './pull/pull-tracker.ts';
 import { HostQueryHandler } from './host-queries.ts';
+import { PullTracker } from './pull/pull-tracker.ts';
 
 const state = {
   status: 'running',

@@ -4,13 +4,13 @@ import type { Timers } from '@skep/kernel';
 import type { NodeDescription, NodeRole } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 
+import type { MembershipState, NodeTls } from '../cluster/identity-store.ts';
+import type { DialManager } from '../cluster/manager-client.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { NodeImages } from '../images/node-images.ts';
 import type { NetworkApi } from '../network/api/network-api.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
-import type { MembershipState, NodeTls } from '../cluster/identity-store.ts';
-import type { DialManager } from '../cluster/manager-client.ts';
 import type { NodeConditions } from './report/node-conditions.ts';
 import type { Welcome } from './session/session-client.ts';
 import type { WorkerStore } from './state/worker-store.ts';

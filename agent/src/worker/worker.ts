@@ -6,25 +6,25 @@ import { defined, errorMessage, hostOf } from '@skep/kernel';
 import { compareTaskStates, isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
 import { SESSION_PROTOCOL_VERSION, type Assignments, type ManagerMessage } from '@skep/wire';
 
+import { dialManager, managerClient } from '../cluster/manager-client.ts';
 import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import type { ContainerSummary } from '../engine/api/container-api.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
 import { AgentStreams } from './agent-streams.ts';
+import { NetworkFollower } from './network-follower.ts';
+import { ImagePuller, type ImagePullerOptions } from './pull/image-puller.ts';
+import { portConflictParams } from './report/node-conditions.ts';
+import { StatusReporter } from './report/status-reporter.ts';
+import { UsageReporter } from './report/usage-reporter.ts';
+import { SessionClient } from './session/session-client.ts';
 import {
   applyAssignments,
   emptyAssignmentState,
   isInSequence,
   type AssignmentState,
 } from './state/assignment-state.ts';
-import { ImagePuller, type ImagePullerOptions } from './pull/image-puller.ts';
-import { dialManager, managerClient } from '../cluster/manager-client.ts';
-import { NetworkFollower } from './network-follower.ts';
-import { portConflictParams } from './report/node-conditions.ts';
-import { StatusReporter } from './report/status-reporter.ts';
-import { SessionClient } from './session/session-client.ts';
 import type { TaskNode } from './task/task-files.ts';
 import { TaskRunner, observe, type RunnerPorts } from './task/task-runner.ts';
-import { UsageReporter } from './report/usage-reporter.ts';
 import { VolumeWriters } from './task/volume-writers.ts';
 import type { WorkerOptions, WorkerRuntime } from './worker-options.ts';
 

@@ -3,8 +3,12 @@ import { describe, expect, test } from 'vitest';
 
 import { renderInfo } from './commands/cluster/cluster.ts';
 import { renderCompletion } from './commands/completion.ts';
+import { toQuery } from './commands/filters.ts';
 import { toSpec } from './commands/network.ts';
 import { nameFromImage } from './commands/service/create.ts';
+import { applyTaskFlags, updateConfigOf } from './commands/service/spec-flags.ts';
+import { renderPlan } from './commands/stack/plan.ts';
+import { parseHost } from './connection/target.ts';
 import {
   parseFileFlag,
   parseMode,
@@ -12,13 +16,9 @@ import {
   parseNetworkFlag,
   parsePublishFlag,
 } from './flags/parse.ts';
-import { applyTaskFlags, updateConfigOf } from './commands/service/spec-flags.ts';
-import { toQuery } from './commands/filters.ts';
-import { renderPlan } from './commands/stack/plan.ts';
-import { parseHost } from './connection/target.ts';
+import { createProgram } from './program.ts';
 import { renderTable } from './terminal/output.ts';
 import { EXAMPLES } from './testing/examples.ts';
-import { createProgram } from './program.ts';
 
 describe('the command line', () => {
   const program = createProgram();

@@ -3,9 +3,9 @@ import pc from 'picocolors';
 
 import { ERROR_MAPPINGS, errorMessage, isSwarmError } from '@skep/kernel';
 
-import { sanitize, sanitizeLine } from './terminal/sanitize.ts';
-import { note } from './terminal/output.ts';
 import { createProgram } from './program.ts';
+import { note } from './terminal/output.ts';
+import { sanitize, sanitizeLine } from './terminal/sanitize.ts';
 
 /** Runs a command line and returns its exit code. This is the only place that prints a command's error. */
 export async function runCommandLine(argv: readonly string[]): Promise<number> {

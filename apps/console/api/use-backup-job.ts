@@ -6,8 +6,8 @@ import type { BackupJobView, BodyOf } from '@skep/contract';
 
 import { call } from './call.ts';
 import { ApiError } from './http.ts';
-import { useMutation } from './use-request.ts';
 import { usePolling } from './use-polling.ts';
+import { useMutation } from './use-request.ts';
 
 const INTERVAL_MS = 500;
 

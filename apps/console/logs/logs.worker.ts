@@ -3,9 +3,9 @@ import { backoffMs } from '@skep/kernel/backoff';
 
 import type { FromWorker, LogRange, ToWorker } from './messages.ts';
 import { hasAddedSources } from './selection.ts';
+import { StreamErrors } from './stream-errors.ts';
 import { TaskIndexes } from './task-indexes.ts';
 import { millisecondsOf } from './time.ts';
-import { StreamErrors } from './stream-errors.ts';
 import { LogView } from './view.ts';
 
 type Start = Extract<LogsClientFrame, { t: 'start' }>;

@@ -3,8 +3,8 @@ import { afterAll, expect, test } from 'vitest';
 
 import type { Client } from '@skep/contract';
 
-import { DatabaseFixture } from '../../manager/test/test-database.ts';
 import { TestApiServer } from '../../manager/test/test-api-server.ts';
+import { DatabaseFixture } from '../../manager/test/test-database.ts';
 import { FakeHistory } from './fake-manager/history.ts';
 import { SCENARIOS } from './fake-manager/scenarios.ts';
 import { World } from './fake-manager/world.ts';

@@ -24,11 +24,11 @@ import { UpgradeModule } from './http/upgrade/upgrade.module.ts';
 import { UsageModule } from './http/usage/usage.module.ts';
 import { VolumesModule } from './http/volumes/volumes.module.ts';
 import { MaskingInterceptor } from './masking/masking.interceptor.ts';
+import { PartsModule, type AppParts } from './parts.module.ts';
 import { ReleasedNamesInterceptor } from './released-names.interceptor.ts';
 import { LongListInterceptor } from './request/long-list.interceptor.ts';
 import { ProblemFilter } from './request/problem.filter.ts';
 import { WebSocketModule } from './ws/ws.module.ts';
-import { PartsModule, type AppParts } from './parts.module.ts';
 
 /** The root module. The order of the imports does not matter, because the routes of different modules never overlap. */
 @Module({

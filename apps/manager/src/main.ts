@@ -11,9 +11,9 @@ import { processTimers, systemClock } from '@skep/io/timers';
 import { INVARIANT_EXIT_CODE, defined, errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import { createLogger } from './core/logger.ts';
-import { apiUrl, listenAddress, readConfig, type ManagerConfig } from './core/config.ts';
 import { ApiServer } from './api-server.ts';
+import { apiUrl, listenAddress, readConfig, type ManagerConfig } from './core/config.ts';
+import { createLogger } from './core/logger.ts';
 import { Database } from './history/database.ts';
 import { historyEncryptionOf } from './history/encryption-policy.ts';
 import { Projector } from './history/projector.ts';

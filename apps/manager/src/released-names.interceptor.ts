@@ -22,10 +22,10 @@ import {
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, isDeepEqual, isSwarmError } from '@skep/kernel';
 
-import { operationOf } from './request/endpoint.decorator.ts';
 import { CONTROL_PLANE } from './core/tokens.ts';
 import { toScheduleSettings } from './http/backups/backup-views.ts';
 import { toChannelSettings } from './http/notifications/channel-view.ts';
+import { operationOf } from './request/endpoint.decorator.ts';
 
 type ReadStored = (tx: ReadTx, params: Request['params']) => unknown;
 

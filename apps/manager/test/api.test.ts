@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
+import type { Type } from '@nestjs/common';
 import {
   ENDPOINTS,
   Problem,
@@ -9,7 +10,6 @@ import {
   type PlanAction,
   type RequestOf,
 } from '@skep/contract';
-import type { Type } from '@nestjs/common';
 import { defined, isSwarmError } from '@skep/kernel';
 
 import { AppModule } from '../src/app.module.ts';

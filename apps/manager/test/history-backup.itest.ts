@@ -17,8 +17,8 @@ import { toStatements, type IndexedRecord } from '../src/history/record-rows.ts'
 import { RestoredHistory } from '../src/history/restored-history.ts';
 import { storedRecords } from '../src/history/stored-records.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
 import { TestApiServer } from './test-api-server.ts';
+import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
 
 const CLUSTER = 'cluster-1';
 const ACTOR = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;

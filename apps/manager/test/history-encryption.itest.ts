@@ -18,8 +18,8 @@ import { sql } from '../src/history/sql.ts';
 import { storedRecords } from '../src/history/stored-records.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { readServerFiles } from './server-files.ts';
-import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
 import { TestApiServer } from './test-api-server.ts';
+import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
 
 const fixture = new DatabaseFixture();
 const actor = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;

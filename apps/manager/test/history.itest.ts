@@ -23,8 +23,8 @@ import { sql } from '../src/history/sql.ts';
 import { UsageHours } from '../src/history/usage-hours.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { readServerFiles } from './server-files.ts';
-import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
 import { TestApiServer } from './test-api-server.ts';
+import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
 
 const fixture = new DatabaseFixture();
 /** A second server, for the tests that stop and kill it. */

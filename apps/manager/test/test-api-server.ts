@@ -16,8 +16,8 @@ import { createClient, type Client, type HttpResponse, type Problem } from '@ske
 import { ComposeReader } from '@skep/controlplane/stacks';
 import { SwarmError, defined, type Timers } from '@skep/kernel';
 
-import { readConfig, type ManagerConfig } from '../src/core/config.ts';
 import { ApiServer } from '../src/api-server.ts';
+import { readConfig, type ManagerConfig } from '../src/core/config.ts';
 import { Database } from '../src/history/database.ts';
 import { historyEncryptionOf } from '../src/history/encryption-policy.ts';
 import { Projector } from '../src/history/projector.ts';

@@ -2,6 +2,9 @@ import type { z } from 'zod';
 
 import { PLAIN_LIMITS, NetworkSpec, ObjectName, ServiceSpec, parseConstraint } from '@skep/model';
 
+import { buildsOf, type StackBuild } from './builds/builds.ts';
+import { builtImagesOf, builtNamesOf } from './builds/built-images.ts';
+import { imageOf, isImageName } from './builds/image-name.ts';
 import {
   DIAGNOSTICS_MAX,
   toDiagnostic,
@@ -10,33 +13,30 @@ import {
   type Finding,
   type Report,
 } from './diagnostics/diagnostics.ts';
+import { groupWarnings } from './diagnostics/warnings.ts';
 import { ComposeLoader } from './files/compose-loader.ts';
-import { StackFiles } from './files/stack-files.ts';
 import { withActiveProfiles } from './files/profiles.ts';
-import { PROJECT_NAME } from './text/builtin-variables.ts';
+import { StackFiles } from './files/stack-files.ts';
+import { UNCHANGED, toStoredText, type StoredText } from './files/stored-text.ts';
 import { composeFile, type ComposeFile, type ComposeService } from './shape/compose-file.ts';
-import { checkSingleService } from './specs/single-service.ts';
 import { BundledFiles, deployedFilesOf } from './specs/bundled-files.ts';
-import { builtImagesOf, builtNamesOf } from './builds/built-images.ts';
-import { buildsOf, type StackBuild } from './builds/builds.ts';
 import { DataDirectories } from './specs/data-directories.ts';
 import { fieldPositionsOf, hostAccessPositionsOf, type FieldPositions } from './specs/field-positions.ts';
-import { imageOf, isImageName } from './builds/image-name.ts';
 import { sourceOf } from './specs/field-sources.ts';
-import { checkVolumes, collectDataDirectories } from './specs/mounts.ts';
 import { withImpliedVolumes } from './specs/implied-volumes.ts';
+import { checkVolumes, collectDataDirectories } from './specs/mounts.ts';
 import { toNetworks, type StackNetwork } from './specs/networks.ts';
-import { toPayloads } from './specs/payloads.ts';
 import type { PayloadSpec } from './specs/payload-spec.ts';
+import { toPayloads } from './specs/payloads.ts';
 import { relationsOf } from './specs/relations.ts';
 import { oneShotCandidates, toServiceSpec } from './specs/service.ts';
+import { checkSingleService } from './specs/single-service.ts';
 import type { StackContext } from './specs/stack-context.ts';
-import { UNCHANGED, toStoredText, type StoredText } from './files/stored-text.ts';
+import { PROJECT_NAME } from './text/builtin-variables.ts';
 import { withLineFeeds } from './text/decode-text.ts';
 import type { VariableNames, Variables } from './tree/interpolate.ts';
 import { isExtension, locationAt, type Tree } from './tree/tree.ts';
 import { YamlText } from './tree/yaml-text.ts';
-import { groupWarnings } from './diagnostics/warnings.ts';
 
 /** Maximum length of a Compose file, in characters. */
 export const STACK_TEXT_MAX = 1024 * 1024;

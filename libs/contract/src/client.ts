@@ -1,6 +1,5 @@
 import { SwarmError, VERSION, isDeepEqual, tryParseJson } from '@skep/kernel';
 
-import type { Endpoint, Method } from './schemas/endpoint.ts';
 import {
   API_PREFIX,
   ENDPOINTS,
@@ -12,8 +11,9 @@ import {
   type ResponseOf,
 } from './endpoints.ts';
 import { isNewerValue } from './newer-values.ts';
-import { fromProblem } from './schemas/problem.ts';
 import type { WithBothNames, WithReleasedNames } from './released-types.ts';
+import type { Endpoint, Method } from './schemas/endpoint.ts';
+import { fromProblem } from './schemas/problem.ts';
 import { withBothNames, withReleasedNames, withStandardNames } from './schemas/renamed-fields.ts';
 
 /** Request header with the version of the client. A client that sends it accepts permission names that it does not know. */

@@ -3,11 +3,11 @@ import { z } from 'zod';
 
 import { ClusterSpec, NetworkSpec, Node, NodeSpec, Network, ServiceSpec, Task, TaskSpec } from '@skep/model';
 
-import { Bytes, NoBody, NoContent, type Endpoint } from './schemas/endpoint.ts';
 import { API_PREFIX, ENDPOINTS } from './endpoints.ts';
-import { Plan } from './schemas/plan.ts';
 import { RegistryLoginView, ServiceRequest } from './endpoints/registries.ts';
 import { UpgradePlanView, UpgradeView } from './endpoints/upgrade.ts';
+import { Bytes, NoBody, NoContent, type Endpoint } from './schemas/endpoint.ts';
+import { Plan } from './schemas/plan.ts';
 import { PROBLEM_MEDIA_TYPE, Problem } from './schemas/problem.ts';
 import { releasedNameOf } from './schemas/renamed-fields.ts';
 import {

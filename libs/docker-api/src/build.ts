@@ -1,8 +1,8 @@
 import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 
-import { compact, parseBody } from './body.ts';
 import { decodeBase64 } from './base64.ts';
+import { compact, parseBody } from './body.ts';
 import { DockerAuthConfig } from './registry-auth.ts';
 import { formatTimeMs } from './timestamps.ts';
 

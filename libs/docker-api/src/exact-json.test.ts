@@ -4,8 +4,8 @@ import { describe, expect, test } from 'vitest';
 import { ServiceSpec } from '@skep/model';
 
 import { parseBody } from './body.ts';
-import { parseExactJson, writeExactJson } from './exact-json.ts';
 import { DockerContainerCreate } from './container-create.ts';
+import { parseExactJson, writeExactJson } from './exact-json.ts';
 import { DockerServiceSpec, serviceSpecFromDocker, serviceSpecToDocker } from './service.ts';
 
 /** Round-trips a service from the client's JSON through the stored model. */

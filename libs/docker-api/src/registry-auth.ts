@@ -1,8 +1,8 @@
 import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 
-import { parseBody } from './body.ts';
 import { decodeBase64 } from './base64.ts';
+import { parseBody } from './body.ts';
 
 /** Registry credentials: the body of `POST /auth`, and base64-encoded the `X-Registry-Auth` header. */
 export const DockerAuthConfig = z.object({

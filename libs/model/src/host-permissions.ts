@@ -1,6 +1,6 @@
-import type { HostRequirement } from './host-requirement.ts';
 import { mountRequirements } from './host-paths.ts';
 import { privilegeRequirements } from './host-privileges.ts';
+import type { HostRequirement } from './host-requirement.ts';
 import type { ServiceSpec } from './service.ts';
 
 /** Returns all settings of a service that require a host permission. */

@@ -26,10 +26,10 @@ import {
 } from './membership.ts';
 import type { Message } from './message.ts';
 import type { ProgressState } from './progress.ts';
+import { hasQuorum } from './quorum.ts';
 import { RaftLog } from './raft-log.ts';
 import { RaftState, type Role } from './raft-state.ts';
 import type { ReadState } from './read-index.ts';
-import { hasQuorum } from './quorum.ts';
 import { replicate } from './replication.ts';
 import type { Snapshot, SnapshotMeta } from './snapshot.ts';
 import { abortStaleCampaign, startCampaign, step, tick } from './step.ts';

@@ -1,7 +1,7 @@
-import { conditionFindings, nodeProblem, quorumFinding } from './findings.ts';
-import { faultTolerance } from './managers.ts';
 import type { Finding } from './explain.ts';
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
+import { conditionFindings, nodeProblem, quorumFinding } from './findings.ts';
+import { faultTolerance } from './managers.ts';
 import type { CrashLoop, ServiceSummary } from './service-state.ts';
 import { compareSeverity, nodeState, type ViewState } from './view-state.ts';
 

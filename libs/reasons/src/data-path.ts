@@ -1,8 +1,8 @@
 import { DATA_PATH_CONDITIONS } from '@skep/model';
 
+import type { Finding } from './explain.ts';
 import type { NodeFacts, TaskFacts } from './facts.ts';
 import { conditionFindings } from './findings.ts';
-import type { Finding } from './explain.ts';
 
 const CODES: ReadonlySet<string> = new Set(DATA_PATH_CONDITIONS.map((kind) => `node.${kind}`));
 

@@ -1,5 +1,5 @@
-import { conditionFinding } from './findings.ts';
 import { explainFinding, type Reader } from './explain.ts';
+import { conditionFinding } from './findings.ts';
 import { fill, type Params } from './texts.ts';
 
 export interface EventFacts {

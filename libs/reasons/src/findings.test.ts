@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 
+import { explainFinding, type Finding, type Why } from './explain.ts';
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
 import { nodeProblem, quorumFinding, serviceProblem, taskCause, taskProblem } from './findings.ts';
 import { LANGUAGES, type Language } from './languages.ts';
-import { explainFinding, type Finding, type Why } from './explain.ts';
 import { summarise } from './service-state.ts';
 
 const NOW = 1_000_000_000;

@@ -1,7 +1,7 @@
+import type { Finding } from './explain.ts';
 import { nodeName, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
 import { isLegacyPlainExit } from './legacy-status.ts';
 import { faultTolerance } from './managers.ts';
-import type { Finding } from './explain.ts';
 import {
   isAwaitingHealthCheck,
   isWaitingForLostVolume,

@@ -1,6 +1,6 @@
+import { explainFinding, type Reader } from './explain.ts';
 import { nodeName, type NodeFacts } from './facts.ts';
 import { nodeProblem } from './findings.ts';
-import { explainFinding, type Reader } from './explain.ts';
 import { fill, type Params } from './texts.ts';
 
 /** A node and the requirements of a task that it does not meet. */

@@ -1,7 +1,7 @@
 import type { Node, Service } from '@skep/model';
 
-import { conditionFindings } from './findings.ts';
 import type { Finding } from './explain.ts';
+import { conditionFindings } from './findings.ts';
 
 /** Returns one finding per node on which another process uses one of the service's routing mesh ports. */
 export function portConflictFindings(

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 
-import { LANGUAGES } from './languages.ts';
 import { VARIANTS, explainFinding } from './explain.ts';
+import { LANGUAGES } from './languages.ts';
 import { fill, placeholdersOf } from './texts.ts';
 
 /** Extracts reason codes from the manager and agent sources, so that a code or parameter without a message fails. */

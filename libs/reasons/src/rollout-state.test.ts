@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 
 import { en } from './en.ts';
+import { explainFinding } from './explain.ts';
 import type { ServiceFacts, TaskFacts } from './facts.ts';
 import { serviceProblem } from './findings.ts';
-import { explainFinding } from './explain.ts';
 import { summarise } from './service-state.ts';
 
 const NOW = 1_000_000_000;

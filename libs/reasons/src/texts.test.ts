@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 
 import { COMMANDS } from './commands.ts';
-import { LANGUAGES } from './languages.ts';
 import { VARIANTS } from './explain.ts';
+import { LANGUAGES } from './languages.ts';
 import { fill, placeholdersOf } from './texts.ts';
 
 const { en, fr } = LANGUAGES;

@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 
 import { UNCHANGED, parseStack, type StackSpecs } from '@skep/compose';
 
-import { SECRET_LENGTH, generateSecret } from './parameters.ts';
 import {
   UNCHANGED_SECRET,
   TEMPLATES,
@@ -11,6 +10,7 @@ import {
   isGenerated,
   missingParameters,
 } from './index.ts';
+import { SECRET_LENGTH, generateSecret } from './parameters.ts';
 
 /** Returns a deterministic replacement for `randomBytes` that yields different bytes on each call. */
 function fakeRandomBytes(): (count: number) => Uint8Array {

@@ -10,6 +10,7 @@ import { Lab, REGISTRY, SAMPLE_IMAGE, waitUntil, type Host } from '@skep/lab';
 
 import { LAB_NAME } from '../lab-fixture.ts';
 import { Actor } from './actor.ts';
+import { listContainerResources, type ContainerResources } from './container-resources.ts';
 import { EngineClient } from './engine-client.ts';
 import {
   isAwaitingExit,
@@ -17,7 +18,6 @@ import {
   type ExpectedContainer,
   type InspectedContainer,
 } from './expectations.ts';
-import { listContainerResources, type ContainerResources } from './container-resources.ts';
 
 /**
  * Checks that acknowledged state survives a kill of swarmd and a power loss of its host.

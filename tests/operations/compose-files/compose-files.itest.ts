@@ -9,8 +9,8 @@ import { LabFixture } from '../../integration/lab-fixture.ts';
 import { Deployment, type Cluster } from './deployment.ts';
 import { coveringFiles, readKeysByFile } from './key-cover.ts';
 import { thisMachine } from './machine.ts';
-import { HOST_FOLDERS } from './stub.ts';
 import { ResourceLimiter } from './resource-limiter.ts';
+import { HOST_FOLDERS } from './stub.ts';
 
 /**
  * Deploys compose files modelled on popular programs to a real cluster, and checks each setting from inside the containers.

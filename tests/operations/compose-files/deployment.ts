@@ -7,9 +7,9 @@ import { waitUntil } from '@skep/lab';
 import { FOLDER, VARIABLES, readStack, textOf } from '../../compose/stack-files.ts';
 import { expectOrder, expectReport } from './expectations.ts';
 import type { Machine } from './machine.ts';
-import { parseReports, type TaskReport } from './task-report.ts';
-import { mustExit, isCreatedByTest, stubOverrides, tcpPorts } from './stub.ts';
 import type { ResourceLimiter } from './resource-limiter.ts';
+import { mustExit, isCreatedByTest, stubOverrides, tcpPorts } from './stub.ts';
+import { parseReports, type TaskReport } from './task-report.ts';
 
 /** Content of the secrets and configs that a file declares as external. */
 const EXTERNAL_CONTENT = 'made before the stack';

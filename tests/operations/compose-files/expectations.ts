@@ -4,8 +4,8 @@ import type { StackSpecs } from '@skep/compose';
 import type { TaskView } from '@skep/contract';
 import { startAfterOf, type ServiceSpec } from '@skep/model';
 
-import type { TaskReport } from './task-report.ts';
 import { STUB_ARG_COUNT, ULIMITS, payloadFiles, sysctlFile } from './stub.ts';
+import type { TaskReport } from './task-report.ts';
 
 const CAPABILITIES: Readonly<Record<string, number>> = {
   CHOWN: 0,

@@ -15,13 +15,13 @@ import {
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
+import type { ActiveBuilds } from './active-builds.ts';
 import { toGrpcError } from './build-failure.ts';
 import type { BuildOutcome } from './build-history.ts';
 import { BuildRun } from './build-run.ts';
 import { cacheFilter, pruneOptions, toUsageRecord } from './cache-usage.ts';
 import { ClientSession, SHARED_KEY_HEADER } from './client-session.ts';
 import { solveFrontend } from './frontend-service.ts';
-import type { ActiveBuilds } from './active-builds.ts';
 import { historyMethods, recordedError } from './history-service.ts';
 import { exportImage, exportersOf, hasImageExporter } from './image-exports.ts';
 import { checkSolveRequest, solveWarnings } from './solve-checks.ts';

@@ -9,17 +9,17 @@ import { ignoreLines } from '../../engine/dockerfile/ignore-patterns.ts';
 import { decodeBuildFile } from '../../engine/dockerfile/parse-dockerfile.ts';
 import { showWarnings, toCallResult, type CallResult } from './build-calls.ts';
 import { toGrpcError, type SourceFile } from './build-failure.ts';
+import type { ProgressStep } from './build-progress.ts';
 import type { BuildRun } from './build-run.ts';
 import type { ClientSession } from './client-session.ts';
+import { followPaths } from './follow-paths.ts';
 import {
   readFrontendOptions,
   solveSettings,
   type ContextLocation,
   type FrontendOptions,
 } from './frontend-options.ts';
-import { followPaths } from './follow-paths.ts';
 import { imageOfDefinition } from './image-definition.ts';
-import type { ProgressStep } from './build-progress.ts';
 import { archiveOf, listedFile } from './received-archive.ts';
 import { StepReporter } from './step-reporter.ts';
 

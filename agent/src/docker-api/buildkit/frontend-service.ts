@@ -12,11 +12,11 @@ import {
 import { SwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
+import type { ActiveBuilds } from './active-builds.ts';
 import type { CallResult } from './build-calls.ts';
 import { returnedError, toGrpcError } from './build-failure.ts';
 import type { BuildRun } from './build-run.ts';
 import { buildDockerfile } from './dockerfile-build.ts';
-import type { ActiveBuilds } from './active-builds.ts';
 import { imageDefinition } from './image-definition.ts';
 import { POLICY_LOOKUP_CAPABILITIES, isRemoteSource, remoteFileError } from './policy-lookup.ts';
 import { checkSourcePolicies } from './solve-checks.ts';

@@ -4,8 +4,8 @@ import type { Duplex, Readable } from 'node:stream';
 import { parseExactJson, writeExactJson, type ApiVersion } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 
-import { encodeJsonList } from './json-list.ts';
 import { requestsUpgrade } from './hijackable-request.ts';
+import { encodeJsonList } from './json-list.ts';
 import { readUpgradeBody } from './upgrade-body.ts';
 
 /** Size limit of a JSON body. A config of 1000 KiB takes 1.4 MB in base64. */

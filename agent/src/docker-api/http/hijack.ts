@@ -3,9 +3,9 @@ import type { Duplex, Readable } from 'node:stream';
 import { frameHeader, type StreamName } from '@skep/docker-api';
 import { isErrno } from '@skep/io/fs';
 
+import type { AttachedStreams } from '../../engine/api/container-api.ts';
 import { DetachKeyFilter } from './detach-keys.ts';
 import { writeAll } from './streams.ts';
-import type { AttachedStreams } from '../../engine/api/container-api.ts';
 
 export interface PipeOptions {
   readonly hasTerminal: boolean;

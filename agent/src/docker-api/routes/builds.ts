@@ -9,10 +9,10 @@ import {
 import { SwarmError, defined } from '@skep/kernel';
 
 import type { BuildRequest, BuildResources, BuildSource, NamedContext } from '../../engine/api/build-api.ts';
+import type { ActiveBuilds } from '../buildkit/active-builds.ts';
 import { matchesCacheFilters } from '../buildkit/cache-usage.ts';
 import type { ClientSession } from '../buildkit/client-session.ts';
 import { parseContextLocation, type ContextLocation } from '../buildkit/frontend-options.ts';
-import type { ActiveBuilds } from '../buildkit/active-builds.ts';
 import { saveFiles } from '../buildkit/image-exports.ts';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';

@@ -18,9 +18,9 @@ import { emptyStatsToDocker, statsToDocker, type DockerStats } from '../convert/
 import { parseDetachKeys } from '../http/detach-keys.ts';
 import { RAW_STREAM, type Exchange } from '../http/exchange.ts';
 import { pipeStreams } from '../http/hijack.ts';
-import { findRemoteStats, noUsageDataError } from './remote-stats.ts';
 import type { Route } from '../http/router.ts';
 import { writeAll, writeJsonLine } from '../http/streams.ts';
+import { findRemoteStats, noUsageDataError } from './remote-stats.ts';
 
 export const MULTIPLEXED_STREAM = 'application/vnd.docker.multiplexed-stream';
 

@@ -10,8 +10,8 @@ import {
 } from '@skep/docker-api';
 import { SwarmError, defined } from '@skep/kernel';
 
-import type { ContainerConfig } from '../../engine/api/container-config.ts';
 import type { WaitCondition } from '../../engine/api/container-api.ts';
+import type { ContainerConfig } from '../../engine/api/container-config.ts';
 import type { DockerApiContext } from '../context.ts';
 import { containerConfigOf } from '../convert/container-config.ts';
 import { checkContainerFilters, selectContainers } from '../convert/container-filter.ts';

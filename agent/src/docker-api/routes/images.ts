@@ -24,9 +24,9 @@ import {
 import { matchesReference } from '../convert/reference-pattern.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { Route } from '../http/router.ts';
-import { neededImages } from './prune-protection.ts';
 import { imageInPath, targetName } from './image-names.ts';
 import { checkPlatform, platformParameter, requirePlatform } from './image-platform.ts';
+import { neededImages } from './prune-protection.ts';
 import { pruneCutoff } from './prune.ts';
 import { credentialsOf } from './registry-credentials.ts';
 

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { TaskUsage } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
-import { findRemoteStats } from './remote-stats.ts';
 import { Harness } from '../testing/harness.ts';
+import { findRemoteStats } from './remote-stats.ts';
 
 const ID = 'task1'.padEnd(25, '0');
 const GIB = 2 ** 30;

@@ -2,12 +2,12 @@ import { createWriteStream, createReadStream } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 
-import { sendRequest } from '@skep/io/http';
-import type { ProxySettings } from '@skep/io/proxy';
-import { SwarmError, VERSION, errorMessage, fail, formatBytes, ok, type Result } from '@skep/kernel';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { sendRequest } from '@skep/io/http';
+import type { ProxySettings } from '@skep/io/proxy';
+import { SwarmError, VERSION, errorMessage, fail, formatBytes, ok, type Result } from '@skep/kernel';
 
 /** A download fails after this long without data. */
 const IDLE_TIMEOUT_MS = 60_000;

@@ -10,9 +10,9 @@ import { ImageStore, loadImages, type StoredImage } from '@skep/oci';
 import { buildArchive, buildImage } from '@skep/oci/testing';
 import { pino } from 'pino';
 
+import type { NodeTls } from '../../cluster/identity-store.ts';
 import { ImageExchange } from '../../engine/image/image-exchange.ts';
 import { EventBus } from '../../engine/state/event-bus.ts';
-import type { NodeTls } from '../../cluster/identity-store.ts';
 import { PeerImageServer } from '../peer-image-server.ts';
 
 const log = pino({ level: 'silent' });

@@ -13,8 +13,8 @@ import type {
   NetworkRequest,
   PreparedNetwork,
 } from '../../engine/api/network-provider.ts';
-import { ClusterAttachments } from './cluster-attachments.ts';
 import type { NetworkDetails } from '../api/network-api.ts';
+import { ClusterAttachments } from './cluster-attachments.ts';
 
 let stateDir = '';
 beforeEach(() => {

@@ -20,8 +20,8 @@ import type {
   NetworkRequest,
   PreparedNetwork,
 } from '../../engine/api/network-provider.ts';
-import { clusterView, findByReference } from '../host/network-views.ts';
 import type { NetworkApi, NetworkDetails } from '../api/network-api.ts';
+import { clusterView, findByReference } from '../host/network-views.ts';
 import { StateFile } from '../state/state-file.ts';
 import {
   buildReport,

@@ -2,13 +2,13 @@ import { release } from 'node:os';
 
 import { SwarmError } from '@skep/kernel';
 
-import { loadProgram } from '../fastpath/bpf.ts';
-import { addClsactQdisc, setFilter } from '../fastpath/tc-messages.ts';
-import { NetlinkSocket } from '../kernel/netlink-socket.ts';
-import { deviceIndexOf } from '../kernel/libc.ts';
-import { attachTcx } from '../fastpath/tcx.ts';
 import { assemble, call, exit, set } from '../fastpath/bpf-assembler.ts';
+import { loadProgram } from '../fastpath/bpf.ts';
 import { kernelFeatures } from '../fastpath/programs.ts';
+import { addClsactQdisc, setFilter } from '../fastpath/tc-messages.ts';
+import { attachTcx } from '../fastpath/tcx.ts';
+import { deviceIndexOf } from '../kernel/libc.ts';
+import { NetlinkSocket } from '../kernel/netlink-socket.ts';
 
 /**
  * Baseline for network benchmarks. Redirects every packet between a VXLAN device and the host end of a veth pair,

@@ -1,7 +1,7 @@
 import { networkInterfaces } from 'node:os';
 
-import type { Logger } from 'pino';
 import { readFileSync, writeFileSync } from 'node:fs';
+import type { Logger } from 'pino';
 
 import type { ClusterNetworkState } from '../state/state.ts';
 import type { Flow } from './conntrack-message.ts';

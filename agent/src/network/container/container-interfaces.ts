@@ -3,16 +3,16 @@ import { closeSync, openSync } from 'node:fs';
 import { ERRNO } from '@skep/io/libc/errno';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
-import { containerRequests, plannedVethName, hostRequests, interfaceSysctls } from './interface-setup.ts';
-import type { InterfacePlan } from './interface-setup.ts';
 import type { VethLink } from '../kernel/kernel-object.ts';
-import { NetlinkSocket } from '../kernel/netlink-socket.ts';
 import { deviceIndexOf } from '../kernel/libc.ts';
 import { setSysctls } from '../kernel/namespace-setup.ts';
+import { NetlinkSocket } from '../kernel/netlink-socket.ts';
 import { addMacvlan, removeLink, renameLink } from '../kernel/netlink.ts';
 import type { NetlinkRequest } from '../kernel/netlink.ts';
 import type { NetnsDirectory } from '../kernel/netns.ts';
 import { ensureParent } from '../macvlan/parent-links.ts';
+import { containerRequests, plannedVethName, hostRequests, interfaceSysctls } from './interface-setup.ts';
+import type { InterfacePlan } from './interface-setup.ts';
 
 /** Creates and deletes container interfaces over netlink, without a child process. */
 export class ContainerInterfaces {

@@ -8,35 +8,10 @@ import type {
   NetworkRequest,
   PreparedNetwork,
 } from '../../engine/api/network-provider.ts';
-import { hostVethNames } from './interface-setup.ts';
-import type { InterfacePlan } from './interface-setup.ts';
-import {
-  findNetwork,
-  freeInterfaceName,
-  joinableNetworks,
-  planAttachment,
-  preparedNetwork,
-} from './container-plan.ts';
-import type { JoinableNetwork } from './container-plan.ts';
-import { ContainerPorts } from './container-ports.ts';
-import {
-  adoptedAttachments,
-  defaultRouteLines,
-  gatewaysOf,
-  interfacePlan,
-  isSelfContained,
-  localContainer,
-  takenAddresses,
-} from './container-state.ts';
-import type { GatewayNetworks } from './container-state.ts';
-import { isBehindMacvlan, isOnOverlay, needsEmbeddedDns } from './container-resolvers.ts';
 import type { DnsServer } from '../dns/dns-server.ts';
 import { EMBEDDED_DNS_ADDRESS, renderResolvConf } from '../dns/resolv-conf.ts';
 import type { ResolverConfig } from '../dns/resolv-conf.ts';
 import type { HostNetwork } from '../host/host-network.ts';
-import type { HostPorts } from '../ports/host-ports.ts';
-import { ContainerInterfaces } from './container-interfaces.ts';
-import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts';
 import type { VethLink } from '../kernel/kernel-object.ts';
 import { openSocket } from '../kernel/libc.ts';
 import {
@@ -48,8 +23,33 @@ import {
 } from '../kernel/namespace-setup.ts';
 import type { NamespaceDns } from '../kernel/namespace-setup.ts';
 import type { NetnsDirectory } from '../kernel/netns.ts';
+import type { HostPorts } from '../ports/host-ports.ts';
+import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts';
 import type { Naming } from '../state/naming.ts';
 import type { LocalAttachment, LocalContainer } from '../state/state.ts';
+import { ContainerInterfaces } from './container-interfaces.ts';
+import {
+  findNetwork,
+  freeInterfaceName,
+  joinableNetworks,
+  planAttachment,
+  preparedNetwork,
+} from './container-plan.ts';
+import type { JoinableNetwork } from './container-plan.ts';
+import { ContainerPorts } from './container-ports.ts';
+import { isBehindMacvlan, isOnOverlay, needsEmbeddedDns } from './container-resolvers.ts';
+import {
+  adoptedAttachments,
+  defaultRouteLines,
+  gatewaysOf,
+  interfacePlan,
+  isSelfContained,
+  localContainer,
+  takenAddresses,
+} from './container-state.ts';
+import type { GatewayNetworks } from './container-state.ts';
+import { hostVethNames } from './interface-setup.ts';
+import type { InterfacePlan } from './interface-setup.ts';
 
 export interface ContainerNetworksOptions {
   readonly naming: Naming;

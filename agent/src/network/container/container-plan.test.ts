@@ -3,8 +3,12 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
 import type { NetworkRequest } from '../../engine/api/network-provider.ts';
-import { chooseGateway } from './interface-setup.ts';
-import type { GatewayCandidate } from './interface-setup.ts';
+import { assignNodeIndexes } from '../host/host-network.ts';
+import { findByReference } from '../host/network-views.ts';
+import { newLocalNetwork } from '../host/new-local-network.ts';
+import { failedLines } from '../kernel/apply.ts';
+import { DEFAULT_NAMING, NODE_INDEX_MAX } from '../state/naming.ts';
+import { SAMPLE_BRIDGE, SAMPLE_CLUSTER, sampleAttachment, sampleNetwork } from '../testing/sample-cluster.ts';
 import {
   findNetwork,
   freeInterfaceName,
@@ -14,12 +18,8 @@ import {
   gatewayFor,
   requestedPublications,
 } from './container-plan.ts';
-import { assignNodeIndexes } from '../host/host-network.ts';
-import { failedLines } from '../kernel/apply.ts';
-import { findByReference } from '../host/network-views.ts';
-import { newLocalNetwork } from '../host/new-local-network.ts';
-import { DEFAULT_NAMING, NODE_INDEX_MAX } from '../state/naming.ts';
-import { SAMPLE_BRIDGE, SAMPLE_CLUSTER, sampleAttachment, sampleNetwork } from '../testing/sample-cluster.ts';
+import { chooseGateway } from './interface-setup.ts';
+import type { GatewayCandidate } from './interface-setup.ts';
 
 const NETWORKS = joinableNetworks([SAMPLE_BRIDGE], SAMPLE_CLUSTER.networks);
 

@@ -24,12 +24,12 @@ import type {
 } from '../../engine/api/network-provider.ts';
 import { chooseAddress } from '../address/pools.ts';
 import type { AddressPool } from '../address/pools.ts';
-import { chooseGateway } from './interface-setup.ts';
-import { parseEndpointOptions } from './endpoint-options.ts';
 import { findByReference } from '../host/network-views.ts';
 import { overlayMtu } from '../plan/plan.ts';
 import { containerMac, endpointIdOf } from '../state/naming.ts';
 import { poolsOf, type LocalAttachment, type LocalContainer, type LocalNetwork } from '../state/state.ts';
+import { parseEndpointOptions } from './endpoint-options.ts';
+import { chooseGateway } from './interface-setup.ts';
 
 /** A network a container can join on this host. */
 export type JoinableNetwork =

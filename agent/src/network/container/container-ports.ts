@@ -1,9 +1,9 @@
 import type { NetworkRequest, PublishedPort } from '../../engine/api/network-provider.ts';
-import { defaultHostAddress, hostAddressesOf, requestedPublications } from './container-plan.ts';
-import { publicationTarget, retargetPublications, type GatewayNetworks } from './container-state.ts';
 import type { HostNetwork } from '../host/host-network.ts';
 import type { HostPorts, PortRequest } from '../ports/host-ports.ts';
 import type { LocalAttachment, LocalContainer, LocalPublication } from '../state/state.ts';
+import { defaultHostAddress, hostAddressesOf, requestedPublications } from './container-plan.ts';
+import { publicationTarget, retargetPublications, type GatewayNetworks } from './container-state.ts';
 
 /** The inputs that determine where a container's ports are published. */
 interface Connectivity {

@@ -1,9 +1,9 @@
 import { containsIp, parseIp, requirePrefix } from '@skep/kernel';
 
+import { areReachableByContainers } from '../dns/resolv-conf.ts';
+import type { ClusterNetworkState, LocalAttachment } from '../state/state.ts';
 import { findNetwork, gatewayFor, isMacvlan, type JoinableNetwork } from './container-plan.ts';
 import type { GatewayNetworks } from './container-state.ts';
-import type { ClusterNetworkState, LocalAttachment } from '../state/state.ts';
-import { areReachableByContainers } from '../dns/resolv-conf.ts';
 
 /** Whether a resolver is on an overlay network of the container. The host itself is on none. */
 export function isOnOverlay(

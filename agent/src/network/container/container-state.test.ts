@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 
+import { IPV6_BRIDGE, ipv6SampleContainer } from '../testing/ipv6-sample.ts';
+import { SAMPLE_BRIDGE, sampleAttachment } from '../testing/sample-cluster.ts';
 import { joinableNetworks } from './container-plan.ts';
 import {
   adoptedAttachments,
@@ -10,8 +12,6 @@ import {
   retargetPublications,
   takenAddresses,
 } from './container-state.ts';
-import { IPV6_BRIDGE, ipv6SampleContainer } from '../testing/ipv6-sample.ts';
-import { SAMPLE_BRIDGE, sampleAttachment } from '../testing/sample-cluster.ts';
 
 const FOUR = { ...SAMPLE_BRIDGE, id: '4'.repeat(64), name: 'four', isDefault: false };
 const networks = joinableNetworks([IPV6_BRIDGE, FOUR], []);

@@ -2,8 +2,9 @@ import { defined, parseIp, type IpFamily } from '@skep/kernel';
 
 import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
-import { defaultRouteLine } from './interface-setup.ts';
-import type { InterfacePlan } from './interface-setup.ts';
+import { overlayGroup } from '../state/naming.ts';
+import type { Naming } from '../state/naming.ts';
+import type { LocalAttachment, LocalContainer, LocalPublication } from '../state/state.ts';
 import {
   findNetwork,
   gatewayFor,
@@ -13,9 +14,8 @@ import {
   linksOf,
 } from './container-plan.ts';
 import type { JoinableNetwork } from './container-plan.ts';
-import { overlayGroup } from '../state/naming.ts';
-import type { Naming } from '../state/naming.ts';
-import type { LocalAttachment, LocalContainer, LocalPublication } from '../state/state.ts';
+import { defaultRouteLine } from './interface-setup.ts';
+import type { InterfacePlan } from './interface-setup.ts';
 
 /** Networks of a container's default routes; undefined where it has none. */
 export interface GatewayNetworks {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
-import type { QueryResolver } from './query-resolver.ts';
 import { DnsForwarder } from './dns-forward.ts';
+import type { QueryResolver } from './query-resolver.ts';
 
 const QUERY = Buffer.from('0007010000010000000000000161076578616d706c6500000100 01'.replace(' ', ''), 'hex');
 

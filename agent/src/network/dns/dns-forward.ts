@@ -2,8 +2,8 @@ import { randomInt } from 'node:crypto';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 
-import { queryResolver, type QueryOptions, type QueryResolver } from './query-resolver.ts';
 import { RCODE } from './dns-message.ts';
+import { queryResolver, type QueryOptions, type QueryResolver } from './query-resolver.ts';
 
 export interface ForwardRequest extends QueryOptions {
   /** The client's query, unmodified. */

@@ -3,15 +3,15 @@ import { writeFileSync } from 'node:fs';
 import { errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import { createMap, loadProgram, setInArray } from './bpf.ts';
-import { addClsactQdisc, setFilter } from './tc-messages.ts';
 import type { FastPathAttachment } from '../kernel/kernel-object.ts';
-import { NetlinkSocket } from '../kernel/netlink-socket.ts';
 import { closeFd, deviceIndexOf } from '../kernel/libc.ts';
-import { attachTcx } from './tcx.ts';
+import { NetlinkSocket } from '../kernel/netlink-socket.ts';
 import type { KernelOp } from '../kernel/reconcile.ts';
+import { createMap, loadProgram, setInArray } from './bpf.ts';
 import { FLOWS_MAP, GENERATION_MAP, kernelFeatures, learnProgram, useProgram } from './programs.ts';
 import type { KernelFeatures } from './programs.ts';
+import { addClsactQdisc, setFilter } from './tc-messages.ts';
+import { attachTcx } from './tcx.ts';
 
 /**
  * Conntrack does not see fast path packets. Without this sysctl it would treat later packets as out of window, miss the

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
-import { createMap, loadProgram } from './bpf.ts';
 import { closeFd } from '../kernel/libc.ts';
+import { createMap, loadProgram } from './bpf.ts';
 import { FLOWS_MAP, GENERATION_MAP, kernelFeatures, learnProgram, useProgram } from './programs.ts';
 
 test.each(['5.10.0', '5.11.0', '6.7.0'])('the verifier accepts the programs for kernel %s', (release) => {

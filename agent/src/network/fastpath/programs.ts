@@ -1,9 +1,3 @@
-/**
- * The two programs of the eBPF fast path (decision 16). `learn` runs on egress and records the flow of each forwarded
- * packet that our rules have marked. `use` runs on ingress and redirects packets of recently learned flows, bypassing
- * routing, netfilter and conntrack. All other packets take the slow path.
- */
-import type { BpfMap } from './bpf.ts';
 import type { FastPathAttachment } from '../kernel/kernel-object.ts';
 import { FAST_PATH_PRIORITY } from '../state/naming.ts';
 import {
@@ -23,6 +17,12 @@ import {
   subtract,
 } from './bpf-assembler.ts';
 import type { Line } from './bpf-assembler.ts';
+/**
+ * The two programs of the eBPF fast path (decision 16). `learn` runs on egress and records the flow of each forwarded
+ * packet that our rules have marked. `use` runs on ingress and redirects packets of recently learned flows, bypassing
+ * routing, netfilter and conntrack. All other packets take the slow path.
+ */
+import type { BpfMap } from './bpf.ts';
 
 /**
  * Lifetime of a learned flow. Then a packet takes the slow path, so rules, conntrack timeouts and routes still apply.

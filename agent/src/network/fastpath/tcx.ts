@@ -6,8 +6,8 @@ import { ERRNO } from '@skep/io/libc/errno';
 import { addressOf } from '@skep/io/libc/memory';
 import { isSwarmError } from '@skep/kernel';
 
-import { bpf, bpfInBackground } from './bpf.ts';
 import { closeFd } from '../kernel/libc.ts';
+import { bpf, bpfInBackground } from './bpf.ts';
 
 const COMMAND = { attach: 8, detach: 9, open: 13, describe: 15, list: 16 } as const;
 const ATTACH_TYPE = { arriving: 46, leaving: 47 } as const;

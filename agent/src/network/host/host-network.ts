@@ -2,11 +2,11 @@ import { defined } from '@skep/kernel';
 
 import { buildNameIndex } from '../dns/dns-names.ts';
 import type { NameIndex } from '../dns/dns-names.ts';
-import { subnetConflicts } from './subnet-conflicts.ts';
 import { NODE_INDEX_MAX } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
 import type { HostFacts, PlanInput } from '../state/plan-input.ts';
 import type { ClusterNetworkState, LocalContainer, LocalNetwork } from '../state/state.ts';
+import { subnetConflicts } from './subnet-conflicts.ts';
 
 export interface HostNetworkOptions {
   readonly naming: Naming;

@@ -2,9 +2,9 @@ import { SwarmError, defined, formatPrefix, requirePrefix } from '@skep/kernel';
 import type { WireNetwork } from '@skep/wire';
 
 import type { PoolSpec } from '../address/ipam-checks.ts';
-import type { HostNetwork } from './host-network.ts';
 import type { AttachedContainer, NetworkDetails, ServiceView } from '../api/network-api.ts';
 import { poolsOf, type ClusterNetworkState, type LocalNetwork, type PredefinedIds } from '../state/state.ts';
+import type { HostNetwork } from './host-network.ts';
 
 /** Returns all networks of the host as Docker lists them, sorted by name. */
 export function listViews(host: HostNetwork, predefined: PredefinedIds): NetworkDetails[] {

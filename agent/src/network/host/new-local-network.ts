@@ -4,8 +4,8 @@ import { BRIDGE_OPTION, bridgeOptionProblem, parseBooleanOption } from '@skep/mo
 import { checkPools, familyOf } from '../address/ipam-checks.ts';
 import { choosePool } from '../address/pools.ts';
 import type { AddressPool } from '../address/pools.ts';
-import { parseMacvlanOptions } from '../macvlan/macvlan-options.ts';
 import type { LocalNetworkSpec } from '../api/network-api.ts';
+import { parseMacvlanOptions } from '../macvlan/macvlan-options.ts';
 import { bridgeName, defaultBridgeName } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
 import { freeGroupIndex, type LocalNetwork } from '../state/state.ts';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 
-import { subnetConflicts } from './subnet-conflicts.ts';
-import { HostNetwork } from './host-network.ts';
 import { DEFAULT_NAMING } from '../state/naming.ts';
 import { SAMPLE_CLUSTER, sampleNetwork } from '../testing/sample-cluster.ts';
+import { HostNetwork } from './host-network.ts';
+import { subnetConflicts } from './subnet-conflicts.ts';
 
 const HOST = {
   underlayMtu: 1500,

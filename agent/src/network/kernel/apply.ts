@@ -4,8 +4,8 @@ import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 
 import { runChild } from './child.ts';
 import { deviceOf } from './kernel-object.ts';
-import { NetlinkSocket } from './netlink-socket.ts';
 import { deviceIndexOf } from './libc.ts';
+import { NetlinkSocket } from './netlink-socket.ts';
 import type { KernelOp } from './reconcile.ts';
 import { renderOps } from './render-ip.ts';
 import type { RenderedBatch } from './render-ip.ts';

@@ -8,8 +8,8 @@ import type { DnsSockets } from '../dns/dns-server.ts';
 import { EMBEDDED_DNS_ADDRESS } from '../dns/resolv-conf.ts';
 import { runChild } from './child.ts';
 import type { ChildResult } from './child.ts';
-import { NetlinkSocket } from './netlink-socket.ts';
 import { closeFd, openSocket } from './libc.ts';
+import { NetlinkSocket } from './netlink-socket.ts';
 import type { NetlinkRequest } from './netlink.ts';
 import { redirectPorts, type RedirectMode } from './port-redirect.ts';
 

@@ -1,23 +1,23 @@
 import { defined } from '@skep/kernel';
 import { describe, expect, test } from 'vitest';
 
-import { containerRequests, ipv6Sysctls } from '../container/interface-setup.ts';
 import {
   hostAddressesOf,
   joinableNetworks,
   planAttachment,
   preparedNetwork,
 } from '../container/container-plan.ts';
+import { containerRequests, ipv6Sysctls } from '../container/interface-setup.ts';
 import { HostNetwork } from '../host/host-network.ts';
+import { newLocalNetwork } from '../host/new-local-network.ts';
 import { encodeBatch } from '../kernel/netlink.ts';
 import { reconcile } from '../kernel/reconcile.ts';
 import { renderOps } from '../kernel/render-ip.ts';
-import { newLocalNetwork } from '../host/new-local-network.ts';
 import { renderNftTable } from '../nft/render-nft.ts';
-import { planNetworks } from './plan.ts';
 import { DEFAULT_NAMING } from '../state/naming.ts';
 import { ipv6SampleContainer, IPV6_BRIDGE, IPV6_INPUT } from '../testing/ipv6-sample.ts';
 import { SAMPLE_BRIDGE, SAMPLE_INPUT } from '../testing/sample-cluster.ts';
+import { planNetworks } from './plan.ts';
 
 const [NETWORK] = joinableNetworks([IPV6_BRIDGE], []);
 if (NETWORK === undefined) {

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { reconcile } from '../kernel/reconcile.ts';
 import { renderOps } from '../kernel/render-ip.ts';
 import { renderNftTable } from '../nft/render-nft.ts';
-import { overlayMtu, planNetworks } from './plan.ts';
 import { NODE_INDEX_MAX } from '../state/naming.ts';
 import type { PlanInput } from '../state/plan-input.ts';
 import {
@@ -13,6 +12,7 @@ import {
   sampleEndpoint,
   sampleNetwork,
 } from '../testing/sample-cluster.ts';
+import { overlayMtu, planNetworks } from './plan.ts';
 
 const cluster = (change: Partial<typeof SAMPLE_CLUSTER>): PlanInput => ({
   ...SAMPLE_INPUT,

@@ -1,6 +1,7 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
+import type { FastPath } from '../fastpath/fast-path.ts';
 import { Firewalls } from '../firewall/firewalls.ts';
 import { applyKernelOps } from '../kernel/apply.ts';
 import type { FailedOp } from '../kernel/apply.ts';
@@ -11,12 +12,11 @@ import type { NetlinkEvents } from '../kernel/netlink-monitor.ts';
 import { observeKernel } from '../kernel/observe.ts';
 import type { Observation } from '../kernel/observe.ts';
 import { applyOps, reconcile } from '../kernel/reconcile.ts';
-import { NftTables } from './nft-tables.ts';
 import { ourTableFamilies } from '../nft/parse-nft.ts';
 import type { NetworkPlan } from '../plan/plan.ts';
-import { CoalescingRunner } from './coalescing-runner.ts';
-import type { FastPath } from '../fastpath/fast-path.ts';
 import type { Naming } from '../state/naming.ts';
+import { CoalescingRunner } from './coalescing-runner.ts';
+import { NftTables } from './nft-tables.ts';
 
 export interface KernelReconcilerOptions {
   readonly naming: Naming;

@@ -10,9 +10,9 @@ import type { Node } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import type { NodeRoute } from '../../images/peer-image-server.ts';
-import { sourceNode } from '../../images/node-identity.ts';
 import type { NodeTls } from '../../cluster/identity-store.ts';
+import { sourceNode } from '../../images/node-identity.ts';
+import type { NodeRoute } from '../../images/peer-image-server.ts';
 
 const PATH = '/manager-address/';
 const TICK_MS = 1_000;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
-import { chooseAddresses, dataPathFor, listenFor, managerAddress, resolveAddress } from './address.ts';
 import { leaveWarning } from '../membership/membership-errors.ts';
+import { chooseAddresses, dataPathFor, listenFor, managerAddress, resolveAddress } from './address.ts';
 
 describe('addresses', () => {
   test('strips the port from an address', () => {

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 import type { Logger } from 'pino';
 
-import { WATERMARKS_DEFAULT } from '../../engine/image/image-collector.ts';
 import { usedPercent } from '../../engine/image/gc-policy.ts';
+import { WATERMARKS_DEFAULT } from '../../engine/image/image-collector.ts';
 import type { NodeConditions } from '../../worker/report/node-conditions.ts';
 
 const CHECK_MS = 2_000;

@@ -21,9 +21,9 @@ import { SwarmError, defined, shellQuote } from '@skep/kernel';
 
 import { readFileOrEmpty } from '../../process/optional-files.ts';
 import { SEMI_SPACE_FLAG } from '../heap/heap-flags.ts';
-import { findExitReason } from './exit-reason.ts';
 import { recordProcess, type ProcessRecord } from '../host/process-record.ts';
 import type { ServiceUser } from '../host/service-user.ts';
+import { findExitReason } from './exit-reason.ts';
 
 export interface ManagerCommand {
   readonly program: string;

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import { isProcessAlive, recordProcess, type ProcessRecord } from '../host/process-record.ts';
 import type { ManagerCommand, ManagerLauncher } from './manager-launcher.ts';
 import { ManagerProcess, type ManagerProcessOptions } from './manager-process.ts';
-import { isProcessAlive, recordProcess, type ProcessRecord } from '../host/process-record.ts';
 
 const ADDRESSES = { advertiseAddr: '10.0.0.1', listenAddr: '0.0.0.0:2377' };
 

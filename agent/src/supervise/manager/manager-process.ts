@@ -8,11 +8,11 @@ import type { Logger } from 'pino';
 import { SwarmError, backoffMs } from '@skep/kernel';
 
 import { listenFor } from '../address/address.ts';
+import { formatRecord, isProcessAlive, parseRecord, type ProcessRecord } from '../host/process-record.ts';
+import type { ServiceUser } from '../host/service-user.ts';
 import { findInaccessibleDirectory } from './directory-access.ts';
 import { installedBuild, readBuild, writeBuild, type ManagerBuild } from './manager-build.ts';
 import type { ManagerLauncher } from './manager-launcher.ts';
-import { formatRecord, isProcessAlive, parseRecord, type ProcessRecord } from '../host/process-record.ts';
-import type { ServiceUser } from '../host/service-user.ts';
 
 /** The startup mode of the manager. */
 export type ManagerOrigin =

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
-import type { Cluster } from './restart-schedule.ts';
 import { ManagerUpgrade } from './manager-upgrade.ts';
+import type { Cluster } from './restart-schedule.ts';
 
 const ALONE: Cluster = {
   self: 'a',

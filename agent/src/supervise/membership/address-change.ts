@@ -2,8 +2,8 @@ import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage, formatHostPort, hostOf, parseHostPort, parseIp } from '@skep/kernel';
 import type { ManagerAddress } from '@skep/wire';
 
-import { closeFd, openSocket } from '../../network/kernel/libc.ts';
 import type { MembershipState } from '../../cluster/identity-store.ts';
+import { closeFd, openSocket } from '../../network/kernel/libc.ts';
 import type { Worker } from '../../worker/worker.ts';
 import { AddressAnnouncer } from '../address/address-announcer.ts';
 import { AddressFollower } from '../address/address-follower.ts';

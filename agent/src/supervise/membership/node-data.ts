@@ -3,12 +3,12 @@ import type { Logger } from 'pino';
 import { processTimers } from '@skep/io/timers';
 import type { ManagerAddress } from '@skep/wire';
 
+import type { MembershipState } from '../../cluster/identity-store.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { NodeImages, type NodeImagesOptions } from '../../images/node-images.ts';
 import { DataPathProbe } from '../../network/probe/data-path-probe.ts';
 import { ProbeSocket } from '../../network/probe/probe-socket.ts';
 import { NodeVolumes } from '../../volume/node-volumes.ts';
-import type { MembershipState } from '../../cluster/identity-store.ts';
 import { announcementRoute } from '../address/address-announcer.ts';
 
 interface NodeDataOptions extends Pick<NodeImagesOptions, 'port' | 'bytesPerSecond' | 'identity'> {

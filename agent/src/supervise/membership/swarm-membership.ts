@@ -9,20 +9,20 @@ import { joinWithToken } from '../../cluster/certificate-client.ts';
 import { generateKeyAndCsr } from '../../cluster/certificate-request.ts';
 import type { IdentityStore, MembershipState } from '../../cluster/identity-store.ts';
 import type { Worker } from '../../worker/worker.ts';
-import { AddressChange, withAnnounced, withOwnManager } from './address-change.ts';
 import {
   chooseAddresses,
   managerAddress,
   type NodeAddresses,
   type AddressOptions,
 } from '../address/address.ts';
+import type { ManagerProcess } from '../manager/manager-process.ts';
+import { postToManager } from '../manager/manager-socket.ts';
+import { AddressChange, withAnnounced, withOwnManager } from './address-change.ts';
 import { bootstrapSettings } from './bootstrap-settings.ts';
 import { CertificateRenewer } from './certificate-renewer.ts';
 import { readIssuedIdentity, waitForIssuedIdentity } from './issued-identity.ts';
-import { leaveWarning, MEMBERSHIP_ERRORS } from './membership-errors.ts';
-import { postToManager } from '../manager/manager-socket.ts';
-import type { ManagerProcess } from '../manager/manager-process.ts';
 import { formerManagerState, originOf, ownManagerAddress, soleManagerState } from './manager-state.ts';
+import { leaveWarning, MEMBERSHIP_ERRORS } from './membership-errors.ts';
 import type { MembershipOptions } from './membership-options.ts';
 import type {
   BackupSource,

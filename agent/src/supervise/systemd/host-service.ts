@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 
 import { observeCgroups } from '../../engine/runtime/cgroup-host.ts';
-import { getActivatedSockets } from './socket-activation.ts';
-import { planCgroupMoves, type CgroupMove } from './service-cgroup.ts';
 import { SystemdNotifier, isMainProcess } from './notifier.ts';
+import { planCgroupMoves, type CgroupMove } from './service-cgroup.ts';
+import { getActivatedSockets } from './socket-activation.ts';
 
 /** The systemd features available to swarmd. All are empty if systemd did not start it. */
 export interface HostService {

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { stopForShutdown, isShutdownPending, type StopTarget } from './host-shutdown.ts';
 import { isProcessAlive, recordProcess } from '../host/process-record.ts';
+import { stopForShutdown, isShutdownPending, type StopTarget } from './host-shutdown.ts';
 
 const NO_PROCESS = { pid: 0, startTicks: '' };
 const children: ChildProcess[] = [];

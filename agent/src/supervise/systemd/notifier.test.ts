@@ -4,9 +4,9 @@ import { join } from 'node:path';
 
 import { afterEach, describe, expect, test } from 'vitest';
 
-import { sendDatagram } from './notify-socket.ts';
-import { SystemdNotifier, isMainProcess } from './notifier.ts';
 import { DatagramListener } from '../testing/datagram-listener.ts';
+import { SystemdNotifier, isMainProcess } from './notifier.ts';
+import { sendDatagram } from './notify-socket.ts';
 
 const cleanups: (() => void)[] = [];
 afterEach(() => {

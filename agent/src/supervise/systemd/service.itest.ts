@@ -19,10 +19,10 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { SwarmdFixture } from '../../docker-api/testing/swarmd-fixture.ts';
 import { observeCgroups } from '../../engine/runtime/cgroup-host.ts';
-import { ServiceCgroup } from './service-cgroup.ts';
 import { isProcessAlive, recordProcess } from '../host/process-record.ts';
-import { probeSocket } from './watchdog.ts';
 import { DatagramListener } from '../testing/datagram-listener.ts';
+import { ServiceCgroup } from './service-cgroup.ts';
+import { probeSocket } from './watchdog.ts';
 
 const MAIN = fileURLToPath(new URL('../../main.ts', import.meta.url));
 const ACTIVATE = '/usr/bin/systemd-socket-activate';

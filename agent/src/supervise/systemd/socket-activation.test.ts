@@ -5,8 +5,8 @@ import { join } from 'node:path';
 
 import { expect, test } from 'vitest';
 
-import { getActivatedSockets, listeningPaths } from './socket-activation.ts';
 import { startListening } from '../host/held-socket.ts';
+import { getActivatedSockets, listeningPaths } from './socket-activation.ts';
 
 test('finds a listening socket in /proc/net/unix by its inode', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep given-'));

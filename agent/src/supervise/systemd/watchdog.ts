@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { sendRequest } from '@skep/io/http';
 import { withTimeout } from '@skep/io/timers';
 import { errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
-import { sendRequest } from '@skep/io/http';
 
 import type { SystemdNotifier } from './notifier.ts';
 

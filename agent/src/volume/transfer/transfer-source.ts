@@ -9,10 +9,10 @@ import type { HostResponse, VolumeRequest } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import type { LocalVolumes } from '../local/local-volumes.ts';
-import { freeingWriter } from '../sync/streams.ts';
-import type { TreeSync } from '../sync/tree-sync.ts';
 import type { VolumeDetails } from '../local/volume-api.ts';
 import type { StagingPaths, TransferredVolume } from '../local/volume-layout.ts';
+import { freeingWriter } from '../sync/streams.ts';
+import type { TreeSync } from '../sync/tree-sync.ts';
 import {
   CATALOG_PART_BYTES,
   HEADERS,

@@ -9,12 +9,12 @@ import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 import type { HostResponse, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
 
-import { sourceNode } from '../../images/node-identity.ts';
 import type { NodeTls } from '../../cluster/identity-store.ts';
+import { sourceNode } from '../../images/node-identity.ts';
 import type { LocalVolumes } from '../local/local-volumes.ts';
+import { isStaged, type StagingPaths } from '../local/volume-layout.ts';
 import type { ApplyProgress } from '../sync/sync-job.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';
-import { isStaged, type StagingPaths } from '../local/volume-layout.ts';
 import { TransferClient } from './transfer-client.ts';
 import {
   CATALOG_PART_BYTES,

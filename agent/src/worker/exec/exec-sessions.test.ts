@@ -7,8 +7,8 @@ import { SwarmError } from '@skep/kernel';
 import type { AgentMessage, ExecEnded, ResumableExecOptions } from '@skep/wire';
 
 import type { ExecApi } from '../../engine/api/exec-api.ts';
-import { ExecSessions } from './exec-sessions.ts';
 import { OpenStream } from '../stream/open-stream.ts';
+import { ExecSessions } from './exec-sessions.ts';
 import { EXEC_SESSIONS_PER_USER_MAX, type ExecTarget } from './session-policy.ts';
 
 const ADA = { owner: 'u1', ownerName: 'user:ada' };

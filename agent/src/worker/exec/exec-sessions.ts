@@ -4,9 +4,10 @@ import { SwarmError, defined, errorMessage, type Timers } from '@skep/kernel';
 import type { ExecEnded, ResumableExecOptions, StreamOpen } from '@skep/wire';
 
 import type { ExecApi } from '../../engine/api/exec-api.ts';
-import { startExec } from './exec-stream.ts';
-import { ExecSession } from './exec-session.ts';
+import type { WorkerStore } from '../state/worker-store.ts';
 import type { OpenStream } from '../stream/open-stream.ts';
+import { ExecSession } from './exec-session.ts';
+import { startExec } from './exec-stream.ts';
 import {
   EXEC_SESSIONS_MAX,
   mayAttach,
@@ -14,7 +15,6 @@ import {
   type ExecSessionInfo,
   type ExecTarget,
 } from './session-policy.ts';
-import type { WorkerStore } from '../state/worker-store.ts';
 
 /** How long a detached session waits for its client. */
 const GRACE_PERIOD_MS = 120_000;

@@ -5,8 +5,8 @@ import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kerne
 
 import type { ImageApi } from '../../engine/api/image-api.ts';
 import type { ObtainImage } from '../../images/node-images.ts';
-import { ExpiringKeys } from './expiring-keys.ts';
 import { pullAuthenticated, type NeededImage, type GetPullCredentials } from './authenticated-pull.ts';
+import { ExpiringKeys } from './expiring-keys.ts';
 
 /** The minimum interval between registry checks for a local tag, and the timeout of one check. */
 const FRESH_MS = 10_000;

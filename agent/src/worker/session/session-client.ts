@@ -15,8 +15,8 @@ import {
 } from '@skep/wire';
 
 import type { NodeTls } from '../../cluster/identity-store.ts';
-import { fallbackAddresses, searchLeader, type LeaderResponse } from './leader-search.ts';
 import { dialManager, type DialManager } from '../../cluster/manager-client.ts';
+import { fallbackAddresses, searchLeader, type LeaderResponse } from './leader-search.ts';
 
 /**
  * Timeout from dialing to the welcome. The welcome requires a Raft commit, so a leader without quorum never sends it.

@@ -4,8 +4,8 @@ import type { Role, UserRole } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
 import { ago, note, print, printList, printObjects, shortId, type ListOptions } from '../terminal/output.ts';
-import { action, addFormatOption, addListOptions, type Command } from './command.ts';
 import { promptSecret } from '../terminal/prompts.ts';
+import { action, addFormatOption, addListOptions, type Command } from './command.ts';
 
 const ROLES = 'viewer|operator|deployer|admin';
 const LINK_HELP = 'print a single-use link for the user to set a password (valid for 3 days)';

@@ -11,8 +11,8 @@ import { LOGIN_TOKEN_PREFIX } from '@skep/model';
 
 import { parseHostResponse } from '../connection/connection.ts';
 import { DEFAULT_CONTEXT, readContexts, writeContexts } from '../connection/contexts.ts';
-import { DEFAULT_SOCKET, parseHost } from '../connection/target.ts';
 import { fingerprintOf, hasFingerprint } from '../connection/fingerprint.ts';
+import { DEFAULT_SOCKET, parseHost } from '../connection/target.ts';
 import { print, printList, type ListOptions } from '../terminal/output.ts';
 import { addListOptions, type Command } from './command.ts';
 

@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 
-import { collect, type Command } from './command.ts';
 import { splitPair } from '../flags/parse.ts';
+import { collect, type Command } from './command.ts';
 
 /** Adds `--filter` with the keys that {@link toQuery} accepts. */
 export function addFilterOption(command: Command, keys: readonly string[]): Command {

@@ -2,10 +2,10 @@ import type { NetworkView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import type { NetworkSpec } from '@skep/model';
 
+import { keyValues } from '../flags/parse.ts';
 import { print, printList, printObjects, shortId, type ListOptions } from '../terminal/output.ts';
 import { action, addFormatOption, addListOptions, collect, type Command } from './command.ts';
 import { addFilterOption, toQuery } from './filters.ts';
-import { keyValues } from '../flags/parse.ts';
 
 const FILTERS = ['name', 'id', 'label'];
 

@@ -4,10 +4,10 @@ import type { BodyOf, NotificationChannelView } from '@skep/contract';
 import { SwarmError, defined, errorMessage, parseHostPort } from '@skep/kernel';
 import { NotificationKind } from '@skep/model';
 
-import { ago, print, printList, type ListOptions } from '../terminal/output.ts';
-import { action, addListOptions, collect, type Command } from './command.ts';
-import { promptSecret } from '../terminal/prompts.ts';
 import { terminalLanguage } from '../terminal/locale.ts';
+import { ago, print, printList, type ListOptions } from '../terminal/output.ts';
+import { promptSecret } from '../terminal/prompts.ts';
+import { action, addListOptions, collect, type Command } from './command.ts';
 
 type Body = BodyOf<'putNotificationChannel'>;
 type Destination = Body['destination'];

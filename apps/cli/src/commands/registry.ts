@@ -4,8 +4,8 @@ import { registryName } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
 import { ago, note, print, printList, shortId, type ListOptions } from '../terminal/output.ts';
-import { action, addListOptions, type Command } from './command.ts';
 import { promptSecret } from '../terminal/prompts.ts';
+import { action, addListOptions, type Command } from './command.ts';
 
 /** A registry with an optional repository prefix. */
 interface RegistryScope {

@@ -5,11 +5,11 @@ import { SwarmError, defined, isSwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
 import type { HostInfo } from '../connection/host-info.ts';
+import { retryWhileNoLeader } from '../connection/retry.ts';
 import { parseHostFacts, type HostFacts } from './host-facts.ts';
 import { INSTALL, JOIN, INSPECT, START } from './host-scripts.ts';
-import { runPreflight, isClusterNode, needsPackage } from './preflight.ts';
 import { readPackage, type PackageSource } from './package-source.ts';
-import { retryWhileNoLeader } from '../connection/retry.ts';
+import { runPreflight, isClusterNode, needsPackage } from './preflight.ts';
 import { lastLine, type RemoteHost } from './ssh.ts';
 
 /** For each step of adding a host: its description, and the state of the host if it fails. */

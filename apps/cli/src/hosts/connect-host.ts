@@ -1,8 +1,8 @@
 import { SwarmError } from '@skep/kernel';
 
+import { isInteractive, promptSecret } from '../terminal/prompts.ts';
 import type { SshAddress } from './ssh-address.ts';
 import { SshHost, type PasswordPrompt } from './ssh.ts';
-import { isInteractive, promptSecret } from '../terminal/prompts.ts';
 
 /**
  * Returns a function that connects to a host as root and reuses the sudo password. Call it sequentially, so that

@@ -17,9 +17,9 @@ import { fileURLToPath } from 'node:url';
 import { runChecked } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
+import { VERSION } from '../version.ts';
 import { PACK_ARCHIVE, PACK_DEB } from './pack-scripts.ts';
 import { describePackage, machineOf, type PackageFile } from './package-file.ts';
-import { VERSION } from '../version.ts';
 
 const LIBRARY = '/usr/lib/skep';
 

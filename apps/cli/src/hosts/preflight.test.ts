@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 
 import { parseHostFacts, type HostFacts } from './host-facts.ts';
-import { runPreflight, needsPackage, type HostRequirements } from './preflight.ts';
 import { describePackage } from './package-file.ts';
+import { runPreflight, needsPackage, type HostRequirements } from './preflight.ts';
 
 const NOW_S = 1_800_000_000;
 const requirements: HostRequirements = {

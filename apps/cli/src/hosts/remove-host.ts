@@ -4,11 +4,11 @@ import type { NodeView } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
+import { retryWhileNoLeader } from '../connection/retry.ts';
 import { waitForTasksToStop } from '../wait/task-stop.ts';
 import { isMember, parseHostFacts, type HostFacts } from './host-facts.ts';
 import { LEAVE, INSPECT, UNINSTALL } from './host-scripts.ts';
 import { removalBlocker } from './quorum.ts';
-import { retryWhileNoLeader } from '../connection/retry.ts';
 import { renderSshAddress, type SshAddress } from './ssh-address.ts';
 import type { RemoteHost } from './ssh.ts';
 

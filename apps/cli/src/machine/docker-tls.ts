@@ -6,8 +6,8 @@ import { createServer, type Server } from 'node:tls';
 
 import { dockerHostOf, type DockerEndpoint } from './docker-context.ts';
 import { freePort } from './port-forwarder.ts';
-import { machineFolder, machineSockets } from './store.ts';
 import { createSelfSigned } from './self-signed.ts';
+import { machineFolder, machineSockets } from './store.ts';
 
 /*
  * The Docker endpoint for Windows. Node serves named pipes in byte mode, where the docker CLI cannot signal the end of its

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { runSync } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
-import { machineFolder } from './store.ts';
 import { folderLines } from './qemu-arguments.ts';
 import type { MachineRecord } from './record.ts';
+import { machineFolder } from './store.ts';
 
 /** The files that QEMU passes to the guest through fw_cfg at each boot. The guest's setup reads them by these names. */
 const CONFIG_FILES = ['name', 'secret', 'authorized_keys', 'host_key', 'folders'] as const;

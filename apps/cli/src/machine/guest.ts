@@ -4,8 +4,8 @@ import type { Duplex } from 'node:stream';
 
 import { spawn } from '@skep/io/process';
 
-import { createTunnelServer } from './tunnel.ts';
 import { GUEST_PORTS } from './qemu-arguments.ts';
+import { createTunnelServer } from './tunnel.ts';
 
 const SOCKETS: Readonly<Record<string, string>> = {
   docker: '/run/skep/docker.sock',

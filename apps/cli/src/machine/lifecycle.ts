@@ -6,10 +6,10 @@ import { runSync, spawn } from '@skep/io/process';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 
 import { ACCELERATOR_NAMES, chooseAccelerator, type AcceleratorChoice } from './accelerator.ts';
-import { dialTunnel } from './tunnel.ts';
 import { readSecret } from './guest-config.ts';
-import { isAlive, machineFolder, readLastStatus, readStatus, removeStatus, requireRecord } from './store.ts';
 import type { Accelerator, MachineStatus } from './record.ts';
+import { isAlive, machineFolder, readLastStatus, readStatus, removeStatus, requireRecord } from './store.ts';
+import { dialTunnel } from './tunnel.ts';
 
 const POLL_MS = 250;
 const MINUTE_MS = 60_000;

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 
 import { expect, test } from 'vitest';
 
-import { PortForwarder, freePort } from './port-forwarder.ts';
 import { Monitor } from './monitor.ts';
+import { PortForwarder, freePort } from './port-forwarder.ts';
 import { machineArguments, qemuProgram } from './qemu-arguments.ts';
 
 const PROGRAM = qemuProgram('amd64');

@@ -1,11 +1,11 @@
 import { createServer, type Server } from 'node:net';
 import type { Duplex } from 'node:stream';
 
-import { splice, type Destination } from './tunnel.ts';
 import type { Monitor } from './monitor.ts';
 import { keyOf, planForwards, portProblem } from './published-ports.ts';
 import { MACHINE_ADDRESS, NETWORK_ID } from './qemu-arguments.ts';
 import type { PublishedPort } from './record.ts';
+import { splice, type Destination } from './tunnel.ts';
 
 /** Forwards host ports to the ports that are published in the machine. */
 export class PortForwarder {

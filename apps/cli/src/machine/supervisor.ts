@@ -12,10 +12,12 @@ import { errorMessage } from '@skep/kernel';
 import { qemuVersionFor } from './accelerator.ts';
 import { refreshDockerContext } from './docker-context.ts';
 import { dockerEndpointOf, listenForDocker } from './docker-tls.ts';
-import { PortForwarder, freePort } from './port-forwarder.ts';
-import { splice, dialTunnel, type Destination } from './tunnel.ts';
 import { guestConfigFiles, readSecret } from './guest-config.ts';
 import { Monitor } from './monitor.ts';
+import { PortForwarder, freePort } from './port-forwarder.ts';
+import { publishedPorts, type EngineContainer, type EngineService } from './published-ports.ts';
+import { GUEST_PORTS, machineArguments, qemuProgram } from './qemu-arguments.ts';
+import type { Accelerator, MachineStatus } from './record.ts';
 import {
   machineFolder,
   machineSockets,
@@ -24,9 +26,7 @@ import {
   writeStatus,
   type MachineSockets,
 } from './store.ts';
-import { publishedPorts, type EngineContainer, type EngineService } from './published-ports.ts';
-import { GUEST_PORTS, machineArguments, qemuProgram } from './qemu-arguments.ts';
-import type { Accelerator, MachineStatus } from './record.ts';
+import { splice, dialTunnel, type Destination } from './tunnel.ts';
 
 const RETRY_MS = 500;
 /** Events report port changes immediately. The periodic resync catches missed ones. */

@@ -7,8 +7,8 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { SwarmError } from '@skep/kernel';
 
 import { renderCompletion } from '../commands/completion.ts';
-import { EXAMPLES } from '../testing/examples.ts';
 import { createProgram } from '../program.ts';
+import { EXAMPLES } from '../testing/examples.ts';
 import { fakeManager } from '../testing/fake-manager.ts';
 import { LEGACY_NAMES } from './legacy-names.ts';
 import { allCommands, pathOf } from './tree.ts';

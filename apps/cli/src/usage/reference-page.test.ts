@@ -5,8 +5,8 @@ import { expect, test } from 'vitest';
 
 import { ERROR_MAPPINGS } from '@skep/kernel';
 
-import { EXAMPLES } from '../testing/examples.ts';
 import { createProgram } from '../program.ts';
+import { EXAMPLES } from '../testing/examples.ts';
 import { CONNECTION_VARIABLES, EXIT_CODES } from './general-help.ts';
 import { pathOf, visibleCommands, visibleOptions } from './tree.ts';
 

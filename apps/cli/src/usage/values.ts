@@ -6,6 +6,7 @@ import { InvalidArgumentError, type Command, type Option } from 'commander';
 import { errorMessage, parseBytes, parseDurationMs, type Result } from '@skep/kernel';
 import { parseConstraint } from '@skep/model';
 
+import { parseHost } from '../connection/target.ts';
 import { parseContexts, parseOutput, parseSecrets } from '../flags/build.ts';
 import { parseHostPermissions } from '../flags/host-permissions.ts';
 import {
@@ -18,7 +19,6 @@ import {
   parseUlimit,
   splitWords,
 } from '../flags/parse.ts';
-import { parseHost } from '../connection/target.ts';
 import { compileFormat } from '../terminal/output.ts';
 import { allCommands } from './tree.ts';
 

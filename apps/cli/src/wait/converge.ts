@@ -5,18 +5,18 @@ import { ERROR_MAPPINGS, SwarmError, isSwarmError, type ErrorCode } from '@skep/
 import type { Node } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
-import { note } from '../terminal/output.ts';
 import { terminalReader } from '../terminal/locale.ts';
+import { note } from '../terminal/output.ts';
+import { ProgressLine } from '../terminal/progress-line.ts';
 import {
   evaluateConvergence,
   type ServiceTarget,
   type ServiceSnapshot,
   type Convergence,
 } from './convergence.ts';
+import { WaitDeadline } from './deadline.ts';
 import { lastLogLines } from './last-lines.ts';
 import { failedDependency, partialRollback, type Observed } from './outcome.ts';
-import { WaitDeadline } from './deadline.ts';
-import { ProgressLine } from '../terminal/progress-line.ts';
 import { formatProblem, type MessageContext } from './slot-problems.ts';
 import { volumeWaitOf } from './volume-wait.ts';
 

@@ -4,10 +4,10 @@ import { parseDurationMs, isSwarmError } from '@skep/kernel';
 import { portConflictFindings, explainFinding } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
+import { terminalReader } from '../terminal/locale.ts';
+import { noteWarnings } from '../terminal/output.ts';
 import { converge } from './converge.ts';
 import type { ServiceTarget } from './convergence.ts';
-import { noteWarnings } from '../terminal/output.ts';
-import { terminalReader } from '../terminal/locale.ts';
 
 /** The flags of every command that waits for its result. */
 export interface WaitFlags {

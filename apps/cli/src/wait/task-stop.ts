@@ -5,9 +5,9 @@ import { isTerminalState, type Task } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
 import { note } from '../terminal/output.ts';
-import { timeoutMs, type WaitFlags } from './flags.ts';
-import { WaitDeadline } from './deadline.ts';
 import { ProgressLine } from '../terminal/progress-line.ts';
+import { WaitDeadline } from './deadline.ts';
+import { timeoutMs, type WaitFlags } from './flags.ts';
 import { isWaitingForVolume } from './volume-wait.ts';
 
 const POLL_MS = 250;

@@ -1,7 +1,7 @@
 import type { LogsSelect } from '@skep/contract';
 
-import type { LogSettings } from '../../logs/settings.ts';
 import type { LogRange } from '../../logs/messages.ts';
+import type { LogSettings } from '../../logs/settings.ts';
 import type { ShellTarget } from '../../terminal/browser-socket.ts';
 
 /** The log viewer's settings at the time it was pinned. */

@@ -2,8 +2,8 @@
 
 import { useState } from 'react';
 
-import { useMutation, type Mutation, type QueryResult } from '../../api/use-request.ts';
 import { fetchEvents, useEventRows, type EventPage, type EventQuery } from '../../api/use-event-rows.ts';
+import { useMutation, type Mutation, type QueryResult } from '../../api/use-request.ts';
 import { NO_EVENTS, withNewest, withOlder, type EventList } from '../../live/event-list.ts';
 import type { EventRow } from '../../live/rows.ts';
 import { useTranslatedEvents } from './use-events.ts';

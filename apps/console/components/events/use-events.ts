@@ -4,8 +4,8 @@ import { useMemo } from 'react';
 
 import type { ResponseOf } from '@skep/contract';
 
-import type { QueryResult } from '../../api/use-request.ts';
 import { useEventRows, type EventQuery } from '../../api/use-event-rows.ts';
+import type { QueryResult } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName, type EventRow } from '../../live/rows.ts';
 import { translateEvent } from '../../live/translate-event.ts';

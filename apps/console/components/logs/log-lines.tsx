@@ -4,9 +4,9 @@ import clsx from 'clsx';
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type CSSProperties } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { nameColumnWidth } from '../../logs/settings.ts';
 import type { Level } from '../../logs/histogram.ts';
 import type { LogLine } from '../../logs/ring.ts';
+import { nameColumnWidth } from '../../logs/settings.ts';
 import { isoTime, millisecondsOf } from '../../logs/time.ts';
 import type { LogsHandle } from '../../logs/use-logs.ts';
 import { seriesStyle } from '../../ui/charts/series.tsx';

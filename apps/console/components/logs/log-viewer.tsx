@@ -9,8 +9,8 @@ import { isEnded } from '@skep/reasons';
 
 import { useLive } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
-import { DEFAULT_LOG_SETTINGS, toLogFilter, taskLabels, type LogSettings } from '../../logs/settings.ts';
 import type { LogRange } from '../../logs/messages.ts';
+import { DEFAULT_LOG_SETTINGS, toLogFilter, taskLabels, type LogSettings } from '../../logs/settings.ts';
 import { useLogs } from '../../logs/use-logs.ts';
 import { download } from '../../ui/browser/download.ts';
 import { useIsPhone } from '../../ui/browser/media.ts';

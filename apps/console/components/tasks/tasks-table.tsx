@@ -24,8 +24,8 @@ import { ImageName } from '../cluster/service-cells.tsx';
 import { UsedCpus, UsedMemory } from '../cluster/usage-gauges.tsx';
 import { useTaskHeadline } from '../cluster/use-explanations.ts';
 import { sendDockRequest } from '../dock/dock-requests.ts';
-import { taskFilterFields } from './task-filter.ts';
 import { TaskActions } from './task-actions.tsx';
+import { taskFilterFields } from './task-filter.ts';
 
 interface Row {
   readonly task: TaskRow;

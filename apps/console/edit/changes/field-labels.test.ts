@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
-import type { ServiceSpec } from '@skep/model';
 import { isRecord } from '@skep/kernel/json';
+import type { ServiceSpec } from '@skep/model';
 
 import { FIELD_LABELS, fieldLabel } from './field-labels.ts';
 

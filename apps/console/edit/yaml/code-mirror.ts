@@ -23,8 +23,8 @@ import {
 import { tags } from '@lezer/highlight';
 
 import type { LiveNames } from './live-names.ts';
-import { applyFix, fixesAt, yamlHelp } from './yaml-help.ts';
 import { outlineOf, type OutlineItem } from './yaml-cursor.ts';
+import { applyFix, fixesAt, yamlHelp } from './yaml-help.ts';
 
 /** An error or warning at a position in the text. Lines and columns start at 1. */
 export interface EditorDiagnostic {

@@ -5,8 +5,8 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
-import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Field, Select } from '../../ui/controls/field.tsx';
+import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { useCan, useMe } from '../session/session.tsx';
 import {

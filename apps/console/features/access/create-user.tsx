@@ -9,13 +9,13 @@ import { Button } from '../../ui/controls/button.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import type { UserRole } from './permissions.ts';
 import {
   PasswordLinkField,
   createPasswordLink,
   usePasswordSetup,
   type PasswordLink,
 } from './password-setup.tsx';
+import type { UserRole } from './permissions.ts';
 import { RoleField } from './role-field.tsx';
 
 /** Dialog that creates a user with a role and a password or an invitation link. */

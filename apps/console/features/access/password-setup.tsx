@@ -4,9 +4,9 @@ import { useState, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { SelectField } from '../../ui/controls/select-field.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
+import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { PASSWORD_LENGTH_MIN } from '../session/password-length.ts';
 import { welcomeLink } from './users.ts';

@@ -18,8 +18,8 @@ import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { Allowed } from '../session/allowed.tsx';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
-import { isLastAdministrator, userState } from './users.ts';
 import { UserMenu, type UserAction } from './user-menu.tsx';
+import { isLastAdministrator, userState } from './users.ts';
 
 const CreateUser = lazy(() => import('./create-user.tsx').then((module) => ({ default: module.CreateUser })));
 const UserDialog = lazy(() => import('./user-dialog.tsx').then((module) => ({ default: module.UserDialog })));

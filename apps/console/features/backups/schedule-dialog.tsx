@@ -8,9 +8,9 @@ import type { BackupScheduleView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { Button } from '../../ui/controls/button.tsx';
+import { Checkbox, Field, Select, TextArea, TextField } from '../../ui/controls/field.tsx';
 import { Form } from '../../ui/controls/form.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
-import { Checkbox, Field, Select, TextArea, TextField } from '../../ui/controls/field.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import {

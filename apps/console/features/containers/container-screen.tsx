@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { ContainerView, MissingNode, ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import type { QueryResult } from '../../api/use-request.ts';
 import { usePolling } from '../../api/use-polling.ts';
+import type { QueryResult } from '../../api/use-request.ts';
 import { RemovedBanner } from '../../components/cluster/absent.tsx';
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { routes } from '../../navigation/routes.ts';

@@ -4,8 +4,8 @@ import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-request.ts';
 import { useHistoryCaughtUp } from '../../api/use-history-caught-up.ts';
+import { useQuery } from '../../api/use-request.ts';
 import type { Conflict } from '../../edit/changes/rebase.ts';
 import { formatShortChange } from '../../edit/changes/short-change.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';

@@ -9,8 +9,8 @@ import { nameFromImage, type ServiceForm } from '../../edit/service/service-form
 import { IconButton } from '../../ui/controls/button.tsx';
 import { Field, Stepper, TextArea, TextField } from '../../ui/controls/field.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
-import type { FieldErrors } from './field-errors.ts';
 import { AdvancedFields, type ChangeMark, type TextKey } from './advanced-fields.tsx';
+import type { FieldErrors } from './field-errors.ts';
 import { PortRows } from './field-rows.tsx';
 
 interface FieldsProps {

@@ -7,16 +7,16 @@ import { useTranslations } from 'use-intl';
 import type { FieldProblem, Plan } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { currentData, useMutation } from '../../api/use-request.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
+import { currentData, useMutation } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
 import { EMPTY_FORM, toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
 import { useRows, useWaitForRevision } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
-import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Button } from '../../ui/controls/button.tsx';
+import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';

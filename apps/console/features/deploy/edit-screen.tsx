@@ -8,15 +8,15 @@ import type { FieldProblem, Plan } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { useMutation } from '../../api/use-request.ts';
 import { PlanDuration } from '../../components/changes/plan-duration.tsx';
+import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { applyPatch, diffPatch, type Patch } from '../../edit/changes/patch.ts';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
-import { prefilledFields } from '../../edit/service/prefill.ts';
 import { fromSpec } from '../../edit/service/form-from-spec.ts';
+import { prefilledFields } from '../../edit/service/prefill.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import { toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
 import { useIsLoaded, useRows, useWaitForRevision } from '../../live/live.tsx';
@@ -30,9 +30,9 @@ import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
+import { ConcurrentChanges, type EditorState } from './concurrent-changes.tsx';
 import { DeployFields } from './deploy-fields.tsx';
 import { fieldErrorsOf, focusFirstError } from './field-errors.ts';
-import { ConcurrentChanges, type EditorState } from './concurrent-changes.tsx';
 
 const PLAN_DEBOUNCE_MS = 400;
 

@@ -8,8 +8,8 @@ import { useRows, useSummary } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { Banner, Panel } from '../../ui/layout/panel.tsx';
-import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { LiveRegion } from '../../ui/status/live-region.tsx';
+import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 
 /** Panel that shows the progress of a newly created service. */

@@ -11,8 +11,8 @@ import { Button } from '../../ui/controls/button.tsx';
 import { DateTime } from '../../ui/format/quantity.tsx';
 import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { useAuditFormatter } from './audit-formatter.ts';
 import { PAGES_MAX, buildAuditFile, type AuditContinuation } from './audit-file.ts';
+import { useAuditFormatter } from './audit-formatter.ts';
 
 const PAGE_SIZE = 1_000;
 

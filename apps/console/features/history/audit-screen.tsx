@@ -22,8 +22,8 @@ import { useTextFilter } from '../../ui/lists/use-filtered.ts';
 import { toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
-import { useAuditFormatter, type AuditFormatter } from './audit-formatter.ts';
 import { AuditExport } from './audit-export.tsx';
+import { useAuditFormatter, type AuditFormatter } from './audit-formatter.ts';
 import { RevertDialog } from './revert-dialog.tsx';
 import { revertibleOf, type AuditEntry } from './revertible.ts';
 

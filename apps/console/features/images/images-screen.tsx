@@ -20,9 +20,9 @@ import { HostList, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
 import { HostUsers } from '../hosts/host-users.tsx';
 import { PruneButton } from '../hosts/prune-button.tsx';
 import { useBlocked } from '../session/blocked.ts';
+import { ImageNodes } from './image-nodes.tsx';
 import { ImageNote, imageNotes } from './image-note.tsx';
 import { imageTitle, shortImageId } from './image-title.ts';
-import { ImageNodes } from './image-nodes.tsx';
 import type { ImageSource } from './pull-dialog.tsx';
 
 const PullDialog = lazy(() => import('./pull-dialog.tsx').then((module) => ({ default: module.PullDialog })));

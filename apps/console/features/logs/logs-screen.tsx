@@ -5,8 +5,8 @@ import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useIsLoaded } from '../../live/live.tsx';
-import { parseLogSettings, parseList, toLogQuery, type LogSettings } from '../../logs/settings.ts';
 import type { TimeRange } from '../../logs/histogram.ts';
+import { parseLogSettings, parseList, toLogQuery, type LogSettings } from '../../logs/settings.ts';
 import { replaceQuery, useQueryState } from '../../ui/browser/query-state.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';

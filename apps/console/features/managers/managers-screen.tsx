@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { RaftView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { usePolling } from '../../api/use-polling.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';

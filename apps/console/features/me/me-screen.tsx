@@ -14,9 +14,9 @@ import {
   type TimeStyle,
 } from '../../ui/browser/preferences.ts';
 import { Button } from '../../ui/controls/button.tsx';
+import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { Form } from '../../ui/controls/form.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
-import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';

@@ -7,8 +7,8 @@ import type { NotificationChannelView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
+import { SelectField } from '../../ui/controls/select-field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import {
   CHANNEL_TYPES,

@@ -4,8 +4,8 @@ import { useTranslations } from 'use-intl';
 
 import type { NotificationChannelView } from '@skep/contract';
 
-import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { SelectField } from '../../ui/controls/select-field.tsx';
 import { SECURITY_MODES, withSecurity, type ChannelForm } from './channel-form.ts';
 
 interface DestinationProps {

@@ -16,9 +16,9 @@ import { Panel } from '../../ui/layout/panel.tsx';
 import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useCan } from '../session/session.tsx';
-import { ProblemList } from './problem-list.tsx';
 import { ClusterGauges } from './cluster-gauges.tsx';
 import { NodeTiles } from './node-tiles.tsx';
+import { ProblemList } from './problem-list.tsx';
 import { Rollouts, rollingOut } from './rollouts.tsx';
 
 /** Far more than are shown, because a crash loop collapses to one line but can produce hundreds of events. */

@@ -13,8 +13,8 @@ import { visiblePages } from '../../navigation/sidebar.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
-import type { Category } from './palette-query.ts';
 import type { PaletteCommand } from './command-dialog.tsx';
+import type { Category } from './palette-query.ts';
 import { recentChoices, recentFirst } from './recent-choices.ts';
 import { useDrafts } from './use-drafts.ts';
 

@@ -10,9 +10,9 @@ import { Kbd } from '../../ui/keyboard/kbd.tsx';
 import { useReturnFocus } from '../../ui/keyboard/return-focus.ts';
 import { fuzzyBest } from '../../ui/lists/fuzzy.ts';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
+import type { PaletteCommand } from './command-dialog.tsx';
 import { usePaletteItems, type PaletteItem } from './palette-items.ts';
 import { PREFIXES, parseQuery } from './palette-query.ts';
-import type { PaletteCommand } from './command-dialog.tsx';
 import { recordChoice } from './recent-choices.ts';
 
 const SHOWN_MAX = 12;

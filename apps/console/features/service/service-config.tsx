@@ -3,12 +3,12 @@
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { EnvironmentFacts, MountFacts, EmptyFact } from '../../components/cluster/spec-facts.tsx';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { MASK, Masked } from '../../ui/controls/masked.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
-import { EnvironmentFacts, MountFacts, EmptyFact } from '../../components/cluster/spec-facts.tsx';
 
 export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('service');

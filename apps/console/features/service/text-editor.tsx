@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { YamlEditor, type YamlEditorHandle } from '../../components/changes/yaml-editor.tsx';
 import { useWaitForRevision } from '../../live/live.tsx';

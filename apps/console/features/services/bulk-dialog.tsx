@@ -6,8 +6,8 @@ import { useTranslations } from 'use-intl';
 import type { SummarisedService } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { useWaitForRevision } from '../../live/live.tsx';
 import { Field, Stepper } from '../../ui/controls/field.tsx';

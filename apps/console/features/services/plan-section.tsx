@@ -5,10 +5,10 @@ import { useTranslations } from 'use-intl';
 import type { BodyOf, Plan } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import type { QueryResult } from '../../api/use-request.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import type { QueryResult } from '../../api/use-request.ts';
 import { PlanDuration } from '../../components/changes/plan-duration.tsx';
+import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
 const PLAN_DEBOUNCE_MS = 250;

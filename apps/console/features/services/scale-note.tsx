@@ -3,8 +3,8 @@
 import { useTranslations } from 'use-intl';
 
 import type { ServiceRow } from '../../live/rows.ts';
-import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Button } from '../../ui/controls/button.tsx';
+import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { PlanSection, usePlan } from './plan-section.tsx';

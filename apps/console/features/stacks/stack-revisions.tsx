@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { StackRevisionView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-request.ts';
 import { useHistoryCaughtUp } from '../../api/use-history-caught-up.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { useConnection } from '../../live/live.tsx';
 import { principalName } from '../../live/principal-name.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';

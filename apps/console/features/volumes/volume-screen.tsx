@@ -22,9 +22,9 @@ import { copyKey, copyState, isNodeLost, mergeCopies, type VolumeCopy } from './
 import { CopyButtons, useCopyActions } from './copy-actions.tsx';
 import { CopyCards } from './copy-cards.tsx';
 import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
+import { VolumeFiles } from './files/volume-files.tsx';
 import { TransferList } from './transfer-list.tsx';
 import { VolumeBackupFacts } from './volume-backup-facts.tsx';
-import { VolumeFiles } from './files/volume-files.tsx';
 import { volumeLocation } from './volume-location.ts';
 import { VolumeSize } from './volume-size.tsx';
 

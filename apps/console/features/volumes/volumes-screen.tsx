@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { usePolling } from '../../api/use-polling.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';

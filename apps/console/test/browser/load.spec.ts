@@ -3,8 +3,8 @@ import type { Page, WebSocket } from '@playwright/test';
 import type { Task } from '@skep/model';
 
 import type { FakeManager } from '../fake-manager/server.ts';
-import { takeRenders, trackRenders } from './render-tracker.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
+import { takeRenders, trackRenders } from './render-tracker.ts';
 
 /**
  * Measures the cost of one busy second: 500 changes among 1,000 tasks, in 25 messages. The tests count bytes and

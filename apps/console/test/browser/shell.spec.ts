@@ -1,8 +1,8 @@
 import type { Page } from '@playwright/test';
 
+import type { FakeManager } from '../fake-manager/server.ts';
 import { axeViolations } from './axe.ts';
 import { expect, holdScript, openLive, pressOnAppear, signIn, test } from './fixture.ts';
-import type { FakeManager } from '../fake-manager/server.ts';
 
 test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);

@@ -4,8 +4,8 @@ import { useId, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Mutation } from '../../api/use-request.ts';
-import { CliEquivalent } from '../controls/cli-equivalent.tsx';
 import { Button } from '../controls/button.tsx';
+import { CliEquivalent } from '../controls/cli-equivalent.tsx';
 import { TextField } from '../controls/field.tsx';
 import { Form } from '../controls/form.tsx';
 import { InlineProblem } from '../status/problem.tsx';

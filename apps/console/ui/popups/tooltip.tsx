@@ -13,8 +13,8 @@ import {
 } from 'react';
 
 import { composeHandlers } from './compose-handlers.ts';
-import { TooltipCoordinator } from './tooltip-coordinator.ts';
 import type { TooltipContent, TooltipSide } from './tooltip-content.tsx';
+import { TooltipCoordinator } from './tooltip-coordinator.ts';
 
 const loadContent = () => import('./tooltip-content.tsx');
 const coordinator = new TooltipCoordinator();

@@ -5,8 +5,8 @@ import { SwarmError, isLoopbackHost } from '@skep/kernel';
 import { imagesOf, imageRepositoryOf, type ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import type { Principal } from './principal.ts';
 import { deployerPermissionsIn, accessStatusOf } from './authorization.ts';
+import type { Principal } from './principal.ts';
 
 const LOOKUP_MS = 12_000;
 

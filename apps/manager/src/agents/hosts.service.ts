@@ -11,8 +11,8 @@ import type { HostResponse, HostRequest } from '@skep/wire';
 
 import { AuditLog, type AuditNote } from '../audit/audit-log.ts';
 import { findNode, nodeName } from '../core/lookup.ts';
-import type { Caller } from '../request/request-context.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
+import type { Caller } from '../request/request-context.ts';
 
 /** How long a busy host may delay a list. */
 const LIST_MS = 5_000;

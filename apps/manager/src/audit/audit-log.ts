@@ -10,9 +10,9 @@ import { AuditRecord, type Actor } from '@skep/model';
 import { sha256Of } from '../access/credential.ts';
 import { actorOf, localPrincipal, type Principal } from '../access/principal.ts';
 import type { ManagerConfig } from '../core/config.ts';
-import { CONFIG, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { Ids } from '../core/ids.ts';
 import { LeaderClient } from '../core/leader-client.ts';
+import { CONFIG, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { FROM_HEADER, type Caller } from '../request/request-context.ts';
 
 /** The route to which followers forward audit entries. It is served on the local socket only. */

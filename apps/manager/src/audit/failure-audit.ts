@@ -6,8 +6,8 @@ import type { Operation } from '@skep/contract';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 
 import { LOGGER } from '../core/tokens.ts';
-import { AuditLog } from './audit-log.ts';
 import { contextOf, type RequestContext } from '../request/request-context.ts';
+import { AuditLog } from './audit-log.ts';
 
 /** Maximum number of concurrent audit writes. Further rejections are only logged. */
 const PENDING_MAX = 8;

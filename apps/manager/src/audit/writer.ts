@@ -5,10 +5,10 @@ import { detailFields, type Change } from '@skep/controlplane/audit';
 import { defined } from '@skep/kernel';
 import type { WriteTx } from '@skep/store';
 
-import { enforceHostPermissions } from '../access/host-permissions.ts';
 import { authorize } from '../access/authorization.ts';
-import { CONTROL_PLANE } from '../core/tokens.ts';
+import { enforceHostPermissions } from '../access/host-permissions.ts';
 import { LEADER_WAIT_MS } from '../core/leader-client.ts';
+import { CONTROL_PLANE } from '../core/tokens.ts';
 import type { Caller } from '../request/request-context.ts';
 
 /** Writes API changes to the replicated store, each with its actor and audit entry. */

@@ -4,14 +4,14 @@ import type { Request } from 'express';
 import { ENDPOINTS, type Endpoint, type Operation } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 
-import { operationOf } from '../request/endpoint.decorator.ts';
-import { FailureAudit } from '../audit/failure-audit.ts';
-import { contextOf } from '../request/request-context.ts';
-import { CONTROL_PLANE } from '../core/tokens.ts';
-import { Authenticator, assertSameOrigin } from './authenticator.ts';
-import type { Principal } from '../access/principal.ts';
-import { SessionExtender } from './session-extender.ts';
 import { assertAccess, deployerPermissionsIn } from '../access/authorization.ts';
+import type { Principal } from '../access/principal.ts';
+import { FailureAudit } from '../audit/failure-audit.ts';
+import { CONTROL_PLANE } from '../core/tokens.ts';
+import { operationOf } from '../request/endpoint.decorator.ts';
+import { contextOf } from '../request/request-context.ts';
+import { Authenticator, assertSameOrigin } from './authenticator.ts';
+import { SessionExtender } from './session-extender.ts';
 
 /** Reads whose denial is audited like that of a write. */
 const SENSITIVE_READS: ReadonlySet<Operation> = new Set([

@@ -7,10 +7,7 @@ import { SwarmError, defined, type Clock } from '@skep/kernel';
 import { Actor } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { contextOf, type RequestContext } from '../request/request-context.ts';
-import type { ManagerConfig } from '../core/config.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE } from '../core/tokens.ts';
-import { readCookie, sessionCookieName } from './cookies.ts';
+import { authorize } from '../access/authorization.ts';
 import { sha256Of } from '../access/credential.ts';
 import {
   NO_PRINCIPAL,
@@ -20,7 +17,10 @@ import {
   parsePrincipal,
   type Principal,
 } from '../access/principal.ts';
-import { authorize } from '../access/authorization.ts';
+import type { ManagerConfig } from '../core/config.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE } from '../core/tokens.ts';
+import { contextOf, type RequestContext } from '../request/request-context.ts';
+import { readCookie, sessionCookieName } from './cookies.ts';
 
 /** Authenticates a request by the local socket, a session cookie or an API token. */
 @Injectable()

@@ -12,10 +12,10 @@ import { ENDPOINTS, type Endpoint } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
 
+import { assertAccess, authorize } from '../access/authorization.ts';
+import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { operationOf } from '../request/endpoint.decorator.ts';
 import { contextOf } from '../request/request-context.ts';
-import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
-import { assertAccess, authorize } from '../access/authorization.ts';
 
 /**
  * Repeats the authorization check just before the handler, on the manager that runs it. After the guard, a request may

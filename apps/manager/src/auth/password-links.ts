@@ -8,12 +8,12 @@ import type { User } from '@skep/model';
 import { setPasswordLink, updateUser } from '@skep/orchestrator/control/access';
 import type { ReadTx } from '@skep/store';
 
-import { LEADER_WAIT_MS } from '../core/leader-client.ts';
-import type { Caller, RequestContext } from '../request/request-context.ts';
+import { isSameDigest, newCredential, sha256Of } from '../access/credential.ts';
 import { Writer } from '../audit/writer.ts';
 import { apiUrl, type ManagerConfig } from '../core/config.ts';
+import { LEADER_WAIT_MS } from '../core/leader-client.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../core/tokens.ts';
-import { isSameDigest, newCredential, sha256Of } from '../access/credential.ts';
+import type { Caller, RequestContext } from '../request/request-context.ts';
 import { PasswordHasher } from './password.ts';
 import { SignInThrottle } from './sign-in-throttle.ts';
 

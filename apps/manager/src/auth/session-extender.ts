@@ -5,8 +5,8 @@ import { API_PREFIX } from '@skep/contract';
 import { errorMessage } from '@skep/kernel';
 
 import { LeaderClient } from '../core/leader-client.ts';
-import { FROM_HEADER, type RequestContext } from '../request/request-context.ts';
 import { LOGGER } from '../core/tokens.ts';
+import { FROM_HEADER, type RequestContext } from '../request/request-context.ts';
 import { SessionService } from './session.service.ts';
 
 /** Extends active sessions in the background. A failure is harmless, because the next request retries. */

@@ -10,15 +10,15 @@ import {
   removeSession,
 } from '@skep/orchestrator/control/access';
 
+import { newCredential } from '../access/credential.ts';
+import type { Principal } from '../access/principal.ts';
 import { FailureAudit } from '../audit/failure-audit.ts';
 import { Ids } from '../core/ids.ts';
-import type { RequestContext } from '../request/request-context.ts';
 import { LEADER_WAIT_MS } from '../core/leader-client.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../core/tokens.ts';
-import { newCredential } from '../access/credential.ts';
+import type { RequestContext } from '../request/request-context.ts';
 import { PasswordHasher } from './password.ts';
 import { SignInThrottle } from './sign-in-throttle.ts';
-import type { Principal } from '../access/principal.ts';
 
 /** A session expires 12 hours after its last use, and after 7 days at the latest. */
 export const SESSION_SLIDING_MS = 12 * 3_600_000;

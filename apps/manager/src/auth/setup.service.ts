@@ -1,19 +1,19 @@
 import { Inject, Injectable } from '@nestjs/common';
 
+import type { SetupTokenView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { Cluster, User } from '@skep/model';
-import type { SetupTokenView } from '@skep/contract';
 import { createUser } from '@skep/orchestrator/control/access';
 import { setSetupLink, requireCluster } from '@skep/orchestrator/control/cluster';
 
-import { Ids } from '../core/ids.ts';
-import { LEADER_WAIT_MS } from '../core/leader-client.ts';
-import type { Caller, RequestContext } from '../request/request-context.ts';
+import { isSameDigest, newCredential, sha256Of } from '../access/credential.ts';
 import { toUpdateContext } from '../audit/writer.ts';
 import { apiUrl, type ManagerConfig } from '../core/config.ts';
+import { Ids } from '../core/ids.ts';
+import { LEADER_WAIT_MS } from '../core/leader-client.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../core/tokens.ts';
-import { isSameDigest, newCredential, sha256Of } from '../access/credential.ts';
+import type { Caller, RequestContext } from '../request/request-context.ts';
 import { PasswordHasher } from './password.ts';
 import { SignInThrottle } from './sign-in-throttle.ts';
 

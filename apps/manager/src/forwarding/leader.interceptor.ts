@@ -18,11 +18,11 @@ import {
 import type { ControlPlane, ForwardedResponse } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 
-import { CONTROL_PLANE } from '../core/tokens.ts';
-import { operationOf } from '../request/endpoint.decorator.ts';
 import { FailureAudit } from '../audit/failure-audit.ts';
 import { LeaderClient } from '../core/leader-client.ts';
 import { nodeName } from '../core/lookup.ts';
+import { CONTROL_PLANE } from '../core/tokens.ts';
+import { operationOf } from '../request/endpoint.decorator.ts';
 import { RelayedError } from '../request/relayed-error.ts';
 import { FROM_HEADER, SECURE_HEADER, contextOf } from '../request/request-context.ts';
 import { isUnknownRoute } from '../request/unknown-route.ts';

@@ -5,12 +5,12 @@ import type { ControlPlane, ControlPlaneStatus } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { Clock } from '@skep/kernel';
 
+import { BUILD, type ManagerConfig } from '../core/config.ts';
 import { LeaderClient } from '../core/leader-client.ts';
 import { nodeName } from '../core/lookup.ts';
-import { BUILD, type ManagerConfig } from '../core/config.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE, DATABASE, PROJECTOR } from '../core/tokens.ts';
 import type { Database } from '../history/database.ts';
 import type { Projector } from '../history/projector.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE, DATABASE, PROJECTOR } from '../core/tokens.ts';
 import { RaftReporter } from './raft-reporter.ts';
 
 /** A manager that lags by more than this is not ready. */

@@ -4,16 +4,16 @@ import { fileURLToPath } from 'node:url';
 import { Pool, type ClientConfig } from 'pg';
 import type { Logger } from 'pino';
 
+import type { DependencyState } from '@skep/contract';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, backoffMs, defined, errorMessage, every } from '@skep/kernel';
-import type { DependencyState } from '@skep/contract';
 
-import type { PrismaClient, prismaFor } from './prisma-client.ts';
 import { findMigrationsDir, migrate, readMigrations } from './migrate.ts';
 import { isOutage } from './outage.ts';
 import { connectWithConfig, open, type PostgresAddress } from './postgres-address.ts';
 import { poolConfig } from './postgres-client.ts';
 import { PostgresProcess } from './postgres-process.ts';
+import type { PrismaClient, prismaFor } from './prisma-client.ts';
 import { sql, type Statement } from './sql.ts';
 
 export interface DatabaseOptions {

@@ -1,5 +1,5 @@
-import { processTimers, sleep } from '@skep/io/timers';
 import { ComposeReader } from '@skep/controlplane/stacks';
+import { processTimers, sleep } from '@skep/io/timers';
 import type { Subscription } from '@skep/store';
 import type { Logger } from 'pino';
 
@@ -10,9 +10,9 @@ import type { Database } from './database.ts';
 import type { HistoryEncryption } from './encryption-policy.ts';
 import { cleanRevisions, type Clean } from './old-revisions.ts';
 import { purgePlaintext } from './plaintext-purge.ts';
-import { rewindHistory } from './rewind-history.ts';
 import { toStatements, type IndexedRecord } from './record-rows.ts';
 import { RestoredHistory } from './restored-history.ts';
+import { rewindHistory } from './rewind-history.ts';
 import { RowConverter } from './row-converter.ts';
 import { sql, type Statement } from './sql.ts';
 

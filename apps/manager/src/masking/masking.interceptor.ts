@@ -13,10 +13,10 @@ import { MASKED_VALUE, type Operation } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 
+import { CONTROL_PLANE } from '../core/tokens.ts';
 import { operationOf } from '../request/endpoint.decorator.ts';
 import { JsonList } from '../request/list-response.ts';
 import { contextOf } from '../request/request-context.ts';
-import { CONTROL_PLANE } from '../core/tokens.ts';
 import { isMaskedFor, isSensitiveLabelFilter, mask } from './mask.ts';
 
 const MASKED_DATA = Buffer.from(MASKED_VALUE).toString('base64');

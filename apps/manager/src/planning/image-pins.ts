@@ -12,9 +12,9 @@ import {
   loopbackDeniedError,
   mayReachLoopback,
 } from '../access/loopback.ts';
-import type { Caller } from '../request/request-context.ts';
-import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { HostsService } from '../agents/hosts.service.ts';
+import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
+import type { Caller } from '../request/request-context.ts';
 import { VolumeChecks } from './volume-checks.ts';
 
 const imageOf = (spec: ServiceSpec): string => spec.task.container.image;

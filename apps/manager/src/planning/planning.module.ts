@@ -10,8 +10,8 @@ import {
 } from '@skep/controlplane/stacks';
 import { defined } from '@skep/kernel';
 
-import { hostFindings, enforceHostPermissions } from '../access/host-permissions.ts';
 import { authorize } from '../access/authorization.ts';
+import { hostFindings, enforceHostPermissions } from '../access/host-permissions.ts';
 import { AgentsModule } from '../agents/agents.module.ts';
 import { Writer } from '../audit/writer.ts';
 import { Duties } from '../core/duties.ts';

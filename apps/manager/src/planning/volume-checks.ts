@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { resolvesWithin } from '@skep/io/timers';
 import { volumeProblems, type ServiceUpdate, type VolumeProblems } from '@skep/controlplane/stacks';
+import { resolvesWithin } from '@skep/io/timers';
 import { DISPOSABLE_LABEL, isLabelSet, volumeClaimsOf, type ServiceSpec } from '@skep/model';
 import { VolumeIndex, canTransfer, isFailoverEnabled } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';

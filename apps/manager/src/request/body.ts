@@ -4,8 +4,8 @@ import { Bytes, type Access } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { HostPermission } from '@skep/model';
 
-import type { Principal } from '../access/principal.ts';
 import { assertAccess } from '../access/authorization.ts';
+import type { Principal } from '../access/principal.ts';
 import { endpointOf } from './endpoint-match.ts';
 import { shapeProblem } from './json-shape.ts';
 import { contextOf } from './request-context.ts';

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 
-import { SwarmError, type FieldError } from '@skep/kernel';
 import { withStandardNames, type Endpoint } from '@skep/contract';
+import { SwarmError, type FieldError } from '@skep/kernel';
 import { PLAIN_LIMITS } from '@skep/model';
 
 /** Maximum number of field errors reported for one request. */

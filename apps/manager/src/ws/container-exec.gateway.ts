@@ -6,10 +6,10 @@ import { defined, type Clock } from '@skep/kernel';
 
 import { HostsService } from '../agents/hosts.service.ts';
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
+import { EXEC_SOCKET, BaseExecGateway, commandOf, type ExecStart } from './base-exec.gateway.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { execDetail } from './exec-auditor.ts';
 import type { OpenedExec } from './exec-session.ts';
-import { EXEC_SOCKET, BaseExecGateway, commandOf, type ExecStart } from './base-exec.gateway.ts';
 import { resumableExecOptions } from './resumable-exec.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.containerExec, ...EXEC_SOCKET };

@@ -1,14 +1,14 @@
 import { Inject, UseFilters } from '@nestjs/common';
 import { WebSocketGateway } from '@nestjs/websockets';
 import { SOCKETS } from '@skep/contract';
-import { SwarmError, type Clock } from '@skep/kernel';
 import type { HostClient, StreamChannel, StreamRequest } from '@skep/controlplane';
+import { SwarmError, type Clock } from '@skep/kernel';
 
 import { HostsService, type NodeRef } from '../agents/hosts.service.ts';
 import { CLOCK } from '../core/tokens.ts';
+import { LOG_SOCKET, BaseLogsGateway } from './base-logs.gateway.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { LogReader, type Start, type LogParts } from './log-reader.ts';
-import { LOG_SOCKET, BaseLogsGateway } from './base-logs.gateway.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.containerLogs, ...LOG_SOCKET };
 

@@ -6,8 +6,8 @@ import type { Logger } from 'pino';
 
 import { actorOf, type Principal } from '../access/principal.ts';
 import { LeaderClient } from '../core/leader-client.ts';
-import { FROM_HEADER, type RequestContext } from '../request/request-context.ts';
 import { CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
+import { FROM_HEADER, type RequestContext } from '../request/request-context.ts';
 
 /** The route to which followers forward exec audit entries. It is served on the local socket only. */
 export const EXEC_AUDIT_PATH = '/internal/v1/audit/exec';

@@ -6,10 +6,10 @@ import { SwarmError, defined, type Clock } from '@skep/kernel';
 import { resolveTask } from '@skep/orchestrator/control/resolve';
 
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
+import { EXEC_SOCKET, BaseExecGateway, commandOf, type ExecStart } from './base-exec.gateway.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { ExecAuditor } from './exec-auditor.ts';
 import type { OpenedExec } from './exec-session.ts';
-import { EXEC_SOCKET, BaseExecGateway, commandOf, type ExecStart } from './base-exec.gateway.ts';
 import { LogSources } from './log-sources.ts';
 import { resumableExecOptions } from './resumable-exec.ts';
 

@@ -7,8 +7,8 @@ import { resolveService, resolveTask } from '@skep/orchestrator/control/resolve'
 import type { ReadTx } from '@skep/store';
 
 import { findNode, nodeName } from '../core/lookup.ts';
-import { servicesOfStack } from '../views/views.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
+import { servicesOfStack } from '../views/views.ts';
 
 /** Maximum number of streams per reader. */
 const SOURCES_MAX = 200;

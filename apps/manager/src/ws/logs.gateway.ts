@@ -5,9 +5,9 @@ import type { ControlPlane } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
 
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
+import { LOG_SOCKET, BaseLogsGateway } from './base-logs.gateway.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { LogReader, type Start } from './log-reader.ts';
-import { LOG_SOCKET, BaseLogsGateway } from './base-logs.gateway.ts';
 import { LogSources } from './log-sources.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.logs, ...LOG_SOCKET };

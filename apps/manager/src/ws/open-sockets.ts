@@ -7,10 +7,10 @@ import type { Kind, Subscription } from '@skep/store';
 import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
 
-import type { Principal } from '../access/principal.ts';
 import { authorize } from '../access/authorization.ts';
-import { toSwarmError } from '../request/problem.filter.ts';
+import type { Principal } from '../access/principal.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
+import { toSwarmError } from '../request/problem.filter.ts';
 
 /** Maximum number of sockets per manager. The last ones are reserved, so that administrators can always connect. */
 export const SOCKETS_MAX = 1000;

@@ -10,13 +10,13 @@ import type { Logger } from 'pino';
 import { isObservable, lastValueFrom } from 'rxjs';
 import { WebSocketServer, type WebSocket } from 'ws';
 
-import { Authenticator, assertSameOrigin } from '../auth/authenticator.ts';
-import type { Principal } from '../access/principal.ts';
-import { SessionExtender } from '../auth/session-extender.ts';
 import { assertAccess, deployerPermissionsIn } from '../access/authorization.ts';
+import type { Principal } from '../access/principal.ts';
+import { Authenticator, assertSameOrigin } from '../auth/authenticator.ts';
+import { SessionExtender } from '../auth/session-extender.ts';
+import { CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { toSwarmError } from '../request/problem.filter.ts';
 import { contextOf } from '../request/request-context.ts';
-import { CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { Connection, type SocketOptions } from './connection.ts';
 import { OpenSockets, closeWithError } from './open-sockets.ts';
 

@@ -19,11 +19,11 @@ import type { ControlPlane } from '@skep/controlplane';
 import { processTimers } from '@skep/io/timers';
 import { every, type Clock } from '@skep/kernel';
 
-import type { Principal } from '../access/principal.ts';
 import { deployerPermissionsIn } from '../access/authorization.ts';
+import type { Principal } from '../access/principal.ts';
+import { CLOCK, CONSOLE_BUILD, CONTROL_PLANE } from '../core/tokens.ts';
 import { HealthService } from '../health/health.service.ts';
 import { isMaskedFor } from '../masking/mask.ts';
-import { CLOCK, CONSOLE_BUILD, CONTROL_PLANE } from '../core/tokens.ts';
 import { By, Frame, FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { awaitFirstFrame } from './open-sockets.ts';
 import { StateFeed } from './state-feed.ts';

@@ -1,5 +1,5 @@
-import { STACK_IMAGES } from '../text/builtin-variables.ts';
 import type { ComposeFile, ComposeService } from '../shape/compose-file.ts';
+import { STACK_IMAGES } from '../text/builtin-variables.ts';
 import { imageOf, isImageName } from './image-name.ts';
 
 /** Maps the image names in a Compose file to built images: `shop-web` to `shop-web@sha256:...`. */

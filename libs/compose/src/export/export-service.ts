@@ -11,12 +11,12 @@ import {
   type TaskSpec,
 } from '@skep/model';
 
-import { CONDITIONS } from '../specs/service.ts';
 import { STACK_IMAGE_LABEL, keyInStack } from '../specs/names.ts';
+import { CONDITIONS } from '../specs/service.ts';
 import { exportDeploy } from './export-deploy.ts';
 import { exportRuntime } from './export-runtime.ts';
-import type { ObjectKeys } from './object-keys.ts';
 import { formatDuration, formatSize, withoutLabels } from './format.ts';
+import type { ObjectKeys } from './object-keys.ts';
 import type { VolumeDeclarations } from './volume-declarations.ts';
 
 export interface ExportContext {

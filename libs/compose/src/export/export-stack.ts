@@ -3,12 +3,12 @@ import { Document, visit } from 'yaml';
 import { defined, escapeControls } from '@skep/kernel';
 import { STACK_LABEL, type NetworkSpec, type ServiceSpec } from '@skep/model';
 
-import { keyInStack } from '../specs/names.ts';
 import { UNCHANGED } from '../files/stored-text.ts';
+import { keyInStack } from '../specs/names.ts';
 import { hasUnicodeSpaces } from '../text/unicode-spaces.ts';
 import { exportService } from './export-service.ts';
-import { ObjectKeys } from './object-keys.ts';
 import { withoutLabels } from './format.ts';
+import { ObjectKeys } from './object-keys.ts';
 import { omissionsOf } from './omissions.ts';
 import { VolumeDeclarations } from './volume-declarations.ts';
 

@@ -16,8 +16,8 @@ import {
 } from '../tree/tree.ts';
 import { YamlText } from '../tree/yaml-text.ts';
 import { readEnvFile } from './env-files.ts';
-import { folderOf, pathFrom, type StackFiles } from './stack-files.ts';
 import { withPathsFrom } from './relative-paths.ts';
+import { folderOf, pathFrom, type StackFiles } from './stack-files.ts';
 
 interface LoaderOptions {
   readonly files: StackFiles;

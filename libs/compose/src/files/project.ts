@@ -4,8 +4,8 @@ import { parseBooleanOption } from '@skep/model';
 import { PROJECT_NAME, STACK_FOLDER } from '../text/builtin-variables.ts';
 import { parseEnvFile, type EnvFile } from '../text/env-file.ts';
 import type { Variables } from '../tree/interpolate.ts';
-import { pathFrom } from './stack-files.ts';
 import { COMPOSE_FILE_NAMES, OVERRIDE_FILE_NAMES } from './joined-texts.ts';
+import { pathFrom } from './stack-files.ts';
 
 interface ProjectOptions {
   readonly name: string;

@@ -1,7 +1,7 @@
 import { BUILD_NOTES, BUILD_SECRET_NOTES } from './key-notes.ts';
+import { flag, keyValues, size, text, texts, integer, type KeyValues } from './scalars.ts';
 import type { Shape } from './shapes.ts';
 import { anything, byKind, list, named, settings, type Parsed } from './shapes.ts';
-import { flag, keyValues, size, text, texts, integer, type KeyValues } from './scalars.ts';
 
 /** A list of `name=address` or `name:address`, or a mapping of names to addresses. */
 export const extraHosts: Shape<string[]> = byKind<string[]>({

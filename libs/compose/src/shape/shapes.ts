@@ -1,8 +1,8 @@
 import { closest } from '@skep/kernel/closest';
 
 import { DIAGNOSTICS_MAX, type DocumentPath, type Report } from '../diagnostics/diagnostics.ts';
-import { isNull, type ScalarTree, type Tree } from '../tree/tree.ts';
 import { noEffect } from '../diagnostics/warnings.ts';
+import { isNull, type ScalarTree, type Tree } from '../tree/tree.ts';
 
 /** A node of a document, with its path. */
 export interface Cursor {

@@ -4,8 +4,8 @@ import { CONFIG_BYTES_MAX, SECRET_BYTES_MAX, STACK_LABEL, type FileTarget } from
 import type { ListedFile } from '../files/listing.ts';
 import { normalizePath, type StackFiles } from '../files/stack-files.ts';
 import type { ComposeFile } from '../shape/compose-file.ts';
-import type { PayloadSpec } from './payload-spec.ts';
 import { scopedName } from './names.ts';
+import type { PayloadSpec } from './payload-spec.ts';
 
 /** The label of a config or secret that was created from a mounted file: `mode:uid:gid:path`. */
 export const FILE_LABEL = 'skep.file';

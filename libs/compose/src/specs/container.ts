@@ -1,9 +1,10 @@
 import { defined } from '@skep/kernel';
 import { STACK_LABEL, type ContainerSpec } from '@skep/model';
 
+import { runImageOf } from '../builds/built-images.ts';
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
-import { runImageOf } from '../builds/built-images.ts';
+import { toRecord } from '../shape/scalars.ts';
 import { toEnvironment, toLabels } from './environment.ts';
 import { toHooks } from './hooks.ts';
 import { toHostAccess } from './host-access.ts';
@@ -11,7 +12,6 @@ import { toMounts } from './mounts.ts';
 import { payloadReferences } from './payloads.ts';
 import { toSecurity } from './security-options.ts';
 import type { StackContext } from './stack-context.ts';
-import { toRecord } from '../shape/scalars.ts';
 import { toTuning } from './tuning.ts';
 
 export function toContainer(key: string, service: ComposeService, context: StackContext): ContainerSpec {

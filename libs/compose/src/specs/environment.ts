@@ -1,13 +1,13 @@
 import { expandTemplate, type TemplateContext } from '@skep/model';
 
 import type { DocumentPath, Finding } from '../diagnostics/diagnostics.ts';
+import { readEnvFile } from '../files/env-files.ts';
+import { UNCHANGED } from '../files/stored-text.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
 import type { EnvironmentValues } from '../shape/environment.ts';
-import { UNCHANGED } from '../files/stored-text.ts';
-import { readEnvFile } from '../files/env-files.ts';
+import { toRecord } from '../shape/scalars.ts';
 import { notSent } from './payloads.ts';
 import type { StackContext } from './stack-context.ts';
-import { toRecord } from '../shape/scalars.ts';
 
 const SAMPLE: TemplateContext = {
   Service: { ID: 's'.repeat(25), Name: 'stack_service', Labels: {} },

@@ -2,8 +2,8 @@ import { defined } from '@skep/kernel';
 import type { DeviceAccess, HostAccess } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
-import type { ComposeService } from '../shape/compose-file.ts';
 import { noEffect } from '../diagnostics/warnings.ts';
+import type { ComposeService } from '../shape/compose-file.ts';
 import { cdiNameOf, toGpus } from './gpus.ts';
 import { lastOfEach, type StackContext } from './stack-context.ts';
 

@@ -1,11 +1,13 @@
 import { defined, parseBytes } from '@skep/kernel';
 import { STACK_LABEL, bindRecursion, type ImageMount, type Mount, type ServiceSpec } from '@skep/model';
 
+import { isImageName } from '../builds/image-name.ts';
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import type { ComposeService, ComposeVolume, LongVolume } from '../shape/compose-file.ts';
-import { findDataDirectories, convertRelativeMount, type RelativeBind } from './relative-mounts.ts';
+import { toRecord } from '../shape/scalars.ts';
 import type { BundledFile } from './bundled-files.ts';
-import { isImageName } from '../builds/image-name.ts';
+import { declaredName } from './names.ts';
+import { findDataDirectories, convertRelativeMount, type RelativeBind } from './relative-mounts.ts';
 import {
   accessOfShort,
   ignoredTmpfsOptions,
@@ -16,8 +18,6 @@ import {
   unknownOptions,
 } from './short-syntax.ts';
 import { lastOfEach, type StackContext } from './stack-context.ts';
-import { toRecord } from '../shape/scalars.ts';
-import { declaredName } from './names.ts';
 
 export interface ServiceMounts {
   readonly mounts: Mount[] | undefined;

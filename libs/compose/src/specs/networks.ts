@@ -10,11 +10,11 @@ import {
 } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
-import type { ComposeNetwork, ComposeService } from '../shape/compose-file.ts';
 import { noEffect } from '../diagnostics/warnings.ts';
-import type { StackContext } from './stack-context.ts';
+import type { ComposeNetwork, ComposeService } from '../shape/compose-file.ts';
 import { toRecord } from '../shape/scalars.ts';
 import { declaredName, scopedName } from './names.ts';
+import type { StackContext } from './stack-context.ts';
 
 const DEFAULT = 'default';
 

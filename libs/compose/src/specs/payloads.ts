@@ -9,13 +9,13 @@ import {
 
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import { pathFrom } from '../files/stack-files.ts';
-import type { ComposePayload, ComposeService } from '../shape/compose-file.ts';
 import { UNCHANGED } from '../files/stored-text.ts';
-import type { BundledFile } from './bundled-files.ts';
-import { lastOfEach, type StackContext } from './stack-context.ts';
+import type { ComposePayload, ComposeService } from '../shape/compose-file.ts';
 import { toRecord } from '../shape/scalars.ts';
-import type { PayloadSpec } from './payload-spec.ts';
+import type { BundledFile } from './bundled-files.ts';
 import { declaredName } from './names.ts';
+import type { PayloadSpec } from './payload-spec.ts';
+import { lastOfEach, type StackContext } from './stack-context.ts';
 
 const DEFAULT_MODE = 0o444;
 

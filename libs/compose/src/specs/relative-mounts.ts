@@ -1,10 +1,10 @@
 import type { Mount } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
-import { normalizePath } from '../files/stack-files.ts';
-import type { ListedFile } from '../files/listing.ts';
-import { HOME, STACK_FOLDER } from '../text/builtin-variables.ts';
 import { listNames } from '../diagnostics/warnings.ts';
+import type { ListedFile } from '../files/listing.ts';
+import { normalizePath } from '../files/stack-files.ts';
+import { HOME, STACK_FOLDER } from '../text/builtin-variables.ts';
 import { isPrivate, NOT_FOUND_REASON, type BundledFile } from './bundled-files.ts';
 import type { Writer } from './data-directories.ts';
 import type { StackContext } from './stack-context.ts';

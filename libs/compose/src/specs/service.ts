@@ -10,17 +10,17 @@ import {
   type TaskSpec,
 } from '@skep/model';
 
-import type { DocumentPath } from '../diagnostics/diagnostics.ts';
-import type { ComposeDeploy, ComposeService } from '../shape/compose-file.ts';
-import { noEffect } from '../diagnostics/warnings.ts';
 import { runImageOf } from '../builds/built-images.ts';
+import type { DocumentPath } from '../diagnostics/diagnostics.ts';
+import { noEffect } from '../diagnostics/warnings.ts';
+import type { ComposeDeploy, ComposeService } from '../shape/compose-file.ts';
+import { toRecord } from '../shape/scalars.ts';
 import { toContainer } from './container.ts';
+import { STACK_IMAGE_LABEL, scopedName } from './names.ts';
 import { toAttachments } from './networks.ts';
 import { toPorts } from './ports.ts';
 import { toResources } from './resources.ts';
 import type { StackContext } from './stack-context.ts';
-import { toRecord } from '../shape/scalars.ts';
-import { STACK_IMAGE_LABEL, scopedName } from './names.ts';
 
 /** Converts a Compose service to a service spec. Invalid settings are reported and omitted. */
 export function toServiceSpec(key: string, service: ComposeService, context: StackContext): ServiceSpec {

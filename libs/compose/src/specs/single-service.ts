@@ -1,5 +1,5 @@
-import type { StackContext } from './stack-context.ts';
 import { keyInStack } from './names.ts';
+import type { StackContext } from './stack-context.ts';
 
 /** For a single-service file, rejects other services and any network, secret or config that is not external. */
 export function checkSingleService({ service, stackName, file, report }: StackContext): void {

@@ -1,8 +1,8 @@
-import type { Report } from '../diagnostics/diagnostics.ts';
-import type { ComposeFile } from '../shape/compose-file.ts';
-import type { StackFiles } from '../files/stack-files.ts';
-import type { BundledFiles } from './bundled-files.ts';
 import type { BuiltImages } from '../builds/built-images.ts';
+import type { Report } from '../diagnostics/diagnostics.ts';
+import type { StackFiles } from '../files/stack-files.ts';
+import type { ComposeFile } from '../shape/compose-file.ts';
+import type { BundledFiles } from './bundled-files.ts';
 import type { DataDirectories } from './data-directories.ts';
 import type { Relations } from './relations.ts';
 

@@ -3,10 +3,10 @@ import { z } from 'zod';
 import { TaskState } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
-import { LogsPage } from '../sockets/logs.ts';
 import { QueryFlag, QueryList, Ref, listShape, page, queryInt } from '../schemas/query.ts';
 import { TaskView } from '../schemas/views.ts';
 import { ExplainView } from '../schemas/why.ts';
+import { LogsPage } from '../sockets/logs.ts';
 
 /** One run of a health check. */
 const Probe = z.object({

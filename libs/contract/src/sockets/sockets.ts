@@ -1,5 +1,5 @@
-import { LOGS_PATH } from './logs.ts';
 import type { Access } from '../schemas/permission.ts';
+import { LOGS_PATH } from './logs.ts';
 import { STREAM_PATH } from './stream.ts';
 
 /**

@@ -8,13 +8,13 @@ import type {
   ForwardedResponse,
   ForwardedRequestHandler,
 } from '../broker/channel-messages.ts';
+import type { NodeVolumes } from '../broker/node-volumes.ts';
+import type { StreamChannel, StreamRequest } from '../broker/stream-api.ts';
 import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
 import type { ImageResolver } from '../images/image-resolver.ts';
 import type { DutyRole, LeaderDuty } from '../leadership/leadership.ts';
-import type { NodeVolumes } from '../broker/node-volumes.ts';
 import type { ControlPlaneStatus } from '../membership/manager-list.ts';
 import type { ChangesState, UpdateContext, UpdateResult } from '../state/state-access.ts';
-import type { StreamChannel, StreamRequest } from '../broker/stream-api.ts';
 import type { PackageStore } from '../upgrades/package-store.ts';
 
 /** The TLS certificate and key of this node, for the HTTPS port. */

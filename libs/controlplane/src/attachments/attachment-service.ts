@@ -10,8 +10,8 @@ import {
   type WireNetwork,
 } from '@skep/wire';
 
-import { systemContext } from '../dispatcher/nodes/node-status.ts';
 import { toWireNetwork } from '../dispatcher/assignments/wire-objects.ts';
+import { systemContext } from '../dispatcher/nodes/node-status.ts';
 import type { ComponentPorts } from '../state/state-access.ts';
 import type { RpcContext } from '../transport/rpc-server.ts';
 

@@ -2,8 +2,8 @@ import type { Logger } from 'pino';
 
 import { errorMessage } from '@skep/kernel';
 
-import { catchUp } from '../state/catch-up.ts';
 import type { RaftHandle } from '../driver/raft-handle.ts';
+import { catchUp } from '../state/catch-up.ts';
 import type { Replica } from '../state/replica.ts';
 import { parseUnlockKey } from './unlock-key.ts';
 

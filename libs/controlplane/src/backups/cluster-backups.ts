@@ -2,12 +2,12 @@ import { SwarmError } from '@skep/kernel';
 import { formatBackupDestination, type BackupDestinationSpec } from '@skep/model';
 import { backupNamePrefix, copyHealthOf } from '@skep/orchestrator';
 
+import { systemCredentialAudit } from '../credentials/credential-audit.ts';
 import type { ImageIndex } from '../images/image-index.ts';
 import type { LeaderDuty } from '../leadership/leadership.ts';
 import type { ArchivedVolume, VolumeArchive } from './archive/volume-archive.ts';
-import { requireBackupPlan } from './backup-jobs.ts';
-import { systemCredentialAudit } from '../credentials/credential-audit.ts';
 import { auditedStorage } from './audited-storage.ts';
+import { requireBackupPlan } from './backup-jobs.ts';
 import { BackupLoop } from './backup-loop.ts';
 import { recordsIn, type BackupLoopPorts } from './backup-ports.ts';
 import { localImages } from './local-images.ts';

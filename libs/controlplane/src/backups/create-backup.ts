@@ -1,7 +1,7 @@
 import type { Clock } from '@skep/kernel';
 
-import { catchUp } from '../state/catch-up.ts';
 import type { RaftHandle } from '../driver/raft-handle.ts';
+import { catchUp } from '../state/catch-up.ts';
 import type { Replica } from '../state/replica.ts';
 import { encryptBackup } from './format/backup-file.ts';
 

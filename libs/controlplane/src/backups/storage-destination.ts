@@ -4,8 +4,6 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { BackupDestinationSpec, BackupVolumes, SavedHistory, SavedImage } from '@skep/model';
 import { backupNamePrefix, isOwnBackup, type BackupDamage } from '@skep/orchestrator';
 
-import type { Backup } from './create-backup.ts';
-import { inspectBackup } from './format/inspect-backup.ts';
 import type { NodeVolumes } from '../broker/node-volumes.ts';
 import type { ReadsState } from '../state/state-access.ts';
 import { headerOf } from './archive/archive-files.ts';
@@ -20,6 +18,8 @@ import type {
   VerifiedState,
 } from './backup-destination.ts';
 import type { BackupStorage } from './backup-storage.ts';
+import type { Backup } from './create-backup.ts';
+import { inspectBackup } from './format/inspect-backup.ts';
 
 /** What the manager process provides for backups. */
 export interface BackupHostPorts {

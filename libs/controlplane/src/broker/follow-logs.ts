@@ -2,9 +2,9 @@ import { defined, isSwarmError } from '@skep/kernel';
 import { compareTaskStates, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
-import type { StreamChannel, StreamRequest } from './stream-api.ts';
 import { LogCursor } from './log-cursor.ts';
 import { MergedStream } from './merged-stream.ts';
+import type { StreamChannel, StreamRequest } from './stream-api.ts';
 import type { LeaderStreamPorts } from './stream-ports.ts';
 
 export type LogRequest = Extract<StreamRequest, { kind: 'logs' }>;

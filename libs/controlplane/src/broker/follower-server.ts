@@ -3,7 +3,6 @@ import { decodeFrame, encodeFrame, toWireError } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import { staleTermError } from '../leadership/leader-errors.ts';
-import type { StreamChannel, StreamRequest } from './stream-api.ts';
 import type { Announcement } from '../membership/membership-controller.ts';
 import type { Channel } from '../transport/channel.ts';
 import {
@@ -14,6 +13,7 @@ import {
   type ForwardedRequest,
   type ForwardedRequestHandler,
 } from './channel-messages.ts';
+import type { StreamChannel, StreamRequest } from './stream-api.ts';
 import { serveStream } from './stream-relay.ts';
 
 export interface FollowerServerPorts {

@@ -3,8 +3,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { SwarmError } from '@skep/kernel';
 import { expect, test } from 'vitest';
 
-import type { StreamChannel } from './stream-api.ts';
 import { HostClient } from './host-client.ts';
+import type { StreamChannel } from './stream-api.ts';
 
 /** A node stream that never produces output. */
 class SilentStream implements StreamChannel {

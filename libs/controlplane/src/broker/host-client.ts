@@ -9,8 +9,8 @@ import {
   type HostStreamOpen,
 } from '@skep/wire';
 
-import type { StreamChannel, StreamRequest } from './stream-api.ts';
 import { unwrapNodeError, readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
+import type { StreamChannel, StreamRequest } from './stream-api.ts';
 
 /** The maximum size of a node's response, such as a container list. */
 const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;

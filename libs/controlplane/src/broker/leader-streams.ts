@@ -3,9 +3,9 @@ import { supports, type Task } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { StoreEvent } from '@skep/store';
 
-import type { StreamChannel, StreamRequest } from './stream-api.ts';
 import { hasContainer, readLogs, type LogRequest } from './follow-logs.ts';
 import { MergedStream, type StreamSource } from './merged-stream.ts';
+import type { StreamChannel, StreamRequest } from './stream-api.ts';
 import type { LeaderStreamPorts } from './stream-ports.ts';
 
 type StatsRequest = Extract<StreamRequest, { kind: 'stats' }>;

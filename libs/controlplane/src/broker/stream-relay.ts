@@ -1,9 +1,9 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { decodeFrame, encodeFrame, fromWireError, toWireError } from '@skep/wire';
 
-import type { StreamChannel, StreamInput, StreamItem, StreamRequest } from './stream-api.ts';
 import { HIGH_WATER_BYTES, type Channel } from '../transport/channel.ts';
 import { StreamClientMessage, StreamServerMessage } from './channel-messages.ts';
+import type { StreamChannel, StreamInput, StreamItem, StreamRequest } from './stream-api.ts';
 
 /**
  * Input that a resumable exec session may queue. Its output needs acknowledgements, which would wait behind paused

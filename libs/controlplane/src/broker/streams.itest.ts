@@ -5,9 +5,9 @@ import type { Task } from '@skep/model';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
 import type { UpdateContext } from '../state/state-access.ts';
-import type { StreamChannel, StreamItem } from './stream-api.ts';
 import { FakeAgent } from '../testing/fake-agent.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
+import type { StreamChannel, StreamItem } from './stream-api.ts';
 
 let cluster: TestCluster;
 let agent: FakeAgent;

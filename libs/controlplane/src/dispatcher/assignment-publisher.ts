@@ -2,12 +2,12 @@ import type { Clock, Timers } from '@skep/kernel';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import type { ReadsState } from '../state/state-access.ts';
-import type { AgentSession } from './session/agent-session.ts';
 import type { ChangedObject } from './assignments/assignment-view.ts';
-import { SubscriberIndex } from './assignments/subscriber-index.ts';
-import { NetworkIndex, assignmentView } from './assignments/network-index.ts';
 import { ChangeCache } from './assignments/change-cache.ts';
+import { NetworkIndex, assignmentView } from './assignments/network-index.ts';
+import { SubscriberIndex } from './assignments/subscriber-index.ts';
 import { reachOf, networkIdsOf } from './assignments/wire-objects.ts';
+import type { AgentSession } from './session/agent-session.ts';
 
 /** The minimum interval between flushes under load. */
 const FLUSH_INTERVAL_MS = 8;

@@ -20,7 +20,6 @@ import type { ChangesStateInBatches } from '../state/state-access.ts';
 import type { Channel } from '../transport/channel.ts';
 import { VolumeReports } from '../volumes/volume-reports.ts';
 import { readAgentFrame } from './agent-frame.ts';
-import { AgentSession } from './session/agent-session.ts';
 import { AssignmentPublisher } from './assignment-publisher.ts';
 import { CloneGuard } from './nodes/clone-guard.ts';
 import { storeDataPath } from './nodes/data-path.ts';
@@ -29,11 +28,12 @@ import { NodeLiveness, reconnectTimeoutMs } from './nodes/node-liveness.ts';
 import { recordExecEnd, storeDescription } from './nodes/node-records.ts';
 import { applyReports, heartbeatMs, markDown, gracePeriodMs, systemContext } from './nodes/node-status.ts';
 import { registerNode, effectiveRole, type Hello } from './nodes/registration.ts';
-import { leaderReply, sendWelcome } from './session-replies.ts';
-import type { AgentStream } from './session/session-streams.ts';
-import { TimeSlicedQueue } from './time-sliced-queue.ts';
 import { StatusBatcher, type PendingReport } from './nodes/status-batcher.ts';
 import { UsageCache, type UsageView } from './nodes/usage-cache.ts';
+import { leaderReply, sendWelcome } from './session-replies.ts';
+import { AgentSession } from './session/agent-session.ts';
+import type { AgentStream } from './session/session-streams.ts';
+import { TimeSlicedQueue } from './time-sliced-queue.ts';
 
 const SWEEP_MS = 200;
 

@@ -2,8 +2,8 @@ import { sessionSupports, SESSION_LEVEL } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import { SESSION_PROTOCOL_VERSION, type ManagerAddress, type ManagerMessage } from '@skep/wire';
 
-import type { AgentSession } from './session/agent-session.ts';
 import { heartbeatMs } from './nodes/node-status.ts';
+import type { AgentSession } from './session/agent-session.ts';
 
 export function sendWelcome(tx: ReadTx, session: AgentSession, managers: readonly ManagerAddress[]): void {
   const cluster = tx.cluster();

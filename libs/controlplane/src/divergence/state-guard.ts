@@ -3,13 +3,13 @@ import type { Logger } from 'pino';
 import type { Clock } from '@skep/kernel';
 import type { AppliedEntry, Store } from '@skep/store';
 
+import type { Autolock } from '../autolock/autolock.ts';
 import type { FollowerServer } from '../broker/follower-server.ts';
 import type { LeaderLink } from '../broker/leader-link.ts';
 import type { RaftHandle } from '../driver/raft-handle.ts';
 import type { Leadership } from '../leadership/leadership.ts';
-import type { Autolock } from '../autolock/autolock.ts';
-import { DigestCheck } from './digest-check.ts';
 import { saveDiagnostics } from './diagnostics.ts';
+import { DigestCheck } from './digest-check.ts';
 
 export interface StateGuardPorts {
   readonly log: Logger;

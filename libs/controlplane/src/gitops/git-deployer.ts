@@ -3,11 +3,11 @@ import { SwarmError, assert, defined, errorMessage, isSwarmError } from '@skep/k
 import type { GitCommit, StackGit } from '@skep/model';
 import { changeStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
-import { FOLLOWS_GIT, type DeployResult } from '../stacks/stack-deployer.ts';
 import type { ParsedCompose, ComposeText } from '../stacks/parse-compose.ts';
-import { StackFetcher, type GitLocation, type FetchedStack } from './stack-fetcher.ts';
+import { FOLLOWS_GIT, type DeployResult } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
+import { StackFetcher, type GitLocation, type FetchedStack } from './stack-fetcher.ts';
 
 const ERROR_LENGTH_MAX = 2000;
 /** Errors of the cluster, not of the repository. They are retried but not recorded on the stack. */

@@ -4,10 +4,10 @@ import { describe, expect, test } from 'vitest';
 
 import { unwrap } from '@skep/kernel';
 
-import { parseBatch } from './git/cat-file.ts';
 import { parseGitAddress } from './git-address.ts';
 import { readCredentials } from './git-credentials.ts';
 import { checkPath, checkRef, findRef } from './git-names.ts';
+import { parseBatch } from './git/cat-file.ts';
 import { gitErrorMessage } from './git/git-errors.ts';
 import { INITIAL_POLL_STATE, nextPollMs } from './poll-schedule.ts';
 

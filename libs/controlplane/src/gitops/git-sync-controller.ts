@@ -6,8 +6,8 @@ import type { StackGit } from '@skep/model';
 import type { Controller, Term } from '../leadership/controller.ts';
 import type { DeployResult } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
-import type { GitOpsPorts } from './gitops-ports.ts';
 import { GitDeployer, type GitDeployRequest } from './git-deployer.ts';
+import type { GitOpsPorts } from './gitops-ports.ts';
 import { INITIAL_POLL_STATE, duePolls, type PollState } from './poll-schedule.ts';
 
 /** The interval between two checks for due polls. */

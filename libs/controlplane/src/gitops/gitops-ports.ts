@@ -1,7 +1,7 @@
 import type { StackGitOwner } from '@skep/model';
 
-import type { ControllerPorts } from '../leadership/controller.ts';
 import type { CredentialUse } from '../credentials/credential-audit.ts';
+import type { ControllerPorts } from '../leadership/controller.ts';
 import type { StackDeployer } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import type { ChangesState } from '../state/state-access.ts';

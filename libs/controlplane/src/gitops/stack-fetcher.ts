@@ -2,14 +2,14 @@ import { SwarmError, unwrap } from '@skep/kernel';
 import type { GitCommit, Secret, StackGit, StackGitOwner } from '@skep/model';
 
 import type { ParsedCompose, ComposeText } from '../stacks/parse-compose.ts';
+import type { Requester } from '../stacks/stack-ports.ts';
+import { FetchTimeout } from './fetch-timeout.ts';
 import { parseGitAddress, type GitAddress } from './git-address.ts';
 import { checkSecretHost, readCredentials } from './git-credentials.ts';
 import { checkPath, checkRef } from './git-names.ts';
 import type { GitSource } from './git/git-repository.ts';
-import { FetchTimeout } from './fetch-timeout.ts';
-import { readStackText, type StackText } from './stack-files.ts';
-import type { Requester } from '../stacks/stack-ports.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
+import { readStackText, type StackText } from './stack-files.ts';
 
 export type GitLocation = Pick<StackGit, 'address' | 'ref' | 'secret' | 'variables' | 'hostKeys'> & {
   readonly paths?: readonly string[] | undefined;

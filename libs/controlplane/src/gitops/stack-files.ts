@@ -14,8 +14,8 @@ import type { FieldProblem } from '@skep/contract';
 import { SwarmError, unwrap } from '@skep/kernel';
 
 import { composeError, type ParsedCompose, type ComposeText } from '../stacks/parse-compose.ts';
-import type { GitEntry } from './git/cat-file.ts';
 import { checkPath } from './git-names.ts';
+import type { GitEntry } from './git/cat-file.ts';
 import type { ListedFile } from './git/git-repository.ts';
 
 /** The maximum depth of files that reference other files. */

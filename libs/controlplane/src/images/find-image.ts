@@ -1,7 +1,7 @@
 import type { Copy } from './image-index.ts';
-import { resolveTag, mostCommonManifest, type ImageCandidate } from './tag-resolution.ts';
 import type { ImageName } from './image-name.ts';
 import type { PullLease } from './pull-leases.ts';
+import { resolveTag, mostCommonManifest, type ImageCandidate } from './tag-resolution.ts';
 
 /** The maximum number of concurrent uploads per node. Nodes that have finished downloading serve the rest. */
 const UPLOADS_MAX = 6;

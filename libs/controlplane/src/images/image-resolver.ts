@@ -6,10 +6,10 @@ import type { ReadTx } from '@skep/store';
 
 import type { ReadsState } from '../state/state-access.ts';
 import { readyCopies, type ImageIndex } from './image-index.ts';
-import { resolveTag } from './tag-resolution.ts';
 import { fullTag, parseImageName, type ImageName } from './image-name.ts';
-import { manifestToPin, withDigest } from './pin-image.ts';
 import { newerBuild } from './newer-build.ts';
+import { manifestToPin, withDigest } from './pin-image.ts';
+import { resolveTag } from './tag-resolution.ts';
 
 /** How long to wait for image reports after a failover. It is short, because a node may be down. */
 const SETTLE_MS = 1_000;

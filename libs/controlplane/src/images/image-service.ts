@@ -7,12 +7,12 @@ import type { ImageSource, RpcRequest, RpcResponse } from '@skep/wire';
 import type { RpcContext } from '../transport/rpc-server.ts';
 import { SOURCES_MAX, findImage, type PullDecision } from './find-image.ts';
 import { isReady, readyCopies, type Copy, type ImageIndex } from './image-index.ts';
-import { copiesFor, platformName } from './tag-resolution.ts';
 import { fullTag, parseImageName, type ImageName } from './image-name.ts';
-import { ambiguousImage, manifestToPin } from './pin-image.ts';
 import { isNeeded, isPinnedLocally, neededImages } from './needed-images.ts';
+import { ambiguousImage, manifestToPin } from './pin-image.ts';
 import { PullLeases } from './pull-leases.ts';
 import { spareImages } from './spare-images.ts';
+import { copiesFor, platformName } from './tag-resolution.ts';
 
 /** The retry delay for a node that must wait. */
 const WAIT_MS = 1_000;

@@ -1,6 +1,6 @@
 import type { Copy } from './image-index.ts';
-import { resolveTag, platformOfImage } from './tag-resolution.ts';
 import type { ImageName } from './image-name.ts';
+import { resolveTag, platformOfImage } from './tag-resolution.ts';
 
 /**
  * Returns the copies of the local build that has superseded a pinned image under its tag; empty if there is none.

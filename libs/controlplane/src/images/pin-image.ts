@@ -1,8 +1,8 @@
 import { SwarmError } from '@skep/kernel';
 
 import type { Copy } from './image-index.ts';
-import { resolveTag, platformOfImage, type ImageCandidate } from './tag-resolution.ts';
 import type { ImageName } from './image-name.ts';
+import { resolveTag, platformOfImage, type ImageCandidate } from './tag-resolution.ts';
 
 /**
  * Returns the manifest to pin for a name that exists only on nodes. Undefined if a registry has the name, or if each

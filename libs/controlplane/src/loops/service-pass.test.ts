@@ -2,8 +2,8 @@ import { AddressAllocator } from '@skep/orchestrator';
 import { createService, removeService } from '@skep/orchestrator/control/service';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
-import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 import { runPass } from './reconcile-pass.ts';
+import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 import { WakeTimes } from './wake-times.ts';
 import { WorkQueue } from './work-queue.ts';
 

@@ -16,9 +16,9 @@ import {
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
 import type { UpdateContext } from '../state/state-access.ts';
-import { dialChannel } from '../transport/dial-channel.ts';
 import { FakeAgent } from '../testing/fake-agent.ts';
 import { TestCluster, newNodeKey, requestCertificate, type JoinedNode } from '../testing/test-cluster.ts';
+import { dialChannel } from '../transport/dial-channel.ts';
 
 let cluster: TestCluster | undefined;
 let agents: FakeAgent[] = [];

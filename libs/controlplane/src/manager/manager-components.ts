@@ -8,27 +8,33 @@ import { type Clock } from '@skep/kernel';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 import { RPC_TABLE, type RpcStreamName } from '@skep/wire';
 
+import type { ControlPlaneOptions } from '../api/control-plane-options.ts';
 import { AttachmentService } from '../attachments/attachment-service.ts';
+import { Autolock } from '../autolock/autolock.ts';
 import { ClusterBackups } from '../backups/cluster-backups.ts';
+import { createBackup } from '../backups/create-backup.ts';
 import type { ForwardedRequestHandler } from '../broker/channel-messages.ts';
 import { FollowerServer } from '../broker/follower-server.ts';
+import { Forwarder } from '../broker/forwarder.ts';
 import { LeaderLink } from '../broker/leader-link.ts';
 import { LeaderStreams } from '../broker/leader-streams.ts';
-import { Forwarder } from '../broker/forwarder.ts';
+import { nodeVolumes } from '../broker/node-volumes.ts';
 import { RequestOutcomes } from '../broker/request-outcomes.ts';
 import { CertificateService } from '../ca/certificate-service.ts';
 import type { NodeIdentity } from '../ca/identity-files.ts';
-import { catchUp } from '../state/catch-up.ts';
-import type { ControlPlaneOptions } from '../api/control-plane-options.ts';
-import type { ControllerLoop } from '../leadership/controller.ts';
-import { StateGuard } from '../divergence/state-guard.ts';
+import { systemCredentialAudit } from '../credentials/credential-audit.ts';
+import { getHelperCredentials } from '../credentials/credential-helper.ts';
+import { CredentialService } from '../credentials/credential-service.ts';
 import { Dispatcher } from '../dispatcher/dispatcher.ts';
+import { StateGuard } from '../divergence/state-guard.ts';
 import { createRaftHandle } from '../driver/raft-client.ts';
 import type { RaftHandle, RaftStatus } from '../driver/raft-handle.ts';
+import { ImageResolver } from '../images/image-resolver.ts';
+import { ImageService } from '../images/image-service.ts';
+import type { ControllerLoop } from '../leadership/controller.ts';
 import { Leadership, type LeaderDuty } from '../leadership/leadership.ts';
 import { Listeners } from '../listeners.ts';
 import { leaderLoops } from '../loops/leader-loops.ts';
-import { MembershipController } from '../membership/membership-controller.ts';
 import {
   remoteLeader,
   isBehind,
@@ -40,14 +46,8 @@ import {
   type ControlPlaneStatus,
   type ManagerInfo,
 } from '../membership/manager-list.ts';
-import { ImageResolver } from '../images/image-resolver.ts';
-import { ImageService } from '../images/image-service.ts';
-import { getHelperCredentials } from '../credentials/credential-helper.ts';
-import { systemCredentialAudit } from '../credentials/credential-audit.ts';
-import { CredentialService } from '../credentials/credential-service.ts';
-import { Autolock } from '../autolock/autolock.ts';
-import { createBackup } from '../backups/create-backup.ts';
-import { nodeVolumes } from '../broker/node-volumes.ts';
+import { MembershipController } from '../membership/membership-controller.ts';
+import { catchUp } from '../state/catch-up.ts';
 import { Replica } from '../state/replica.ts';
 import type { UpdateContext, ComponentPorts } from '../state/state-access.ts';
 import type { Channel } from '../transport/channel.ts';

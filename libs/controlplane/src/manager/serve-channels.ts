@@ -2,9 +2,9 @@ import type { Logger } from 'pino';
 
 import { processTimers } from '@skep/io/timers';
 
-import type { ManagerComponents } from './manager-components.ts';
 import { notLeader } from '../leadership/leader-errors.ts';
 import { serveRpc, type RpcHandlers } from '../transport/rpc-server.ts';
+import type { ManagerComponents } from './manager-components.ts';
 
 /** The session's message loop and the Raft thread serve these calls. */
 type ServedElsewhere = 'findLeader' | 'addMember' | 'setMemberAddress';

@@ -2,11 +2,11 @@ import { processTimers } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 import type { Logger } from 'pino';
 
+import type { ControlPlane } from '../api/control-plane-api.ts';
 import { HostClient } from '../broker/host-client.ts';
 import type { LeaderStreams } from '../broker/leader-streams.ts';
-import type { ControlPlane } from '../api/control-plane-api.ts';
-import { ControllerLoop } from '../leadership/controller.ts';
 import type { Dispatcher } from '../dispatcher/dispatcher.ts';
+import { ControllerLoop } from '../leadership/controller.ts';
 import type { Replica } from '../state/replica.ts';
 import type { ComponentPorts } from '../state/state-access.ts';
 import { InventoryController, type InventoryPorts } from '../volumes/inventory-controller.ts';

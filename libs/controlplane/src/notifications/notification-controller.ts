@@ -3,17 +3,17 @@ import type { NotificationChannel, NotificationState } from '@skep/model';
 import { setNotified } from '@skep/orchestrator/control/notification';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
-import { ControllerLoop, type Controller, type ControllerPorts } from '../leadership/controller.ts';
 import type { CredentialUse } from '../credentials/credential-audit.ts';
+import { ControllerLoop, type Controller, type ControllerPorts } from '../leadership/controller.ts';
 import type { DutySet } from '../leadership/leadership.ts';
 import type { EventDraft } from '../state/state-access.ts';
-import { readerFor } from './utc-reader.ts';
 import { decryptCredentials, type ChannelCredentials } from './channel-credentials.ts';
 import { clusterFacts } from './cluster-facts.ts';
 import { evaluateConditions } from './conditions.ts';
 import { decide, type Notice, type Observations } from './decide.ts';
 import { renderMessage, testMessage, filterNotice, type Envelope, type Message } from './message.ts';
 import { Outbox, type DeliveryStatus, type QueuedNotice } from './outbox.ts';
+import { readerFor } from './utc-reader.ts';
 import { VolumeEvents } from './volume-events.ts';
 
 const EVALUATION_INTERVAL_MS = 10_000;

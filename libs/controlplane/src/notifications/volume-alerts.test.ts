@@ -5,10 +5,10 @@ import type { EventRecord, Service } from '@skep/model';
 import { summarise, type TaskFacts } from '@skep/reasons';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
-import { readerFor } from './utc-reader.ts';
 import { EVENT_MAX_AGE_MS, evaluateConditions, type ClusterFacts } from './conditions.ts';
 import { decide, type AlertState } from './decide.ts';
 import { renderMessage, type Message } from './message.ts';
+import { readerFor } from './utc-reader.ts';
 import { VolumeEvents, incidentOf } from './volume-events.ts';
 
 const START = 1_800_000_000_000;

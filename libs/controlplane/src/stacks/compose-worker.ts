@@ -4,8 +4,8 @@ import { parentPort } from 'node:worker_threads';
 import { exportStack, withoutSecrets } from '@skep/compose';
 import { assert, errorMessage } from '@skep/kernel';
 
-import { parseCompose } from './parse-compose.ts';
 import type { ComposeResponse, ComposeJob } from './compose-job.ts';
+import { parseCompose } from './parse-compose.ts';
 
 /*
  * The worker thread that parses Compose files. A large file takes seconds, which must not block the manager's event

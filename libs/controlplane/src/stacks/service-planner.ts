@@ -4,8 +4,8 @@ import { resolveService } from '@skep/orchestrator/control/resolve';
 import { createService, scaleService, updateService } from '@skep/orchestrator/control/service';
 import type { WriteTx } from '@skep/store';
 
-import { toPlan, toPlanAction } from './plan-builder.ts';
 import { dryRunWithReview, toBlockers } from './dry-run.ts';
+import { toPlan, toPlanAction } from './plan-builder.ts';
 import type { Requester, SpecMask, StackPorts } from './stack-ports.ts';
 
 type ServiceRequest = Exclude<PlanRequest, { kind: 'stack' }>;

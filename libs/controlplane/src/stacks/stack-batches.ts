@@ -4,8 +4,8 @@ import type { StackChange } from '@skep/orchestrator/control/stacks/stack-servic
 import { type WriteTx, ENTRY_BYTES_MAX } from '@skep/store';
 
 import { coded, type AuditDetail } from '../audit/audit-detail.ts';
-import { dryRun } from './dry-run.ts';
 import { changeParts } from './deploy-history.ts';
+import { dryRun } from './dry-run.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 
 /** The initial number of objects per batch. Each may take two writes, and a Raft entry holds 200. */

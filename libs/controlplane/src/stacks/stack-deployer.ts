@@ -17,12 +17,6 @@ import type { StackChange } from '@skep/orchestrator/control/stacks/stack-servic
 import type { WriteTx } from '@skep/store';
 
 import type { UpdateResult } from '../state/state-access.ts';
-import { composeError } from './parse-compose.ts';
-import { toPlan, toPlanAction, type PlannedObject } from './plan-builder.ts';
-import { dryRunWithReview } from './dry-run.ts';
-import { stackBlockers, stackError } from './stack-errors.ts';
-import { orderWarnings, socketWarnings } from './stack-warnings.ts';
-import { assertNoBlockers, type ServiceUpdate, type VolumeProblems } from './volume-problems.ts';
 import {
   recordHistory,
   recordServiceChanges,
@@ -30,9 +24,15 @@ import {
   summaryOf,
   type Deployed,
 } from './deploy-history.ts';
+import { dryRunWithReview } from './dry-run.ts';
+import { composeError } from './parse-compose.ts';
+import { toPlan, toPlanAction, type PlannedObject } from './plan-builder.ts';
 import { StackBatches, fitsInBatches } from './stack-batches.ts';
-import { StackSources, isManaged, type DesiredStack } from './stack-sources.ts';
+import { stackBlockers, stackError } from './stack-errors.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
+import { StackSources, isManaged, type DesiredStack } from './stack-sources.ts';
+import { orderWarnings, socketWarnings } from './stack-warnings.ts';
+import { assertNoBlockers, type ServiceUpdate, type VolumeProblems } from './volume-problems.ts';
 
 type DeployBody = RequestOf<'deployStack'>['body'];
 type PlanBody = RequestOf<'planStack'>['body'];

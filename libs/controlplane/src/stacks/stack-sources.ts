@@ -12,10 +12,10 @@ import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
 import type { ReadTx } from '@skep/store';
 
-import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
 import { exportInput } from './export-input.ts';
-import { packTexts, unpackTexts } from './stack-snapshot.ts';
+import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
 import type { StackPorts } from './stack-ports.ts';
+import { packTexts, unpackTexts } from './stack-snapshot.ts';
 
 type SourcePorts = Pick<StackPorts<unknown>, 'view' | 'compose' | 'history'>;
 type PlanBody = RequestOf<'planStack'>['body'];

@@ -14,6 +14,8 @@ import type { WriteTx } from '@skep/store';
 import { caDigest, newJoinToken, type BootstrapIdentity, type BootstrapSettings } from '@skep/wire';
 import type { Logger } from 'pino';
 
+import type { ControlPlane } from '../api/control-plane-api.ts';
+import type { ControlPlaneOptions } from '../api/control-plane-options.ts';
 import { createRootCa, issueCertificateFor, type RootCa } from '../ca/authority.ts';
 import { managerHosts } from '../ca/certificate-service.ts';
 import {
@@ -25,8 +27,6 @@ import {
   writeBootstrapIdentity,
   type NodeIdentity,
 } from '../ca/identity-files.ts';
-import type { ControlPlane } from '../api/control-plane-api.ts';
-import type { ControlPlaneOptions } from '../api/control-plane-options.ts';
 import { demoteLostManagers } from './forced-start.ts';
 import { readSavedCluster } from './saved-cluster.ts';
 import { waitForLeadership } from './until-leading.ts';

@@ -6,11 +6,11 @@ import { updateCluster, requireCluster } from '@skep/orchestrator/control/cluste
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
-import type { UpdateContext } from '../state/state-access.ts';
-import { TestCluster } from '../testing/test-cluster.ts';
-import { openBackup } from '../backups/format/backup-file.ts';
 import { isLocked, unlockFolder } from '../autolock/locked-folder.ts';
 import { newUnlockKey, parseUnlockKey, replaceUnlockKey, syncUnlockKey } from '../autolock/unlock-key.ts';
+import { openBackup } from '../backups/format/backup-file.ts';
+import type { UpdateContext } from '../state/state-access.ts';
+import { TestCluster } from '../testing/test-cluster.ts';
 
 // Three managers with fsync can be slow on a shared machine.
 vi.setConfig({ testTimeout: 120_000 });

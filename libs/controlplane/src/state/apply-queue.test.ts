@@ -1,8 +1,8 @@
 import { ManualClock } from '@skep/kernel';
 import { expect, test } from 'vitest';
 
-import { ApplyQueue } from './apply-queue.ts';
 import type { CommittedBatch } from '../driver/raft-handle.ts';
+import { ApplyQueue } from './apply-queue.ts';
 
 /** Returns a queue whose entries take 3 ms each, and a trace of its calls. */
 function slowQueue(failsAt = 0): { queue: ApplyQueue; done: string[]; later: (() => void)[] } {

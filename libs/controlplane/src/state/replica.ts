@@ -14,8 +14,8 @@ import {
 } from '@skep/store';
 import type { Logger } from 'pino';
 
-import { ApplyQueue } from './apply-queue.ts';
 import type { CommittedEntry, RaftHandle } from '../driver/raft-handle.ts';
+import { ApplyQueue } from './apply-queue.ts';
 import type { UpdateContext, UpdateResult } from './state-access.ts';
 
 /** Maximum attempts of a change that conflicts with concurrent changes. */

@@ -1,6 +1,6 @@
 import { until } from '@skep/kernel/testing';
-import { WebSocket } from 'ws';
 import { afterEach, describe, expect, test } from 'vitest';
+import { WebSocket } from 'ws';
 
 import type { SwarmError } from '@skep/kernel';
 import { RPC_ENDPOINTS } from '@skep/wire';

@@ -1,10 +1,10 @@
 import { expect, test, vi } from 'vitest';
 
-import { decodeValue, encodeValue } from './value-codec.ts';
 import { USAGE_METRICS } from './layout.ts';
 import { UsageHistory } from './usage-history.ts';
 import { bytesOfSeries } from './usage-series.ts';
 import type { UsageSteps } from './usage-steps.ts';
+import { decodeValue, encodeValue } from './value-codec.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;

@@ -1,6 +1,6 @@
-import { UNKNOWN, decodeValue, encodeValue } from './value-codec.ts';
 import { LANES, RESOLUTIONS, USAGE_METRICS, type Resolution, type UsageKind } from './layout.ts';
 import { UsageSteps } from './usage-steps.ts';
+import { UNKNOWN, decodeValue, encodeValue } from './value-codec.ts';
 
 const CODE_BYTES = 2;
 /** Approximate overhead of a series: three typed arrays, their buffer, and the map entry. */

@@ -10,8 +10,8 @@ import { initialMembership, type Entry, type SnapshotMeta } from '@skep/raft';
 import { DataKeys } from './data-key.ts';
 import { frameAt } from './frame.ts';
 import type { LogImage } from './log-image.ts';
-import { Wal } from './wal.ts';
 import type { WalRecord } from './wal-record.ts';
+import { Wal } from './wal.ts';
 
 let folder = '';
 let keys: DataKeys;

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 
 import { containsIp, isSwarmError, lastOf, overlapsPrefix, requireIp, requirePrefix } from '@skep/kernel';
 
-import { allocateNetwork } from './allocate.ts';
 import { createNetwork, removeNetwork } from '../control/network.ts';
 import { TestStore } from '../testing/test-store.ts';
+import { allocateNetwork } from './allocate.ts';
 import { AddressAllocator } from './ipam.ts';
 
 const Step = fc.record({

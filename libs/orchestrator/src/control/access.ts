@@ -2,8 +2,8 @@ import { SwarmError } from '@skep/kernel';
 import { isLoginToken, type ApiToken, type Session, type User, type UserRole } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertVersion, type ControlEnv } from './env.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { assertVersion, type ControlEnv } from './env.ts';
 import { notFound, resolveUser } from './resolve.ts';
 
 export interface CreateUserInput {

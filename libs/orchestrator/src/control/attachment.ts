@@ -3,11 +3,11 @@ import { staticAddressProblem, type Attachment, type Network, type NetworkAttach
 import { addressOf, attachmentsOn, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { AddressAllocator } from '../allocator/ipam.ts';
-import type { ControlEnv } from './env.ts';
-import { describeOwner } from './static-addresses.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
-import { resolveNetwork } from './resolve.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
+import type { ControlEnv } from './env.ts';
+import { resolveNetwork } from './resolve.ts';
+import { describeOwner } from './static-addresses.ts';
 
 /** Maximum number of containers changed in one log entry. */
 const CHANGES_MAX = 100;

@@ -2,9 +2,9 @@ import { SwarmError, defined } from '@skep/kernel';
 import type { BackupPlan, BackupRecord } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { invalidField, type ControlEnv } from './env.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import type { BackupResult } from '../backups/health.ts';
+import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { invalidField, type ControlEnv } from './env.ts';
 
 /** Maximum number of records. The oldest are deleted first; their files remain. */
 export const BACKUP_RECORDS_MAX = 1000;

@@ -5,8 +5,8 @@ import type { NewObject, ReadTx, WriteTx } from '@skep/store';
 import { rangesOf } from '../allocator/host-ranges.ts';
 import { chooseSubnets } from '../allocator/ipam.ts';
 import { chooseVni } from '../allocator/vni.ts';
-import { assertPrintableName, assertVersion, invalidField, type ControlEnv } from './env.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { assertPrintableName, assertVersion, invalidField, type ControlEnv } from './env.ts';
 
 /**
  * Creates the cluster object and the ingress network. The first node is not in the store yet, so `hostNetworks`

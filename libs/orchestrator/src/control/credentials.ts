@@ -10,8 +10,8 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { invalidField, type ControlEnv } from './env.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { invalidField, type ControlEnv } from './env.ts';
 
 export type CredentialsInput = Pick<Login, 'registry' | 'repositories' | 'credentials' | 'helper'>;
 

@@ -12,8 +12,8 @@ import {
 import { servicesReferencing, type WriteTx } from '@skep/store';
 
 import { assertVersion, invalidField, type ControlEnv } from './env.ts';
-import { resolveConfig, resolveSecret } from './resolve.ts';
 import type { PayloadKind } from './payload-versions.ts';
+import { resolveConfig, resolveSecret } from './resolve.ts';
 
 const BYTES_MAX = { secret: SECRET_BYTES_MAX, config: CONFIG_BYTES_MAX } as const;
 

@@ -14,14 +14,14 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { ingressNetwork } from '../allocator/vip.ts';
 import { hasStaticPort, needsIngress } from '../allocator/ports.ts';
+import { ingressNetwork } from '../allocator/vip.ts';
+import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
-import { assertStaticAddresses } from './static-addresses.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { resolveNetwork } from './resolve.ts';
+import { assertStaticAddresses } from './static-addresses.ts';
 
 /**
  * Validates a service spec beyond its schema, and resolves its references: networks to IDs, secrets and configs to ID

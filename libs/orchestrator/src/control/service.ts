@@ -4,8 +4,8 @@ import type { WriteTx } from '@skep/store';
 
 import { specChange } from '../tasks/spec-change.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
-import { assertVersion, type ControlEnv } from './env.ts';
 import { pruneServiceCredentials } from './credentials.ts';
+import { assertVersion, type ControlEnv } from './env.ts';
 import { resolveService } from './resolve.ts';
 import { resolveServiceSpec } from './service-spec.ts';
 

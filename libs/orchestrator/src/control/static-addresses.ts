@@ -2,8 +2,8 @@ import type { SwarmError } from '@skep/kernel';
 import { staticAddressProblem, type Network, type ServiceSpec } from '@skep/model';
 import type { Owner, ReadTx } from '@skep/store';
 
-import { invalidField } from './env.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { invalidField } from './env.ts';
 
 /**
  * Validates a service's static VIPs. The spec must reference its networks by ID.

@@ -2,9 +2,9 @@ import { SwarmError } from '@skep/kernel';
 import { isSameVersion, type Upgrade, type UpgradeNode, type UpgradePackage } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import type { ControlEnv } from './env.ts';
 import { packageOf } from '../upgrade/advance.ts';
 import { initialNodes, planUpgrade, versionOfNode, type UpgradePlan } from '../upgrade/plan.ts';
+import type { ControlEnv } from './env.ts';
 
 export interface UpgradeInput extends Pick<Upgrade, 'parallel' | 'monitorMs' | 'timeoutMs'> {
   readonly packages: readonly UpgradePackage[];

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 import { START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
 
 import { createService, updateService } from '../control/service.ts';
-import { forecastTasks } from './forecast.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
+import { forecastTasks } from './forecast.ts';
 
 type Change = Partial<Omit<ServiceSpec, 'task'>> & { readonly task?: Partial<ServiceSpec['task']> };
 

@@ -3,10 +3,10 @@ import { expect, test } from 'vitest';
 import type { ServiceSpec, Task, TaskStatus } from '@skep/model';
 
 import { createService, updateService } from '../control/service.ts';
-import { forecastTasks } from './forecast.ts';
-import type { Forecast } from './forecast-global.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
 import { TestStore } from '../testing/test-store.ts';
+import type { Forecast } from './forecast-global.ts';
+import { forecastTasks } from './forecast.ts';
 
 const spec = (replicas: number, image = 'web:1', constraints: string[] = []): ServiceSpec => ({
   name: 'web',

@@ -1,19 +1,19 @@
 import { constraintsOf, type Service, type Task } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
-import { forecastGlobal, type Forecast } from './forecast-global.ts';
 import { unfitCauseOf } from '../nodes/node-fitness.ts';
 import { eligibleNodes } from '../reconciler/reconcile-global.ts';
 import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
 import { demandOf } from '../scheduler/demand.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup, type GroupResult } from '../scheduler/schedule.ts';
+import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
 import { isAlive, isActive, slotsByNumber } from '../tasks/slot.ts';
 import { isTaskCurrent, specChange } from '../tasks/spec-change.ts';
 import { serviceClaims } from '../volumes/claims.ts';
 import { placeWithVolumes, type PlaceContext } from '../volumes/place.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
+import { forecastGlobal, type Forecast } from './forecast-global.ts';
 
 /** Whether the scheduler has tried and failed to place the task. */
 function isUnschedulable(task: Task): boolean {

@@ -1,13 +1,13 @@
 import type { Service, Task, TaskReason, Volume } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { demandOf } from '../scheduler/demand.ts';
+import { FILTERS } from '../scheduler/filters.ts';
+import { NodeSet } from '../scheduler/node-set.ts';
 import { claimsOf, identityOf, type SlotSpec } from '../volumes/claims.ts';
 import { isBinding, locate, type Location } from '../volumes/locate.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { WAIT, nodeNames } from '../volumes/wait-reasons.ts';
-import { demandOf } from '../scheduler/demand.ts';
-import { FILTERS } from '../scheduler/filters.ts';
-import { NodeSet } from '../scheduler/node-set.ts';
 
 /** How one node fits a task. It fits if `lacks` is empty. */
 export interface NodeFit {

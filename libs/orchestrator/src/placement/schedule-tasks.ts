@@ -3,16 +3,16 @@ import type { Service, Task, TaskReason, Volume } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { restartNodeOf } from '../nodes/disk-pressure.ts';
+import { nodeTitle } from '../nodes/node-name.ts';
 import { demandOf, type Demand } from '../scheduler/demand.ts';
 import type { Explanation } from '../scheduler/explain.ts';
-import { withServiceName } from './fit.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup, schedulePreassigned, type GroupResult } from '../scheduler/schedule.ts';
 import { isRunning, isActive } from '../tasks/slot.ts';
 import { claimsOf } from '../volumes/claims.ts';
 import { placeWithVolumes, type PlaceContext } from '../volumes/place.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
-import { nodeTitle } from '../nodes/node-name.ts';
+import { withServiceName } from './fit.ts';
 
 /** Tasks with the same service and spec version, and therefore the same scheduling requirements. */
 export interface TaskGroup {

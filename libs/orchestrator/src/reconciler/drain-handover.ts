@@ -1,9 +1,9 @@
 import { CRASH_LOOP_COUNT_MIN, hasExited, type Task } from '@skep/model';
 
 import { isReplaceable } from '../tasks/restart-policy.ts';
-import { rolloutPolicy } from './rollout-policy.ts';
 import { isRunning, isActive, type Slot } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
+import { rolloutPolicy } from './rollout-policy.ts';
 import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 /** How long a drain waits for a replacement to run, in addition to the start period of its health check. */

@@ -1,8 +1,8 @@
 import type { Service, Task, TaskState } from '@skep/model';
 import { describe, expect, test } from 'vitest';
 
-import { continueScaleUp, reconcileSlots } from './reconcile-incremental.ts';
 import { aSpec } from '../testing/test-store.ts';
+import { continueScaleUp, reconcileSlots } from './reconcile-incremental.ts';
 
 const SERVICE: Service = {
   id: 'service',

@@ -1,8 +1,8 @@
 import { startAfterOf, type Service } from '@skep/model';
 
 import { isGone, slotsByNumber, stoppingTasks, type SlotFacts } from '../tasks/slot.ts';
-import { progressOf, type SlotProgress } from './slot-progress.ts';
 import { reconcileSlot } from './reconcile-slot.ts';
+import { progressOf, type SlotProgress } from './slot-progress.ts';
 import { startReadyTasks } from './start-ready.ts';
 import { emptyPlan, wakeAt, type PendingScaleUp, type IncrementalInput, type TaskPlan } from './task-plan.ts';
 import { advanceRollout, planUpdate, rolloutOf, type Rollout } from './update-plan.ts';

@@ -1,7 +1,7 @@
 import type { Node, Task } from '@skep/model';
 
-import { fillNodes } from './reconcile-global.ts';
 import { isAlive, isNodeReachable, isActive, slotsByNode, slotsByNumber, type Slot } from '../tasks/slot.ts';
+import { fillNodes } from './reconcile-global.ts';
 import { reconcileSlot, type SlotResult } from './reconcile-slot.ts';
 import { startReadyTasks } from './start-ready.ts';
 import { emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';

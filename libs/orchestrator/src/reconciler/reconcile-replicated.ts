@@ -2,11 +2,11 @@ import { isNodeLocal, type Service, type Task } from '@skep/model';
 
 import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
 import { isRunning, slotsByNumber, stoppingTasks, type Slot } from '../tasks/slot.ts';
+import { serviceClaims } from '../volumes/claims.ts';
 import { reconcileSlot, type SlotResult } from './reconcile-slot.ts';
 import { startReadyTasks } from './start-ready.ts';
 import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { planUpdate } from './update-plan.ts';
-import { serviceClaims } from '../volumes/claims.ts';
 
 /** Reconciles a replicated service: one slot per replica, each with one task of the current spec. */
 export function reconcileReplicated(base: ReconcileInput): TaskPlan {

@@ -1,10 +1,10 @@
 import { assertNever } from '@skep/kernel';
 import type { Node } from '@skep/model';
 
+import { isGone } from '../tasks/slot.ts';
 import { reconcileGlobal } from './reconcile-global.ts';
 import { reconcileGlobalJob, reconcileReplicatedJob } from './reconcile-job.ts';
 import { reconcileReplicated } from './reconcile-replicated.ts';
-import { isGone } from '../tasks/slot.ts';
 import { holdBack } from './start-order.ts';
 import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 

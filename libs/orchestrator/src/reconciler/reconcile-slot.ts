@@ -8,12 +8,9 @@ import {
   type TaskReason,
 } from '@skep/model';
 
-import { handoverTask } from './drain-handover.ts';
 import { isOnFullDisk, releasedTask } from '../nodes/disk-pressure.ts';
 import { unfitCauseOf, unfitReason, type UnfitCause } from '../nodes/node-fitness.ts';
 import { decideRestart, isReplaceable } from '../tasks/restart-policy.ts';
-import { rolloutPolicy } from './rollout-policy.ts';
-import { isTaskCurrent } from '../tasks/spec-change.ts';
 import {
   byNewest,
   isAlive,
@@ -26,6 +23,9 @@ import {
   type Slot,
   type SlotFacts,
 } from '../tasks/slot.ts';
+import { isTaskCurrent } from '../tasks/spec-change.ts';
+import { handoverTask } from './drain-handover.ts';
+import { rolloutPolicy } from './rollout-policy.ts';
 import { wakeAt, type NewTask, type PlannedEvent, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 export interface SlotResult {

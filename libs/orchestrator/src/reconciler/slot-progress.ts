@@ -1,9 +1,9 @@
 import { hasExited, type Service, type Task } from '@skep/model';
 
 import { hasSucceeded } from '../tasks/restart-policy.ts';
-import type { RolloutPolicy } from './rollout-policy.ts';
 import { isAlive, isRunning, isActive, type SlotFacts } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
+import type { RolloutPolicy } from './rollout-policy.ts';
 
 export interface RolloutView {
   readonly service: Service;

@@ -15,8 +15,8 @@ import { canStoreRolloutState } from '../nodes/manager-level.ts';
 import { isReplaceable } from '../tasks/restart-policy.ts';
 import { isAlive, isRunning, isActive, slotsByNode, slotsByNumber } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
-import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { isGlobal } from '../volumes/claims.ts';
+import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 /** How often a waiting service polls its dependencies. */
 const POLL_MS = 500;

@@ -1,8 +1,8 @@
 import { effectiveStopGraceNs, type Service, type Task } from '@skep/model';
 
-import { rolloutPolicy } from './rollout-policy.ts';
 import { isAlive, isActive, type SlotFacts } from '../tasks/slot.ts';
 import { STOP_WAIT_EXTRA_MS } from './reconcile-slot.ts';
+import { rolloutPolicy } from './rollout-policy.ts';
 import { wakeAt, type TaskPlan } from './task-plan.ts';
 
 const isWaiting = (task: Task): boolean => task.desiredState === 'ready' && isAlive(task);

@@ -1,7 +1,7 @@
 import type { Service, UpdateState } from '@skep/model';
 
-import { isRollback, rolloutPolicy, type RolloutPolicy } from './rollout-policy.ts';
 import { isRunning, type Slot, type SlotFacts } from '../tasks/slot.ts';
+import { isRollback, rolloutPolicy, type RolloutPolicy } from './rollout-policy.ts';
 import { hasPassedMonitor, progressOf, type RolloutView, type SlotProgress } from './slot-progress.ts';
 import { wakeRollout, type NewTask, type TaskPlan } from './task-plan.ts';
 

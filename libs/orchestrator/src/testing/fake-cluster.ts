@@ -1,13 +1,13 @@
 import { isTerminalState, type Task, type TaskState } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { applyTaskPlan } from '../reconciler/apply-task-plan.ts';
-import { reapService } from '../reaper/reap-service.ts';
-import { reconcileService } from '../reconciler/reconcile-service.ts';
 import { groupTasks, scheduleTasks } from '../placement/schedule-tasks.ts';
+import { reapService } from '../reaper/reap-service.ts';
+import { applyTaskPlan } from '../reconciler/apply-task-plan.ts';
+import { reconcileService } from '../reconciler/reconcile-service.ts';
+import { blockingDependency } from '../reconciler/start-order.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
 import { isAlive, isActive } from '../tasks/slot.ts';
-import { blockingDependency } from '../reconciler/start-order.ts';
 import { evictionOf } from '../volumes/holds.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { TestStore } from './test-store.ts';

@@ -1,9 +1,9 @@
 import { taskNameOf, type Node, type Task, type UpgradeReport } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { nameOfNode } from '../nodes/node-name.ts';
 import type { ObservedCluster, ObservedNode } from './advance.ts';
 import { upgradeMethodOf, versionOfNode } from './plan.ts';
-import { nameOfNode } from '../nodes/node-name.ts';
 
 /** Tasks younger than this are not monitored, because they may fail for unrelated reasons. */
 const SETTLED_MS = 30_000;

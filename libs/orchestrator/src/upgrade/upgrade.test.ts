@@ -8,8 +8,6 @@ import {
 } from '@skep/model';
 import { beforeEach, describe, expect, test } from 'vitest';
 
-import { TestStore } from '../testing/test-store.ts';
-import { advanceUpgrade, orderFor } from './advance.ts';
 import {
   beginUpgrade,
   cancelUpgrade,
@@ -19,6 +17,8 @@ import {
   latestUpgrade,
   type UpgradeInput,
 } from '../control/upgrade.ts';
+import { TestStore } from '../testing/test-store.ts';
+import { advanceUpgrade, orderFor } from './advance.ts';
 import { observeCluster } from './observe-cluster.ts';
 
 const OLD = '0.1.0';

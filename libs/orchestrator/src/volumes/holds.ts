@@ -8,10 +8,10 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { nodeTitle } from '../nodes/node-name.ts';
 import { isAlive } from '../tasks/slot.ts';
 import { claimsOf, identityOf } from './claims.ts';
 import type { VolumeIndex } from './volume-index.ts';
-import { nodeTitle } from '../nodes/node-name.ts';
 
 /** Whether a transfer has reached the phases in which no task may use its volumes. */
 export const isStoppingTasks = ({ phase }: VolumeTransfer): boolean =>

@@ -2,11 +2,11 @@ import { isDeepEqual } from '@skep/kernel';
 import { isDataDirectory, isNodeLocal, volumeIdOf, type ObservedVolume, type Volume } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { nodeTitle } from '../nodes/node-name.ts';
 import { isGlobal, serviceClaims } from './claims.ts';
 import { liveTasksOn } from './holds.ts';
 import { VolumeIndex } from './volume-index.ts';
 import { isCopyLost } from './wait-reasons.ts';
-import { nodeTitle } from '../nodes/node-name.ts';
 
 /** How long a binding outlives its task if the node has never reported the volume. The report may be in flight. */
 export const RESERVATION_MS = 5_000;

@@ -10,12 +10,12 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { nodeTitle } from '../nodes/node-name.ts';
 import type { Explanation } from '../scheduler/explain.ts';
 import { concurrentTasks, isGlobal, type SlotSpec } from './claims.ts';
 import { heldNodeOf, isStoppingTasks } from './holds.ts';
 import { hasUser, isFailoverEnabled, type VolumeIndex } from './volume-index.ts';
 import { WAIT } from './wait-reasons.ts';
-import { nodeTitle } from '../nodes/node-name.ts';
 
 /** The placement restrictions that one volume imposes on a task. If no field is set, any node is allowed. */
 export interface Location {

@@ -13,6 +13,7 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { nodeTitle } from '../nodes/node-name.ts';
 import { demandOf } from '../scheduler/demand.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup } from '../scheduler/schedule.ts';
@@ -20,7 +21,6 @@ import { claimsOf, isGlobal } from './claims.ts';
 import { mayHaveData } from './locate.ts';
 import type { VolumeIndex } from './volume-index.ts';
 import { isCopyLost } from './wait-reasons.ts';
-import { nodeTitle } from '../nodes/node-name.ts';
 
 export const precondition = (message: string): SwarmError => new SwarmError('failed_precondition', message);
 

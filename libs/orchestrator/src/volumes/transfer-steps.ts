@@ -10,10 +10,10 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { nodeTitle } from '../nodes/node-name.ts';
 import { heldNodeOf, liveTasksOn } from './holds.ts';
 import { lastNodeName, overlappingTransfer, repinned } from './transfer-plan.ts';
 import { VolumeIndex, isSameUser } from './volume-index.ts';
-import { nodeTitle } from '../nodes/node-name.ts';
 
 /** How long a finished transfer stays in the store. */
 const HISTORY_MS = 86_400_000;

@@ -10,9 +10,9 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { nodeTitle } from '../nodes/node-name.ts';
 import { isActive } from '../tasks/slot.ts';
 import { claimsOf, serviceClaims, type NodeIdentity, type SlotSpec } from './claims.ts';
-import { nodeTitle } from '../nodes/node-name.ts';
 
 export const isSameUser = (a: VolumeUser, b: VolumeUser): boolean =>
   a.service === b.service && a.slot === b.slot;

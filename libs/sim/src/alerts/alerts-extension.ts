@@ -10,12 +10,12 @@ import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotificationChannel } from '@skep/orchestrator/control/notification';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
-import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import { FastTime } from '../core/fast-time.ts';
 import { schedulePoisson } from '../core/poisson.ts';
+import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
-import { withOverrides } from '../swarm/swarm-plants.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
+import { withOverrides } from '../swarm/swarm-plants.ts';
 import { AlertReceiver } from './alert-receiver.ts';
 
 /** A disk alert fires after 10 simulated seconds and resolves after 2. */

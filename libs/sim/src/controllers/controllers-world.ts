@@ -1,15 +1,15 @@
 import { Prng } from '@skep/kernel';
 
 import { AlertsExtension } from '../alerts/alerts-extension.ts';
-import { GitOpsExtension } from '../gitops/gitops-extension.ts';
 import type { ControllersPlant } from '../core/plants.ts';
+import { GitOpsExtension } from '../gitops/gitops-extension.ts';
+import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { SwarmRun } from '../swarm/swarm-run.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
 import { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
-import { UsageExtension } from '../usage/usage-extension.ts';
 import { UpgradeExtension } from '../upgrades/upgrade-extension.ts';
-import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
+import { UsageExtension } from '../usage/usage-extension.ts';
 
 /** The key names the extension's random stream. */
 const EXTENSIONS: Readonly<Record<string, (context: ExtensionContext) => ControllersExtension>> = {

@@ -2,16 +2,16 @@ import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
 import { GitSyncController, type GitOpsPorts, type GitSettings } from '@skep/controlplane/gitops';
 import { StackDeployer, type Requester } from '@skep/controlplane/stacks';
 import { SwarmError } from '@skep/kernel';
-import { deployStack } from '@skep/orchestrator/control/stacks/stack';
 import { Violation } from '@skep/orchestrator/checkers';
+import { deployStack } from '@skep/orchestrator/control/stacks/stack';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
-import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import { FastTime } from '../core/fast-time.ts';
 import { schedulePoisson } from '../core/poisson.ts';
+import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
-import { withOverrides } from '../swarm/swarm-plants.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
+import { withOverrides } from '../swarm/swarm-plants.ts';
 import { FakeRepository, commitOf } from './fake-repository.ts';
 import { stackPorts } from './stack-ports.ts';
 

@@ -5,17 +5,17 @@ import { bootstrapState, type Member, type MemberChange, type Message, type Raft
 import { startUnlessDamaged } from '../checkers/anytime-damage-is-refused.ts';
 import { checkOneGroup } from '../checkers/eventually-one-group.ts';
 import { EventQueue } from '../core/event-queue.ts';
+import type { RaftPlant } from '../core/plants.ts';
+import { schedulePoisson } from '../core/poisson.ts';
+import { SimApplication } from '../core/sim-application.ts';
+import { TraceHash } from '../core/trace-hash.ts';
 import { recoverByForce } from './forced-recovery.ts';
 import { GroupHistory } from './group-history.ts';
-import { schedulePoisson } from '../core/poisson.ts';
+import { drawMemberChange } from './member-change.ts';
 import type { RaftRun } from './raft-run.ts';
 import { drawScenario, type Scenario } from './scenario.ts';
-import { drawMemberChange } from './member-change.ts';
-import { SimApplication } from '../core/sim-application.ts';
 import { SimMember } from './sim-member.ts';
 import { SimNetwork } from './sim-network.ts';
-import type { RaftPlant } from '../core/plants.ts';
-import { TraceHash } from '../core/trace-hash.ts';
 
 const MEMBERS_MAX = 14;
 const LOG_CHECK_MS = 500;

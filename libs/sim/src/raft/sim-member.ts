@@ -12,10 +12,10 @@ import {
 
 import type { EventQueue } from '../core/event-queue.ts';
 import type { RaftPlant } from '../core/plants.ts';
+import { SimProcess } from '../core/sim-process.ts';
 import { plantedInput, plantedReady } from './raft-plants.ts';
 import type { Scenario } from './scenario.ts';
 import { SimDisk } from './sim-disk.ts';
-import { SimProcess } from '../core/sim-process.ts';
 
 /** The state machine of a member. */
 export interface MemberApplication {

@@ -5,8 +5,8 @@ import type { StoreEvent } from '@skep/store';
 
 import { AnytimeBackupsRestore, type BackupCopy } from '../checkers/anytime-backups-restore.ts';
 import type { StoragePlant } from '../core/plants.ts';
-import type { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { ManagerParts } from '../swarm/manager-extension.ts';
+import type { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { HostVolumes } from './host-volumes.ts';
 import type { StorageScenario } from './storage-scenario.ts';
 import { settle, type VolumeSessions } from './volume-sessions.ts';

@@ -18,13 +18,13 @@ import { AnytimeDataIsKept, type Writer } from '../checkers/anytime-data-is-kept
 import type { StoragePlant } from '../core/plants.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
+import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import type { SimContainer } from '../swarm/sim-engine.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import type { SwarmRun } from '../swarm/swarm-run.ts';
 import { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { Command } from '../swarm/workload.ts';
-import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
 import { HostVolumes } from './host-volumes.ts';
 import { SimBackups } from './sim-backups.ts';

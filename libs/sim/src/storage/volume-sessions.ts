@@ -1,9 +1,9 @@
 import { SwarmError, type Prng } from '@skep/kernel';
 import { ManagerMessage, decodeFrame, encodeFrame, type VolumeReport, type RpcSocket } from '@skep/wire';
 
+import type { ManagerParts } from '../swarm/manager-extension.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
 import type { SwarmWorld } from '../swarm/swarm-world.ts';
-import type { ManagerParts } from '../swarm/manager-extension.ts';
 import type { StorageScenario } from './storage-scenario.ts';
 
 const TIMEOUT_MS = 10_000;

@@ -1,8 +1,8 @@
 import { bootstrapState, type Member } from '@skep/raft';
 
 import { startUnlessDamaged } from '../checkers/anytime-damage-is-refused.ts';
-import type { SimMember } from '../raft/sim-member.ts';
 import type { SimProcess } from '../core/sim-process.ts';
+import type { SimMember } from '../raft/sim-member.ts';
 import type { SimManager } from './sim-manager.ts';
 
 export interface ManagerProcessPorts {

@@ -6,9 +6,9 @@ import type { ManagerAddress } from '@skep/wire';
 import type { AssignedNetworks } from '../checkers/anytime-network-outlives-task.ts';
 import type { SwarmPlant } from '../core/plants.ts';
 import type { SimProcess } from '../core/sim-process.ts';
+import { silentLog } from './silent-log.ts';
 import type { SimEngine } from './sim-engine.ts';
 import { SimWorkerStorage } from './sim-worker-storage.ts';
-import { silentLog } from './silent-log.ts';
 
 export interface SimAgentOptions {
   readonly host: number;

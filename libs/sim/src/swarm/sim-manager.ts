@@ -17,8 +17,8 @@ import type { Entry, Member, Membership, RaftNode, Snapshot } from '@skep/raft';
 import { decodeEntry, encodeEntry, type AppliedEntry, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { SwarmPlant } from '../core/plants.ts';
-import type { MemberApplication } from '../raft/sim-member.ts';
 import type { SimProcess } from '../core/sim-process.ts';
+import type { MemberApplication } from '../raft/sim-member.ts';
 import type { ManagerExtension, ManagerParts } from './manager-extension.ts';
 import { RaftPort } from './raft-port.ts';
 import { silentLog } from './silent-log.ts';

@@ -1,5 +1,5 @@
-import type { ReadTx, WriteTx } from '@skep/store';
 import { isTerminalState, type Service, type Task } from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
 import { AgentMessage, ManagerMessage, decodeFrame, encodeFrame } from '@skep/wire';
 
 import type { SwarmPlant } from '../core/plants.ts';

@@ -14,8 +14,8 @@ import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 import { AnytimeUpgradeLimitHolds } from '../checkers/anytime-upgrade-limit-holds.ts';
 import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
-import type { SimHost } from '../swarm/sim-host.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
+import type { SimHost } from '../swarm/sim-host.ts';
 import { HostUpgrader, type LeaderRequest } from './host-upgrader.ts';
 
 const PACKAGE: UpgradePackage = {

@@ -12,8 +12,8 @@ import {
 import { SwarmError } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 
-import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import { FastTime } from '../core/fast-time.ts';
+import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 

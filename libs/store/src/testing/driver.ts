@@ -1,5 +1,5 @@
-import { encodeEntry, type Entry } from '../entry.ts';
 import type { AppliedEntry } from '../apply.ts';
+import { encodeEntry, type Entry } from '../entry.ts';
 import { toEntry } from '../plan.ts';
 import type { Store } from '../store.ts';
 import type { WriteTx } from '../tx.ts';

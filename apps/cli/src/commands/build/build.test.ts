@@ -6,8 +6,8 @@ import { buffer } from 'node:stream/consumers';
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { isArchive, isGitUrl, openContext, parsePairs } from './context.ts';
 import { buildQuery } from './build.ts';
+import { isArchive, isGitUrl, openContext, parsePairs } from './context.ts';
 
 let directory: string;
 

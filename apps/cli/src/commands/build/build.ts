@@ -3,11 +3,11 @@ import { writeFileSync } from 'node:fs';
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { sanitizeKeepingColors } from '../../terminal/sanitize.ts';
+import { isRemoteSource, parseAgents, parseContexts, parseOutput, parseSecrets } from '../../flags/build.ts';
 import { note } from '../../terminal/output.ts';
+import { sanitizeKeepingColors } from '../../terminal/sanitize.ts';
 import { action, collect, type Command } from '../command.ts';
 import { openContext, parsePairs, type BuildContext } from './context.ts';
-import { isRemoteSource, parseAgents, parseContexts, parseOutput, parseSecrets } from '../../flags/build.ts';
 import { openBuildSession, type BuildSession } from './session.ts';
 
 interface BuildFlags {

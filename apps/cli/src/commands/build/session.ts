@@ -20,8 +20,8 @@ import { spawn, waitForExit } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { packDirectory } from './context.ts';
 import { isRemoteSource, type BuildOutput, type SecretSource } from '../../flags/build.ts';
+import { packDirectory } from './context.ts';
 
 /** The client resources that the builder can request during a build. */
 export interface SessionResources {

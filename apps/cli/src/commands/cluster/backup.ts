@@ -19,8 +19,8 @@ import {
   printList,
   type ListOptions,
 } from '../../terminal/output.ts';
-import { action, addListOptions, type Command } from '../command.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
+import { action, addListOptions, type Command } from '../command.ts';
 import {
   addPassphraseOption,
   readPassphraseFile,

@@ -5,8 +5,8 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { print } from '../../terminal/output.ts';
-import { action, type Command } from '../command.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
+import { action, type Command } from '../command.ts';
 import { readPassphraseFile, type PassphraseFlag } from '../volume/backup-jobs.ts';
 import { describeHistory, registerScheduledBackups } from './backup.ts';
 

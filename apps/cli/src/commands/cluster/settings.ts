@@ -1,9 +1,9 @@
 import { defined, fail, ok, parseDurationMs, unwrap, type Result } from '@skep/kernel';
 import { HostPermission } from '@skep/model';
 
+import { parseHostPermissions } from '../../flags/host-permissions.ts';
 import { print } from '../../terminal/output.ts';
 import { action, type Command } from '../command.ts';
-import { parseHostPermissions } from '../../flags/host-permissions.ts';
 import { printUnlockKey } from './recovery.ts';
 
 interface SettingsOptions {

@@ -4,17 +4,17 @@ import { supports } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { hostInfo } from '../../connection/host-info.ts';
-import { ago, print } from '../../terminal/output.ts';
 import { terminalReader } from '../../terminal/locale.ts';
+import { ago, print } from '../../terminal/output.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
 import { findCrashLoops, formatProblem } from '../../wait/slot-problems.ts';
-import { checkDataPath, checkHostNetwork, formatNodeNames } from './network.ts';
-import { checkConditions, checkHostConditions } from './conditions.ts';
-import { checkLoopback, checkMasking } from './access.ts';
-import type { Finding } from './finding.ts';
-import { checkVolumes } from './volumes.ts';
-import { readPlacements } from '../volume/placements.ts';
 import { rolloutNote } from '../service/rollout-notes.ts';
+import { readPlacements } from '../volume/placements.ts';
+import { checkLoopback, checkMasking } from './access.ts';
+import { checkConditions, checkHostConditions } from './conditions.ts';
+import type { Finding } from './finding.ts';
+import { checkDataPath, checkHostNetwork, formatNodeNames } from './network.ts';
+import { checkVolumes } from './volumes.ts';
 
 /** These checks read the manager's copy of the state, which is outdated without a quorum. */
 const NEED_QUORUM: ReadonlySet<string> = new Set(['nodes', 'volumes', 'backups']);

@@ -2,8 +2,8 @@ import type { Client, ResponseOf } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
 import { note, print } from '../../terminal/output.ts';
-import { action, collect, type Command } from '../command.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
+import { action, collect, type Command } from '../command.ts';
 
 interface PushOptions {
   readonly node?: readonly string[];

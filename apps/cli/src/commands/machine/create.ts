@@ -8,7 +8,6 @@ import { checkContexts, removeContexts, useContexts } from '../../machine/contex
 import { writeGuestConfig } from '../../machine/guest-config.ts';
 import { findImage, imageFolders, readImage, unpackImage } from '../../machine/image.ts';
 import { deleteMachine, createMachineFolder, startMachine, stopMachine } from '../../machine/lifecycle.ts';
-import { machineFolder, machineSockets, writeRecord } from '../../machine/store.ts';
 import { MACHINE_ADDRESS, canShareFolders, imageArchitectureOf } from '../../machine/qemu-arguments.ts';
 import {
   DEFAULT_MACHINE,
@@ -16,11 +15,12 @@ import {
   type MachineRecord,
   type MachineStatus,
 } from '../../machine/record.ts';
-import { resolveMachineSize, type SizeFlags } from '../../machine/size.ts';
 import { sharedFolders } from '../../machine/shared-folders.ts';
+import { resolveMachineSize, type SizeFlags } from '../../machine/size.ts';
+import { machineFolder, machineSockets, writeRecord } from '../../machine/store.ts';
 import { note, print } from '../../terminal/output.ts';
-import { collect, type Command } from '../command.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
+import { collect, type Command } from '../command.ts';
 
 const INIT_ATTEMPTS = 5;
 

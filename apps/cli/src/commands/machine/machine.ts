@@ -10,8 +10,14 @@ import { leaveContexts, removeContexts } from '../../machine/contexts.ts';
 import { dockerEndpointOf } from '../../machine/docker-tls.ts';
 import { SHELLS, environmentLines, detectShell, type Shell } from '../../machine/environment.ts';
 import { sshFiles } from '../../machine/guest-config.ts';
-import { superviseMachine } from '../../machine/supervisor.ts';
 import { deleteMachine, stopMachine } from '../../machine/lifecycle.ts';
+import { keyOf } from '../../machine/published-ports.ts';
+import {
+  DEFAULT_MACHINE,
+  type Accelerator,
+  type MachineRecord,
+  type MachineStatus,
+} from '../../machine/record.ts';
 import { folderInMachine, sshArguments } from '../../machine/ssh-arguments.ts';
 import {
   machineFolder,
@@ -21,16 +27,10 @@ import {
   readStatus,
   requireRecord,
 } from '../../machine/store.ts';
-import { keyOf } from '../../machine/published-ports.ts';
-import {
-  DEFAULT_MACHINE,
-  type Accelerator,
-  type MachineRecord,
-  type MachineStatus,
-} from '../../machine/record.ts';
+import { superviseMachine } from '../../machine/supervisor.ts';
 import { note, print, printRaw, printList, type ListOptions } from '../../terminal/output.ts';
-import { addListOptions, type Command } from '../command.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
+import { addListOptions, type Command } from '../command.ts';
 import { registerMachineCreate, startAndUse } from './create.ts';
 
 /** Registers `swarm machine`, which manages local Linux VMs that run Skep. */

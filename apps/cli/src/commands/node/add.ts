@@ -3,6 +3,7 @@ import { Mutex } from '@skep/io/concurrency';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
+import { splitPair } from '../../flags/parse.ts';
 import { addHost, stepError, type AddPlan } from '../../hosts/add-host.ts';
 import { hostConnector } from '../../hosts/connect-host.ts';
 import { summarizeFailures, type HostFailure } from '../../hosts/host-failures.ts';
@@ -10,10 +11,9 @@ import { packageFromFile, packageFromInstallation } from '../../hosts/package-so
 import { parseSshAddress, renderSshAddress, type SshAddress } from '../../hosts/ssh-address.ts';
 import type { SshHost } from '../../hosts/ssh.ts';
 import { note, printRaw, type ListOptions } from '../../terminal/output.ts';
-import { action, addListOptions, collect, type Command } from '../command.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
+import { action, addListOptions, collect, type Command } from '../command.ts';
 import { printNodes, warnOnEvenManagers } from './list.ts';
-import { splitPair } from '../../flags/parse.ts';
 
 interface AddOptions extends ListOptions {
   readonly manager?: boolean;

@@ -1,21 +1,21 @@
 import { SwarmError, defined } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { note, noteWarnings, print, printObjects, type ListOptions } from '../../terminal/output.ts';
-import { action, addFormatOption, addListOptions, collect, type Command } from '../command.ts';
+import { splitPair } from '../../flags/parse.ts';
 import { terminalReader } from '../../terminal/locale.ts';
-import { waitForTasksToStop } from '../../wait/task-stop.ts';
+import { note, noteWarnings, print, printObjects, type ListOptions } from '../../terminal/output.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
 import { findFirstProblem, formatProblem } from '../../wait/slot-problems.ts';
+import { waitForTasksToStop } from '../../wait/task-stop.ts';
+import { action, addFormatOption, addListOptions, collect, type Command } from '../command.ts';
 import { addFilterOption, toQuery } from '../filters.ts';
-import { registerNodeAdd } from './add.ts';
-import { printNodes, warnOnEvenManagers } from './list.ts';
-import { registerNodeRm } from './remove.ts';
-import { splitPair } from '../../flags/parse.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
 import { followTransfers } from '../volume/follow.ts';
 import { confirmNodeData } from '../volume/node-data.ts';
 import { requirePlacements } from '../volume/placements.ts';
+import { registerNodeAdd } from './add.ts';
+import { printNodes, warnOnEvenManagers } from './list.ts';
+import { registerNodeRm } from './remove.ts';
 
 const FILTERS = ['name', 'id', 'label', 'node.label', 'role'];
 

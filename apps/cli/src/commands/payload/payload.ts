@@ -1,12 +1,12 @@
 import type { BodyOf } from '@skep/contract';
 import { defined, SwarmError } from '@skep/kernel';
 
+import { keyValues } from '../../flags/parse.ts';
 import { ago, print, printList, printObjects, shortId, type ListOptions } from '../../terminal/output.ts';
 import { action, addFormatOption, addListOptions, collect, type Command } from '../command.ts';
 import { addFilterOption, toQuery } from '../filters.ts';
 import { readBytes } from '../read-bytes.ts';
 import { registerRotate } from './rotate.ts';
-import { keyValues } from '../../flags/parse.ts';
 
 const FILTERS = ['name', 'id', 'label'];
 const EXAMPLE_NAMES = { secret: 'db_password', config: 'nginx_conf' };

@@ -3,8 +3,8 @@ import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { note, print } from '../../terminal/output.ts';
-import { action, collect, type Command } from '../command.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { action, collect, type Command } from '../command.ts';
 import { readBytes } from '../read-bytes.ts';
 
 interface RotateFlags extends WaitFlags {

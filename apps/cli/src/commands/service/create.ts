@@ -2,11 +2,11 @@ import { defined } from '@skep/kernel';
 
 import type { ServiceSpec } from '@skep/model';
 
-import { noteWarnings, print } from '../../terminal/output.ts';
-import { action, collect, type Command } from '../command.ts';
-import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
-import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { parseEnvironment, parseMode } from '../../flags/parse.ts';
+import { noteWarnings, print } from '../../terminal/output.ts';
+import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { action, collect, type Command } from '../command.ts';
+import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
 interface CreateFlags extends SpecFlags, WaitFlags {

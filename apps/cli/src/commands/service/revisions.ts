@@ -2,10 +2,10 @@ import type { ServiceRevisionView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { ago, noteWarnings, print, printList, type ListOptions } from '../../terminal/output.ts';
-import { action, addListOptions, type Command } from '../command.ts';
-import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { parseCount } from '../../flags/parse.ts';
+import { ago, noteWarnings, print, printList, type ListOptions } from '../../terminal/output.ts';
+import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { action, addListOptions, type Command } from '../command.ts';
 
 interface RollbackOptions extends WaitFlags {
   readonly revision?: string;

@@ -1,8 +1,8 @@
 import type { ServiceView } from '@skep/contract';
 
 import { print } from '../../terminal/output.ts';
-import { action, type Command } from '../command.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { action, type Command } from '../command.ts';
 
 /** Registers `swarm service pause`, `resume` and `pull`. */
 export function registerRollout(service: Command): void {

@@ -3,6 +3,8 @@ import { SwarmError } from '@skep/kernel';
 import type { PortConfig, ServiceMode, Task } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
+import { parseCount } from '../../flags/parse.ts';
+import { terminalReader } from '../../terminal/locale.ts';
 import {
   noteWarnings,
   print,
@@ -12,22 +14,20 @@ import {
   shortId,
   type ListOptions,
 } from '../../terminal/output.ts';
-import { action, addFormatOption, addListOptions, type Command } from '../command.ts';
-import { terminalReader } from '../../terminal/locale.ts';
-import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { findCrashLoops, formatProblem } from '../../wait/slot-problems.ts';
+import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
+import { action, addFormatOption, addListOptions, type Command } from '../command.ts';
 import { addFilterOption, toQuery } from '../filters.ts';
 import { imageTitle } from '../task/image-title.ts';
 import { registerLogs } from '../task/logs.ts';
 import { addTaskListOptions, printServiceTasks, type TaskListOptions } from '../task/task.ts';
 import { noteRemainingVolumes } from '../volume/placements.ts';
 import { registerServiceCreate } from './create.ts';
-import { parseCount } from '../../flags/parse.ts';
-import { registerRollout } from './rollout.ts';
-import { rolloutNote } from './rollout-notes.ts';
-import { registerServiceUpdate } from './update.ts';
 import { registerRevisions } from './revisions.ts';
+import { rolloutNote } from './rollout-notes.ts';
+import { registerRollout } from './rollout.ts';
+import { registerServiceUpdate } from './update.ts';
 
 const FILTERS = ['name', 'id', 'label', 'mode'];
 

@@ -2,7 +2,6 @@ import type { Command } from 'commander';
 
 import type { TaskSpec, UpdateConfig } from '@skep/model';
 
-import { collect } from '../command.ts';
 import {
   parseBytesFlag,
   parseCount,
@@ -12,6 +11,7 @@ import {
   parseNumber,
   splitWords,
 } from '../../flags/parse.ts';
+import { collect } from '../command.ts';
 
 /** The spec flags that `create` and `update` share, named as in Docker. */
 export interface SpecFlags {

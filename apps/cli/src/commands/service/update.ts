@@ -3,11 +3,11 @@ import { SwarmError } from '@skep/kernel';
 import { nextCount, type ServiceMode, type ServiceSpec } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
-import { noteWarnings, print } from '../../terminal/output.ts';
-import { action, collect, type Command } from '../command.ts';
-import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
-import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { parseCount, splitWords } from '../../flags/parse.ts';
+import { noteWarnings, print } from '../../terminal/output.ts';
+import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { action, collect, type Command } from '../command.ts';
+import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
 interface UpdateFlags extends SpecFlags, WaitFlags {

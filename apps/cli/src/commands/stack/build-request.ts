@@ -7,10 +7,10 @@ import { isRemoteContext, type BuildRecipe, type StackBuild } from '@skep/compos
 import { SwarmError, defined } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { openContext, withDockerfile, type BuildContext } from '../build/context.ts';
 import { isRemoteSource, parseAgents, parseContexts } from '../../flags/build.ts';
-import { openBuildSession, type SessionResources } from '../build/session.ts';
 import { buildQuery, type BuildLine } from '../build/build.ts';
+import { openContext, withDockerfile, type BuildContext } from '../build/context.ts';
+import { openBuildSession, type SessionResources } from '../build/session.ts';
 
 /** Converts the `build` section of a Compose service to the query string of `POST /build`. */
 function stackBuildQuery(

@@ -9,13 +9,13 @@ import type { BodyOf } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { sanitizeKeepingColors } from '../../terminal/sanitize.ts';
 import { note } from '../../terminal/output.ts';
+import { sanitizeKeepingColors } from '../../terminal/sanitize.ts';
 import { BuildSteps } from '../build/steps.ts';
-import { pinnedReference, type FindImage } from './pinned-reference.ts';
 import { sendBuild } from './build-request.ts';
-import { isLegacyBuildWarning } from './legacy-warnings.ts';
 import type { StackInput, StackText } from './input.ts';
+import { isLegacyBuildWarning } from './legacy-warnings.ts';
+import { pinnedReference, type FindImage } from './pinned-reference.ts';
 
 /** A step that takes longer is shown even though its cache status is unknown. */
 const REVEAL_AFTER_MS = 1000;

@@ -17,8 +17,8 @@ import {
 import { SwarmError, unwrap } from '@skep/kernel';
 
 import { note } from '../../terminal/output.ts';
-import { listMounted } from './mounted-files.ts';
 import { readBytes } from '../read-bytes.ts';
+import { listMounted } from './mounted-files.ts';
 import { printDeferred, type LocalWarning } from './plan.ts';
 
 export interface FileOptions {

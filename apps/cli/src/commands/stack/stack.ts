@@ -2,11 +2,14 @@ import type { Plan, ServiceView, StackRevisionView, StackView } from '@skep/cont
 import { SwarmError, defined } from '@skep/kernel';
 
 import { ago, print, printRaw, printJson, printList, type ListOptions } from '../../terminal/output.ts';
-import { action, addListOptions, collect, type Command } from '../command.ts';
-import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
-import { registerLogs } from '../task/logs.ts';
+import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
+import { action, addListOptions, collect, type Command } from '../command.ts';
 import { serviceNotes, printServices } from '../service/service.ts';
+import { registerLogs } from '../task/logs.ts';
+import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
+import { noteRemainingVolumes } from '../volume/placements.ts';
+import { printPlannedBuilds, withBuiltImages, withExistingImages } from './builds.ts';
 import {
   deployFromGit,
   parseSyncOptions,
@@ -16,7 +19,6 @@ import {
   addGitOptions,
   type GitOptions,
 } from './git.ts';
-import { printPlannedBuilds, withBuiltImages, withExistingImages } from './builds.ts';
 import { readInput, type FileOptions, type StackInput } from './input.ts';
 import { printDeferred, renderPlan } from './plan.ts';
 import {
@@ -25,8 +27,6 @@ import {
   type TemplateInput,
   type TemplateOptions,
 } from './template.ts';
-import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
-import { noteRemainingVolumes } from '../volume/placements.ts';
 
 interface PlanOptions extends FileOptions, GitOptions, TemplateOptions {
   readonly prune?: boolean;

@@ -6,13 +6,13 @@ import { describeEvent } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
 import { hostInfo } from '../../connection/host-info.ts';
-import { sanitizeLine } from '../../terminal/sanitize.ts';
-import { print, printJson, printObject, type ListOptions } from '../../terminal/output.ts';
-import { action, type Command } from '../command.ts';
 import { terminalReader } from '../../terminal/locale.ts';
+import { print, printJson, printObject, type ListOptions } from '../../terminal/output.ts';
+import { sanitizeLine } from '../../terminal/sanitize.ts';
+import { VERSION } from '../../version.ts';
+import { action, type Command } from '../command.ts';
 import { runDoctor } from '../doctor/doctor.ts';
 import { registerTop } from './top.ts';
-import { VERSION } from '../../version.ts';
 
 interface EventsOptions {
   readonly follow?: boolean;

@@ -9,11 +9,11 @@ import { SwarmError, defined, isSwarmError, parseDurationMs } from '@skep/kernel
 
 import type { Connection } from '../../connection/connection.ts';
 import { controlOutputFlow } from '../../connection/output-flow.ts';
-import { sanitizeLine } from '../../terminal/sanitize.ts';
+import { parseCount } from '../../flags/parse.ts';
 import { note } from '../../terminal/output.ts';
+import { sanitizeLine } from '../../terminal/sanitize.ts';
 import { action, type Command } from '../command.ts';
 import { findTask } from './find-task.ts';
-import { parseCount } from '../../flags/parse.ts';
 
 interface LogsOptions {
   readonly follow?: boolean;

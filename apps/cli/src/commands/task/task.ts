@@ -3,9 +3,8 @@ import { compareTaskStates, type Node, type Task } from '@skep/model';
 import { explainFinding, taskFacts, taskProblem, type NodeLookup, type Reader } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
-import { ago, print, printList, printObjects, shortId, type ListOptions } from '../../terminal/output.ts';
-import { action, addFormatOption, addListOptions, type Command } from '../command.ts';
 import { terminalReader } from '../../terminal/locale.ts';
+import { ago, print, printList, printObjects, shortId, type ListOptions } from '../../terminal/output.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
 import {
   findCrashLoops,
@@ -14,6 +13,7 @@ import {
   type MessageContext,
   type SlotProblem,
 } from '../../wait/slot-problems.ts';
+import { action, addFormatOption, addListOptions, type Command } from '../command.ts';
 import { addFilterOption, toQuery } from '../filters.ts';
 import { imageTitle } from './image-title.ts';
 

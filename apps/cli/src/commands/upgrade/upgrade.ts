@@ -2,8 +2,8 @@ import type { BodyOf, Client, UpgradeView } from '@skep/contract';
 import { SwarmError, defined, parseDurationMs } from '@skep/kernel';
 
 import { ago, note, print, printList, type ListOptions } from '../../terminal/output.ts';
-import { action, addListOptions, type Command } from '../command.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
+import { action, addListOptions, type Command } from '../command.ts';
 import { LEGACY_STEPS, renderPlan, stepOf, describeFailure } from './describe.ts';
 import { followUpgrade } from './follow.ts';
 import { sendPackage } from './send-package.ts';

@@ -2,10 +2,10 @@ import type { VolumePlacementView } from '@skep/contract';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 import { isNodeLocal, volumeStorageOf } from '@skep/model';
 
-import { confirmOnTerminal } from '../../terminal/prompts.ts';
 import type { Connection } from '../../connection/connection.ts';
 import { hostInfo } from '../../connection/host-info.ts';
 import { note, noteWarnings } from '../../terminal/output.ts';
+import { confirmOnTerminal } from '../../terminal/prompts.ts';
 import { listEngineVolumes, resolveNodes } from './copies.ts';
 import { WARNING_TIMEOUT_MS, boundServices, copyTitle, isNodeLost, readPlacements } from './placements.ts';
 

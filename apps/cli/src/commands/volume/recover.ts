@@ -9,12 +9,12 @@ import {
 } from '@skep/contract';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 
-import { confirmOnTerminal } from '../../terminal/prompts.ts';
 import type { Connection } from '../../connection/connection.ts';
 import { retryWhileNoLeader } from '../../connection/retry.ts';
 import { ago, noteWarnings, print, renderTable } from '../../terminal/output.ts';
-import { action, type Command } from '../command.ts';
+import { confirmOnTerminal } from '../../terminal/prompts.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
+import { action, type Command } from '../command.ts';
 import {
   addPassphraseOption,
   readPassphraseFile,

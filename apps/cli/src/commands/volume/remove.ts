@@ -1,9 +1,9 @@
 import { SwarmError } from '@skep/kernel';
 import { isNodeLocal } from '@skep/model';
 
-import { confirmOnTerminal, isInteractive } from '../../terminal/prompts.ts';
 import type { Connection } from '../../connection/connection.ts';
 import { note, noteWarnings, print } from '../../terminal/output.ts';
+import { confirmOnTerminal, isInteractive } from '../../terminal/prompts.ts';
 import { action, type Command } from '../command.ts';
 import { enginePath, readInventory, type Copy, type Inventory } from './copies.ts';
 import { copyTitle, isNodeLost, readPlacements } from './placements.ts';

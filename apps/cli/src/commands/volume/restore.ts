@@ -2,8 +2,8 @@ import type { BodyOf, Client } from '@skep/contract';
 import { defined, formatBytes } from '@skep/kernel';
 
 import { note, noteWarnings, print } from '../../terminal/output.ts';
-import { action, type Command } from '../command.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
+import { action, type Command } from '../command.ts';
 import { addPassphraseOption, readPassphraseFile, type PassphraseFlag } from './backup-jobs.ts';
 import { followTransfers } from './follow.ts';
 import { isMissingEndpoint, requirePlacements } from './placements.ts';

@@ -3,8 +3,8 @@ import { SwarmError, defined, formatBytes } from '@skep/kernel';
 import { isTransferActive } from '@skep/model';
 
 import { ago, noteWarnings, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
-import { action, addListOptions, type Command } from '../command.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
+import { action, addListOptions, type Command } from '../command.ts';
 import { followTransfers, transferTitle, waitForTransfers, waitForServices } from './follow.ts';
 import { boundServices, copyTitle, requirePlacements } from './placements.ts';
 

@@ -1,8 +1,8 @@
 import { defined } from '@skep/kernel';
 
+import { keyValues } from '../../flags/parse.ts';
 import { print } from '../../terminal/output.ts';
 import { action, collect, type Command } from '../command.ts';
-import { keyValues } from '../../flags/parse.ts';
 import { registerVolumeList } from './list.ts';
 import { registerRecover } from './recover.ts';
 import { registerVolumeRemove } from './remove.ts';

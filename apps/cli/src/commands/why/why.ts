@@ -1,3 +1,4 @@
+import type { Client } from '@skep/contract';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import type { Node, Service, Task } from '@skep/model';
 import {
@@ -16,17 +17,16 @@ import {
   type Finding,
   type Reader,
 } from '@skep/reasons';
-import type { Client } from '@skep/contract';
 
 import type { Connection } from '../../connection/connection.ts';
-import { print, printObject } from '../../terminal/output.ts';
-import { action, type Command } from '../command.ts';
 import { terminalLanguage, terminalReader } from '../../terminal/locale.ts';
+import { print, printObject } from '../../terminal/output.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
 import { slotName } from '../../wait/slot-problems.ts';
+import { action, type Command } from '../command.ts';
+import { formatNodeNames } from '../doctor/network.ts';
 import { findTask } from '../task/find-task.ts';
 import { renderReport, type Report } from './report.ts';
-import { formatNodeNames } from '../doctor/network.ts';
 
 const LOG_LINES = 20;
 const DATA_PATH_FINDINGS_MAX = 8;

@@ -12,8 +12,8 @@ import { routes } from '../../../navigation/routes.ts';
 import { Page } from '../../../ui/layout/page.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
 import { Pending } from '../../../ui/layout/states.tsx';
-import { JoiningNodes } from './joining-nodes.tsx';
 import { JoinMethods, type Role } from './join-methods.tsx';
+import { JoiningNodes } from './joining-nodes.tsx';
 
 /** Page that shows the join command and the nodes that join while it is open. */
 export function AddNodeScreen() {

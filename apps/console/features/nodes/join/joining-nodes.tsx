@@ -14,8 +14,8 @@ import { Bytes, Cpus, RelTime } from '../../../ui/format/quantity.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
 import { StateBadge } from '../../../ui/status/state-badge.tsx';
 import { StateGlyph } from '../../../ui/status/state-glyph.tsx';
-import { joinProgressOf, isStuck } from './join-progress.ts';
 import { digestInToken, installMethodOf, joinAddress, probeCommand } from './join-command.ts';
+import { joinProgressOf, isStuck } from './join-progress.ts';
 
 /** Delay before the troubleshooting checklist opens. */
 const HELP_DELAY_MS = 60_000;

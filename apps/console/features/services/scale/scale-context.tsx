@@ -4,9 +4,9 @@ import { createContext, useContext, useMemo, useSyncExternalStore, type ReactNod
 
 import { useLive, useWaitForRevision } from '../../../live/live.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
+import { offerScaleUndo, sendScale } from './scale-change.ts';
 import type { ScaleState } from './scale-decision.ts';
 import { ScaleSteps, type Scaling } from './scale-steps.ts';
-import { offerScaleUndo, sendScale } from './scale-change.ts';
 
 /** Clicks within this time are merged into one change. */
 const DEBOUNCE_MS = 600;

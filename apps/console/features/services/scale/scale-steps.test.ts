@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
-import { ScaleSteps } from './scale-steps.ts';
 import type { ScaleChange } from './scale-change.ts';
+import { ScaleSteps } from './scale-steps.ts';
 
 /** Sets up a service `web`. The test controls the manager's response and the end of the debounce. */
 function setUp(replicas: number) {

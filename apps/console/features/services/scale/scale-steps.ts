@@ -1,6 +1,6 @@
 import { ApiError } from '../../../api/http.ts';
-import { decide, applyStep, type ScaleState, type Steps } from './scale-decision.ts';
 import type { ScaleChange } from './scale-change.ts';
+import { decide, applyStep, type ScaleState, type Steps } from './scale-decision.ts';
 
 /** A scale operation, from the first click until the service has the target count. */
 export interface Scaling extends Steps {

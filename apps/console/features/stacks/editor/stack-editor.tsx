@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';
-import { PlanPanel, Diagnostics, isDrifted } from '../../../components/changes/plan-panel.tsx';
 import { PlanDuration } from '../../../components/changes/plan-duration.tsx';
+import { PlanPanel, Diagnostics, isDrifted } from '../../../components/changes/plan-panel.tsx';
 import { YamlEditor, type YamlEditorHandle } from '../../../components/changes/yaml-editor.tsx';
 import { useWaitForRevision } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';

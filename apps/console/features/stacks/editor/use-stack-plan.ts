@@ -5,8 +5,8 @@ import { useCallback, useMemo, useState } from 'react';
 import type { BodyOf, FieldProblem, Plan } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import type { QueryResult } from '../../../api/use-request.ts';
 import { usePlanQuery } from '../../../api/use-plan-query.ts';
+import type { QueryResult } from '../../../api/use-request.ts';
 import { SOURCE_BYTES_MAX, textOf, usedVariables } from '../../../edit/files/stack-files.ts';
 import type { EditorDiagnostic } from '../../../edit/yaml/code-mirror.ts';
 import { toProblem } from '../../../ui/status/problem.tsx';

@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { StackGitView } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import { useMutation } from '../../../api/use-request.ts';
 import { usePolling } from '../../../api/use-polling.ts';
+import { useMutation } from '../../../api/use-request.ts';
 import { useWaitForRevision } from '../../../live/live.tsx';
 import { principalName } from '../../../live/principal-name.ts';
 import type { StackRow } from '../../../live/rows.ts';

@@ -18,8 +18,8 @@ import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { BackupJobStatus } from '../../backups/backup-job-status.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { useCan } from '../../session/session.tsx';
-import { RecoveryPlan } from './recovery-plan.tsx';
 import { TransferList } from '../transfer-list.tsx';
+import { RecoveryPlan } from './recovery-plan.tsx';
 
 /** Page that guides the recovery of a lost node or cluster: restore volumes, restore images, resume backups. */
 export function RecoveryScreen() {

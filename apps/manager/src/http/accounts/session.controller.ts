@@ -5,20 +5,20 @@ import type { BootstrapView, MeView, RequestOf, SetupTokenView } from '@skep/con
 import type { ControlPlane } from '@skep/controlplane';
 import { isSwarmError } from '@skep/kernel';
 
+import { deployerPermissionsIn } from '../../access/authorization.ts';
+import type { Principal } from '../../access/principal.ts';
+import { FailureAudit } from '../../audit/failure-audit.ts';
 import { formatSessionCookie } from '../../auth/cookies.ts';
 import { PasswordLinks } from '../../auth/password-links.ts';
-import type { Principal } from '../../access/principal.ts';
 import { SessionService, type OpenedSession } from '../../auth/session.service.ts';
 import { SetupService } from '../../auth/setup.service.ts';
-import { deployerPermissionsIn } from '../../access/authorization.ts';
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { FailureAudit } from '../../audit/failure-audit.ts';
-import { acceptsNewNames, withAcceptedRole } from '../../request/released-clients.ts';
-import { contextOf, type Caller } from '../../request/request-context.ts';
 import { BUILD, type ManagerConfig } from '../../core/config.ts';
 import { CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
-import { UsersService } from './users.service.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { acceptsNewNames, withAcceptedRole } from '../../request/released-clients.ts';
+import { contextOf, type Caller } from '../../request/request-context.ts';
 import { toMeView } from '../../views/views.ts';
+import { UsersService } from './users.service.ts';
 
 @Controller()
 export class SessionController {

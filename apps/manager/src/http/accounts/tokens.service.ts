@@ -11,11 +11,11 @@ import type { ReadTx } from '@skep/store';
 
 import { newCredential } from '../../access/credential.ts';
 import type { Principal } from '../../access/principal.ts';
+import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';
+import { CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { Writer } from '../../audit/writer.ts';
-import { CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toTokenView } from '../../views/views.ts';
 
 const TOKEN_PREFIX = 'SKEP-';

@@ -4,10 +4,10 @@ import type { Request } from 'express';
 import { ROLE_PERMISSIONS, type RequestOf, type ResponseOf, type UserView } from '@skep/contract';
 import { Role, UserRole } from '@skep/model';
 
+import { PasswordLinks } from '../../auth/password-links.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { acceptsNewNames } from '../../request/released-clients.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { PasswordLinks } from '../../auth/password-links.ts';
 import { UsersService } from './users.service.ts';
 
 @Controller()

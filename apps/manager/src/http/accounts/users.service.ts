@@ -15,13 +15,13 @@ import {
 import { resolveUser } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
+import { Writer } from '../../audit/writer.ts';
 import { PasswordHasher } from '../../auth/password.ts';
 import { SessionService } from '../../auth/session.service.ts';
 import { Ids } from '../../core/ids.ts';
+import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { Writer } from '../../audit/writer.ts';
-import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toTokenView, toUserView } from '../../views/views.ts';
 
 @Injectable()

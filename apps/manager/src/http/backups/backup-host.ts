@@ -4,9 +4,9 @@ import { openStorage } from '@skep/controlplane/backups';
 import type { Clock } from '@skep/kernel';
 
 import type { ManagerConfig } from '../../core/config.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
 import { checkHistory } from '../../history/history-copy.ts';
 import { HistorySaver } from '../../history/history-saver.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
 
 /** Gives the control plane's backup loop its storage and the history database, which starts after the control plane. */
 @Injectable()

@@ -10,11 +10,11 @@ import { nextBackupTime } from '@skep/orchestrator';
 import { removeBackupPlan, setBackupPlan } from '@skep/orchestrator/control/backup';
 
 import { AuditLog } from '../../audit/audit-log.ts';
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { Ids } from '../../core/ids.ts';
-import type { Caller } from '../../request/request-context.ts';
 import { Writer, toUpdateContext } from '../../audit/writer.ts';
+import { Ids } from '../../core/ids.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { toJobView, toRecordView, toScheduleSettings, toStoredTiming } from './backup-views.ts';
 
 /** Shorter than the 30 seconds for which a follower waits for the leader. */

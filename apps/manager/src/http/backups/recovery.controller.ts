@@ -8,11 +8,11 @@ import type { Clock, RandomBytes } from '@skep/kernel';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 
 import { AuditLog } from '../../audit/audit-log.ts';
+import { Writer } from '../../audit/writer.ts';
+import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
+import { HistorySaver } from '../../history/history-saver.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { Writer } from '../../audit/writer.ts';
-import { HistorySaver } from '../../history/history-saver.ts';
-import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toHistoryView } from './backup-views.ts';
 
 /** REST endpoints for disaster recovery: the unlock key and a backup of the state. */

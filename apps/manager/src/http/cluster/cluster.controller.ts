@@ -8,15 +8,15 @@ import { Cluster, ClusterSpec } from '@skep/model';
 import { requireCluster, updateCluster } from '@skep/orchestrator/control/cluster';
 
 import { AuditLog } from '../../audit/audit-log.ts';
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { findNode } from '../../core/lookup.ts';
-import type { Caller } from '../../request/request-context.ts';
 import { versionOf } from '../../audit/targets.ts';
-import { validateValue } from '../../request/validate.ts';
 import { Writer, toUpdateContext } from '../../audit/writer.ts';
+import { findNode } from '../../core/lookup.ts';
 import { CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
-import { toClusterView } from '../../views/views.ts';
 import { RaftReporter } from '../../health/raft-reporter.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { validateValue } from '../../request/validate.ts';
+import { toClusterView } from '../../views/views.ts';
 
 /** The settings that are not part of the spec. */
 const ExtraSettings = Cluster.pick({

@@ -5,11 +5,11 @@ import type { StreamItem } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 import type { HostRequest } from '@skep/wire';
 
+import { HostsService } from '../../agents/hosts.service.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { isAny, toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { kindOf, toContainerView } from './host-views.ts';
-import { HostsService } from '../../agents/hosts.service.ts';
 
 const TAIL_DEFAULT = 100;
 const LOGS_MS = 10_000;

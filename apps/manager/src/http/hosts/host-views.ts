@@ -4,9 +4,9 @@ import { imagesOf } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@skep/wire';
 
+import type { NodeRef } from '../../agents/hosts.service.ts';
 import { lookupNames, namesOf } from './image-names.ts';
 import { ambiguousTags } from './image-resolution.ts';
-import type { NodeRef } from '../../agents/hosts.service.ts';
 
 export function toContainerView(at: NodeRef, container: HostContainer): ContainerView {
   const { taskId, error, startedAtMs, finishedAtMs, health, labels, ...rest } = container;

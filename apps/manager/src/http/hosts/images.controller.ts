@@ -4,11 +4,11 @@ import type { RequestOf, ResponseOf } from '@skep/contract';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 import { supports } from '@skep/model';
 
+import { HostsService, type NodeRef } from '../../agents/hosts.service.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toImageViews } from './host-views.ts';
-import { HostsService, type NodeRef } from '../../agents/hosts.service.ts';
 import { ANY_NODE, exactImage, type ExactImage } from './image-resolution.ts';
 import { imageNeeds, isDeletedBy } from './prune-needs.ts';
 

@@ -1,8 +1,8 @@
 import type { PruneItem } from '@skep/contract';
 import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@skep/wire';
 
-import { lookupNames, namesOf } from './image-names.ts';
 import type { NodeRef } from '../../agents/hosts.service.ts';
+import { lookupNames, namesOf } from './image-names.ts';
 import type { ImageNeed } from './prune-needs.ts';
 
 type Kind = PruneItem['kind'];

@@ -6,9 +6,9 @@ import { SwarmError, toErrorRecord } from '@skep/kernel';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
 import { assertAccess, deployerPermissionsIn } from '../../access/authorization.ts';
+import { HOST_WORK_MS, HostsService, type NodeRef } from '../../agents/hosts.service.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { HOST_WORK_MS, HostsService, type NodeRef } from '../../agents/hosts.service.ts';
 import { imageNeeds, servicesBoundTo } from './prune-needs.ts';
 import { planPruneOf } from './prune-plan.ts';
 

@@ -9,11 +9,11 @@ import type { Request, Response } from 'express';
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
+import { HOST_WORK_MS, HostsService } from '../../agents/hosts.service.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toVolumeView } from './host-views.ts';
-import { HOST_WORK_MS, HostsService } from '../../agents/hosts.service.ts';
 
 @Controller()
 export class VolumesController {

@@ -5,14 +5,14 @@ import type { ControlPlane } from '@skep/controlplane';
 import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
 import { resolveNetwork } from '@skep/orchestrator/control/resolve';
 
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { Ids } from '../../core/ids.ts';
-import { hasLabel, isAny, toPage } from '../../request/list.ts';
-import { nodeName } from '../../core/lookup.ts';
-import type { Caller } from '../../request/request-context.ts';
 import { specTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';
+import { Ids } from '../../core/ids.ts';
+import { nodeName } from '../../core/lookup.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { hasLabel, isAny, toPage } from '../../request/list.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { stackLabel } from '../../views/views.ts';
 
 @Controller()

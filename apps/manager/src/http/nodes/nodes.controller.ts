@@ -3,8 +3,8 @@ import { Controller, Inject } from '@nestjs/common';
 import type { NodeView, RequestOf, ResponseOf } from '@skep/contract';
 import type { Reader } from '@skep/reasons';
 
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Localized } from '../../core/localized.decorator.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { NodesService } from './nodes.service.ts';
 

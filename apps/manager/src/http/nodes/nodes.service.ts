@@ -10,14 +10,14 @@ import { updateNode } from '@skep/orchestrator/control/node';
 import { nodeProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import { hasLabel, isAny, toPage } from '../../request/list.ts';
+import { versionOf } from '../../audit/targets.ts';
+import { Writer, toUpdateContext } from '../../audit/writer.ts';
 import { LeaderClient } from '../../core/leader-client.ts';
 import { findNode, nodeName } from '../../core/lookup.ts';
-import type { Caller } from '../../request/request-context.ts';
-import { versionOf } from '../../audit/targets.ts';
-import { validateValue } from '../../request/validate.ts';
-import { Writer, toUpdateContext } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { hasLabel, isAny, toPage } from '../../request/list.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { validateValue } from '../../request/validate.ts';
 import { withWhy } from '../../views/findings.ts';
 import { markStale, type Freshness } from '../../views/node-freshness.ts';
 

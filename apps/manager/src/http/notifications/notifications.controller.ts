@@ -9,11 +9,11 @@ import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { removeNotificationChannel, setNotificationChannel } from '@skep/orchestrator/control/notification';
 
 import { AuditLog } from '../../audit/audit-log.ts';
+import { Writer } from '../../audit/writer.ts';
+import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { Writer } from '../../audit/writer.ts';
 import { toStoredChannel } from './channel-input.ts';
-import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toChannelSettings } from './channel-view.ts';
 import { NOTIFICATION_LOOP } from './notifications.provider.ts';
 

@@ -9,10 +9,10 @@ import { SwarmError, type Clock } from '@skep/kernel';
 import { resolveSecret } from '@skep/orchestrator/control/resolve';
 
 import { AuditLog } from '../../audit/audit-log.ts';
-import type { Caller } from '../../request/request-context.ts';
 import { specTarget } from '../../audit/targets.ts';
-import { RateLimiter } from '../../request/rate-limiter.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
+import { RateLimiter } from '../../request/rate-limiter.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { userKeyOf } from '../../ws/open-sockets.ts';
 
 /** Enough to check a list of old passwords by hand, too few for a dictionary attack. */

@@ -15,12 +15,12 @@ import {
 } from '@skep/orchestrator/control/payload';
 import { resolveConfig, resolveSecret } from '@skep/orchestrator/control/resolve';
 
-import { Ids } from '../../core/ids.ts';
-import { hasLabel, toPage, type ListFacts } from '../../request/list.ts';
-import type { Caller } from '../../request/request-context.ts';
 import { specTarget, versionOf } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';
+import { Ids } from '../../core/ids.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { hasLabel, toPage, type ListFacts } from '../../request/list.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { stackLabel, toConfigDataView, toConfigView, toSecretView } from '../../views/views.ts';
 
 @Injectable()

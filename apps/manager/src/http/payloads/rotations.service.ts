@@ -12,11 +12,11 @@ import {
 } from '@skep/orchestrator/control/rotate-payload';
 
 import { assertAccess } from '../../access/authorization.ts';
-import { Ids } from '../../core/ids.ts';
-import type { Caller } from '../../request/request-context.ts';
 import { specTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';
+import { Ids } from '../../core/ids.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { toConfigView, toSecretView, toServiceView } from '../../views/views.ts';
 
 type PayloadKind = 'secret' | 'config';

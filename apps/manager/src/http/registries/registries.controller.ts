@@ -6,12 +6,12 @@ import { defined } from '@skep/kernel';
 import type { Login } from '@skep/model';
 import { removeRegistryCredentials, setRegistryCredentials } from '@skep/orchestrator/control/credentials';
 
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { Writer } from '../../audit/writer.ts';
-import { CONTROL_PLANE } from '../../core/tokens.ts';
 
 /**
  * REST endpoints for registry credentials. Responses contain usernames only; passwords and tokens go only to a node

@@ -7,9 +7,9 @@ import type { Service, Task } from '@skep/model';
 import { resolveService } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
-import type { Caller } from '../../request/request-context.ts';
 import { HostsService, unavailableReason } from '../../agents/hosts.service.ts';
 import { ImagePins } from '../../planning/image-pins.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { isRunByAll, tagOf } from './image-tag.ts';
 import { ServicesService } from './services.service.ts';
 

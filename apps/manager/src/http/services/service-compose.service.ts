@@ -17,10 +17,10 @@ import {
 import { ServiceSpec } from '@skep/model';
 import { resolveService } from '@skep/orchestrator/control/resolve';
 
+import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { isMaskedFor, mask } from '../../masking/mask.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { validateValue } from '../../request/validate.ts';
-import { isMaskedFor, mask } from '../../masking/mask.ts';
-import { CONTROL_PLANE } from '../../core/tokens.ts';
 
 interface StoredService {
   readonly id: string;

@@ -1,8 +1,8 @@
 import { Store, type ReadTx, type WriteTx } from '@skep/store';
 import { expect, test, vi } from 'vitest';
 
-import { LANGUAGES } from '@skep/reasons/languages';
 import type { Task } from '@skep/model';
+import { LANGUAGES } from '@skep/reasons/languages';
 
 import { snapshotNodes } from '../../views/findings.ts';
 import { ServiceJsonCache, subjectOf, viewOf } from './service-views.ts';

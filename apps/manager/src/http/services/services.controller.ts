@@ -4,10 +4,10 @@ import type { RequestOf, ResponseOf, ServiceView } from '@skep/contract';
 import { coded } from '@skep/controlplane/audit';
 import type { Reader } from '@skep/reasons';
 
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Localized } from '../../core/localized.decorator.ts';
-import type { Caller } from '../../request/request-context.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { ImageUpdater } from './image-updater.ts';
 import { RollbackImages } from './rollback-images.ts';
 import { ServiceComposeService } from './service-compose.service.ts';

@@ -29,17 +29,17 @@ import {
 import type { Reader } from '@skep/reasons';
 import type { WriteTx } from '@skep/store';
 
-import { Ids } from '../../core/ids.ts';
-import { hasLabel, isAny, toPage } from '../../request/list.ts';
-import { listResponse } from '../../request/list-response.ts';
-import type { Caller } from '../../request/request-context.ts';
 import { specTarget, versionOf } from '../../audit/targets.ts';
-import { validateValue } from '../../request/validate.ts';
 import { Writer } from '../../audit/writer.ts';
+import { Ids } from '../../core/ids.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
+import { ImagePins } from '../../planning/image-pins.ts';
+import { listResponse } from '../../request/list-response.ts';
+import { hasLabel, isAny, toPage } from '../../request/list.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { validateValue } from '../../request/validate.ts';
 import { snapshotNodes, nodesOf } from '../../views/findings.ts';
 import { stackLabel, toServiceView } from '../../views/views.ts';
-import { ImagePins } from '../../planning/image-pins.ts';
 import { ServiceJsonCache, subjectOf, viewOf } from './service-views.ts';
 
 /** A service reference and the expected version. */

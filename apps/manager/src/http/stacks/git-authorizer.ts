@@ -1,13 +1,13 @@
 import type { ControlPlane } from '@skep/controlplane';
-import { isLoopbackHost, unwrap } from '@skep/kernel';
 import { isMetadataAddress } from '@skep/controlplane';
 import { invalidField, type AddressCheck } from '@skep/controlplane/gitops';
+import { isLoopbackHost, unwrap } from '@skep/kernel';
 import type { StackGitOwner } from '@skep/model';
 
+import { authorize } from '../../access/authorization.ts';
+import { loopbackDeniedError, mayReachLoopback } from '../../access/loopback.ts';
 import { localPrincipal, type Principal } from '../../access/principal.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { loopbackDeniedError, mayReachLoopback } from '../../access/loopback.ts';
-import { authorize } from '../../access/authorization.ts';
 
 /** Returns the owner record of the principal that connects a stack to Git. */
 export function ownerOf({ kind, id, name, userId, tokenId }: Principal): StackGitOwner {

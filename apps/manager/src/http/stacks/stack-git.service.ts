@@ -9,12 +9,12 @@ import type { StackGit } from '@skep/model';
 import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { changeStackGit, requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
-import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
 import { apiUrl, type ManagerConfig } from '../../core/config.ts';
-import { ownerOf } from './git-authorizer.ts';
-import { toGitView, webhookPath } from '../../views/git-view.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { toGitView, webhookPath } from '../../views/git-view.ts';
+import { ownerOf } from './git-authorizer.ts';
 import { GIT_SYNC, type GitSync } from './git-sync.provider.ts';
 
 /** Timeout for Git operations. A follower that forwarded the request gives up after 30 s. */

@@ -6,12 +6,12 @@ import { ServicePlanner, StackDeployer } from '@skep/controlplane/stacks';
 import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
 
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import type { Caller } from '../../request/request-context.ts';
-import { HistoryReader } from '../../history/history-reader.ts';
 import { assertAccess } from '../../access/authorization.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { HistoryReader } from '../../history/history-reader.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { toPage } from '../../request/list.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { servicesOfStack, toStackView } from '../../views/views.ts';
 
 @Controller()

@@ -10,12 +10,12 @@ import { SwarmError, type Clock } from '@skep/kernel';
 
 import { networkOf } from '../../auth/sign-in-throttle.ts';
 import { LeaderClient } from '../../core/leader-client.ts';
-import { contextOf } from '../../request/request-context.ts';
-import { RateLimiter } from '../../request/rate-limiter.ts';
-import { webhookPath } from '../../views/git-view.ts';
-import { isSame, proofOf, signatureOf } from './webhook-signature.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
+import { RateLimiter } from '../../request/rate-limiter.ts';
+import { contextOf } from '../../request/request-context.ts';
+import { webhookPath } from '../../views/git-view.ts';
 import { GIT_SYNC, type GitSync } from './git-sync.provider.ts';
+import { isSame, proofOf, signatureOf } from './webhook-signature.ts';
 
 /** GitHub sends payloads of up to 25 MB. The body is only hashed, never buffered. */
 const BODY_BYTES_MAX = 25 * 1024 * 1024;

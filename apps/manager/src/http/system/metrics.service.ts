@@ -8,12 +8,12 @@ import { Counter, Histogram, Registry, collectDefaultMetrics } from 'prom-client
 
 import type { ManagerConfig } from '../../core/config.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
+import { HealthService } from '../../health/health.service.ts';
 import { SocketAdapter } from '../../ws/socket-adapter.ts';
-import { UsageMetricsService } from './usage-metrics.service.ts';
 import { clusterSamples } from './cluster-samples.ts';
 import { GaugeSet, type Sample } from './gauges.ts';
-import { HealthService } from '../../health/health.service.ts';
 import { FAILURE_REASONS, FailureWatch } from './task-failures.ts';
+import { UsageMetricsService } from './usage-metrics.service.ts';
 
 const DISK_STATES = ['ok', 'slow', 'full'] as const satisfies readonly ControlPlaneStatus['disk'][];
 

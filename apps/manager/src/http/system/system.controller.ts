@@ -3,18 +3,18 @@ import type { Request, Response } from 'express';
 
 import { API_PREFIX, toOpenApi, type HealthView } from '@skep/contract';
 
-import { Authenticator } from '../../auth/authenticator.ts';
-import { actorOf } from '../../access/principal.ts';
 import { assertAccess } from '../../access/authorization.ts';
+import { actorOf } from '../../access/principal.ts';
 import { AUDIT_PATH, AuditLog, parseNote } from '../../audit/audit-log.ts';
+import { Authenticator } from '../../auth/authenticator.ts';
+import { HealthService } from '../../health/health.service.ts';
 import { Handles } from '../../request/endpoint.decorator.ts';
 import { contextOf } from '../../request/request-context.ts';
 import { unknownRoute } from '../../request/unknown-route.ts';
 import { EXEC_AUDIT_PATH, ExecAuditor } from '../../ws/exec-auditor.ts';
-import type { UsageMetrics } from './usage-metrics.ts';
-import { USAGE_METRICS_PATH, UsageMetricsService } from './usage-metrics.service.ts';
-import { HealthService } from '../../health/health.service.ts';
 import { MetricsService } from './metrics.service.ts';
+import { USAGE_METRICS_PATH, UsageMetricsService } from './usage-metrics.service.ts';
+import type { UsageMetrics } from './usage-metrics.ts';
 
 @Controller()
 export class SystemController {

@@ -3,8 +3,8 @@ import { defined } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
 
 import { nodeName, taskName } from '../../core/lookup.ts';
-import { firstByName } from './series-limit.ts';
 import { isRunning } from '../usage/current-usage.ts';
+import { firstByName } from './series-limit.ts';
 
 /** Metric names by usage field. They are documented in docs/operations/monitoring.md. */
 const NODE_METRICS = {

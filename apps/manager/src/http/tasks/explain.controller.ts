@@ -19,13 +19,11 @@ import {
 } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { nodeName, taskName } from '../../core/lookup.ts';
 import { Localized } from '../../core/localized.decorator.ts';
-import type { Caller } from '../../request/request-context.ts';
+import { nodeName, taskName } from '../../core/lookup.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
-import { LogCollector } from '../../ws/log-collector.ts';
-import { NodesService } from '../nodes/nodes.service.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
 import {
   nodesOf,
   problemOfService,
@@ -33,6 +31,8 @@ import {
   withWhy,
   type ExplainContext,
 } from '../../views/findings.ts';
+import { LogCollector } from '../../ws/log-collector.ts';
+import { NodesService } from '../nodes/nodes.service.ts';
 
 const ATTEMPTS_MAX = 10;
 const LINES = 20;

@@ -9,16 +9,16 @@ import { resolveService, resolveTask } from '@skep/orchestrator/control/resolve'
 import { taskFacts, taskProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import { Handles, Input } from '../../request/endpoint.decorator.ts';
-import { hasLabel, isAny, toPage, type ListFacts } from '../../request/list.ts';
-import { listResponse } from '../../request/list-response.ts';
-import { findNode, taskName } from '../../core/lookup.ts';
-import { Localized } from '../../core/localized.decorator.ts';
-import { LogCollector } from '../../ws/log-collector.ts';
-import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
-import { snapshotNodes, problemOfTask, withWhy } from '../../views/findings.ts';
 import { HostsService } from '../../agents/hosts.service.ts';
+import { Localized } from '../../core/localized.decorator.ts';
+import { findNode, taskName } from '../../core/lookup.ts';
+import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
+import { Handles, Input } from '../../request/endpoint.decorator.ts';
+import { listResponse } from '../../request/list-response.ts';
+import { hasLabel, isAny, toPage, type ListFacts } from '../../request/list.ts';
+import { snapshotNodes, problemOfTask, withWhy } from '../../views/findings.ts';
 import { servicesOfStack } from '../../views/views.ts';
+import { LogCollector } from '../../ws/log-collector.ts';
 
 /** The console shows the rest of the task while it waits. */
 const PROBES_MS = 5_000;

@@ -14,11 +14,11 @@ import {
 } from '@skep/orchestrator/control/upgrade';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { Ids } from '../../core/ids.ts';
-import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
+import { Ids } from '../../core/ids.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
 
 /** REST endpoints that upload packages and start, resume or cancel a cluster upgrade. The leader runs the upgrade. */
 @Controller()

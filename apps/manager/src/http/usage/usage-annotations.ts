@@ -6,8 +6,8 @@ import { defined, errorMessage } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
 import { taskName } from '../../core/lookup.ts';
-import { HistoryReader } from '../../history/history-reader.ts';
 import { LOGGER } from '../../core/tokens.ts';
+import { HistoryReader } from '../../history/history-reader.ts';
 import type { UsageTarget } from './usage-target.ts';
 
 /** More than a chart can show. */

@@ -11,11 +11,11 @@ import {
 import { SwarmError, defined, errorMessage, type Clock } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import { UsageHours } from '../../history/usage-hours.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
+import { UsageHours } from '../../history/usage-hours.ts';
 import { recommendationFacts } from './recommendation-facts.ts';
-import { UsageAnnotations } from './usage-annotations.ts';
 import { recommendResources } from './recommendation.ts';
+import { UsageAnnotations } from './usage-annotations.ts';
 import { targetOf, type UsageTarget } from './usage-target.ts';
 
 const RANGE_MS = 3_600_000;

@@ -8,6 +8,8 @@ import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, decodeCbor, encodeCbor, type Clock } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
+import { nodeName, taskName } from '../../core/lookup.ts';
+import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { CBOR_TYPE } from '../../request/body.ts';
 import { Handles, Input } from '../../request/endpoint.decorator.ts';
 import {
@@ -19,10 +21,8 @@ import {
   type ListQuery,
   type Page,
 } from '../../request/list.ts';
-import { nodeName, taskName } from '../../core/lookup.ts';
 import { contextOf } from '../../request/request-context.ts';
 import { unknownRoute } from '../../request/unknown-route.ts';
-import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { isRunning, usageOfNode, usageOfService, usageOfTask } from './current-usage.ts';
 import { UsageHistoryService } from './usage-history.service.ts';
 import { USAGE_CHANGES_PATH } from './usage-leader-client.ts';

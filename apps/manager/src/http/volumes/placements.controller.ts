@@ -9,10 +9,10 @@ import { resolveService } from '@skep/orchestrator/control/resolve';
 import { copiesOnNode, forgetVolume, useVolume } from '@skep/orchestrator/control/volumes/volume';
 import type { ReadTx } from '@skep/store';
 
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { lastBackups, toPlacementView } from './volume-views.ts';
 
 /** REST endpoints for the locations of volume copies and the services bound to them. */

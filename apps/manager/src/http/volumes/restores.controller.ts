@@ -10,11 +10,11 @@ import { endRecovery } from '@skep/orchestrator/control/volumes/volume';
 import { recoverVolumes, restoreVolume } from '@skep/orchestrator/control/volumes/volume-restore';
 import type { WriteTx } from '@skep/store';
 
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { Ids } from '../../core/ids.ts';
-import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
+import { Ids } from '../../core/ids.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { startedResponse, transferResponse } from './volume-views.ts';
 
 /** `restoreVolume` responds after this time at the latest, before a follower gives up on the leader. */

@@ -11,11 +11,11 @@ import {
 } from '@skep/orchestrator/control/volumes/volume-transfer';
 
 import { assertAccess } from '../../access/authorization.ts';
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { Ids } from '../../core/ids.ts';
-import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
+import { Ids } from '../../core/ids.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { startedResponse, toTransferView, transferResponse } from './volume-views.ts';
 
 /** REST endpoints that move volumes and report the progress of moves and restores. */

@@ -3,6 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import { backupNamePrefix } from '@skep/orchestrator';
 
+import type { BackupStorage } from '../backup-storage.ts';
 import {
   openBackupFile,
   readBackupHeader,
@@ -10,7 +11,6 @@ import {
   type BackupHeader,
   type BackupKey,
 } from '../format/backup-file.ts';
-import type { BackupStorage } from '../backup-storage.ts';
 import { dataFileName, describeCopy, headFileName, scopeOf, type CopyId } from './archive-names.ts';
 
 /** The longest time that archive work blocks the event loop, apart from encrypting a pack. */

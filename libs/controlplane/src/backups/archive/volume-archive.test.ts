@@ -6,9 +6,9 @@ import { describe, expect, test } from 'vitest';
 import { testSize } from '@skep/kernel/testing';
 import { CHUNK_BYTES, type TreeRecord } from '@skep/wire';
 
+import { tarCopies } from './tar-names.ts';
 import { ArchiveFixture, STAMP, backupOf } from './testing/archive-fixture.ts';
 import { digestOf, entryOf, treeOf, type FakeTree } from './testing/fake-node.ts';
-import { tarCopies } from './tar-names.ts';
 
 const DIRECTORY = { mode: 0o040755 };
 const TARGET = { nodeId: 'n1', transferId: 't1', volume: 'restored' };

@@ -3,10 +3,10 @@ import type { BackupRecord, BackupVolumes, Labels, SavedImage, SavedVolume } fro
 import { nodeTitle } from '@skep/orchestrator';
 import { encodeTreeRecord, type TreeRecord } from '@skep/wire';
 
-import { BackupKey } from '../format/backup-file.ts';
 import type { NodeVolumes } from '../../broker/node-volumes.ts';
 import type { ReadsState } from '../../state/state-access.ts';
 import type { BackupStorage } from '../backup-storage.ts';
+import { BackupKey } from '../format/backup-file.ts';
 import { listImages, listVolumes, prune, type ArchivedVolume, type PruneOptions } from './archive-catalog.ts';
 import { ArchiveFiles, type BackupStamp } from './archive-files.ts';
 import { describeCopy, headNames, type CopyId } from './archive-names.ts';

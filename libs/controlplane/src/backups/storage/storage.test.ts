@@ -18,10 +18,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BackupDestinationSpec, type BackupBucket } from '@skep/model';
 
 import { TinyS3 } from '../../testing/tiny-s3.ts';
+import { isMetadataAddress } from '../../transport/metadata-address.ts';
 import type { BackupStorage } from '../backup-storage.ts';
 import { openStorage } from './open-storage.ts';
 import { bucketUrl } from './s3-storage.ts';
-import { isMetadataAddress } from '../../transport/metadata-address.ts';
 
 const WRITER = {
   nodeId: 'n1',

@@ -5,13 +5,13 @@ import type { Clock, Timers } from '@skep/kernel';
 import type { ReadTx, WriteTx } from '@skep/store';
 import { pino } from 'pino';
 
+import { Dispatcher } from '../../dispatcher/dispatcher.ts';
 import type { CommittedBatch } from '../../driver/raft-handle.ts';
 import { leaderLoops } from '../../loops/leader-loops.ts';
 import { managerIds } from '../../membership/manager-list.ts';
 import { objectIds } from '../../state/object-ids.ts';
 import { Replica, type ReplicationPort } from '../../state/replica.ts';
 import { BridgedChannels } from '../../transport/bridge/bridged-channel.ts';
-import { Dispatcher } from '../../dispatcher/dispatcher.ts';
 import { EventLoopMeter } from './event-loop-meter.ts';
 
 /** The commit latency: one disk write for all pending proposals. */

@@ -5,8 +5,8 @@ import { createCluster } from '@skep/orchestrator/control/cluster';
 import { createService } from '@skep/orchestrator/control/service';
 
 import { BenchCore } from './bench-core.ts';
-import { TALLY, type FleetData, type FleetCommand } from './fleet-protocol.ts';
 import { threadCpuMs } from './event-loop-meter.ts';
+import { TALLY, type FleetData, type FleetCommand } from './fleet-protocol.ts';
 
 export interface Step {
   readonly step: string;

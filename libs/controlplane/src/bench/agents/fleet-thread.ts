@@ -2,8 +2,8 @@ import { parentPort, workerData } from 'node:worker_threads';
 
 import { encodeCbor } from '@skep/kernel';
 
-import type { ChannelCommand, ChannelEvent } from '../../transport/bridge/channel-protocol.ts';
 import { AckBatcher } from '../../transport/bridge/ack-batcher.ts';
+import type { ChannelCommand, ChannelEvent } from '../../transport/bridge/channel-protocol.ts';
 import { TALLY, type FleetData, type FleetCommand } from './fleet-protocol.ts';
 import { SimulatedAgent } from './simulated-agent.ts';
 

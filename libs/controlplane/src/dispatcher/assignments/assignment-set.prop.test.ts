@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 
 import type { AssignmentChange } from '@skep/wire';
 
+import { MemoryCluster, NODES, type Step } from '../testing/memory-cluster.ts';
 import { AssignmentSet } from './assignment-set.ts';
 import { SubscriberIndex, type Subscriber } from './subscriber-index.ts';
-import { MemoryCluster, NODES, type Step } from '../testing/memory-cluster.ts';
 import { networkIdsOf } from './wire-objects.ts';
 
 const step: fc.Arbitrary<Step> = fc.record({

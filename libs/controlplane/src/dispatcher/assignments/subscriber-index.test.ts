@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
-import { SubscriberIndex } from './subscriber-index.ts';
 import { MemoryCluster, type Step } from '../testing/memory-cluster.ts';
+import { SubscriberIndex } from './subscriber-index.ts';
 
 const HUNDRED = Array.from({ length: 100 }, (_, index) => ({
   nodeId: `n${String(index)}`,

@@ -3,8 +3,8 @@ import type { Node } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { AgentMessage } from '@skep/wire';
 
-import { systemContext } from './node-status.ts';
 import { execEndAudit } from './exec-audit.ts';
+import { systemContext } from './node-status.ts';
 import type { NodeUpdatePorts } from './node-update-ports.ts';
 
 export function storeDescription(

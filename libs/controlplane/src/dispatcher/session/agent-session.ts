@@ -10,8 +10,8 @@ import {
 import type { Channel } from '../../transport/channel.ts';
 import { AssignmentSet } from '../assignments/assignment-set.ts';
 import type { ChangedObject, AssignmentView } from '../assignments/assignment-view.ts';
-import { SessionStreams } from './session-streams.ts';
 import type { ChangeCache } from '../assignments/change-cache.ts';
+import { SessionStreams } from './session-streams.ts';
 
 /** The maximum number of changes queued for a slow agent. Beyond it, the agent gets a complete assignment set. */
 const CHANGED_MAX = 50_000;

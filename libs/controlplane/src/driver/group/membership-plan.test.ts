@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 
 import { initialMembership, type Member, type Membership } from '@skep/raft';
 
-import { learnerToPromote, planJoin, planMembershipRequest } from './membership-plan.ts';
 import type { MembershipRequest } from '../raft-handle.ts';
+import { learnerToPromote, planJoin, planMembershipRequest } from './membership-plan.ts';
 
 const member = (raftId: number): Member => ({
   raftId,

@@ -1,3 +1,4 @@
+import { Prng } from '@skep/kernel';
 import {
   RaftNode,
   RAFT_CONFIG_DEFAULTS,
@@ -8,7 +9,6 @@ import {
   type MemberChange,
   type StoredState,
 } from '@skep/raft';
-import { Prng } from '@skep/kernel';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 

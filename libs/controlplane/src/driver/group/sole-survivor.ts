@@ -1,3 +1,4 @@
+import { SwarmError } from '@skep/kernel';
 import {
   applyMembershipChange,
   decodeMembershipChange,
@@ -11,7 +12,6 @@ import {
   type MembershipChange,
   type StoredState,
 } from '@skep/raft';
-import { SwarmError } from '@skep/kernel';
 
 /** Returns the membership that results if the entire log is committed. */
 export function membershipAtEnd(stored: StoredState): Membership {

@@ -7,8 +7,8 @@ import { assert } from '@skep/kernel';
 import type { HardState, Ready } from '@skep/raft';
 
 import type { SnapshotStore } from '../../wal/snapshot-file.ts';
-import type { Wal } from '../../wal/wal.ts';
 import type { WalRecord } from '../../wal/wal-record.ts';
+import type { Wal } from '../../wal/wal.ts';
 import { splitWrites } from '../../wal/write-parts.ts';
 import type { DiskHealth } from './disk-health.ts';
 

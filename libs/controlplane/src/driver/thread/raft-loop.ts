@@ -8,17 +8,17 @@ import type { RaftTransport } from '../../transport/raft/raft-transport.ts';
 import type { SnapshotStore } from '../../wal/snapshot-file.ts';
 import type { Wal } from '../../wal/wal.ts';
 import type { DiskState } from '../raft-handle.ts';
-import { ApplyWindow } from './apply-window.ts';
 import { DiskHealth } from '../storage/disk-health.ts';
 import { DiskMonitor } from '../storage/disk-monitor.ts';
-import { CommitBatcher } from './commit-batcher.ts';
 import { LogWriter } from '../storage/log-writer.ts';
-import { PendingProposals } from './pending-proposals.ts';
-import { ReadRequests } from './read-requests.ts';
-import { COMMIT_BROADCAST_MS } from './raft-timing.ts';
-import { PendingRequests } from './pending-requests.ts';
 import { Snapshotter } from '../storage/snapshotter.ts';
 import { packEntries, unpackItems, type ThreadCommand, type ThreadEvent } from '../thread-protocol.ts';
+import { ApplyWindow } from './apply-window.ts';
+import { CommitBatcher } from './commit-batcher.ts';
+import { PendingProposals } from './pending-proposals.ts';
+import { PendingRequests } from './pending-requests.ts';
+import { COMMIT_BROADCAST_MS } from './raft-timing.ts';
+import { ReadRequests } from './read-requests.ts';
 
 export interface RaftLoopOptions {
   readonly node: RaftNode;

@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { unwrap } from '@skep/kernel';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 
+import { GitServer } from '../../testing/git-server.ts';
 import { parseGitAddress } from '../git-address.ts';
 import { GitRepository, type GitSource } from './git-repository.ts';
-import { GitServer } from '../../testing/git-server.ts';
 
 const server = new GitServer();
 const PREFIX = `skep-git-test-${String(process.pid)}-`;

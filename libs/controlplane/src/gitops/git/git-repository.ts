@@ -5,13 +5,10 @@ import { join } from 'node:path';
 import { SwarmError, formatBytes, isSwarmError } from '@skep/kernel';
 import type { GitCommit } from '@skep/model';
 
-import { parseBatch, type GitEntry } from './cat-file.ts';
 import type { GitAddress } from '../git-address.ts';
 import type { GitCredentials } from '../git-credentials.ts';
 import { findRef, isCommitId, refPatterns, type RemoteRef } from '../git-names.ts';
-import { connectionErrorMessage, gitErrorMessage, type GitErrorContext } from './git-errors.ts';
-import { runGit, type GitCall, type GitResult } from './git-process.ts';
-import { GitProxy, checkedAddresses, type AddressCheck } from './git-proxy.ts';
+import { parseBatch, type GitEntry } from './cat-file.ts';
 import {
   HOST_KEYS_FILE,
   SSH_KEY_FILE,
@@ -19,6 +16,9 @@ import {
   repositoryFiles,
   type GitRoute,
 } from './git-config.ts';
+import { connectionErrorMessage, gitErrorMessage, type GitErrorContext } from './git-errors.ts';
+import { runGit, type GitCall, type GitResult } from './git-process.ts';
+import { GitProxy, checkedAddresses, type AddressCheck } from './git-proxy.ts';
 
 const OUTPUT_BYTES_MAX = 1024 * 1024;
 /** The total size of a stack's files, including git's headers. */

@@ -6,10 +6,10 @@ import { unwrap } from '@skep/kernel';
 import { reservePort, until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
+import { GitServer } from '../../testing/git-server.ts';
 import { parseGitAddress } from '../git-address.ts';
 import { readCredentials } from '../git-credentials.ts';
 import { GitRepository } from './git-repository.ts';
-import { GitServer } from '../../testing/git-server.ts';
 
 const server = new GitServer();
 const file = (name: string): string => join(server.dir, name);

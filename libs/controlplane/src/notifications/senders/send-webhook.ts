@@ -6,9 +6,9 @@ import { sendRequest } from '@skep/io/http';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { WebhookDestination } from '@skep/model';
 
+import type { ChannelCredentials } from '../channel-credentials.ts';
 import type { Message } from '../message.ts';
 import { assertAllowed, type SendOptions } from './egress-policy.ts';
-import type { ChannelCredentials } from '../channel-credentials.ts';
 import { webhookBody } from './webhook-bodies.ts';
 
 /** The length of the response excerpt in an error message. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 
 import { HIGH_WATER_BYTES } from '../channel.ts';
-import { RECEIVE_WINDOW_BYTES } from './channel-protocol.ts';
 import { ACK_BYTES, AckBatcher } from './ack-batcher.ts';
+import { RECEIVE_WINDOW_BYTES } from './channel-protocol.ts';
 
 test('acknowledges small frames in batches without losing bytes', () => {
   const acked: number[] = [];

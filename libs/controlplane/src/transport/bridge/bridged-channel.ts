@@ -1,7 +1,7 @@
 import type { MessagePort } from 'node:worker_threads';
 
-import type { Logger } from 'pino';
 import { CHANNEL_FRAME_BYTES_MAX } from '@skep/wire';
+import type { Logger } from 'pino';
 
 import {
   CLOSE_ABNORMAL,
@@ -14,10 +14,10 @@ import {
   type ChannelPeer,
   type ChannelServer,
 } from '../channel.ts';
-import type { ChannelCommand, ChannelEvent } from './channel-protocol.ts';
 import { CloseSignal } from '../close-signal.ts';
 import { FrameInbox } from '../frame-inbox.ts';
 import { AckBatcher } from './ack-batcher.ts';
+import type { ChannelCommand, ChannelEvent } from './channel-protocol.ts';
 
 type OpenEvent = Extract<ChannelEvent, { op: 'open' }>;
 

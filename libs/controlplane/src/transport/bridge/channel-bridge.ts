@@ -6,10 +6,10 @@ import type { WebSocket } from 'ws';
 import { RPC_ENDPOINTS } from '@skep/wire';
 
 import { CLOSE_OVERLOADED, QUEUE_BYTES_MAX } from '../channel.ts';
-import { RECEIVE_WINDOW_BYTES, type ChannelCommand, type ChannelEvent } from './channel-protocol.ts';
 import { startKeepalive } from '../keepalive.ts';
 import { serverPath, type AcceptedSocket, type ServerPath } from '../manager-server.ts';
 import { AckBatcher } from './ack-batcher.ts';
+import { RECEIVE_WINDOW_BYTES, type ChannelCommand, type ChannelEvent } from './channel-protocol.ts';
 
 interface Bridged {
   readonly socket: WebSocket;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
-import { CLOSE_REMOVED, admit, type LocalMember, type PeerHello } from './admission.ts';
 import { CLOSE_POLICY } from '../channel.ts';
+import { CLOSE_REMOVED, admit, type LocalMember, type PeerHello } from './admission.ts';
 import { RAFT_WIRE_VERSION } from './raft-wire.ts';
 
 const peer: PeerHello = {

@@ -3,11 +3,11 @@ import { WebSocket } from 'ws';
 
 import { errorMessage } from '@skep/kernel';
 
-import { CLOSE_CLONED, CLOSE_REMOVED } from './admission.ts';
 import { startKeepalive } from '../keepalive.ts';
+import { clientOptions, clientOptionsAllowingExpired, type TlsMaterial } from '../tls-options.ts';
+import { CLOSE_CLONED, CLOSE_REMOVED } from './admission.ts';
 import { RAFT_WIRE_VERSION, type LinkClass } from './raft-wire.ts';
 import { reconnectDelayMs } from './reconnect-delay.ts';
-import { clientOptions, clientOptionsAllowingExpired, type TlsMaterial } from '../tls-options.ts';
 
 export interface PeerLinkOptions {
   readonly clusterId: string;

@@ -3,6 +3,7 @@ import type { Logger } from 'pino';
 import { errorMessage } from '@skep/kernel';
 import type { Member, Message, MessageOf, SnapshotMeta } from '@skep/raft';
 
+import { CLOSE_POLICY } from '../channel.ts';
 import { startKeepalive } from '../keepalive.ts';
 import type { AcceptedSocket } from '../manager-server.ts';
 import type { TlsMaterial } from '../tls-options.ts';
@@ -17,7 +18,6 @@ import {
   type LinkClass,
 } from './raft-wire.ts';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
-import { CLOSE_POLICY } from '../channel.ts';
 
 export interface RaftTransportOptions {
   readonly clusterId: string;

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 
 import { afterAll, expect, test } from 'vitest';
 
-import { ArchivePool } from './archive-pool.ts';
 import { buildTar } from '../../testing/image-builder.ts';
+import { ArchivePool } from './archive-pool.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'skep-pool-'));
 

@@ -1,4 +1,5 @@
 import { PassThrough, type Readable } from 'node:stream';
+import { ConfinedPool, type JobHooks } from '../confined/confined-pool.ts';
 import type {
   AdjustJob,
   ArchiveJob,
@@ -13,7 +14,6 @@ import type {
   UnpackJob,
   UnpackResult,
 } from './archive-job.ts';
-import { ConfinedPool, type JobHooks } from '../confined/confined-pool.ts';
 
 /** V8 heap of one worker: archives are streamed, so a small heap is enough. */
 const WORKER_HEAP_MB = 96;

@@ -19,6 +19,7 @@ import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import { cleanEntryPath } from '../../core/layer-entry.ts';
 import { detectCompression } from '../../core/media-types.ts';
 import { TarReader } from '../../core/tar-reader.ts';
+import { ConfinedWorker } from '../confined/confined-worker.ts';
 import { waitReadable } from '../confined/wait-readable.ts';
 import type {
   AdjustJob,
@@ -31,11 +32,10 @@ import type {
   UnpackJob,
   UnpackResult,
 } from './archive-job.ts';
-import { ConfinedWorker } from '../confined/confined-worker.ts';
+import { trackStreamedBytes } from './buffer-gc.ts';
 import { decompress } from './decompress.ts';
 import { ArchiveExtractor } from './extract-archive.ts';
 import { packArchive } from './pack-archive.ts';
-import { trackStreamedBytes } from './buffer-gc.ts';
 import { listDirectory, readContent, replaceFile } from './volume-files.ts';
 
 /*

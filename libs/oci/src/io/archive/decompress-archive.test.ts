@@ -6,8 +6,8 @@ import { gzipSync } from 'node:zlib';
 
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
-import { decompressArchive, hasArchiveHeader } from './decompress-archive.ts';
 import { buildTar } from '../../testing/image-builder.ts';
+import { decompressArchive, hasArchiveHeader } from './decompress-archive.ts';
 
 const TAR = Buffer.from(buildTar([{ path: 'BZh9', type: 'file', content: 'content' }]));
 

@@ -4,11 +4,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { afterAll, beforeAll, expect, test } from 'vitest';
 import { getXattr, listXattrs } from '@skep/io/syscalls';
-import { ArchivePool } from './archive-pool.ts';
-import type { UnpackResult } from './archive-job.ts';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { buildTar, type ImageFile } from '../../testing/image-builder.ts';
+import type { UnpackResult } from './archive-job.ts';
+import { ArchivePool } from './archive-pool.ts';
 
 /*
  * A layer must unpack even if the host rejects some extended attributes, but file capabilities must never be lost

@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { constants, gzipSync, zstdCompressSync } from 'node:zlib';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { getXattr } from '@skep/io/syscalls';
 import { Prng } from '@skep/kernel';
 import { testSize } from '@skep/kernel/testing';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { encodeTarHeader, tarEnd } from '../../core/tar-writer.ts';
-import { ArchivePool } from './archive-pool.ts';
-import type { UnpackResult } from './archive-job.ts';
 import { buildTar, type ImageFile } from '../../testing/image-builder.ts';
+import type { UnpackResult } from './archive-job.ts';
+import { ArchivePool } from './archive-pool.ts';
 
 /*
  * No layer may write outside its directory or crash the engine. Malicious archives are unpacked next to a sentinel file

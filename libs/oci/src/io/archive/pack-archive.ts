@@ -1,9 +1,9 @@
 import { closeSync, lstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { rawPath, readLink, readNames } from '@skep/io/raw-path';
 import { decodeDevice, getXattr, listXattrs } from '@skep/io/syscalls';
-import { opaqueName, whiteoutName } from '../../core/layer-entry.ts';
 import { capabilityToContainer } from '../../core/file-capability.ts';
 import { toContainerOwner, toHostId, type IdMap } from '../../core/id-map.ts';
+import { opaqueName, whiteoutName } from '../../core/layer-entry.ts';
 import type { TarEntryType } from '../../core/tar-entry.ts';
 import { encodeTarHeader, tarEnd, tarPadding, type TarEntryInput } from '../../core/tar-writer.ts';
 

@@ -2,16 +2,16 @@ import type { Readable } from 'node:stream';
 import { HttpPool } from '@skep/io/http-pool';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import { describeConnectionFailure } from '../../core/connection-failure.ts';
-import { RegistryAuthenticator, type Credentials, type TokenFetch } from './registry-auth.ts';
-import { isInsecureRegistry, registryHost, trustedCas, type RegistryConfig } from './registry-config.ts';
+import { guardLoopback } from './loopback-guard.ts';
 import {
   DEFAULT_TIMEOUTS,
   RegistryRateLimits,
   retryOnRateLimit,
   type RegistryTimeouts,
 } from './rate-limit.ts';
+import { RegistryAuthenticator, type Credentials, type TokenFetch } from './registry-auth.ts';
+import { isInsecureRegistry, registryHost, trustedCas, type RegistryConfig } from './registry-config.ts';
 import { discard, headerOf, toError, type RegistryResponse } from './registry-response.ts';
-import { guardLoopback } from './loopback-guard.ts';
 
 const CONNECTIONS_MAX = 8;
 

@@ -16,8 +16,8 @@ import type { Readable } from 'node:stream';
 import { isDiskFull, isErrno, moveAside, syncDirectory } from '@skep/io/fs';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import { isDigest, parseDigest, type Digest } from '../../core/digest.ts';
-import { BlockWriter } from './block-writer.ts';
 import { describeDiskError } from '../archive/no-space.ts';
+import { BlockWriter } from './block-writer.ts';
 
 /** Size limit for manifests and configurations, the same as in registries. */
 export const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;

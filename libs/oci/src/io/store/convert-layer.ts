@@ -7,8 +7,8 @@ import { SwarmError } from '@skep/kernel';
 
 import type { Digest } from '../../core/digest.ts';
 import type { Compression } from '../../core/media-types.ts';
-import type { ContentStore, PinBlob } from './content-store.ts';
 import { decompress } from '../archive/decompress.ts';
+import type { ContentStore, PinBlob } from './content-store.ts';
 import { compressionOf } from './store-image.ts';
 
 const CHUNK_BYTES = 256 * 1024;

@@ -17,9 +17,9 @@ import {
   repositoryName,
 } from '../../core/reference.ts';
 import { ArchivePool } from '../archive/archive-pool.ts';
+import { describeDiskError } from '../archive/no-space.ts';
 import { ContentStore } from './content-store.ts';
 import { LayerStore, chainIds, type UnpackedLayer } from './layer-store.ts';
-import { describeDiskError } from '../archive/no-space.ts';
 
 const ID_PREFIX_PATTERN = /^(?:sha256:)?([0-9a-f]{1,64})$/;
 

@@ -10,8 +10,8 @@ import { SwarmError, defined } from '@skep/kernel';
 import { z } from 'zod';
 import { isDigest, type Digest } from '../../core/digest.ts';
 import type { ArchivePool } from '../archive/archive-pool.ts';
-import { DiskSync } from './disk-sync.ts';
 import { describeDiskError } from '../archive/no-space.ts';
+import { DiskSync } from './disk-sync.ts';
 
 const LAYER_ID_DIGITS = 12;
 

@@ -1,8 +1,8 @@
 import { isSwarmError } from '@skep/kernel';
 import type { Digest } from '../../core/digest.ts';
 import { formatReference, repositoryName, type ImageReference } from '../../core/reference.ts';
-import type { ImageStore } from '../store/image-store.ts';
 import type { RegistryClient, RemoteManifest } from '../registry/registry-client.ts';
+import type { ImageStore } from '../store/image-store.ts';
 
 /** The source of a pull: a registry, or peers that have the image. */
 export type ImageReader = Pick<RegistryClient, 'getManifest' | 'findDigest' | 'openBlob'> & {

@@ -12,8 +12,8 @@ import { INDEX_DEPTH_MAX, choosePlatform, parseManifest } from '../../core/manif
 import { MEDIA_TYPES } from '../../core/media-types.ts';
 import { formatPlatform, platformDistance, type Platform } from '../../core/platform.ts';
 import { formatReference, parseReference } from '../../core/reference.ts';
-import { DOCUMENT_BYTES_MAX } from '../store/content-store.ts';
 import { decompressArchive } from '../archive/decompress-archive.ts';
+import { DOCUMENT_BYTES_MAX } from '../store/content-store.ts';
 import type { ImageStore, StoredImage } from '../store/image-store.ts';
 import { storeImage } from '../store/store-image.ts';
 

@@ -4,10 +4,10 @@ import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { HttpPool, type PoolResponse } from '@skep/io/http-pool';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { Digest } from '../../core/digest.ts';
-import { DOCUMENT_BYTES_MAX } from '../store/content-store.ts';
-import type { ImageReader, LayerOrder } from './find-manifest.ts';
 import type { RemoteManifest } from '../registry/registry-client.ts';
 import { readBody } from '../registry/registry-response.ts';
+import { DOCUMENT_BYTES_MAX } from '../store/content-store.ts';
+import type { ImageReader, LayerOrder } from './find-manifest.ts';
 
 /** Header of a manifest response: the comma-separated digest references under which registries have the image. */
 export const REGISTRY_NAMES_HEADER = 'skep-registry-names';

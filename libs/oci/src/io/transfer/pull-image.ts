@@ -11,10 +11,10 @@ import {
 } from '../../core/manifest.ts';
 import type { Platform } from '../../core/platform.ts';
 import { formatReference, repositoryName, type ImageReference } from '../../core/reference.ts';
-import { findManifest, getManifest, type ImageReader } from './find-manifest.ts';
+import { isNoSpace } from '../archive/no-space.ts';
 import type { ImageName, ImageStore, StoredImage } from '../store/image-store.ts';
 import { chainIds, type LayerArchive } from '../store/layer-store.ts';
-import { isNoSpace } from '../archive/no-space.ts';
+import { findManifest, getManifest, type ImageReader } from './find-manifest.ts';
 import { retryTransfer } from './retry-transfer.ts';
 
 const DOWNLOADS_MAX = 4;

@@ -9,15 +9,15 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, tes
 import { MEDIA_TYPES } from '../../core/media-types.ts';
 import type { PushFormat } from '../../core/push-format.ts';
 import { parseReference, type ImageReference } from '../../core/reference.ts';
+import { FaultProxy } from '../../testing/fault-proxy.ts';
 import { buildTar } from '../../testing/image-builder.ts';
+import { startRegistry, type RegistryProcess } from '../../testing/registry-process.ts';
+import { withStore } from '../../testing/with-store.ts';
+import { RegistryClient } from '../registry/registry-client.ts';
 import { ImageStore, type StoredImage } from '../store/image-store.ts';
+import { storeImage } from '../store/store-image.ts';
 import { pullImage } from './pull-image.ts';
 import { pushImage } from './push-image.ts';
-import { RegistryClient } from '../registry/registry-client.ts';
-import { startRegistry, type RegistryProcess } from '../../testing/registry-process.ts';
-import { storeImage } from '../store/store-image.ts';
-import { FaultProxy } from '../../testing/fault-proxy.ts';
-import { withStore } from '../../testing/with-store.ts';
 
 const platform = { os: 'linux', architecture: 'amd64' };
 const LAYER = buildTar([{ path: 'zeros', type: 'file', content: Buffer.alloc(1_000_000) }]);

@@ -3,6 +3,7 @@ import { Transform } from 'node:stream';
 import { limitConcurrency } from '@skep/io/concurrency';
 import { unwrap } from '@skep/kernel';
 import { shortDigest, type Digest } from '../../core/digest.ts';
+import type { Descriptor } from '../../core/manifest.ts';
 import {
   OCI_LAYER_TYPES,
   layerCompression,
@@ -16,11 +17,10 @@ import {
   repositoryName,
   type ImageReference,
 } from '../../core/reference.ts';
-import type { Descriptor } from '../../core/manifest.ts';
+import type { BlobUpload, RegistryClient } from '../registry/registry-client.ts';
 import { convertLayer } from '../store/convert-layer.ts';
 import type { ImageStore, StoredImage } from '../store/image-store.ts';
 import type { PullProgress } from './pull-image.ts';
-import type { BlobUpload, RegistryClient } from '../registry/registry-client.ts';
 import { retryTransfer } from './retry-transfer.ts';
 
 const UPLOADS_MAX = 4;

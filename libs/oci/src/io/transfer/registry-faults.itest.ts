@@ -1,5 +1,5 @@
-import { randomBytes } from 'node:crypto';
 import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { readFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,16 +8,16 @@ import { Readable } from 'node:stream';
 import { unwrap } from '@skep/kernel';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { parseReference } from '../../core/reference.ts';
+import { FaultProxy } from '../../testing/fault-proxy.ts';
 import { buildArchive, buildImage, type BuiltImage } from '../../testing/image-builder.ts';
+import { startRegistry, type RegistryProcess } from '../../testing/registry-process.ts';
+import { withStore } from '../../testing/with-store.ts';
+import type { Credentials } from '../registry/registry-auth.ts';
+import { RegistryClient } from '../registry/registry-client.ts';
 import { ImageStore } from '../store/image-store.ts';
 import { loadImages } from './load-images.ts';
 import { pullImage } from './pull-image.ts';
 import { pushImage } from './push-image.ts';
-import type { Credentials } from '../registry/registry-auth.ts';
-import { RegistryClient } from '../registry/registry-client.ts';
-import { startRegistry, type RegistryProcess } from '../../testing/registry-process.ts';
-import { FaultProxy } from '../../testing/fault-proxy.ts';
-import { withStore } from '../../testing/with-store.ts';
 
 /*
  * Pulls must survive network and registry faults. Uses a real registry behind a proxy that interrupts transfers,

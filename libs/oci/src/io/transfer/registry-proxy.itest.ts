@@ -7,15 +7,15 @@ import type { ProxySettings } from '@skep/io/proxy';
 import { unwrap } from '@skep/kernel';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { parseReference } from '../../core/reference.ts';
+import { makeCertificates, type TestCertificates } from '../../testing/certificates.ts';
 import { buildArchive, buildImage } from '../../testing/image-builder.ts';
+import { startProxy, type ProxyProcess } from '../../testing/proxy-process.ts';
+import { startRegistry, type RegistryProcess } from '../../testing/registry-process.ts';
+import { RegistryClient } from '../registry/registry-client.ts';
 import { ImageStore } from '../store/image-store.ts';
 import { loadImages } from './load-images.ts';
 import { pullImage } from './pull-image.ts';
 import { pushImage } from './push-image.ts';
-import { RegistryClient } from '../registry/registry-client.ts';
-import { startRegistry, type RegistryProcess } from '../../testing/registry-process.ts';
-import { makeCertificates, type TestCertificates } from '../../testing/certificates.ts';
-import { startProxy, type ProxyProcess } from '../../testing/proxy-process.ts';
 
 /*
  * Pushes and pulls must use the HTTP proxy unless the host is excluded. Uses a real proxy and checks its log. The

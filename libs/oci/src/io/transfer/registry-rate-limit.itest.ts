@@ -6,17 +6,17 @@ import { Readable } from 'node:stream';
 import { unwrap } from '@skep/kernel';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { parseReference } from '../../core/reference.ts';
+import { FaultProxy } from '../../testing/fault-proxy.ts';
 import { buildArchive, buildImage, type BuiltImage } from '../../testing/image-builder.ts';
+import { startRegistry, type RegistryProcess } from '../../testing/registry-process.ts';
+import { withStore } from '../../testing/with-store.ts';
+import { RegistryRateLimits } from '../registry/rate-limit.ts';
+import { RegistryClient } from '../registry/registry-client.ts';
+import type { RegistryConfig } from '../registry/registry-config.ts';
 import type { ImageStore } from '../store/image-store.ts';
 import { loadImages } from './load-images.ts';
 import { pullImage, type PullProgress } from './pull-image.ts';
 import { pushImage } from './push-image.ts';
-import { RegistryClient } from '../registry/registry-client.ts';
-import type { RegistryConfig } from '../registry/registry-config.ts';
-import { RegistryRateLimits } from '../registry/rate-limit.ts';
-import { startRegistry, type RegistryProcess } from '../../testing/registry-process.ts';
-import { FaultProxy } from '../../testing/fault-proxy.ts';
-import { withStore } from '../../testing/with-store.ts';
 
 /*
  * The client must avoid unnecessary requests, respect rate limits and tolerate slow registries. Uses a real registry

@@ -9,24 +9,24 @@ import { promisify } from 'node:util';
 import { unwrap } from '@skep/kernel';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { parseReference, type ImageReference } from '../../core/reference.ts';
+import { makeCertificates, type TestCertificates } from '../../testing/certificates.ts';
+import { FaultProxy } from '../../testing/fault-proxy.ts';
 import { buildArchive, buildImage } from '../../testing/image-builder.ts';
-import { ImageStore } from '../store/image-store.ts';
-import { loadImages } from './load-images.ts';
-import { pullImage } from './pull-image.ts';
-import { pushImage } from './push-image.ts';
-import type { Credentials } from '../registry/registry-auth.ts';
-import { RegistryClient } from '../registry/registry-client.ts';
-import type { RegistryConfig } from '../registry/registry-config.ts';
-import { checkRegistryLogin } from '../registry/registry-login.ts';
 import {
   startRegistry,
   type RegistryProcess,
   type RegistryProcessOptions,
 } from '../../testing/registry-process.ts';
-import { makeCertificates, type TestCertificates } from '../../testing/certificates.ts';
-import { FaultProxy } from '../../testing/fault-proxy.ts';
 import { readCopy, skopeo } from '../../testing/skopeo.ts';
 import { startTokenService, type TokenService } from '../../testing/token-service.ts';
+import type { Credentials } from '../registry/registry-auth.ts';
+import { RegistryClient } from '../registry/registry-client.ts';
+import type { RegistryConfig } from '../registry/registry-config.ts';
+import { checkRegistryLogin } from '../registry/registry-login.ts';
+import { ImageStore } from '../store/image-store.ts';
+import { loadImages } from './load-images.ts';
+import { pullImage } from './pull-image.ts';
+import { pushImage } from './push-image.ts';
 
 /* TLS verification and authentication against Debian's registry. skopeo cross-checks the results. */
 

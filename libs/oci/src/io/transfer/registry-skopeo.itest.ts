@@ -14,15 +14,15 @@ import { MEDIA_TYPES } from '../../core/media-types.ts';
 import type { Platform } from '../../core/platform.ts';
 import { formatReference, parseReference } from '../../core/reference.ts';
 import { buildArchive, buildImage, type BuiltImage } from '../../testing/image-builder.ts';
+import { startRegistry, type RegistryProcess } from '../../testing/registry-process.ts';
+import { readCopy, skopeo } from '../../testing/skopeo.ts';
+import { withStore } from '../../testing/with-store.ts';
+import { RegistryClient } from '../registry/registry-client.ts';
 import type { ImageStore, StoredImage } from '../store/image-store.ts';
 import { loadImages, type LoadedImage } from './load-images.ts';
 import { pullImage } from './pull-image.ts';
 import { pushImage } from './push-image.ts';
-import { RegistryClient } from '../registry/registry-client.ts';
-import { startRegistry, type RegistryProcess } from '../../testing/registry-process.ts';
 import { saveImages } from './save-images.ts';
-import { readCopy, skopeo } from '../../testing/skopeo.ts';
-import { withStore } from '../../testing/with-store.ts';
 
 /*
  * Interoperability with skopeo in both directions, through a real registry and through archives. A proxy records the

@@ -1,5 +1,5 @@
-import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
 import { lstatSync } from 'node:fs';
+import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -8,12 +8,12 @@ import { unwrap } from '@skep/kernel';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseReference } from '../../core/reference.ts';
 import { buildArchive, buildImage } from '../../testing/image-builder.ts';
+import { startRegistry, type RegistryProcess } from '../../testing/registry-process.ts';
+import { RegistryClient } from '../registry/registry-client.ts';
 import { ImageStore } from '../store/image-store.ts';
 import { loadImages } from './load-images.ts';
 import { pullImage, type PullProgress } from './pull-image.ts';
 import { pushImage } from './push-image.ts';
-import { RegistryClient } from '../registry/registry-client.ts';
-import { startRegistry, type RegistryProcess } from '../../testing/registry-process.ts';
 import { saveImages } from './save-images.ts';
 
 const platform = { os: 'linux', architecture: 'amd64' };

@@ -8,13 +8,12 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { NodeSet } from '../../scheduler/node-set.ts';
 import { chooseTarget, colocatedCopies, lostCopies, precondition } from '../../volumes/transfer-plan.ts';
 import { VolumeIndex } from '../../volumes/volume-index.ts';
 import { isCopyLost } from '../../volumes/wait-reasons.ts';
 import type { ControlEnv } from '../env.ts';
-import { assertManagersSupport } from '../../nodes/manager-level.ts';
-import { copiesOnNode } from './volume.ts';
 import {
   createTransfer,
   readyNodesNamed,
@@ -22,6 +21,7 @@ import {
   startEach,
   type StartedTransfers,
 } from './volume-transfer.ts';
+import { copiesOnNode } from './volume.ts';
 
 /** A volume in a backup. Backup names end in their time, so they sort by age. */
 export interface BackedUpVolume {

@@ -2,6 +2,8 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 import { isTransferActive, type Node, type Volume, type VolumeTransfer } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { assertManagersSupport } from '../../nodes/manager-level.ts';
+import { nodeTitle } from '../../nodes/node-name.ts';
 import { NodeSet } from '../../scheduler/node-set.ts';
 import { isGlobal } from '../../volumes/claims.ts';
 import {
@@ -15,11 +17,9 @@ import {
 import { VolumeIndex } from '../../volumes/volume-index.ts';
 import { isCopyLost, nodeNames } from '../../volumes/wait-reasons.ts';
 import type { ControlEnv } from '../env.ts';
-import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { updateNode } from '../node.ts';
 import { notFound, resolveNode } from '../resolve.ts';
 import { copiesOnNode } from './volume.ts';
-import { nodeTitle } from '../../nodes/node-name.ts';
 
 export interface MoveVolumeInput {
   readonly volume: string;

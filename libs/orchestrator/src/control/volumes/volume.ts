@@ -2,6 +2,8 @@ import { SwarmError } from '@skep/kernel';
 import { isDataDirectory, volumeIdOf, type Service, type Volume, type VolumeUser } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { assertManagersSupport } from '../../nodes/manager-level.ts';
+import { nodeTitle } from '../../nodes/node-name.ts';
 import { concurrentTasks, isGlobal } from '../../volumes/claims.ts';
 import { liveTasksOn } from '../../volumes/holds.ts';
 import { assertNotInTransfer, precondition } from '../../volumes/transfer-plan.ts';
@@ -9,9 +11,7 @@ import { ensureCopy, repinServices } from '../../volumes/transfer-steps.ts';
 import { VolumeIndex } from '../../volumes/volume-index.ts';
 import { isCopyLost, nodeNames } from '../../volumes/wait-reasons.ts';
 import { requireCluster } from '../cluster.ts';
-import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { resolveNode, resolveService } from '../resolve.ts';
-import { nodeTitle } from '../../nodes/node-name.ts';
 
 /** Returns the copies on the referenced node, which may be a removed node or several nodes with the same name. */
 export function copiesOnNode(copies: readonly Volume[], tx: ReadTx, ref: string): Volume[] {
