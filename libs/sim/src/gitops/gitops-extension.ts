@@ -249,10 +249,7 @@ export class GitOpsExtension implements ControllersExtension {
   #transferLeadership(from: string, to: string): void {
     const { hosts } = this.#context.world;
     const [source, target] = [from, to].map((id) => hosts.find(({ nodeId }) => nodeId === id)?.manager);
-    source?.process.whenAwake(() => {
-      source.member?.node?.transferLeadership(target?.member?.raftId ?? 0);
-      source.member?.pump();
-    });
+    source?.process.whenAwake(() => source.member?.transferLeadership(target?.member?.raftId ?? 0));
   }
 
   onApplied(tx: ReadTx, { logIndex }: AppliedEntry): void {

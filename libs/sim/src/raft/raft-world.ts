@@ -381,8 +381,9 @@ export class RaftWorld {
   #transfer(): void {
     const running = this.#running();
     const member = running.length === 0 ? undefined : this.#random.pick(running);
-    member?.node?.transferLeadership(this.#random.pick([...this.#members.keys()]));
-    member?.pump();
+    if (member?.node !== undefined) {
+      member.transferLeadership(this.#random.pick([...this.#members.keys()]));
+    }
   }
 
   #changeMembership(): void {

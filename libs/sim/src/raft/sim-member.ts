@@ -172,6 +172,11 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     this.pump();
   }
 
+  transferLeadership(raftId: number): void {
+    this.#node?.transferLeadership(raftId);
+    this.pump();
+  }
+
   /** Stops injecting disk latency. */
   stopFaults(): void {
     this.#isFaultFree = true;

@@ -54,6 +54,11 @@ export class SimNetwork {
     return this.#cut.has(`${String(from)}>${String(to)}`);
   }
 
+  /** Whether two hosts can reach each other in both directions. */
+  areConnected(a: number, b: number): boolean {
+    return !this.isCut(a, b) && !this.isCut(b, a);
+  }
+
   #isBlocked({ from, to }: Message): boolean {
     return this.isCut(this.#hostOf(from), this.#hostOf(to));
   }

@@ -234,8 +234,7 @@ export class StorageWorld implements WorldExtension {
         const isReachable =
           other?.agent.process.isUp === true &&
           !other.agent.process.isPaused &&
-          !network.isCut(host.number, other.number) &&
-          !network.isCut(other.number, host.number);
+          network.areConnected(host.number, other.number);
         return isReachable ? this.#disk(nodeId) : undefined;
       },
       onChanged: () => this.#sessions.report(host.nodeId),

@@ -34,8 +34,9 @@ export function startNemesis(world: WorldContext): void {
   });
   schedulePoisson(schedule, scenario.transferPerMinute, () => {
     const { member } = random.pick(managers()).manager;
-    member?.node?.transferLeadership(random.pick(managers()).manager.member?.raftId ?? 0);
-    member?.pump();
+    if (member?.node !== undefined) {
+      member.transferLeadership(random.pick(managers()).manager.member?.raftId ?? 0);
+    }
   });
   schedulePoisson(schedule, scenario.clockJumpPerMinute, () => {
     random.pick(world.hosts).clock.jump(random);

@@ -16,8 +16,7 @@ export function followRole(world: WorldContext, host: SimHost, desired: NodeRole
       ({ number, manager }) =>
         manager.plane?.isLeading === true &&
         !manager.process.isPaused &&
-        !world.network.isCut(host.number, number) &&
-        !world.network.isCut(number, host.number),
+        world.network.areConnected(host.number, number),
     );
     const node = leader?.manager.plane?.replica.store.view().get('node', host.nodeId);
     if (node !== undefined) {

@@ -261,9 +261,7 @@ export class UpgradeExtension implements ControllersExtension {
   }
 
   #transferLeadership(to: SimHost, from = this.#leader()): void {
-    const member = from?.manager.member;
-    member?.node?.transferLeadership(to.manager.member?.raftId ?? 0);
-    member?.pump();
+    from?.manager.member?.transferLeadership(to.manager.member?.raftId ?? 0);
   }
 
   #leader(): SimHost | undefined {
@@ -273,8 +271,7 @@ export class UpgradeExtension implements ControllersExtension {
   }
 
   #canReach(a: SimHost, b: SimHost): boolean {
-    const { network } = this.#context.world;
-    return !network.isCut(a.number, b.number) && !network.isCut(b.number, a.number);
+    return this.#context.world.network.areConnected(a.number, b.number);
   }
 
   #latencyMs(): number {
