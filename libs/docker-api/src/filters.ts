@@ -1,4 +1,4 @@
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, isRecord } from '@skep/kernel';
 
 /** The filters of a list request, as values by key. */
 export type Filters = ReadonlyMap<string, readonly string[]>;
@@ -38,7 +38,7 @@ function valuesOf(key: string, value: unknown): readonly string[] {
   if (Array.isArray(value) && value.every((item) => typeof item === 'string')) {
     return value;
   }
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) {
+  if (isRecord(value)) {
     return Object.entries(value)
       .filter(([, isEnabled]) => isEnabled !== false)
       .map(([item]) => item);

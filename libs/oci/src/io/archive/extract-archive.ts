@@ -15,6 +15,7 @@ import {
   writeSync,
   type Stats,
 } from 'node:fs';
+import { errnoOf } from '@skep/io/fs';
 import { rawPath } from '@skep/io/raw-path';
 import { S_IFBLK, S_IFCHR, S_IFIFO, makeNode, setXattr } from '@skep/io/syscalls';
 import { SwarmError, errorMessage } from '@skep/kernel';
@@ -328,7 +329,7 @@ export class ArchiveExtractor implements TarSink {
     try {
       setXattr(this.#absolute(path), name, value);
     } catch (error: unknown) {
-      const errno = String(errnoOf(error));
+      const errno = String(failureCodeOf(error));
       if (!UNSUPPORTED_ERRNOS.has(errno)) {
         throw error;
       }
@@ -400,7 +401,7 @@ function toExtractError(error: unknown, entry: TarEntry): SwarmError {
   if (error instanceof SwarmError && error.code !== 'internal') {
     return error;
   }
-  const code = errnoOf(error);
+  const code = failureCodeOf(error);
   const name = JSON.stringify(entry.path.slice(0, 300));
   return code === 'ENOSPC' || code === 'EDQUOT'
     ? noSpaceError(`${name} of a layer`, error)
@@ -411,9 +412,6 @@ function toExtractError(error: unknown, entry: TarEntry): SwarmError {
 }
 
 /** Returns the errno name of a failed system call, from Node.js or from the libc bindings. */
-function errnoOf(error: unknown): unknown {
-  if (error instanceof SwarmError) {
-    return error.details['errno'];
-  }
-  return error instanceof Error && 'code' in error ? error.code : undefined;
+function failureCodeOf(error: unknown): unknown {
+  return error instanceof SwarmError ? error.details['errno'] : errnoOf(error);
 }
