@@ -9,7 +9,7 @@ import {
   type Task,
 } from '@skep/model';
 
-import { isNamed, titleOf, type Kind, type ObjectOf } from './objects.ts';
+import { isNamed, nameOf, type Kind, type ObjectOf } from './objects.ts';
 
 /** Non-unique indexes. */
 export type BucketName = 'service' | 'node' | 'slot';
@@ -83,7 +83,7 @@ export function claimsOf(kind: Kind, object: ObjectOf[Kind]): readonly string[] 
     case 'cluster':
       return ['cluster'];
     default:
-      return isNamed(kind) ? [nameClaim(kind, titleOf<Kind>(kind, object))] : NO_CLAIMS;
+      return isNamed(kind) ? [nameClaim(kind, nameOf(object))] : NO_CLAIMS;
   }
 }
 

@@ -131,7 +131,11 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
 
 /** Returns an object's name for messages, or its ID if it has none. */
 export function titleOf<K extends Kind>(kind: K, object: ObjectOf[K]): string {
+  return kind === 'task' ? object.id : nameOf(object);
+}
+
+/** Returns an object's name, or its ID if it has none. Name claims use it, so all versions must agree on the result. */
+export function nameOf(object: ObjectOf[Kind]): string {
   const holder = object as { readonly name?: string; readonly spec?: { readonly name?: string } };
-  const name = kind === 'task' ? undefined : (holder.spec?.name ?? holder.name);
-  return name ?? object.id;
+  return holder.spec?.name ?? holder.name ?? object.id;
 }
