@@ -5,6 +5,9 @@ import type { WriteTx } from '@skep/store';
 import type { ChangesState } from '../state/state-access.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 
+/** The same as for the API's writes. */
+const TIMEOUT_MS = 5_000;
+
 /** Aborts a transaction and carries its result. */
 class DryRunResult<T> extends Error {
   readonly value: T;
@@ -22,7 +25,7 @@ export async function dryRun<T>(
   fn: (tx: WriteTx) => T,
 ): Promise<T> {
   try {
-    await state.update({ actor, requestId }, (tx) => {
+    await state.update({ actor, requestId, timeoutMs: TIMEOUT_MS }, (tx) => {
       throw new DryRunResult(fn(tx));
     });
   } catch (error: unknown) {
