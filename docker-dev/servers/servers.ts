@@ -191,7 +191,7 @@ export class Server {
       const now = await this.run(bootId, 20_000);
       return now.exitCode === 0 && now.stdout.trim() !== before;
     };
-    await waitUntil(`${this.name} has started anew`, hasRebooted, {
+    await waitUntil(`${this.name} has rebooted`, hasRebooted, {
       timeoutMs: BOOT_TIMEOUT_MS,
       everyMs: 1_000,
     });

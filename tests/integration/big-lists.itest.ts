@@ -180,7 +180,7 @@ test(
         body,
       });
       writes.push(performance.now() - startMs);
-      expect(response, `a write beside the lists: ${JSON.stringify(response.body)}`).toMatchObject({
+      expect(response, `a write during the list requests: ${JSON.stringify(response.body)}`).toMatchObject({
         status: 201,
       });
       await delay(200);

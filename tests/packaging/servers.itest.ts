@@ -173,7 +173,7 @@ test.runIf(isEnabled)(
   'after a simultaneous reboot, the stack recovers and responds on every host',
   async () => {
     await Promise.all(all.map((server) => server.reboot()));
-    await waitUntil('the stack is whole', isComplete, { timeoutMs: 10 * MINUTE_MS, everyMs: 2_000 });
+    await waitUntil('the stack is running', isComplete, { timeoutMs: 10 * MINUTE_MS, everyMs: 2_000 });
     await forEachServer(async (server) => {
       await waitUntil(
         `${server.name} answers`,

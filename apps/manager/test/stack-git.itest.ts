@@ -227,7 +227,7 @@ test('validates setting changes and deploys with the permissions of the last edi
   await leader.local().call('removeToken', { params: { token: token.id } });
   server.commit({ 'deploy/.env': 'TAG=4\n' }, 'Too late');
   await callWebhook({ authorization: `Bearer ${webhook.secret}` });
-  await until('it says why it stopped', async () => (await gitStatus()).error !== undefined, WAIT_MS);
+  await until('the sync reports an error', async () => (await gitStatus()).error !== undefined, WAIT_MS);
   expect((await gitStatus()).error?.message).toMatch(/invalid API token/);
   expect(imageOf()).toBe('web:3');
 });

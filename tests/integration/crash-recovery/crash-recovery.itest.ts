@@ -156,7 +156,7 @@ async function settle(containers: readonly ExpectedContainer[]): Promise<string[
     const expectedNames = new Set(containers.map(({ name }) => name));
     const unexpected = [...found.keys()].filter((name) => !expectedNames.has(name));
     violations = [
-      ...unexpected.map((name) => `${name} is there although nobody made it`),
+      ...unexpected.map((name) => `${name} exists although it was never created`),
       ...containers.flatMap((each) => {
         const violation = findViolation(each, found.get(each.name));
         const isPending = isAwaitingExit(each, found.get(each.name));

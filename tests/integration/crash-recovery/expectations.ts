@@ -52,7 +52,7 @@ export function findViolation(
     return 'is there although it was removed';
   }
   if (expected.started === 'no' && found.State.Status !== 'created') {
-    return `is ${found.State.Status} although nobody started it`;
+    return `is ${found.State.Status} although it was never started`;
   }
   return findRunViolation(expected, found);
 }

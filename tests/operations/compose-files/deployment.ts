@@ -153,7 +153,7 @@ export class Deployment {
     await waitUntil(this.#name, isConverged, { timeoutMs: 100_000, everyMs: 500 }).catch((error: unknown) => {
       const states = tasks.map(
         ({ id, serviceName, status: { state, err, message } }) =>
-          `${serviceName} ${state} ${err ?? message}${reports.has(id) ? '' : ', has not told all'}`,
+          `${serviceName} ${state} ${err ?? message}${reports.has(id) ? '' : ', its report is incomplete'}`,
       );
       throw new Error(`the stack ${this.#name} is not there:\n${states.join('\n')}`, { cause: error });
     });

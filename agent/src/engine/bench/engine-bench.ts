@@ -111,9 +111,9 @@ async function measureRun(hosts: readonly BenchHost[], size: number): Promise<vo
       host.docker('run', '--rm', '--network', network, 'busybox', '/bin/true');
     await Promise.all(hosts.map(run));
     const values = await compare(hosts, RUNS, (host) => timed(() => run(host)));
-    const beside = idle === 0 ? '' : `, beside ${String(idle)} containers`;
+    const suffix = idle === 0 ? '' : `, beside ${String(idle)} containers`;
     report({
-      name: `docker run --rm /bin/true, network ${network}${beside}`,
+      name: `docker run --rm /bin/true, network ${network}${suffix}`,
       unit: 'ms',
       goal: '6x',
       values,

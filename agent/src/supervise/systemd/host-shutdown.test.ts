@@ -31,13 +31,13 @@ async function container(name: string, onSignal: string, graceMs: number): Promi
   return { name, process: recordProcess(child.pid ?? 0), monitor: NO_PROCESS, exitFile, signal: 10, graceMs };
 }
 
-function fakeNotifier(): Parameters<typeof stopForShutdown>[1] & { readonly told: string[] } {
-  const told: string[] = [];
+function fakeNotifier(): Parameters<typeof stopForShutdown>[1] & { readonly events: string[] } {
+  const events: string[] = [];
   return {
-    told,
-    status: (text) => told.push(text),
+    events,
+    status: (text) => events.push(text),
     alive: () => undefined,
-    extendTimeout: (ms) => told.push(`${String(ms / 1000)} s more`),
+    extendTimeout: (ms) => events.push(`${String(ms / 1000)} s more`),
   };
 }
 
@@ -55,13 +55,13 @@ test('stops each container with its stop signal, and kills it after its grace pe
     [null, 'SIGKILL'],
   ]);
   expect(readdirSync(folder)).toEqual([]);
-  expect(service.told).toEqual(['30 s more', 'Host is shutting down: waiting for good, patient, stubborn']);
+  expect(service.events).toEqual(['30 s more', 'Host is shutting down: waiting for good, patient, stubborn']);
 });
 
 test('returns immediately without containers, and does not signal a reused PID', async () => {
   const service = fakeNotifier();
   await stopForShutdown([], service);
-  expect(service.told).toEqual([]);
+  expect(service.events).toEqual([]);
   const other = { pid: process.pid, startTicks: '1' };
   const gone = { name: 'gone', process: other, monitor: other, exitFile: join(folder, 'gone') };
   await stopForShutdown([{ ...gone, signal: 9, graceMs: 0 }], service);

@@ -2,7 +2,10 @@ import { expect, test } from 'vitest';
 
 import { Watchdog, type LivenessProbe } from './watchdog.ts';
 
-function watch(probes: readonly LivenessProbe[], watchdogMs = 60_000): { dog: Watchdog; told: string[] } {
+function watch(
+  probes: readonly LivenessProbe[],
+  watchdogMs = 60_000,
+): { watchdog: Watchdog; events: string[] } {
   const events: string[] = [];
   const watchdog = new Watchdog({
     service: { watchdogMs, alive: () => events.push('alive'), status: (text) => events.push(text) },
@@ -10,11 +13,11 @@ function watch(probes: readonly LivenessProbe[], watchdogMs = 60_000): { dog: Wa
     describe: () => Promise.resolve('Runs 2 containers'),
     log: { error: () => events.push('error'), info: () => events.push('info') },
   });
-  return { dog: watchdog, told: events };
+  return { watchdog, events };
 }
 
 test('sends keep-alives while all probes succeed', async () => {
-  const { dog: watchdog, told: events } = watch([{ name: 'Docker API', probe: () => Promise.resolve() }]);
+  const { watchdog, events } = watch([{ name: 'Docker API', probe: () => Promise.resolve() }]);
   await watchdog.check();
   expect(events).toEqual(['alive', 'Runs 2 containers']);
 });
@@ -22,7 +25,7 @@ test('sends keep-alives while all probes succeed', async () => {
 test('withholds keep-alives and names the component while a probe fails or hangs', async () => {
   let isBroken = true;
   const never = new Promise<void>(() => undefined);
-  const { dog: watchdog, told: events } = watch(
+  const { watchdog, events } = watch(
     [
       { name: 'Docker API', probe: () => (isBroken ? never : Promise.resolve()) },
       {
@@ -41,7 +44,7 @@ test('withholds keep-alives and names the component while a probe fails or hangs
 });
 
 test('sends nothing after it is stopped', async () => {
-  const { dog: watchdog, told: events } = watch([{ name: 'Docker API', probe: () => Promise.resolve() }]);
+  const { watchdog, events } = watch([{ name: 'Docker API', probe: () => Promise.resolve() }]);
   watchdog.stop();
   await watchdog.check();
   expect(events).toEqual([]);

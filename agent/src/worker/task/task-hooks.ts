@@ -148,7 +148,7 @@ export class TaskHooks {
 interface HookFailure {
   /** The formatted timeout, if the hook exceeded it. */
   readonly late?: string;
-  /** Completes a sentence that starts with the hook's name. */
+  /** The error message, without the hook's name that precedes it. */
   readonly why: string;
   readonly exitCode?: number;
   readonly output?: string;

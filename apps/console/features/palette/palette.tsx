@@ -21,7 +21,7 @@ interface PaletteProps {
   /** Text typed while the palette was loading. */
   readonly initialQuery: string;
   readonly onClose: () => void;
-  readonly onCommand: (wish: PaletteCommand) => void;
+  readonly onCommand: (command: PaletteCommand) => void;
 }
 
 /** Command palette that finds pages, resources and actions by fuzzy search. */

@@ -42,7 +42,7 @@ export function convertRelativeMount(
   const isData = request.access === 'rw' || writerOf(mount.source, context) !== undefined;
   const bundled = isData ? '' : bundle(mount, request, context);
   return typeof bundled === 'string'
-    ? { mounts: [toHostMount(mount, { wish: request, why: bundled }, context)], bundled: [] }
+    ? { mounts: [toHostMount(mount, { request, hostPathReason: bundled }, context)], bundled: [] }
     : bundled;
 }
 
@@ -186,7 +186,7 @@ function isText(bytes: Uint8Array): boolean {
 
 function toHostMount(
   mount: RelativeMount,
-  { wish: request, why: hostPathReason }: { readonly wish: MountRequest; readonly why: string },
+  { request, hostPathReason }: { readonly request: MountRequest; readonly hostPathReason: string },
   context: StackContext,
 ): Mount {
   const { source } = mount;
@@ -203,7 +203,7 @@ function toHostMount(
     // Adds only a text file that did not fit into the stack; findDataDirectories has found all others.
     context.data.addWriter({ service: String(path[1]), path: absolute });
   }
-  const message = describeHostPath(mount, { wish: request, why: hostPathReason, absolute }, context);
+  const message = describeHostPath(mount, { request, hostPathReason, absolute }, context);
   const writer = context.data.writerOf(absolute)?.service;
   const detail =
     writer === undefined ? `: ${hostPathReason}` : writer === path[1] ? '' : `: ${writer} writes to it`;
@@ -234,10 +234,10 @@ function describeUnsent(source: string, hostPathReason = ''): string {
 function describeHostPath(
   mount: RelativeMount,
   {
-    wish: request,
-    why: hostPathReason,
+    request,
+    hostPathReason,
     absolute,
-  }: { readonly wish: MountRequest; readonly why: string; readonly absolute: string },
+  }: { readonly request: MountRequest; readonly hostPathReason: string; readonly absolute: string },
   context: StackContext,
 ): string {
   const service = String(request.path[1]);

@@ -47,7 +47,7 @@ function newCluster(ports: Partial<RpcServerPorts> = {}) {
     );
     return (await loopback.client(nodeId).call('setAttachments', { containers: [...containers] })).places;
   };
-  return { store, tell: attach, service };
+  return { store, attach, service };
 }
 
 const newContainer = (name: string, network = 'open'): WireContainer => ({
@@ -58,7 +58,7 @@ const newContainer = (name: string, network = 'open'): WireContainer => ({
 });
 
 test('splits a large request across several entries', async () => {
-  const { store, tell: attach } = newCluster();
+  const { store, attach } = newCluster();
   const many = Array.from({ length: 190 }, (_, index) => newContainer(`c${String(index)}`));
   const results = await attach('n1', many);
   expect(new Set(results.map(({ given }) => given?.address)).size).toBe(190);
@@ -68,7 +68,7 @@ test('splits a large request across several entries', async () => {
 });
 
 test('returns a separate result for each attachment', async () => {
-  const { tell: attach } = newCluster();
+  const { attach } = newCluster();
   expect(await attach('n1', [newContainer('a', 'nowhere'), newContainer('b')])).toEqual([
     {
       containerId: 'a',
@@ -84,11 +84,11 @@ test('returns a separate result for each attachment', async () => {
 });
 
 test('ignores the request of a disconnected node, and redirects to the leader on a follower', async () => {
-  const { store, tell: attach } = newCluster();
+  const { store, attach } = newCluster();
   await expect(attach('n1', [newContainer('a')], false)).rejects.toThrow('has disconnected');
   expect(store.view().count('attachment')).toBe(0);
   const follower = newCluster(following('10.0.0.1:2377'));
-  await expect(follower.tell('n1', [])).rejects.toMatchObject({
+  await expect(follower.attach('n1', [])).rejects.toMatchObject({
     code: 'not_leader',
     details: { leaderAddr: '10.0.0.1:2377' },
   });

@@ -122,8 +122,8 @@ export class DataKeys {
    * Encrypts `plain` with `label` as additional authenticated data. The output starts with an unencrypted `head`, which
    * saves callers a copy. `allocate` optionally provides the output buffer.
    */
-  seal(plain: Uint8Array, label: Uint8Array, head?: Uint8Array, room?: Allocator): Buffer {
-    return sealWith(this.#key(this.currentKeyId), plain, label, { head, room });
+  seal(plain: Uint8Array, label: Uint8Array, head?: Uint8Array, allocate?: Allocator): Buffer {
+    return sealWith(this.#key(this.currentKeyId), plain, label, { head, allocate });
   }
 
   /** @throws SwarmError `data_loss` if the ciphertext, label or key does not match. */
@@ -208,13 +208,13 @@ function sealWith(
   key: KeyObject | Uint8Array,
   plain: Uint8Array,
   label: Uint8Array,
-  output: { readonly head?: Uint8Array | undefined; readonly room?: Allocator | undefined } = {},
+  output: { readonly head?: Uint8Array | undefined; readonly allocate?: Allocator | undefined } = {},
 ): Buffer {
-  const { head = NO_HEAD, room = defaultAllocator } = output;
+  const { head = NO_HEAD, allocate = defaultAllocator } = output;
   const nonce = nextNonce();
   const cipher = createCipheriv(ALGORITHM, key, nonce, { authTagLength: TAG_BYTES });
   cipher.setAAD(label);
-  const sealed = room(head.length + plain.length + SEAL_OVERHEAD_BYTES);
+  const sealed = allocate(head.length + plain.length + SEAL_OVERHEAD_BYTES);
   sealed.set(head);
   sealed.set(nonce, head.length);
   let at = head.length + NONCE_BYTES;
