@@ -3,12 +3,12 @@ import { Violation } from '@skep/orchestrator/checkers';
 
 import { drawControllersScenario, runControllersWorld } from './controllers/controllers-world.ts';
 import { isControllersPlant, isRaftPlant, isStoragePlant, isSwarmPlant } from './core/plants.ts';
-import { RaftWorld } from './raft/raft-world.ts';
+import { RaftWorld, type RaftRun } from './raft/raft-world.ts';
 import { drawScenario } from './raft/scenario.ts';
 import { drawStorageScenario } from './storage/storage-scenario.ts';
 import { StorageWorld } from './storage/storage-world.ts';
 import { drawSwarmScenario } from './swarm/swarm-scenario.ts';
-import { SwarmWorld } from './swarm/swarm-world.ts';
+import { SwarmWorld, type SwarmRun } from './swarm/swarm-world.ts';
 
 export const WORLDS = ['raft', 'swarm', 'storage', 'controllers'] as const;
 export type World = (typeof WORLDS)[number];
@@ -50,11 +50,7 @@ export async function runWorld(world: World, seed: number, plant?: string): Prom
   }
 }
 
-async function simulate(
-  world: World,
-  seed: number,
-  plant: string,
-): Promise<ReturnType<RaftWorld['run']> | Awaited<ReturnType<SwarmWorld['run']>>> {
+async function simulate(world: World, seed: number, plant: string): Promise<RaftRun | SwarmRun> {
   if (world === 'raft') {
     return new RaftWorld(seed, isRaftPlant(plant) ? plant : undefined).run();
   }

@@ -24,6 +24,13 @@ export class EventQueue {
     this.#push({ atMs: this.#nowMs + delayMs, order: this.#order, run });
   }
 
+  every(periodMs: number, run: () => void): void {
+    this.after(periodMs, () => {
+      run();
+      this.every(periodMs, run);
+    });
+  }
+
   /** Runs the next event. Returns false if no event is due by `untilMs`. */
   step(untilMs: number): boolean {
     const next = this.#heap[0];

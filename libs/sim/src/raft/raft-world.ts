@@ -1,6 +1,6 @@
 import { Prng } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
-import { bootstrapState, type Member, type MemberChange, type Message, type RaftNode } from '@skep/raft';
+import { bootstrapState, type Member, type MemberChange, type RaftNode } from '@skep/raft';
 
 import { startUnlessDamaged } from '../checkers/anytime-damage-is-refused.ts';
 import { checkOneGroup } from '../checkers/eventually-one-group.ts';
@@ -12,7 +12,6 @@ import { TraceHash } from '../core/trace-hash.ts';
 import { recoverByForce } from './forced-recovery.ts';
 import { GroupHistory } from './group-history.ts';
 import { drawMemberChange } from './member-change.ts';
-import type { RaftRun } from './raft-run.ts';
 import { drawScenario, type Scenario } from './scenario.ts';
 import { SimMember } from './sim-member.ts';
 import { SimNetwork } from './sim-network.ts';
@@ -25,6 +24,25 @@ const RECOVERY_MS = 30_000;
 const CONNECT_MS = 1000;
 /** Number of membership changes while one member is isolated. */
 const CHANGES_WHILE_ISOLATED = 5;
+
+/** Statistics of one run. */
+export interface RaftRun {
+  readonly seed: number;
+  readonly scenario: Scenario;
+  readonly simulatedMs: number;
+  readonly committed: number;
+  readonly leaders: number;
+  readonly messages: number;
+  readonly crashes: number;
+  readonly reads: number;
+  readonly membershipChanges: number;
+  /** Torn tails that were repaired at startup, and corrupt logs that were rejected. */
+  readonly repairs: number;
+  readonly refusals: number;
+  /** Simulated time from the end of fault injection to convergence. */
+  readonly convergedAfterMs: number;
+  readonly traceHash: string;
+}
 
 function memberOf(raftId: number): Member {
   return { raftId, nodeId: `node-${String(raftId)}`, addr: `10.0.0.${String(raftId)}:2377` };
@@ -59,12 +77,8 @@ export class RaftWorld {
       queue: this.#queue,
       random: root.fork('network'),
       faults: this.scenario,
-      deliver: (message) => {
-        this.#deliver(message);
-      },
-      onLost: (message) => {
-        this.#reportSnapshot(message, false);
-      },
+      memberOf: (raftId) => this.#members.get(raftId),
+      admits: (message) => this.#groups.admits(message),
     });
     const founders = Array.from({ length: this.scenario.voters }, (_, i) => memberOf(i + 1));
     this.#lastRaftId = founders.length;
@@ -114,24 +128,6 @@ export class RaftWorld {
     this.#groups.safetyOf(raftId).onApplied(raftId, logIndex, digest);
   }
 
-  #deliver(message: Message): void {
-    const member = this.#members.get(message.to);
-    const isUp = member?.isUp === true && this.#groups.admits(message);
-    if (isUp) {
-      member.receive(message);
-    }
-    this.#reportSnapshot(message, isUp);
-  }
-
-  /** Reports the outcome of a snapshot transfer to its sender, as a real connection would. */
-  #reportSnapshot(message: Message, hasArrived: boolean): void {
-    if (message.type === 'snapshot') {
-      const sender = this.#members.get(message.from);
-      sender?.node?.reportSnapshot(message.to, hasArrived);
-      sender?.pump();
-    }
-  }
-
   /**
    * Runs the safety phase, then the liveness phase.
    * @throws Violation if an invariant is violated, or any error that the code under test throws.
@@ -142,7 +138,7 @@ export class RaftWorld {
     }
     this.#startWorkload();
     this.#startNemesis();
-    this.#every(LOG_CHECK_MS, () => {
+    this.#queue.every(LOG_CHECK_MS, () => {
       this.#checkLogs();
     });
     this.#runUntil(this.scenario.safetyMs);
@@ -192,7 +188,7 @@ export class RaftWorld {
     lost.forEach((member) => {
       this.#startLater(member);
     });
-    this.#every(CONNECT_MS, () => {
+    this.#queue.every(CONNECT_MS, () => {
       this.#groups.connectAll((from, to) => this.#network.isCut(from, to));
     });
     this.#runUntil(this.#queue.nowMs + RECOVERY_MS);
@@ -213,13 +209,6 @@ export class RaftWorld {
     this.#groups.safety.checkLogs(running.map((member) => member.running));
   }
 
-  #every(periodMs: number, run: () => void): void {
-    this.#queue.after(periodMs, () => {
-      run();
-      this.#every(periodMs, run);
-    });
-  }
-
   #scheduleRandomly(perMinute: number, run: () => void): void {
     schedulePoisson(
       { queue: this.#queue, random: this.#random, isOn: () => this.#isSafetyPhase },
@@ -230,13 +219,13 @@ export class RaftWorld {
 
   #startWorkload(): void {
     const periodMs = Math.ceil(1000 / this.scenario.proposalsPerSecond);
-    this.#every(periodMs, () => {
+    this.#queue.every(periodMs, () => {
       if (this.#isSafetyPhase) {
         this.#propose();
       }
     });
     // Propose slowly in the liveness phase: a group with tight flow-control limits must first drain its backlog.
-    this.#every(LIVENESS_PROPOSAL_MS, () => {
+    this.#queue.every(LIVENESS_PROPOSAL_MS, () => {
       if (!this.#isSafetyPhase) {
         this.#propose();
       }
@@ -444,10 +433,7 @@ export class RaftWorld {
     const committedBefore = this.#groups.safety.lastCommitted;
     const deadlineMs = startedMs + this.scenario.livenessMs;
     while (this.#queue.nowMs < deadlineMs) {
-      const untilMs = this.#queue.nowMs + LIVENESS_CHECK_MS;
-      while (this.#queue.step(untilMs)) {
-        // The events do all the work.
-      }
+      this.#runUntil(this.#queue.nowMs + LIVENESS_CHECK_MS);
       if (this.#isConverged(committedBefore)) {
         this.#checkLogs();
         return this.#queue.nowMs - startedMs;
@@ -490,10 +476,5 @@ export class RaftWorld {
       return `${String(member.raftId)}: ${JSON.stringify(status)}`;
     });
     return `no agreement after ${String(this.scenario.livenessMs)} ms of calm\n${lines.join('\n')}`;
-  }
-
-  /** The highest committed index, for tests. */
-  get lastCommitted(): number {
-    return this.#groups.safety.lastCommitted;
   }
 }

@@ -1,40 +1,40 @@
 import type { Prng } from '@skep/kernel';
-import type { Message } from '@skep/raft';
+import type { Message, RaftNode } from '@skep/raft';
 
 import type { EventQueue } from '../core/event-queue.ts';
 import type { Scenario } from './scenario.ts';
 
 type Faults = Pick<Scenario, 'latencyMs' | 'lossShare' | 'duplicateShare' | 'reorderShare'>;
 
+interface Peer {
+  readonly isUp: boolean;
+  readonly node: RaftNode | undefined;
+  receive(message: Message): void;
+  pump(): void;
+}
+
+interface NetworkOptions {
+  readonly queue: EventQueue;
+  readonly random: Prng;
+  readonly faults: Faults;
+  readonly memberOf: (raftId: number) => Peer | undefined;
+  /** Whether the receiver accepts the sender's connection. By default it does. */
+  readonly admits?: (message: Message) => boolean;
+  /** Maps a member to its host. By default each member is a separate host. */
+  readonly hostOf?: (raftId: number) => number;
+}
+
 /** Simulated Raft transport with delay, loss, duplication, reordering, and symmetric or asymmetric partitions. */
 export class SimNetwork {
-  readonly #queue: EventQueue;
-  readonly #random: Prng;
-  readonly #deliver: (message: Message) => void;
-  readonly #onLost: (message: Message) => void;
-  readonly #hostOf: (raftId: number) => number;
+  readonly #options: NetworkOptions;
   #faults: Faults;
   /** Blocked directions, as `from>to`. */
   readonly #cut = new Set<string>();
   sentCount = 0;
-  lostCount = 0;
 
-  constructor(options: {
-    readonly queue: EventQueue;
-    readonly random: Prng;
-    readonly faults: Faults;
-    readonly deliver: (message: Message) => void;
-    /** Called for a message that was sent but is dropped in flight. */
-    readonly onLost: (message: Message) => void;
-    /** Maps a member to its host. By default each member is a separate host. */
-    readonly hostOf?: (raftId: number) => number;
-  }) {
-    this.#queue = options.queue;
-    this.#random = options.random;
+  constructor(options: NetworkOptions) {
+    this.#options = options;
     this.#faults = options.faults;
-    this.#deliver = options.deliver;
-    this.#onLost = options.onLost;
-    this.#hostOf = options.hostOf ?? ((raftId) => raftId);
   }
 
   /** Partitions `side` from `others`. With `oneWay`, traffic from `others` still arrives. */
@@ -60,7 +60,8 @@ export class SimNetwork {
   }
 
   #isBlocked({ from, to }: Message): boolean {
-    return this.isCut(this.#hostOf(from), this.#hostOf(to));
+    const { hostOf } = this.#options;
+    return this.isCut(hostOf?.(from) ?? from, hostOf?.(to) ?? to);
   }
 
   heal(): void {
@@ -76,28 +77,40 @@ export class SimNetwork {
   /** Sends a message. Returns false if the sender can tell that it was not sent. */
   send(message: Message): boolean {
     this.sentCount += 1;
-    if (this.#isBlocked(message) || this.#random.chance(this.#faults.lossShare)) {
-      this.lostCount += 1;
+    if (this.#isBlocked(message) || this.#options.random.chance(this.#faults.lossShare)) {
       return false;
     }
     this.#schedule(message);
-    if (this.#random.chance(this.#faults.duplicateShare)) {
+    if (this.#options.random.chance(this.#faults.duplicateShare)) {
       this.#schedule(message);
     }
     return true;
   }
 
   #schedule(message: Message): void {
-    const [low, high] = this.#faults.latencyMs;
-    const factor = this.#random.chance(this.#faults.reorderShare) ? 1 + this.#random.nextInt(10) : 1;
-    const delayMs = (low + this.#random.nextInt(high - low + 1)) * factor;
-    this.#queue.after(delayMs, () => {
-      // A partition that started in the meantime also drops the message.
-      if (!this.#isBlocked(message)) {
-        this.#deliver(message);
-      } else {
-        this.#onLost(message);
-      }
-    });
+    const { queue, random } = this.#options;
+    const factor = random.chance(this.#faults.reorderShare) ? 1 + random.nextInt(10) : 1;
+    queue.after(drawLatencyMs(random, this.#faults.latencyMs) * factor, () => this.#deliver(message));
   }
+
+  #deliver(message: Message): void {
+    const { memberOf, admits } = this.#options;
+    const receiver = memberOf(message.to);
+    // A partition that started after the message was sent also drops it.
+    const hasArrived = !this.#isBlocked(message) && receiver?.isUp === true && admits?.(message) !== false;
+    if (hasArrived) {
+      receiver.receive(message);
+    }
+    // Like a real connection, report the outcome of a snapshot transfer to its sender.
+    if (message.type === 'snapshot') {
+      const sender = memberOf(message.from);
+      sender?.node?.reportSnapshot(message.to, hasArrived);
+      sender?.pump();
+    }
+  }
+}
+
+/** Draws uniformly from an inclusive range. */
+export function drawLatencyMs(random: Prng, [min, max]: Scenario['latencyMs']): number {
+  return min + random.nextInt(max - min + 1);
 }

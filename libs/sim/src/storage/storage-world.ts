@@ -22,8 +22,7 @@ import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import type { SimContainer } from '../swarm/sim-engine.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
-import type { SwarmRun } from '../swarm/swarm-run.ts';
-import { SwarmWorld } from '../swarm/swarm-world.ts';
+import { SwarmWorld, type SwarmRun } from '../swarm/swarm-world.ts';
 import type { Command } from '../swarm/workload.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
 import { HostVolumes } from './host-volumes.ts';
@@ -101,12 +100,12 @@ export class StorageWorld implements WorldExtension {
   async run(): Promise<StorageRun> {
     const world = this.#world;
     const schedule = { queue: world.queue, random: this.#random, isOn: () => world.isSafetyPhase };
-    world.every(WRITE_MS, () => {
+    world.queue.every(WRITE_MS, () => {
       world.hosts.forEach(({ nodeId, agent }) =>
         agent.engine.running.forEach((each) => this.#write(nodeId, each)),
       );
     });
-    world.every(REMEDY_MS, () => {
+    world.queue.every(REMEDY_MS, () => {
       if (!world.isSafetyPhase) {
         world.guard(world.requests.command(this.#workload.remedy));
       }

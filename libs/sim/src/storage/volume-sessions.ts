@@ -62,7 +62,7 @@ export class VolumeSessions {
   /** Sends the node's report after a delay. */
   report(nodeId: string): void {
     const { random, scenario, reportOf } = this.#ports;
-    const host = this.#hostOf(nodeId);
+    const host = this.#ports.world.hostOf(nodeId);
     const session = this.#sessions.get(nodeId);
     if (session?.life === host.agent.process.life && !session.isReportDue) {
       session.isReportDue = true;
@@ -76,7 +76,7 @@ export class VolumeSessions {
   /** Rejects with the error of `effect`, with `unavailable`, or with `deadline_exceeded`. */
   call<T>(from: ManagerParts, { nodeId, workMs, effect }: NodeCall<T>): Promise<T> {
     const { world, random, scenario } = this.#ports;
-    const { number, agent } = this.#hostOf(nodeId);
+    const { number, agent } = this.#ports.world.hostOf(nodeId);
     const session = this.#sessions.get(nodeId);
     const { life } = from.process;
     const latencyMs = (): number => scenario.latencyMs[0] + random.nextInt(scenario.latencyMs[1]);
@@ -106,14 +106,6 @@ export class VolumeSessions {
       };
       agent.process.post(latencyMs() + workMs, serve);
     });
-  }
-
-  #hostOf(nodeId: string): SimHost {
-    const host = this.#ports.world.hosts.find((each) => each.nodeId === nodeId);
-    if (host === undefined) {
-      throw new Error(`${nodeId} is not a host`);
-    }
-    return host;
   }
 }
 

@@ -1,6 +1,7 @@
 import type { Prng } from '@skep/kernel';
 
 import type { EventQueue } from '../core/event-queue.ts';
+import { drawLatencyMs } from '../raft/sim-network.ts';
 import type { SimHost } from './sim-host.ts';
 import { addressOf } from './sim-manager.ts';
 
@@ -71,8 +72,7 @@ export function requestJoin(network: JoinNetwork, host: SimHost, onJoined: (raft
 
 /** Calls `run` when a message arrives, unless a partition drops it. */
 function transmit(network: JoinNetwork, from: number, to: number, run: () => void): void {
-  const [low, high] = network.latencyMs;
-  network.queue.after(low + network.random.nextInt(high - low + 1), () => {
+  network.queue.after(drawLatencyMs(network.random, network.latencyMs), () => {
     if (!network.isCut(from, to)) {
       run();
     }

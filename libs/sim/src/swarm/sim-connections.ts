@@ -7,6 +7,7 @@ import type { RpcSocket } from '@skep/wire';
 
 import type { EventQueue } from '../core/event-queue.ts';
 import type { SimProcess } from '../core/sim-process.ts';
+import { drawLatencyMs } from '../raft/sim-network.ts';
 
 const CONNECT_TIMEOUT_MS = 3_000;
 const RETRANSMIT_MS = 200;
@@ -56,8 +57,7 @@ class Pipe {
   }
 
   send(frame: Uint8Array | undefined): void {
-    const [low, high] = this.#ports.latencyMs;
-    const atMs = this.#ports.queue.nowMs + low + this.#ports.random.nextInt(high - low + 1);
+    const atMs = this.#ports.queue.nowMs + drawLatencyMs(this.#ports.random, this.#ports.latencyMs);
     this.#inFlight.push({ atMs: Math.max(atMs, this.#inFlight.at(-1)?.atMs ?? 0), frame });
     this.#deliverNext();
   }
@@ -257,7 +257,7 @@ export class SimConnections {
         agent.process.whenAwake(() => socket.finish(new Error(message)), agent.life);
       });
     };
-    const delayMs = latencyMs[0] + random.nextInt(latencyMs[1] - latencyMs[0] + 1);
+    const delayMs = drawLatencyMs(random, latencyMs);
     queue.after(delayMs, () => {
       const isCut =
         this.#ports.isCut(agent.host, manager.host) || this.#ports.isCut(manager.host, agent.host);

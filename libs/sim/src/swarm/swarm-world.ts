@@ -1,5 +1,5 @@
 import type { DialManager } from '@skep/agent/worker';
-import { Prng, newObjectId } from '@skep/kernel';
+import { Prng, assert, newObjectId } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 import type { Message } from '@skep/raft';
 
@@ -9,6 +9,7 @@ import { isRaftPlant, isSwarmPlant, type RaftPlant, type SwarmPlant } from '../c
 import { schedulePoisson } from '../core/poisson.ts';
 import { SimProcess } from '../core/sim-process.ts';
 import { TraceHash } from '../core/trace-hash.ts';
+import type { RaftRun } from '../raft/raft-world.ts';
 import { SimMember } from '../raft/sim-member.ts';
 import { SimNetwork } from '../raft/sim-network.ts';
 import { describeManagers, convergenceFailure, findProblem } from './convergence.ts';
@@ -25,7 +26,6 @@ import { HostClock, type SimHost } from './sim-host.ts';
 import { SimManager, addressOf } from './sim-manager.ts';
 import { SwarmCheckers } from './swarm-checkers.ts';
 import { plantedForAgent, plantedForManager } from './swarm-plants.ts';
-import type { SwarmRun } from './swarm-run.ts';
 import { drawSwarmScenario, type SwarmScenario } from './swarm-scenario.ts';
 import { Workload, repairAll } from './workload.ts';
 import type { WorldContext } from './world-context.ts';
@@ -39,6 +39,18 @@ const CHECKPOINT_MS = 1_000;
 const JOINED_RAFT_IDS = 100;
 /** The managers' states are compared at every multiple of this index. */
 const DIGEST_EVERY = 3;
+
+/** Statistics of one run. */
+export interface SwarmRun extends Omit<RaftRun, 'scenario' | 'reads' | 'membershipChanges'> {
+  readonly scenario: SwarmScenario;
+  /** User commands that were acknowledged. */
+  readonly changes: number;
+  /** Tasks whose process ran. */
+  readonly tasks: number;
+  readonly sessions: number;
+  /** Managers that joined the group. */
+  readonly joins: number;
+}
 
 /**
  * Simulates a cluster in one process, driven by one seed: managers with the real Raft, store, control loops and
@@ -81,8 +93,7 @@ export class SwarmWorld implements WorldContext {
       queue: this.queue,
       random: this.#root.fork('network'),
       faults: this.scenario,
-      deliver: (message) => this.#deliver(message),
-      onLost: (message) => this.#reportSnapshot(message, false),
+      memberOf: (raftId) => this.#memberOf(raftId),
       hostOf: (raftId) => this.#hostOfMember.get(raftId)?.number ?? 0,
     });
     this.connections = new SimConnections({
@@ -273,6 +284,12 @@ export class SwarmWorld implements WorldContext {
     };
   }
 
+  hostOf(nodeId: string): SimHost {
+    const host = this.hosts.find((each) => each.nodeId === nodeId);
+    assert(host !== undefined, `${nodeId} is not a host`);
+    return host;
+  }
+
   /** Runs a checker, and fails the run even if the calling code under test catches errors. */
   check(check: () => void): void {
     try {
@@ -299,27 +316,10 @@ export class SwarmWorld implements WorldContext {
     return this.network.send(message);
   }
 
-  #deliver(message: Message): void {
-    const member = this.#memberOf(message.to);
-    const isUp = member?.isUp === true;
-    if (isUp) {
-      member.receive(message);
-    }
-    this.#reportSnapshot(message, isUp);
-  }
-
   /** Returns the member with this ID, or undefined if its disk was discarded. */
   #memberOf(raftId: number): SimMember<SimManager> | undefined {
     const member = this.#hostOfMember.get(raftId)?.manager.member;
     return member?.raftId === raftId ? member : undefined;
-  }
-
-  #reportSnapshot(message: Message, hasArrived: boolean): void {
-    if (message.type === 'snapshot') {
-      const sender = this.#memberOf(message.from);
-      sender?.node?.reportSnapshot(message.to, hasArrived);
-      sender?.pump();
-    }
   }
 
   /**
@@ -364,13 +364,13 @@ export class SwarmWorld implements WorldContext {
   }
 
   async #setUp(): Promise<void> {
-    this.every(LOG_CHECK_MS, () => {
+    this.queue.every(LOG_CHECK_MS, () => {
       const nodes = this.hosts
         .map(({ manager }) => manager.member?.node)
         .filter((node) => node !== undefined);
       this.#safety.checkLogs(nodes);
     });
-    this.every(CHECKPOINT_MS, () => {
+    this.queue.every(CHECKPOINT_MS, () => {
       this.hosts.forEach(({ agent }) => agent.checkpoint());
     });
     const [first, ...others] = this.hosts;
@@ -404,13 +404,6 @@ export class SwarmWorld implements WorldContext {
       }
       await this.#runUntil(this.queue.nowMs + LIVENESS_CHECK_MS);
     }
-  }
-
-  every(periodMs: number, run: () => void): void {
-    this.queue.after(periodMs, () => {
-      run();
-      this.every(periodMs, run);
-    });
   }
 
   #startWorkload(): void {

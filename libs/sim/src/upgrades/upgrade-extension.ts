@@ -12,6 +12,7 @@ import {
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AnytimeUpgradeLimitHolds } from '../checkers/anytime-upgrade-limit-holds.ts';
+import { drawLatencyMs } from '../raft/sim-network.ts';
 import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
@@ -81,9 +82,9 @@ export class UpgradeExtension implements ControllersExtension {
   start(): void {
     const { world, random } = this.#context;
     world.queue.after(random.nextInt(Math.floor(world.scenario.safetyMs / 2)), () => {
-      world.every(OPERATOR_MS, () => this.#operate());
+      world.queue.every(OPERATOR_MS, () => this.#operate());
     });
-    world.every(LEGACY_ELECTION_MS, () => {
+    world.queue.every(LEGACY_ELECTION_MS, () => {
       if (world.isSafetyPhase && this.#legacy !== undefined && this.#upgrade?.state === 'running') {
         this.#transferLeadership(this.#legacy);
       }
@@ -134,7 +135,7 @@ export class UpgradeExtension implements ControllersExtension {
 
   #newService(manager: ManagerParts): UpgradeService {
     const { world } = this.#context;
-    const self = this.#hostOf(manager.nodeId);
+    const self = this.#context.world.hostOf(manager.nodeId);
     const service: UpgradeService = new UpgradeService({
       ...manager.ports,
       packages: {
@@ -154,7 +155,7 @@ export class UpgradeExtension implements ControllersExtension {
       isBehind: (nodeId) => isBehind(manager.raftStatus(), nodeId),
       leaderAddr: () => manager.raftStatus().leader?.addr,
       notify: (nodeId) => {
-        const host = this.#hostOf(nodeId);
+        const host = this.#context.world.hostOf(nodeId);
         if (manager.dispatcher.connectedNodeIds().includes(nodeId) && this.#canReach(self, host)) {
           const send = this.#connect(host, self, service);
           host.agent.process.post(this.#latencyMs(), () => {
@@ -205,8 +206,8 @@ export class UpgradeExtension implements ControllersExtension {
         return { leaderId: leader?.nodeId, managerIds: members.map((member) => member.nodeId) };
       },
       requestLeadership: () => {
-        const self = this.#hostOf(nodeId);
-        const leader = this.#hostOf(raftStatus().leader?.nodeId ?? nodeId);
+        const self = this.#context.world.hostOf(nodeId);
+        const leader = this.#context.world.hostOf(raftStatus().leader?.nodeId ?? nodeId);
         if (this.#canReach(self, leader)) {
           this.#figures.takeovers += 1;
           leader.manager.process.post(this.#latencyMs(), () => this.#transferLeadership(self, leader));
@@ -275,15 +276,6 @@ export class UpgradeExtension implements ControllersExtension {
   }
 
   #latencyMs(): number {
-    const [min, max] = this.#context.world.scenario.latencyMs;
-    return min + this.#context.random.nextInt(max - min + 1);
-  }
-
-  #hostOf(nodeId: string): SimHost {
-    const host = this.#context.world.hosts.find((each) => each.nodeId === nodeId);
-    if (host === undefined) {
-      throw new Error(`${nodeId} is not a host`);
-    }
-    return host;
+    return drawLatencyMs(this.#context.random, this.#context.world.scenario.latencyMs);
   }
 }

@@ -209,10 +209,8 @@ export class UsageExtension implements ControllersExtension {
 
   #transmit(from: Manager, to: Manager, onArrival: () => void): void {
     const { world, random } = this.#context;
-    const hostOf = ({ nodeId }: Manager): number =>
-      world.hosts.find((host) => host.nodeId === nodeId)?.number ?? 0;
     world.queue.after(1 + random.nextInt(world.scenario.latencyMs[1]), () => {
-      if (!world.network.isCut(hostOf(from), hostOf(to))) {
+      if (!world.network.isCut(world.hostOf(from.nodeId).number, world.hostOf(to.nodeId).number)) {
         to.process.whenAwake(onArrival, to.life);
       }
     });
