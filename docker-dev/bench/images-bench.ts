@@ -1,6 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { request } from 'node:http';
-import { text } from 'node:stream/consumers';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { benchOptions, median, type BenchFigure } from '@skep/kernel/testing';
@@ -9,7 +7,7 @@ import { buildArchive, buildImage } from '@skep/oci/testing';
 import { must } from '../lab/command.ts';
 import type { Host } from '../lab/host.ts';
 import type { Lab } from '../lab/lab.ts';
-import { mustCall } from '../lab/local-api.ts';
+import { loadImage, mustCall } from '../lab/local-api.ts';
 import { REGISTRY } from '../lab/paths.ts';
 import { BenchCluster } from './bench-cluster.ts';
 import { withTemporaryLab } from './temporary-lab.ts';
@@ -59,21 +57,6 @@ function randomArchive(): Buffer {
   return buildArchive(image, [NAME]);
 }
 
-/** Equivalent to `docker load`. */
-async function load(socketPath: string, archive: Buffer): Promise<void> {
-  const output = await new Promise<string>((resolve, reject) => {
-    const headers = { 'content-type': 'application/x-tar', 'content-length': archive.length };
-    request({ socketPath, method: 'POST', path: '/images/load?quiet=1', headers }, (response) => {
-      text(response).then(resolve, reject);
-    })
-      .once('error', reject)
-      .end(archive);
-  });
-  if (!output.includes('Loaded image')) {
-    throw new SwarmError('internal', `the image could not be loaded: ${output}`);
-  }
-}
-
 /** Returns the bytes that a host has sent since it started. */
 async function sentBytes({ paths }: Host): Promise<number> {
   const output = await must(['ip', '-n', paths.netns, '-s', '-j', 'link', 'show', 'dev', 'eth0']);
@@ -94,7 +77,7 @@ class ImagesBench {
 
   async run(): Promise<Run[]> {
     log(`an image of ${String(sizeMb)} MB in ${String(layers)} layers, on ${this.#first.paths.name} only`);
-    await load(this.#first.paths.dockerSocket, randomArchive());
+    await loadImage(this.#first.paths.dockerSocket, randomArchive());
     await this.#cluster.call('POST', `/images/${NAME}/tag?repo=${IN_REGISTRY}&tag=latest`);
     await this.#expectSuccess(this.#first, `/images/${IN_REGISTRY}/push?tag=latest`);
     // Remove the registry tag, so that the image is known only to the nodes.

@@ -1,6 +1,8 @@
-import { request } from 'node:http';
 import { connect } from 'node:net';
+import type { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 
+import { sendRequest } from '@skep/io/http';
 import { SwarmError } from '@skep/kernel';
 
 export interface LocalResponse {
@@ -16,48 +18,27 @@ export interface LocalRequest {
 }
 
 /** Sends one HTTP request to a host's Unix socket, with the permissions of the host's administrator. */
-export function callSocket(
+export async function callSocket(
   socketPath: string,
   { method, path, body, timeoutMs = 60_000 }: LocalRequest,
 ): Promise<LocalResponse> {
   const payload = body === undefined ? undefined : JSON.stringify(body);
-  return new Promise((resolve, reject) => {
-    const outgoing = request(
-      {
-        socketPath,
-        method,
-        path,
-        // No keep-alive: the server may close an idle connection just as it is reused.
-        agent: false,
-        timeout: timeoutMs,
-        headers:
-          payload === undefined
-            ? {}
-            : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(payload) },
-      },
-      (incoming) => {
-        const chunks: Buffer[] = [];
-        incoming.on('data', (chunk: Buffer) => chunks.push(chunk));
-        incoming.on('end', () => {
-          const text = Buffer.concat(chunks).toString();
-          resolve({ status: incoming.statusCode ?? 0, body: parse(text) });
-        });
-        incoming.on('error', reject);
-      },
-    );
-    outgoing.on('timeout', () =>
-      outgoing.destroy(new SwarmError('deadline_exceeded', `${socketPath} did not answer in time`)),
-    );
-    outgoing.on('error', reject);
-    outgoing.end(payload);
-  });
+  const headers =
+    payload === undefined
+      ? {}
+      : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(payload) };
+  const error = (): Error =>
+    new SwarmError('deadline_exceeded', `request to ${socketPath} timed out after ${String(timeoutMs)} ms`);
+  const options = { method, headers, body: payload, idleTimeout: { ms: timeoutMs, error } };
+  const response = await sendRequest({ socketPath, path }, options);
+  return { status: response.statusCode ?? 0, body: parse(await text(response)) };
 }
 
-function parse(text: string): unknown {
+function parse(body: string): unknown {
   try {
-    return JSON.parse(text);
+    return JSON.parse(body);
   } catch {
-    return text;
+    return body;
   }
 }
 
@@ -76,6 +57,15 @@ export async function mustCall(socketPath: string, options: LocalRequest): Promi
     );
   }
   return response.body;
+}
+
+/** Loads an image archive through the Docker API, as `docker load` does. */
+export async function loadImage(socketPath: string, archive: Buffer | Readable): Promise<void> {
+  const options = { method: 'POST', headers: { 'content-type': 'application/x-tar' }, body: archive };
+  const output = await text(await sendRequest({ socketPath, path: '/images/load?quiet=1' }, options));
+  if (!output.includes('Loaded image') || output.includes('"errorDetail"')) {
+    throw new SwarmError('internal', `failed to load an image: ${output.trim()}`);
+  }
 }
 
 /** Reports whether a socket accepts connections. A stale socket file does not. */

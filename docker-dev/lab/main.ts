@@ -88,43 +88,24 @@ function columns(cells: readonly string[]): string {
   return cells.map((cell, index) => cell.padEnd(widths[index] ?? 0)).join(' ');
 }
 
-for (const [verb, description] of [
-  ['crash', 'power loss: every process on the host ends at once, containers too'],
-  ['kill-agent', 'SIGKILL swarmd only'],
-  ['kill-manager', 'SIGKILL the manager only'],
-  ['start', 'switch a host on, or start its swarmd again'],
-  ['pause', 'SIGSTOP every process of the host'],
-  ['resume', 'SIGCONT every process of the host'],
-] as const) {
+const HOST_COMMANDS: Readonly<Record<string, readonly [string, (lab: Lab, name: string) => unknown]>> = {
+  crash: ['simulate a power loss: kill all processes and containers', (lab, name) => lab.crash(name)],
+  'kill-agent': ['send SIGKILL to swarmd', (lab, name) => lab.host(name).killAgent()],
+  'kill-manager': ['send SIGKILL to the manager', (lab, name) => lab.host(name).killManager()],
+  start: ['start a stopped host, or its stopped swarmd', (lab, name) => lab.start(name)],
+  pause: ['send SIGSTOP to all processes of a host', (lab, name) => lab.host(name).pause()],
+  resume: ['send SIGCONT to all processes of a host', (lab, name) => lab.host(name).resume()],
+};
+
+for (const [verb, [description, perform]] of Object.entries(HOST_COMMANDS)) {
   program
     .command(`${verb} <host>`)
     .description(description)
     .option('--json', 'as JSON', false)
     .action(async (name: string, { json }: { json: boolean }) => {
-      const lab = open();
-      await perform(lab, verb, name);
+      await perform(open(), name);
       print({ host: name, done: verb }, json, `${name}: ${verb} done`);
     });
-}
-
-async function perform(lab: Lab, verb: string, name: string): Promise<void> {
-  const host = lab.host(name);
-  switch (verb) {
-    case 'crash':
-      return lab.crash(name);
-    case 'start':
-      return lab.start(name);
-    case 'kill-agent':
-      return host.killAgent();
-    case 'kill-manager':
-      return host.killManager();
-    case 'pause':
-      host.pause();
-      return undefined;
-    default:
-      host.resume();
-      return undefined;
-  }
 }
 
 program

@@ -1,15 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import {
-  closeSync,
-  createReadStream,
-  existsSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  rmSync,
-  statSync,
-} from 'node:fs';
-import { request } from 'node:http';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
@@ -86,34 +76,6 @@ export class DevCluster {
 
   #lastLogLine(): string {
     return readFileSync(this.#config.logFile, 'utf8').trim().split('\n').at(-1) ?? '';
-  }
-
-  /** Loads an image archive through the Docker API, as `docker load` does. */
-  loadImage(archive: string): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const outgoing = request(
-        {
-          socketPath: this.dockerSocket,
-          method: 'POST',
-          path: '/images/load?quiet=1',
-          headers: { 'content-type': 'application/x-tar', 'content-length': statSync(archive).size },
-        },
-        (incoming) => {
-          let body = '';
-          incoming.on('data', (chunk: Buffer) => (body += chunk.toString()));
-          incoming.on('end', () => {
-            const hasFailed = (incoming.statusCode ?? 500) >= 400 || body.includes('"errorDetail"');
-            if (hasFailed) {
-              reject(new SwarmError('internal', `failed to load ${archive}: ${body.trim()}`));
-            } else {
-              resolve();
-            }
-          });
-        },
-      );
-      outgoing.on('error', reject);
-      createReadStream(archive).pipe(outgoing);
-    });
   }
 
   /** Stops the cluster and removes its data. Returns the paths that could not be removed. */

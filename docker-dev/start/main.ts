@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { createReadStream, readFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,7 @@ import { Command } from 'commander';
 import { errorMessage } from '@skep/kernel';
 
 import { sampleArchives } from '../images/archive.ts';
-import { mustCall } from '../lab/local-api.ts';
+import { loadImage, mustCall } from '../lab/local-api.ts';
 import { waitUntil } from '../lab/processes.ts';
 import { DevCluster, type DevClusterConfig } from './dev-cluster.ts';
 import { assertPortsFree } from './ports.ts';
@@ -50,7 +50,7 @@ async function bringUp(swarm: DevCluster, options: Options): Promise<string> {
   await swarm.start();
   log('loading the sample images');
   for (const archive of sampleArchives()) {
-    await swarm.loadImage(archive);
+    await loadImage(swarm.dockerSocket, createReadStream(archive));
   }
   log('deploying the sample stack');
   await mustCall(swarm.socket, {
