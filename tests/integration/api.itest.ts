@@ -244,9 +244,8 @@ describe('invalid input gets a precise error', () => {
     expect((body as unknown as { items: unknown[] }).items).toEqual([]);
   }, 120_000);
 
-  test('rejects a join with an invalid token', async () => {
+  test('rejects a join on a node that is already a member', async () => {
     const joinWith = async (token: string): Promise<LocalResponse> => {
-      // The lab has no spare swarmd. h2 is already a member, so the join fails for that reason first.
       return callSocket(fixture.lab.host('h2').paths.apiSocket, {
         method: 'POST',
         path: '/local/v1/join',

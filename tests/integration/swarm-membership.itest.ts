@@ -108,6 +108,22 @@ describe('docker swarm init', () => {
     await on('h1', 'swarm', 'leave', '--force');
   });
 
+  test('rejects a join with a malformed, wrong or rotated token', async () => {
+    await on('h1', 'swarm', 'init', '--advertise-addr', 'eth0');
+    const rotated = await on('h1', 'swarm', 'join-token', '--quiet', 'worker');
+    await on('h1', 'swarm', 'join-token', '--rotate', 'worker');
+    for (const [token, message] of [
+      ['SWMTKN-1-nonsense', 'invalid join token'],
+      [rotated.replace(/\w+$/, (secret) => '0'.repeat(secret.length)), 'A valid join token is necessary'],
+      [rotated, 'A valid join token is necessary'],
+    ] as const) {
+      expect(await errorOf('h2', 'swarm', 'join', '--token', token, '10.88.0.1:2377')).toContain(message);
+    }
+    await expectClean('h2');
+    expect(await on('h1', 'node', 'ls', '--format', '{{.Hostname}}')).toBe('h1');
+    await on('h1', 'swarm', 'leave', '--force');
+  });
+
   test('rejects an unsupported flag and creates no swarm', async () => {
     const flags = ['--advertise-addr', 'eth0', '--external-ca', 'protocol=cfssl,url=https://ca.example'];
     expect(await errorOf('h1', 'swarm', 'init', ...flags)).toContain('omit --external-ca');
