@@ -19,7 +19,7 @@ async function runBenchmark(name: string): Promise<Report> {
   const code = await new Promise<number | null>((resolve) => child.once('close', resolve));
   const lines = Buffer.concat(chunks).toString().trim().split('\n');
   if (code !== 0) {
-    throw new Error(`it ended with ${String(code)}`);
+    throw new Error(`exited with code ${String(code)}`);
   }
   return JSON.parse(lines.at(-1) ?? '') as Report;
 }

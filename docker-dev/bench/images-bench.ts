@@ -123,7 +123,7 @@ class ImagesBench {
       })) as { readonly nodes: readonly { readonly isDone: boolean; readonly error?: unknown }[] };
       const failed = nodes.find(({ error }) => error !== undefined);
       if (failed !== undefined) {
-        throw new SwarmError('internal', `${paths.name} did not get it: ${JSON.stringify(failed)}`);
+        throw new SwarmError('internal', `${paths.name} failed to pull the image: ${JSON.stringify(failed)}`);
       }
       isDone = nodes.every((node) => node.isDone);
     }

@@ -62,7 +62,7 @@ async function measureHosts(lab: Lab): Promise<Row[]> {
     await cluster.via(WORKER).waitContainers(tasks);
   }
   const churned = String(ROUNDS * ROUND_TASKS * scale);
-  log(`${churned} more came to ${WORKER} and went`);
+  log(`${churned} more tasks were started and removed on ${WORKER}`);
   await delay(SETTLE_MS);
   return [
     ...rows,
@@ -81,7 +81,7 @@ async function measureServices(lab: Lab): Promise<number> {
     const names = Array.from({ length: SERVICE_BATCH_SIZE }, (_, index) => `app-${String(created + index)}`);
     await Promise.all(names.map((name) => cluster.createService({ name, replicas: 0 })));
   }
-  log(`${String(SERVICES * scale)} services were made`);
+  log(`${String(SERVICES * scale)} services were created`);
   await delay(SETTLE_MS);
   return ((managerMb() - beforeMb) * 1024) / (SERVICES * scale);
 }

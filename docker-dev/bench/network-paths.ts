@@ -69,7 +69,7 @@ function start(endpoint: TrafficEndpoint, cpu: number, args: readonly string[]) 
       if (code === 0) {
         resolve(output.trim().split('\n').at(-1) ?? '');
       } else {
-        reject(new SwarmError('internal', `traffic ${args.join(' ')} ended with ${String(code)}`));
+        reject(new SwarmError('internal', `traffic ${args.join(' ')} exited with code ${String(code)}`));
       }
     });
   });
@@ -180,8 +180,8 @@ async function createMinimalEndpoint(lab: Lab, index: number): Promise<TrafficEn
   await must(['ip', 'netns', 'add', netns]);
   await must(['ip', '-n', local.paths.netns, '-batch', '-'], {
     input:
-      `link add least0 up mtu 1450 type vxlan id ${String(MINIMAL_VNI)} ${ends} dstport 4789\n` +
-      `link add least1 up mtu 1450 type veth peer name eth0 mtu 1450 address ${macAt(index)} netns ${netns}\n`,
+      `link add minimal0 up mtu 1450 type vxlan id ${String(MINIMAL_VNI)} ${ends} dstport 4789\n` +
+      `link add minimal1 up mtu 1450 type veth peer name eth0 mtu 1450 address ${macAt(index)} netns ${netns}\n`,
   });
   await must(['ip', '-n', netns, '-batch', '-'], {
     input:
@@ -193,8 +193,8 @@ async function createMinimalEndpoint(lab: Lab, index: number): Promise<TrafficEn
       process.execPath,
       '--disable-warning=ExperimentalWarning',
       BARE_REDIRECT,
-      'least0',
-      'least1',
+      'minimal0',
+      'minimal1',
     ]),
   );
   return { enter: ['nsenter', `--net=/run/netns/${netns}`], address: addressAt(index) };
@@ -213,7 +213,7 @@ export async function createNetworkPaths(lab: Lab): Promise<NetworkPaths> {
   const client = { enter: lab.client([]), address: '' };
   await withEchoServer(far, () =>
     waitUntil(
-      'the service answers by its address and port',
+      'the service responds on its VIP and published port',
       async () => {
         const probes = [
           traffic(near, ['ask', serviceAddress, String(ECHO_PORT), '1']),

@@ -16,7 +16,7 @@ export async function withTemporaryLab<T>(
   signals.forEach((signal) => process.on(signal, onSignal));
   const stopped = new Promise<never>((_, reject) => {
     stop.signal.addEventListener('abort', () => {
-      reject(new SwarmError('cancelled', 'stopped; the lab is taken down'));
+      reject(new SwarmError('cancelled', 'interrupted; removing the lab'));
     });
   });
   // A signal may arrive while the lab starts. The start must finish first, or the teardown would miss resources.

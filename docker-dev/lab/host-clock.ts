@@ -46,7 +46,7 @@ export class HostClock {
     if (!existsSync(this.#folder) || !/^[+-]\d+(\.\d+)?[smhdy]?$/.test(offset)) {
       throw new SwarmError(
         'invalid_argument',
-        'a clock is set by an offset such as +100d or -1h, in a lab that was started with clocks',
+        'setting a clock requires an offset such as +100d or -1h, and a lab that was started with --clocks',
       );
     }
     writeFileSync(this.#offsetFile, `${offset}\n`);

@@ -116,7 +116,7 @@ export class Host {
     // The child is unshare, and its only child is the namespace's init.
     const first = descendantsOf(child.pid ?? 0)[0];
     if (first === undefined) {
-      throw new SwarmError('internal', `host ${this.paths.name} ended as it started`);
+      throw new SwarmError('internal', `host ${this.paths.name} exited during startup`);
     }
     return recordProcess(first);
   }
@@ -189,10 +189,10 @@ export class Host {
 
   async #kill(target: ProcessRecord | undefined, what: string): Promise<void> {
     if (target === undefined) {
-      throw new SwarmError('failed_precondition', `no ${what} runs on ${this.paths.name}`);
+      throw new SwarmError('failed_precondition', `${what} is not running on ${this.paths.name}`);
     }
     signalProcess(target, 'SIGKILL');
-    await waitUntil(`${what} on ${this.paths.name} ended`, () => !isAlive(target), { timeoutMs: 5000 });
+    await waitUntil(`${what} on ${this.paths.name} has exited`, () => !isAlive(target), { timeoutMs: 5000 });
   }
 
   /** Simulates a power loss. All processes, links and packet filters are destroyed, and the disk is preserved. */

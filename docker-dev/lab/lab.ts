@@ -115,7 +115,7 @@ export class Lab {
     assertPrerequisites();
     const log = options.onProgress ?? (() => undefined);
     if (existsSync(labPaths(name).stateFile)) {
-      log('removing the lab that was up before');
+      log('removing the previous lab');
       await Lab.open(name).down();
     }
     const lab = new Lab(name, options.hasDatabase === false ? SKEP_WITHOUT_DATABASE : options.engine);
@@ -176,7 +176,7 @@ export class Lab {
       path: '/local/v1/init',
       body: { advertiseAddr: first.paths.address },
     });
-    log(`${first.paths.name} made the swarm`);
+    log(`${first.paths.name} initialized the swarm`);
     if (!isWithoutAdmin) {
       await this.#createAdmin(first);
     }
@@ -335,7 +335,7 @@ export class Lab {
     if (this.#registry !== undefined) {
       const registry = this.#registry;
       signalProcess(registry, 'SIGKILL');
-      await waitUntil('the registry ended', () => !isAlive(registry), { timeoutMs: 5000 });
+      await waitUntil('the registry has exited', () => !isAlive(registry), { timeoutMs: 5000 });
     }
     await this.#cleanUp({ keepLogs });
   }

@@ -18,7 +18,7 @@ export async function acquireLock(folder: string): Promise<void> {
     holder.stdout.once('data', () => resolve());
     holder.once('error', reject);
     holder.once('exit', (code) => {
-      reject(new SwarmError('unavailable', `no lock on ${folder} could be had (flock: ${String(code)})`));
+      reject(new SwarmError('unavailable', `cannot lock ${folder} (flock: ${String(code)})`));
     });
   });
   holder.stdout.destroy();

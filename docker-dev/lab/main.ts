@@ -9,7 +9,7 @@ import { LABS_ROOT } from './paths.ts';
 
 /** The lab's CLI: `npm run lab -- <command>`. With --json, a command prints exactly one JSON value. */
 const program = new Command('lab')
-  .description('Many hosts on one machine: real processes, real kernel, one set of namespaces each.')
+  .description('Run a cluster of several hosts on one machine, each in separate namespaces.')
   .option('--name <name>', 'name of the lab, when there are several', 'lab')
   .showHelpAfterError();
 
@@ -38,11 +38,11 @@ interface UpFlags {
 
 program
   .command('up')
-  .description('start the hosts, init and join them; returns when all nodes are Ready')
+  .description('start the hosts, create a cluster and wait until all nodes are ready')
   .requiredOption('--hosts <n>', 'number of hosts, 1 to 64', Number)
-  .option('--managers <n>', 'how many of them are managers', Number, 1)
-  .option('--bare', 'only start the hosts: no init, no join', false)
-  .option('--clocks', 'hosts with clocks of their own, for the verb clock', false)
+  .option('--managers <n>', 'number of managers', Number, 1)
+  .option('--bare', 'start the hosts without creating a cluster', false)
+  .option('--clocks', 'give each host a separate clock, which the clock command sets', false)
   .option('--json', 'print the status as JSON', false)
   .action(async (options: UpFlags) => {
     const lab = await Lab.up(
@@ -65,7 +65,7 @@ program
 program
   .command('status')
   .description('show the hosts with their addresses and sockets')
-  .option('--json', 'as JSON', false)
+  .option('--json', 'print the result as JSON', false)
   .action(async ({ json }: { json: boolean }) => {
     const report = await open().status();
     const rows = report.hosts.map((host) => [
@@ -101,7 +101,7 @@ for (const [verb, [description, perform]] of Object.entries(HOST_COMMANDS)) {
   program
     .command(`${verb} <host>`)
     .description(description)
-    .option('--json', 'as JSON', false)
+    .option('--json', 'print the result as JSON', false)
     .action(async (name: string, { json }: { json: boolean }) => {
       await perform(open(), name);
       print({ host: name, done: verb }, json, `${name}: ${verb} done`);
@@ -110,13 +110,13 @@ for (const [verb, [description, perform]] of Object.entries(HOST_COMMANDS)) {
 
 program
   .command('partition <left> <right>')
-  .description('cut the network between two groups of hosts: partition h1,h2 h3,h4')
-  .option('--json', 'as JSON', false)
+  .description('block traffic between two groups of hosts: partition h1,h2 h3,h4')
+  .option('--json', 'print the result as JSON', false)
   .action(async (left: string, right: string, { json }: { json: boolean }) => {
     const lab = open();
     const [a, b] = [left, right].map((list) => list.split(',').map((name) => memberName(lab, name)));
     await lab.switch.partition(a ?? [], b ?? []);
-    print({ left: a, right: b }, json, `cut ${left} from ${right}; npm run lab -- heal joins them again`);
+    print({ left: a, right: b }, json, `partitioned ${left} from ${right}; undo it with npm run lab -- heal`);
   });
 
 function memberName(lab: Lab, name: string): string {
@@ -125,8 +125,8 @@ function memberName(lab: Lab, name: string): string {
 
 program
   .command('heal')
-  .description('join all groups again')
-  .option('--json', 'as JSON', false)
+  .description('remove all partitions')
+  .option('--json', 'print the result as JSON', false)
   .action(async ({ json }: { json: boolean }) => {
     await open().switch.heal();
     print({ healed: true }, json, 'healed');
@@ -135,10 +135,10 @@ program
 program
   .command('clock <host> <offset>')
   .description('set the clock of a host of a lab with --clocks: clock h1 +100d, clock h1 -1h, clock h1 +0')
-  .option('--json', 'as JSON', false)
+  .option('--json', 'print the result as JSON', false)
   .action((name: string, offset: string, { json }: { json: boolean }) => {
     open().host(name).clock.set(offset);
-    print({ host: name, offset }, json, `${name}: the clock shows ${offset}`);
+    print({ host: name, offset }, json, `${name}: clock offset set to ${offset}`);
   });
 
 program
@@ -157,8 +157,8 @@ program
 
 program
   .command('down')
-  .description('end every process of the lab and remove all it made')
-  .option('--json', 'as JSON', false)
+  .description('stop the lab and remove all its data')
+  .option('--json', 'print the result as JSON', false)
   .action(async ({ json }: { json: boolean }) => {
     const lab = open();
     await lab.down();
@@ -167,7 +167,7 @@ program
     print(
       { leftovers },
       json,
-      leftovers.length === 0 ? 'The lab is gone.' : `Left behind:\n${leftovers.join('\n')}`,
+      leftovers.length === 0 ? 'The lab was removed.' : `Left behind:\n${leftovers.join('\n')}`,
     );
   });
 

@@ -79,7 +79,7 @@ function prepareForManager(host: HostPaths): Program {
 /** @throws SwarmError `failed_precondition` if the caller is not root or the build is missing. */
 export function assertPrerequisites(): void {
   if (process.getuid?.() !== 0) {
-    throw new SwarmError('failed_precondition', 'the lab makes namespaces and mounts: run it as root');
+    throw new SwarmError('failed_precondition', 'the lab creates namespaces and mounts: run it as root');
   }
   for (const file of [SWARMD, MANAGER, CONSOLE].map((path) => join(CHECKOUT.root, path))) {
     if (!existsSync(file)) {

@@ -49,7 +49,7 @@ export async function serveRegistry({
   const record = recordProcess(child.pid ?? 0);
   const probe = [...clientPrefix, 'busybox', 'wget', '-q', '-O', '/dev/null', `http://${address}/v2/`];
   const isReady = async (): Promise<boolean> => (await run(probe)).exitCode === 0;
-  await waitUntil('the registry answers', isReady, { timeoutMs: 15_000, everyMs: 100 });
+  await waitUntil('the registry responds', isReady, { timeoutMs: 15_000, everyMs: 100 });
   return record;
 }
 

@@ -172,7 +172,7 @@ export class Server {
   async must(command: string, timeoutMs?: number): Promise<string> {
     const { exitCode, stdout, stderr } = await this.run(command, timeoutMs);
     if (exitCode !== 0) {
-      throw new Error(`${this.name}: ${command} ended with ${String(exitCode)}: ${stderr}${stdout}`);
+      throw new Error(`${this.name}: ${command} exited with code ${String(exitCode)}: ${stderr}${stdout}`);
     }
     return stdout.trim();
   }

@@ -49,19 +49,19 @@ elif [ -s $SKEP_AFTER_REBOOT ]; then
   set -- $(sort -u $SKEP_AFTER_REBOOT)
   rm $SKEP_AFTER_REBOOT
 else
-  echo 'The machine has started anew in the middle of its work.'
+  echo 'The machine rebooted unexpectedly.'
   end 1
 fi
-# To a pipe: a terminal would be drawn on.
+# The pipe disables vitest's interactive output.
 { unshare --mount --propagation private ${vitest.map(shellQuoteIfNeeded).join(' ')} "$@" 2>&1; echo $? > /run/code; } | cat
 code=$(cat /run/code)
 { cat /run/report.json; echo; } > ${STATE}/report-$SKEP_BOOT
 if [ $code = 0 ] && [ -s $SKEP_AFTER_REBOOT ]; then
-  echo 'The machine reboots.'
+  echo 'Rebooting the machine.'
   touch ${REBOOT_MARKER}
   systemctl --quiet mask ${MASKED_UNITS}
   systemctl --quiet add-wants ${TARGET} multi-user.target
-  # Without a message bus it says so, and asks systemd itself.
+  # Without D-Bus, systemctl prints a warning and contacts systemd directly.
   systemctl reboot 2>/dev/null
   exit
 fi

@@ -64,7 +64,7 @@ async function build(plan: DiskPlan, { scratch, signal, log }: BuildContext): Pr
   const targets = await must(['apt-get', 'indextargets', '--format', '$(REPO_URI) $(RELEASE) $(COMPONENT)']);
   const sources = sourcesFor(targets, plan.release);
   log(
-    `building the disk of the machine from ${sources.length === 0 ? "Debian's own source" : 'this host’s sources:'}`,
+    `building the disk image from ${sources.length === 0 ? "Debian's default mirror" : 'this host’s sources:'}`,
   );
   sources.forEach((line) => {
     log(`  ${line}`);
@@ -110,7 +110,7 @@ async function build(plan: DiskPlan, { scratch, signal, log }: BuildContext): Pr
 function findByPrefix(directory: string, prefix: string): string {
   const [name] = readdirSync(directory).filter((each) => each.startsWith(prefix));
   if (name === undefined) {
-    throw new SwarmError('internal', `Debian's kernel package brought no ${prefix} into ${directory}`);
+    throw new SwarmError('internal', `Debian's kernel package installed no ${prefix} in ${directory}`);
   }
   return name;
 }

@@ -50,8 +50,8 @@ async function runTests(options: VmOptions, signal: AbortSignal): Promise<TestOu
       const minutes = String(options.minutesMax);
       log(
         end === 'late'
-          ? `The machine did not finish within ${minutes} minutes: give it more with --minutes.`
-          : 'The machine switched itself off before the tests had ended. The last that its kernel said:',
+          ? `The machine did not finish within ${minutes} minutes; increase --minutes.`
+          : 'The machine powered off before the tests finished. Last kernel messages:',
       );
       log(lastLines(bootLog));
     }
@@ -80,8 +80,8 @@ async function main(): Promise<number> {
     const activeRuns = removeCache();
     log(
       activeRuns === 0
-        ? 'The kept disk is gone.'
-        : `${String(activeRuns)} run(s) under way keep their files.`,
+        ? 'Removed the cached disk image.'
+        : `Kept the files of ${String(activeRuns)} active run(s).`,
     );
     return 0;
   }

@@ -50,9 +50,9 @@ describe('readOptions', () => {
 
   test.each([
     [['--accel', 'xen'], '--accel: xen is neither kvm nor tcg'],
-    [['--cpus', '0'], '--cpus: 0 is not a whole number from 1 to 64'],
-    [['--memory', '64'], '--memory: 64 is not a whole number from 512 to 65536'],
-    [['--minutes', '1.5'], '--minutes: 1.5 is not a whole number from 1 to 600'],
+    [['--cpus', '0'], '--cpus: 0 is not an integer from 1 to 64'],
+    [['--memory', '64'], '--memory: 64 is not an integer from 512 to 65536'],
+    [['--minutes', '1.5'], '--minutes: 1.5 is not an integer from 1 to 600'],
     [['--nosuch'], "Unknown option '--nosuch'"],
     [['tools/tidy.test.ts'], 'tools/tidy.test.ts is not an integration test of agent/ or libs/'],
     [['agent/$(id).itest.ts'], 'is not an integration test'],

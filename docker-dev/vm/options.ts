@@ -17,21 +17,21 @@ export const DEFAULT_TESTS: readonly string[] = [
 
 export const USAGE = `usage: npm run vm -- [options] [test file...]
 
-Boots a Debian 12 virtual machine with nothing but cgroup version 2 and runs integration tests in it. Needs root.
-The first run builds the machine's disk from Debian packages (some minutes); it is kept in .cache/vm.
+Run integration tests in a Debian 12 virtual machine that has only cgroup v2. Requires root.
+The first run builds a disk image from Debian packages, which takes a few minutes, and caches it in .cache/vm.
 
-  test file      *.itest.ts of agent/ or libs/; when absent:
+  test file      *.itest.ts of agent/ or libs/. Default:
                  ${DEFAULT_TESTS.join('\n                 ')}
-  --test-name P  only tests whose names match this pattern
-  --accel NAME   kvm or tcg (software emulation); when absent kvm where it works, else tcg
-  --cpus N       processors of the machine (default 2)
-  --memory MIB   its memory (default 2048)
-  --minutes N    end it after this long (default 30)
-  --clean        remove the kept disk and do nothing else
-  --help         this text
+  --test-name P  run only the tests whose names match this pattern
+  --accel NAME   kvm or tcg (software emulation); the default is kvm if it is available
+  --cpus N       number of CPUs (default 2)
+  --memory MIB   memory size (default 2048)
+  --minutes N    timeout (default 30)
+  --clean        remove the cached disk image and exit
+  --help         show this help
 
-A test may go on after a reboot: see docker-dev/vm/guest-script.ts.
-The last line is "N passed, N failed, N skipped"; the exit code is that of the tests. Ctrl-C ends the machine.`;
+A test can continue after a reboot: see docker-dev/vm/guest-script.ts.
+The last line is "N passed, N failed, N skipped"; the exit code is that of the tests. Ctrl-C stops the machine.`;
 
 export type Accelerator = 'kvm' | 'tcg';
 
@@ -78,7 +78,7 @@ export function readOptions(argv: readonly string[]): Result<VmOptions> {
     if (!Number.isInteger(value) || value < min || value > max) {
       return fail(
         'invalid_argument',
-        `--${name}: ${String(values[name])} is not a whole number from ${String(min)} to ${String(max)}`,
+        `--${name}: ${String(values[name])} is not an integer from ${String(min)} to ${String(max)}`,
       );
     }
   }

@@ -24,7 +24,7 @@ test('attaches three disks in the order that the guest expects, and no network',
   ]);
   expect(argv).toContain('-nodefaults');
   expect(argv.filter((argument) => /^-(nic|net|netdev)$/.test(argument))).toEqual([]);
-  expect(after(argv, '-device')).toEqual(['virtio-serial', 'virtconsole,chardev=words']);
+  expect(after(argv, '-device')).toEqual(['virtio-serial', 'virtconsole,chardev=console']);
   expect(after(argv, '-serial')).toEqual(['file:/run/boot.log']);
   expect([after(argv, '-smp'), after(argv, '-m'), after(argv, '-accel')]).toEqual([
     ['3'],

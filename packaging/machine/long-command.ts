@@ -72,7 +72,7 @@ export function runLong(command: LongCommand): Promise<void> {
         reject(new SwarmError('cancelled', 'interrupted'));
       } else if (hasTimedOut) {
         const minutes = String(Math.round(command.timeoutMs / 60_000));
-        reject(new SwarmError('deadline_exceeded', `${program} did not end within ${minutes} minutes`));
+        reject(new SwarmError('deadline_exceeded', `${program} timed out after ${minutes} minutes`));
       } else if (code === 0) {
         resolve();
       } else {

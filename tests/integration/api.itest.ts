@@ -206,7 +206,7 @@ describe('invalid input gets a precise error', () => {
         .join('\n');
     };
     await waitUntil(
-      'both say why',
+      'both report the reason',
       async () =>
         /pending.*constraint/.test(await errorOf('stuck')) &&
         /rejected.*(not found|No such image)/i.test(await errorOf('missing')),
@@ -280,7 +280,7 @@ describe('host resources', () => {
       lines: [{ text: 'hello' }],
     });
     const shell = new ShellClient(fixture.lab.host('h1').paths.apiSocket, 'nodes/h2/containers/plain');
-    await shell.say('cat /data/note', /kept/);
+    await shell.run('cat /data/note', /kept/);
     shell.end();
     const file = (path: string): string => `/api/v1/volumes/stuff/file?node=h2&path=${path}`;
     expect(await curl(file('/note'))).toMatchObject({ status: 200, body: { code: 'kept' } });
@@ -331,15 +331,19 @@ describe('history', () => {
     await signalPostgres('STOP');
     try {
       expect((await curl('/api/v1/services', json(service({ name: 'dark' })))).status).toBe(201);
-      await waitUntil('audit says that it cannot', async () => (await curl('/api/v1/audit')).status === 503, {
-        timeoutMs: 20_000,
-        everyMs: 300,
-      });
+      await waitUntil(
+        'the audit log is unavailable',
+        async () => (await curl('/api/v1/audit')).status === 503,
+        {
+          timeoutMs: 20_000,
+          everyMs: 300,
+        },
+      );
     } finally {
       await signalPostgres('CONT');
     }
     await waitUntil(
-      'the entry of the dark time is there',
+      'the entry from the outage is stored',
       async () => {
         const { body } = await curl('/api/v1/audit?target=dark');
         return (body as unknown as { items?: unknown[] }).items?.length === 1;

@@ -131,7 +131,7 @@ test('the next leader continues the backups and its list matches the directory',
   const before = await backupNames(other);
   await fixture.lab.host(leader ?? '').killManager();
   await waitUntil(
-    'another one leads and makes a backup',
+    'a new leader creates a backup',
     async () => (await fixture.swarm(other, 'backup', 'run')).exitCode === 0,
     WAIT,
   );

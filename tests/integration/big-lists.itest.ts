@@ -187,7 +187,7 @@ test(
     }
     await Promise.all([...clients, uploader]);
     process.stdout.write(
-      `big lists: ${String(TASKS)} tasks made in ${creationSeconds} s; ${String(SECONDS)} s: ${String(tally.lists)} lists, ` +
+      `big lists: ${String(TASKS)} tasks created in ${creationSeconds} s; ${String(SECONDS)} s: ${String(tally.lists)} lists, ` +
         `${String(tally.pages)} pages, ${String(tally.busy)} refused as busy; ${String(uploads.length)} uploads of ` +
         `${String(IMAGE_BYTES / 1e6)} MB, slowest ${String(slowest(uploads))} ms; ${String(writes.length)} writes, slowest ` +
         `${String(slowest(writes))} ms; manager of the leader at most ${String(memoryMiB(leader))} MiB; terms ${[...terms].join(' ')}\n`,

@@ -46,7 +46,7 @@ describe('failures', () => {
     const before = await pid();
     const task = await fixture.dockerOk('h1', 'service ps steady --quiet --no-trunc');
     const shell = new ShellClient(fixture.lab.host('h1').paths.apiSocket, `tasks/${task}`);
-    await shell.say('exec sleep 4242', /sleep 4242/);
+    await shell.run('exec sleep 4242', /sleep 4242/);
     // A node that misses three heartbeats loses its tasks, and swarmd can take that long to start on a busy machine.
     await fixture.dockerOk('h1', 'swarm update --dispatcher-heartbeat 10s');
     await fixture.lab.host('h4').killAgent();
@@ -70,10 +70,10 @@ describe('failures', () => {
     const { apiSocket } = fixture.lab.host('h2').paths;
     const task = `tasks/${await fixture.dockerOk('h2', 'service ps steady --quiet --no-trunc')}`;
     const shell = new ShellClient(apiSocket, task);
-    await shell.say('x=kept; echo $x$x', /keptkept/);
+    await shell.run('x=kept; echo $x$x', /keptkept/);
     await fixture.lab.host('h2').killManager();
     await waitUntil(
-      'the manager of h2 answers',
+      'the manager of h2 responds',
       async () =>
         (await fixture.docker('h2', 'service', 'ls', '--format', '{{.ID}} {{.Name}}')).stdout.trim() ===
         before,
@@ -84,7 +84,7 @@ describe('failures', () => {
       everyMs: 200,
     });
     const resumed = new ShellClient(apiSocket, task, shell.place);
-    await resumed.say('echo still-$x', /still-kept/);
+    await resumed.run('echo still-$x', /still-kept/);
     resumed.end();
   });
 

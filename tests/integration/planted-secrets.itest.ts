@@ -66,7 +66,7 @@ async function scheduleBackups(): Promise<void> {
   ];
   const url = `http://${address}:9000/`;
   await waitUntil(
-    'the bucket answers',
+    'the bucket responds',
     async () => (await fixture.client('curl', '--silent', '--max-time', '5', url)).exitCode === 0,
     { timeoutMs: 20_000, everyMs: 200 },
   );

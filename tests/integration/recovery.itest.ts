@@ -131,7 +131,7 @@ describe('auto-lock', () => {
     expect(await fixture.dockerOk('h2', 'swarm', 'unlock-key', '--quiet')).toBe(key);
     const keyFile = join(fixture.report.hosts[1]?.dataRoot ?? '', 'raft', 'data-key.json');
     await waitUntil(
-      'the key of h2 left the disk',
+      'the key of h2 is removed from the disk',
       async () => readFileSync(keyFile, 'utf8').includes('"isWrapped": true'),
       WAIT,
     );
@@ -184,7 +184,7 @@ describe('lost quorum', () => {
     await fixture.lab.switch.partition(['h1'], [...lost, 'h4']);
     await Promise.all(lost.map((name) => fixture.lab.start(name)));
     await waitUntil(
-      'the old cluster takes changes',
+      'the old cluster accepts writes',
       async () => (await fixture.docker('h2', 'config', 'create', 'lost', '/etc/hostname')).exitCode === 0,
       WAIT,
     );

@@ -74,7 +74,7 @@ beforeAll(async () => {
       ...['skopeo', 'copy', '--src-tls-verify=false', '--dest-tls-verify=false'],
       ...['--dest-creds', `ada:${PASSWORD}`, `docker://${fixture.image}`, `docker://${imageOf(name)}`],
     );
-  await waitUntil('the registry takes an image', async () => (await push('own')).exitCode === 0, {
+  await waitUntil('the registry accepts an image', async () => (await push('own')).exitCode === 0, {
     timeoutMs: 30_000,
     everyMs: 200,
   });
@@ -109,7 +109,7 @@ test("a service's credentials reach every node and are never shown", async () =>
 test('without credentials, the error names the registry and a command that fixes it', async () => {
   await create('late');
   await waitUntil(
-    'both nodes say why',
+    'both nodes report the reason',
     async () => (await errorsOf('late')).includes('log in: swarm registry'),
     {
       timeoutMs: 30_000,
@@ -143,7 +143,7 @@ test("reports rejected service credentials and falls back to the cluster's", asy
     ],
   );
   await waitUntil(
-    'a node says why',
+    'a node reports the reason',
     async () => (await errorsOf('refused')).includes('rejected the credentials'),
     {
       timeoutMs: 30_000,

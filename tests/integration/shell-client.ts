@@ -47,13 +47,13 @@ export class ShellClient {
   }
 
   /** Waits for the session to start, types a line and waits for matching output. */
-  async say(line: string, expected: RegExp): Promise<void> {
+  async run(line: string, expected: RegExp): Promise<void> {
     await waitUntil(`a shell (${this.#lastError})`, () => this.#session !== undefined, {
       timeoutMs: 20_000,
       everyMs: 20,
     });
     this.#socket.send(Buffer.from(`${line}\r`));
-    await waitUntil(`the answer to ${line}`, () => expected.test(this.#text), {
+    await waitUntil(`the output of ${line}`, () => expected.test(this.#text), {
       timeoutMs: 10_000,
       everyMs: 20,
     });

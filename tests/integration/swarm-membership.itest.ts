@@ -188,12 +188,16 @@ describe('a swarm over IPv6', () => {
     expect(await on('h1', 'node', 'inspect', '--pretty', 'h2')).toMatch(/^ - zone=a$/m);
     expect(await on('h1', 'node', 'promote', 'h2')).toBe('Node h2 promoted to a manager in the swarm.');
     await waitUntil(
-      'h2 manages',
+      'h2 is a manager',
       async () => (await fixture.docker('h2', 'node', 'ls')).exitCode === 0,
       WAIT,
     );
     expect(await on('h1', 'node', 'demote', 'h2')).toBe('Manager h2 demoted in the swarm.');
-    await waitUntil('h2 works', async () => (await fixture.docker('h2', 'node', 'ls')).exitCode === 1, WAIT);
+    await waitUntil(
+      'h2 is a worker',
+      async () => (await fixture.docker('h2', 'node', 'ls')).exitCode === 1,
+      WAIT,
+    );
     expect(await errorOf('h1', 'node', 'rm', 'h2')).toContain("is not down and can't be removed");
   });
 
@@ -208,13 +212,13 @@ describe('a swarm over IPv6', () => {
     expect(output).toContain(key);
     const keyFile = join(fixture.report.hosts[2]?.dataRoot ?? '', 'raft', 'data-key.json');
     const isWrapped = (): boolean => readFileSync(keyFile, 'utf8').includes('"isWrapped": true');
-    await waitUntil('the key of h3 left the disk', isWrapped, WAIT);
+    await waitUntil('the key of h3 is removed from the disk', isWrapped, WAIT);
     await fixture.lab.host('h3').killManager();
     await waitUntil('h3 is locked', async () => (await stateOf('h3')) === 'locked', WAIT);
     expect(await errorOf('h3', 'node', 'ls')).toContain('Swarm is encrypted and needs to be unlocked');
     await withInput('h3', `${key}\n`, 'swarm', 'unlock');
     await waitUntil(
-      'h3 manages',
+      'h3 is a manager',
       async () => (await fixture.docker('h3', 'node', 'ls')).exitCode === 0,
       WAIT,
     );

@@ -79,7 +79,7 @@ async function isWorker(name: string): Promise<boolean> {
 
 function expectResponses(traffic: Traffic): void {
   for (const tally of Object.values(traffic)) {
-    expect(tally.answered, JSON.stringify(traffic)).toBeGreaterThan(50);
+    expect(tally.succeeded, JSON.stringify(traffic)).toBeGreaterThan(50);
   }
 }
 
@@ -88,7 +88,7 @@ function expectNoFailure(traffic: Traffic): void {
   const { http, kept, tcp, udp } = traffic;
   expect({ http: http.failed, kept: kept.failed, tcp: tcp.failed }).toEqual({ http: {}, kept: {}, tcp: {} });
   const lost = Object.values(udp.failed).reduce((sum, count) => sum + count, 0);
-  expect(lost / (udp.answered + lost), JSON.stringify(udp)).toBeLessThan(0.03);
+  expect(lost / (udp.succeeded + lost), JSON.stringify(udp)).toBeLessThan(0.03);
   // Gaps of over a second occur on a loaded machine.
   expect(udp.silentMs, JSON.stringify(udp)).toBeLessThan(2_000);
   expectResponses(traffic);

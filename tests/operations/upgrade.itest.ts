@@ -176,7 +176,7 @@ async function expectNoDowntime(work: () => Promise<CommandResult>): Promise<Com
     tcp: {},
     udp: {},
   });
-  expect(http.answered).toBeGreaterThan(50);
+  expect(http.succeeded).toBeGreaterThan(50);
   expect(await containers()).toEqual(before);
   return result ?? { exitCode: 0, stdout: '', stderr: '' };
 }

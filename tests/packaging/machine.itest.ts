@@ -121,7 +121,7 @@ async function expectBody(port: number, expected: string): Promise<void> {
     );
     return output === expected;
   };
-  await waitUntil(`port ${String(port)} answers`, hasBody, { timeoutMs: 3 * MINUTE_MS }).catch(
+  await waitUntil(`port ${String(port)} responds`, hasBody, { timeoutMs: 3 * MINUTE_MS }).catch(
     () => undefined,
   );
   expect(output).toBe(expected);

@@ -176,7 +176,7 @@ test.runIf(isEnabled)(
     await waitUntil('the stack is running', isComplete, { timeoutMs: 10 * MINUTE_MS, everyMs: 2_000 });
     await forEachServer(async (server) => {
       await waitUntil(
-        `${server.name} answers`,
+        `${server.name} responds`,
         () =>
           fetchPage(server).then(
             () => true,
@@ -208,8 +208,8 @@ test.runIf(isEnabled)('upgrades the cluster with apt without losing a request', 
     await closed;
   }
   log(output);
-  const { asked: sent, answered, failed } = JSON.parse(output) as Record<string, unknown>;
-  expect({ answered, failed }).toEqual({ answered: sent, failed: {} });
+  const { sent, succeeded, failed } = JSON.parse(output) as Record<string, unknown>;
+  expect({ succeeded, failed }).toEqual({ succeeded: sent, failed: {} });
   expect(await containers()).toBe(running);
   expect(await nodes()).toEqual(['one ready 1.0.1', 'three ready 1.0.1', 'two ready 1.0.1']);
 });

@@ -13,14 +13,14 @@ const TIMEOUT_MS = 30_000;
 const keepAliveAgent = new Agent({ keepAlive: true, maxSockets: 2 });
 
 const failed: Record<string, number> = {};
-let [sent, answered, slowestMs] = [0, 0, 0];
+let [sent, succeeded, slowestMs] = [0, 0, 0];
 let isInputClosed = false;
 
 async function send(host: string, agent: Agent | false): Promise<void> {
   const startedMs = performance.now();
   try {
     await requestWeb(host, agent, TIMEOUT_MS);
-    answered += 1;
+    succeeded += 1;
   } catch (error) {
     const cause = `${causeOf(error)} by ${host}`;
     failed[cause] = (failed[cause] ?? 0) + 1;
@@ -48,8 +48,8 @@ process.stdin.on('end', () => {
 
 function finish(): void {
   const lost = Object.values(failed).reduce((sum, count) => sum + count, 0);
-  if (isInputClosed && answered + lost === sent) {
-    process.stdout.write(JSON.stringify({ asked: sent, answered, failed, slowestMs }));
+  if (isInputClosed && succeeded + lost === sent) {
+    process.stdout.write(JSON.stringify({ sent, succeeded, failed, slowestMs }));
     process.exit();
   }
 }

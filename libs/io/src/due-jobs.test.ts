@@ -4,25 +4,25 @@ import { expect, test } from 'vitest';
 import { DueJobs } from './due-jobs.ts';
 
 /** A manual event loop. `poll` runs the callbacks that were queued before the call. */
-function manualLoop(): { jobs: DueJobs; clock: ManualClock; look: () => void } {
+function manualLoop(): { jobs: DueJobs; clock: ManualClock; tick: () => void } {
   const clock = new ManualClock();
   let callbacks: (() => void)[] = [];
   const jobs = new DueJobs({
     afterPoll: (run) => callbacks.push(run),
     nowMs: () => clock.monotonicMs(),
   });
-  const look = (): void => {
+  const tick = (): void => {
     const due = callbacks;
     callbacks = [];
     due.forEach((run) => {
       run();
     });
   };
-  return { jobs, clock, look };
+  return { jobs, clock, tick };
 }
 
 test('runs jobs in order, batches short ones and yields after a long one', () => {
-  const { jobs, clock, look } = manualLoop();
+  const { jobs, clock, tick } = manualLoop();
   const done: string[] = [];
   for (const [name, ms] of [
     ['a', 1],
@@ -36,25 +36,25 @@ test('runs jobs in order, batches short ones and yields after a long one', () =>
       clock.advance(ms);
     });
   }
-  look();
+  tick();
   expect(done.join('')).toBe('abc');
   jobs.add(() => done.push('f'));
-  look();
+  tick();
   expect(done.join('')).toBe('abcd');
-  look();
+  tick();
   expect(done.join('')).toBe('abcdef');
 });
 
 test('skips a cancelled job without delaying the others', () => {
-  const { jobs, look } = manualLoop();
+  const { jobs, tick } = manualLoop();
   const done: string[] = [];
   jobs.add(() => done.push('a'));
   const cancel = jobs.add(() => done.push('b'));
   jobs.add(() => done.push('c'));
   cancel();
-  look();
+  tick();
   expect(done.join('')).toBe('ac');
   cancel();
-  look();
+  tick();
   expect(done.join('')).toBe('ac');
 });

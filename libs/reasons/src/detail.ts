@@ -53,7 +53,7 @@ function describe(code: string, params: AuditDetailPart['params'], texts: Texts)
 
 /** Groups what a deploy did by operation: `created service web, network net; removed config old`. */
 function describeObjects(parts: readonly AuditDetailPart[], texts: Texts): string | undefined {
-  const kinds: Readonly<Record<string, string>> = texts.words;
+  const kinds: Readonly<Record<string, string>> = texts.terms;
   const groups = [...new Set(parts.map(({ code }) => code))].map((code) => {
     const names = parts
       .filter((part) => part.code === code)

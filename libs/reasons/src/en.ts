@@ -1,10 +1,10 @@
 /**
- * The English texts, which are the reference: the problem (`says`) and the next step (`next`). A message can use its
+ * The English texts, which are the reference: `problems` and their `next` steps. A message can use its
  * reason's parameters, and `{self}` is the affected service or node. A key is a reason code, or a code with a suffix
  * for a variant with more or less detail.
  */
 export const en = {
-  says: {
+  problems: {
     'sched.constraint': 'No node satisfies the constraint {constraint}.',
     'sched.constraintNode': '{node} does not satisfy the constraint {constraint}.',
     'sched.resources': 'Not enough {res}: {need} required, at most {max} available (on {node}).',
@@ -407,7 +407,7 @@ export const en = {
     testText: 'This channel receives notifications from cluster {cluster}.',
   },
   /** Translatable parameter values that managers and nodes send. */
-  words: {
+  terms: {
     service: 'service',
     network: 'network',
     secret: 'secret',

@@ -69,5 +69,5 @@ function reasonOf(attributes: Readonly<Record<string, string>>, reader: Reader):
     ...Object.fromEntries(reported),
   };
   const { headline } = explainFinding({ code, params }, reader);
-  return headline === reader.texts.says['engine.unknown'] ? undefined : headline;
+  return headline === reader.texts.problems['engine.unknown'] ? undefined : headline;
 }

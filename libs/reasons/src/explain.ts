@@ -85,14 +85,14 @@ export function explainFinding(finding: Finding, reader: Reader): Why {
 }
 
 function explainWithoutCause({ code, params: reported, sinceMs }: Finding, { texts, time }: Reader): Why {
-  const words: Readonly<Record<string, string>> = texts.words;
+  const terms: Readonly<Record<string, string>> = texts.terms;
   const params: Record<string, string | undefined> = {
     ...reported,
     ...(sinceMs === undefined ? {} : { since: time(sinceMs) }),
   };
   for (const name of TRANSLATED_PARAMS) {
     const value = params[name];
-    params[name] = value === undefined ? undefined : (words[value] ?? value);
+    params[name] = value === undefined ? undefined : (terms[value] ?? value);
   }
   const [key, headline] = messageOf(code, params, texts);
   const steps: Readonly<Record<string, string>> = texts.next;
@@ -108,8 +108,8 @@ function explainWithoutCause({ code, params: reported, sinceMs }: Finding, { tex
 }
 
 /** Falls back to the raw error for an unknown code, such as one from a newer manager or node. */
-function messageOf(code: string, params: Params, { says }: Texts): readonly [key: string, text: string] {
-  const messages: Readonly<Record<string, string>> = says;
+function messageOf(code: string, params: Params, { problems }: Texts): readonly [key: string, text: string] {
+  const messages: Readonly<Record<string, string>> = problems;
   const last = VARIANTS['engine.unknown'] ?? [];
   for (const key of [...(VARIANTS[code] ?? [code]), ...last]) {
     const template = messages[key];
@@ -118,7 +118,7 @@ function messageOf(code: string, params: Params, { says }: Texts): readonly [key
       return [key, text];
     }
   }
-  return ['engine.unknown', says['engine.unknown']];
+  return ['engine.unknown', problems['engine.unknown']];
 }
 
 function commandOf(key: string, code: string, params: Params): string | undefined {

@@ -22,14 +22,14 @@ interface TaskRequirements {
 /** Returns one message for each requirement that a node does not meet. */
 export function lacksOf({ node, lacks }: NodeFit, reader: Reader): string[] {
   const texts: Readonly<Record<string, string>> = reader.texts.lacks;
-  const words: Readonly<Record<string, string>> = reader.texts.words;
+  const terms: Readonly<Record<string, string>> = reader.texts.terms;
   return lacks.map(({ code, params = {} }) => {
     const bare = { ...node, status: { ...node.status, conditions: [] } };
     const key = code === 'sched.drained' ? (nodeProblem(bare, [bare])?.code ?? code) : code;
     const res = params['res'] ?? '';
     const text = texts[key];
     return (
-      (text === undefined ? undefined : fill(text, { ...params, res: words[res] ?? res })) ??
+      (text === undefined ? undefined : fill(text, { ...params, res: terms[res] ?? res })) ??
       explainFinding({ code, params: { ...params, node: nodeName(node) } }, reader).headline
     );
   });

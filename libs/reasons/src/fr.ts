@@ -1,7 +1,7 @@
 import type { Texts } from './texts.ts';
 
 export const fr: Texts = {
-  says: {
+  problems: {
     'sched.constraint': 'Aucun nœud ne satisfait la contrainte {constraint}.',
     'sched.constraintNode': '{node} ne satisfait pas la contrainte {constraint}.',
     'sched.resources': 'Pas assez de {res} : {need} requis, au plus {max} disponibles (sur {node}).',
@@ -417,7 +417,7 @@ export const fr: Texts = {
     test: 'Notification de test pour {channel}',
     testText: 'Ce canal reçoit les notifications du cluster {cluster}.',
   },
-  words: {
+  terms: {
     service: 'service',
     network: 'réseau',
     secret: 'secret',

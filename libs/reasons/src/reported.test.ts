@@ -93,10 +93,10 @@ function reportsIn(path: string): Report[] {
 function volumeWaits(): Report[] {
   const where = 'libs/orchestrator/src/volumes/wait-reasons.ts';
   const names = readFileSync(join(ROOT, where), 'utf8').matchAll(/'(volume[A-Z]\w+)'/g);
-  const says: Readonly<Record<string, string>> = LANGUAGES.en.says;
+  const problems: Readonly<Record<string, string>> = LANGUAGES.en.problems;
   return [...names].map(([, name = '']) => {
     const code = `sched.${name}`;
-    return { code, params: placeholdersOf(says[code] ?? ''), where };
+    return { code, params: placeholdersOf(problems[code] ?? ''), where };
   });
 }
 
@@ -127,8 +127,9 @@ test('finds the reason codes in the sources', () => {
 });
 
 describe.each(Object.entries(LANGUAGES))('in %s', (_language, texts) => {
-  const says: Readonly<Record<string, string>> = texts.says;
-  const messagesOf = (code: string): string[] => (VARIANTS[code] ?? [code]).flatMap((key) => says[key] ?? []);
+  const problems: Readonly<Record<string, string>> = texts.problems;
+  const messagesOf = (code: string): string[] =>
+    (VARIANTS[code] ?? [code]).flatMap((key) => problems[key] ?? []);
 
   test.each(reports)('$code in $where has a message that uses $params', ({ code, params }) => {
     const messages = messagesOf(code);
@@ -144,7 +145,7 @@ describe.each(Object.entries(LANGUAGES))('in %s', (_language, texts) => {
     const reported = new Set([...reports.map(({ code }) => code), ...conditionKinds()]);
     const derivedCodes =
       /^(?:service|cluster|manager|task)\.|^run\.(?:loop|left|done)|^node\.(?:unknown|drained|paused)|^volume\.(?:failover|removed|\w+-failed)/;
-    const codes = Object.keys(says).map(
+    const codes = Object.keys(problems).map(
       (key) =>
         Object.entries(VARIANTS).find(([, keys]) => (keys as readonly string[]).includes(key))?.[0] ?? key,
     );

@@ -7,7 +7,7 @@ import { fill, placeholdersOf } from './texts.ts';
 
 const { en, fr } = LANGUAGES;
 const parts = [
-  'says',
+  'problems',
   'next',
   'lacks',
   'events',
@@ -15,7 +15,7 @@ const parts = [
   'exitCodes',
   'labels',
   'notices',
-  'words',
+  'terms',
 ] as const;
 const all = parts.flatMap((part) =>
   Object.entries(en[part]).map(([key, text]) => ({
@@ -49,7 +49,7 @@ test('apostrophes are typographic, and French punctuation has its narrow space',
 
 test("each message has a next step that uses only the message's placeholders", () => {
   const steps: Readonly<Record<string, string>> = en.next;
-  for (const [key, message] of Object.entries(en.says)) {
+  for (const [key, message] of Object.entries(en.problems)) {
     const step = steps[key] ?? steps[codeOf(key)];
     expect(step, key).toBeDefined();
     const available = new Set(['self', ...placeholdersOf(message)]);
@@ -61,7 +61,7 @@ test("each message has a next step that uses only the message's placeholders", (
 });
 
 test('every step, command and variant belongs to an existing message', () => {
-  const codes = new Set(Object.keys(en.says).flatMap((key) => [key, codeOf(key)]));
+  const codes = new Set(Object.keys(en.problems).flatMap((key) => [key, codeOf(key)]));
   const named = [...Object.keys(en.next), ...Object.keys(COMMANDS), ...Object.keys(VARIANTS)];
   expect(named.filter((key) => !codes.has(key))).toEqual([]);
 });

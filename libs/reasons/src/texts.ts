@@ -5,7 +5,7 @@ type Widen<T> = { readonly [K in keyof T]: string };
 /** All texts of one language. English is the reference. */
 export type Texts = { readonly [K in keyof typeof en]: Widen<(typeof en)[K]> };
 
-export type MessageKey = keyof Texts['says'];
+export type MessageKey = keyof Texts['problems'];
 
 const PLACEHOLDER = /\{(\w+)\}/g;
 

@@ -19,20 +19,20 @@ const REGRESSIONS = fileURLToPath(new URL('../regressions.txt', import.meta.url)
 
 const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [--from N]] [--keep] [--verbose]
 
-  --world NAME  raft: groups of members alone; swarm: a whole cluster;
+  --world NAME  raft: a Raft group; swarm: a complete cluster;
                 storage: a cluster with volumes and backups;
-                controllers: a cluster with the background controllers. All when absent.
-  --seed N      one run, its scenario and outcome printed
-  --seeds N     that many runs of each world, summed up (default 100)
+                controllers: a cluster with the background controllers (default: all)
+  --seed N      run one seed, and print its scenario and result
+  --seeds N     run N seeds of each world, and print a summary (default 100)
   --from N      first seed of --seeds (default 1)
-  --seconds N   ends after this long, with what has been run
-  --keep        goes on after a failure and adds its seed to libs/sim/regressions.txt
-  --plant NAME  with a planted mistake, to see it found: one of
+  --seconds N   start no more seeds after this time
+  --keep        continue after a failure, and add its seed to libs/sim/regressions.txt
+  --plant NAME  inject a known bug, which a checker must detect:
                 ${RAFT_PLANTS.join(', ')},
                 ${SWARM_PLANTS.join(', ')},
                 ${STORAGE_PLANTS.join(', ')},
                 ${CONTROLLERS_PLANTS.join(', ')}
-  --verbose     a line for each run`;
+  --verbose     print a line for each run`;
 
 const OPTIONS = {
   world: { type: 'string' },

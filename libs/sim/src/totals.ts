@@ -8,7 +8,7 @@ const COMMON_FIGURES: ReadonlySet<string> = new Set([
   'leaders',
   'crashes',
   'repairs',
-  'refusals',
+  'corruptLogs',
 ]);
 
 /** Aggregates the statistics of many runs of one world. */
@@ -54,7 +54,7 @@ export class Totals {
       `${this.#world}: ${String(this.#runCount)} seeds, ${String(this.#failureCount)} failed; ` +
       `${hours} hours simulated in ${seconds} s, ${sum('committed')} entries committed, ${counters}` +
       `${sum('leaders')} leaders, ${sum('crashes')} crashes, ${sum('repairs')} torn logs repaired, ` +
-      `${sum('refusals')} damaged ones refused; slowest convergence ${String(this.#slowestMs)} ms ` +
+      `${sum('corruptLogs')} corrupt logs rejected; slowest convergence ${String(this.#slowestMs)} ms ` +
       `(seed ${String(this.#slowestSeed)})`
     );
   }

@@ -156,7 +156,7 @@ export class Actor {
     const response = await engine.call({ method: 'POST', path: `/images/create?${query}` });
     if (response.status !== 200 || response.text.includes('"error"')) {
       if (!hasPower()) {
-        throw new InterruptedError(`pulling ${image} while the power went`);
+        throw new InterruptedError(`pulling ${image} during the power loss`);
       }
       throw new Error(`pulling ${image}: ${String(response.status)} ${response.text.slice(-300)}`);
     }

@@ -167,7 +167,7 @@ async function settle(containers: readonly ExpectedContainer[]): Promise<string[
     ];
     return violations.length === 0;
   };
-  await waitUntil('all is as promised', isSettled, SETTLE).catch(() => undefined);
+  await waitUntil('all containers are in the expected state', isSettled, SETTLE).catch(() => undefined);
   return violations;
 }
 

@@ -46,10 +46,10 @@ export function findViolation(
     return mustExist ? 'is lost' : null;
   }
   if (expected.created === 'no') {
-    return 'was never asked for';
+    return 'was never created';
   }
   if (expected.removed === 'yes') {
-    return 'is there although it was removed';
+    return 'exists although it was removed';
   }
   if (expected.started === 'no' && found.State.Status !== 'created') {
     return `is ${found.State.Status} although it was never started`;
@@ -68,7 +68,7 @@ function findRunViolation(
   const ended = `${state.Status} with code ${String(state.ExitCode)}`;
   if (expected.role === 'keeper') {
     // With the policy `always`, even a stopped container restarts with the engine.
-    return isUp || expected.stopped === 'yes' ? null : `must be kept up and is ${ended}`;
+    return isUp || expected.stopped === 'yes' ? null : `should have been restarted, but is ${ended}`;
   }
   if (expected.stopped === 'yes') {
     return state.Status === 'exited' ? null : `was stopped and is ${state.Status}`;
@@ -80,7 +80,7 @@ function findRunViolation(
     const isSame = expected.pid === 0 || expected.pid === state.Pid;
     return state.Status === 'running' && isSame
       ? null
-      : `must run on as ${String(expected.pid)} and is ${ended}`;
+      : `should still run with PID ${String(expected.pid)}, but is ${ended}`;
   }
   if (state.Status === 'running') {
     return null;

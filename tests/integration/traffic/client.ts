@@ -23,7 +23,7 @@ let isInputOver = false;
 
 /** Results of one caller. */
 class Tally {
-  answered = 0;
+  succeeded = 0;
   /** The longest time without a response. */
   silentMs = 0;
   readonly failed: Record<string, number> = {};
@@ -36,7 +36,7 @@ class Tally {
   }
 
   answer(): void {
-    this.answered += 1;
+    this.succeeded += 1;
     this.#count(1);
     this.endSilence();
   }
@@ -168,7 +168,7 @@ process.exit();
 
 function sumOf(tallies: readonly Tally[]): object {
   return {
-    answered: tallies.reduce((sum, { answered }) => sum + answered, 0),
+    succeeded: tallies.reduce((sum, { succeeded }) => sum + succeeded, 0),
     silentMs: Math.max(...tallies.map(({ silentMs }) => silentMs)),
     failed: Object.assign({}, ...tallies.map(({ failed }) => failed)) as object,
   };

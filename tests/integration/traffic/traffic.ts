@@ -9,7 +9,7 @@ import { run, waitUntil, type Lab } from '@skep/lab';
 
 /** The results of one kind of request, over all hosts. */
 export interface Tally {
-  readonly answered: number;
+  readonly succeeded: number;
   readonly silentMs: number;
   /** Counts by cause and host. */
   readonly failed: Readonly<Record<string, number>>;

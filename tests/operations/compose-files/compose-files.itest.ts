@@ -40,11 +40,11 @@ async function clusterOf(client: Client): Promise<Cluster> {
     parser: new ResourceLimiter(1),
     image: fixture.image,
     machine: thisMachine(),
-    ask: async (ports, location) => {
+    probe: async (ports, location) => {
       const name = nodes.find(({ id }) => id === location?.nodeId)?.description?.hostname;
       const host = hosts.find((one) => one.name === name) ?? hosts.at(-1)!;
       const script = 'ip=$1; shift; for port in "$@"; do busybox nc -w 5 $ip $port </dev/null || echo; done';
-      const argv = ['sh', '-c', script, 'ask', location?.address ?? host.ip, ...ports.map(String)];
+      const argv = ['sh', '-c', script, 'probe', location?.address ?? host.ip, ...ports.map(String)];
       const { lab } = fixture;
       const result = await run(
         location?.address === undefined ? lab.client(argv) : lab.host(host.name).enter(argv),

@@ -32,7 +32,7 @@ export interface Cluster {
   readonly image: string;
   readonly machine: Machine;
   /** Reads a line from each port, through any node or, with a location, through a task's node. */
-  readonly ask: (ports: readonly number[], location: PortLocation | undefined) => Promise<string[]>;
+  readonly probe: (ports: readonly number[], location: PortLocation | undefined) => Promise<string[]>;
 }
 
 const base64 = (data: Uint8Array | string): string => Buffer.from(data).toString('base64');
@@ -155,7 +155,7 @@ export class Deployment {
         ({ id, serviceName, status: { state, err, message } }) =>
           `${serviceName} ${state} ${err ?? message}${reports.has(id) ? '' : ', its report is incomplete'}`,
       );
-      throw new Error(`the stack ${this.#name} is not there:\n${states.join('\n')}`, { cause: error });
+      throw new Error(`the stack ${this.#name} is not ready:\n${states.join('\n')}`, { cause: error });
     });
     return { services, tasks, sights: reports };
   }
@@ -188,7 +188,7 @@ export class Deployment {
       const key = spec.name.slice(this.#name.length + 1);
       expect(published).toHaveLength(targetPorts.size);
       // Other hosts learn of a running task shortly after its own host.
-      const responses = (): Promise<string[]> => this.#cluster.ask(published, location);
+      const responses = (): Promise<string[]> => this.#cluster.probe(published, location);
       await expect.poll(responses, { message: spec.name, ...MESH }).toEqual(published.map(() => key));
     }
   }

@@ -80,11 +80,11 @@ function stubScript(spec: ServiceSpec, stack: StackSpecs): string {
   const isOnHost = spec.task.networks?.[0]?.target === 'host';
   const key = spec.name.slice(stack.name.length + 1);
   return [
-    `tell() { echo "sees $1 $(base64 -w 0)"; }`,
-    `if [ $# -gt 0 ]; then printf '%s\\0' "$@"; fi | tell arguments`,
-    `echo "$(id -u):$(id -g):$(id -G)" | tell ids; pwd | tell folder; hostname | tell hostname`,
+    `report() { echo "sees $1 $(base64 -w 0)"; }`,
+    `if [ $# -gt 0 ]; then printf '%s\\0' "$@"; fi | report arguments`,
+    `echo "$(id -u):$(id -g):$(id -G)" | report ids; pwd | report folder; hostname | report hostname`,
     `for file in ${files.map(quoted).join(' ')}; do`,
-    `  tell "$file" <"$file"; stat -L -c %a:%u:%g "$file" | tell "mode:$file"`,
+    `  report "$file" <"$file"; stat -L -c %a:%u:%g "$file" | report "mode:$file"`,
     `done`,
     ...(isOnHost ? [] : tcpPorts(spec).map((port) => `nc -ll -p ${String(port)} -e echo ${key} &`)),
     ...(mustExit(spec, stack)

@@ -45,7 +45,7 @@ export class AnytimeCommittedIsKept {
     } else if (existing.term !== entry.term || existing.digest !== digest) {
       throw new Violation(
         'anytime_committedIsKept',
-        `${String(raftId)} committed another entry at ${String(entry.logIndex)} than was committed before`,
+        `${String(raftId)} committed a conflicting entry at index ${String(entry.logIndex)}`,
       );
     }
   }

@@ -19,7 +19,7 @@ export function checkNetworks(assigned: AssignedNetworks, tasks: readonly Task[]
     if (missing !== undefined && !isTerminalState(status.state)) {
       throw new Violation(
         'anytime_networkOutlivesTask',
-        `task ${id} of ${serviceName}.${String(slot)} runs, is wanted ${desiredState}, and its network ${missing.networkId} is gone`,
+        `task ${id} of ${serviceName}.${String(slot)} is running (desired state ${desiredState}), but its network ${missing.networkId} was removed`,
       );
     }
   }

@@ -22,7 +22,7 @@ export class AnytimeReadsAreLinearizable {
     if (committedBefore !== undefined && logIndex < committedBefore) {
       throw new Violation(
         'anytime_readsAreLinearizable',
-        `a read was told ${String(logIndex)} when ${String(committedBefore)} was committed before it began`,
+        `a read returned index ${String(logIndex)}, but ${String(committedBefore)} was committed before it began`,
       );
     }
     this.#open.delete(context);

@@ -6,7 +6,7 @@ export function checkOneGroup(staleMembers: readonly number[], details: string):
     const ids = staleMembers.join(', ');
     throw new Violation(
       'eventually_oneGroup',
-      `of a group that was given up, ${ids} still take part\n${details}`,
+      `members ${ids} of an abandoned group are still active\n${details}`,
     );
   }
 }

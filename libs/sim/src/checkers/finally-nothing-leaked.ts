@@ -21,20 +21,20 @@ export function findLeak(tx: ReadTx, engines: ReadonlyMap<string, Engine>): stri
     for (const { id, taskId, state } of engine.containers.values()) {
       const task = tx.get('task', taskId);
       if (task === undefined) {
-        return `container ${id} on ${nodeId} is of task ${taskId}, which is gone`;
+        return `container ${id} on ${nodeId} belongs to the removed task ${taskId}`;
       }
       if (task.nodeId !== nodeId) {
-        return `container ${id} on ${nodeId} is of a task of ${String(task.nodeId)}`;
+        return `container ${id} on ${nodeId} belongs to a task on ${String(task.nodeId)}`;
       }
       if (state === 'running' && task.status.state !== 'running') {
-        return `container ${id} runs and its task is ${task.status.state}`;
+        return `container ${id} is running, but its task is ${task.status.state}`;
       }
     }
   }
   for (const task of tx.list('task')) {
     const engine = engines.get(task.nodeId ?? '');
     if (task.status.state === 'running' && !engine?.running.some(({ taskId }) => taskId === task.id)) {
-      return `task ${task.id} is said to run and does not`;
+      return `task ${task.id} is reported as running, but has no running container`;
     }
   }
   return findAddressLeak(tx);

@@ -38,7 +38,7 @@ export interface RaftRun {
   readonly membershipChanges: number;
   /** Torn tails that were repaired at startup, and corrupt logs that were rejected. */
   readonly repairs: number;
-  readonly refusals: number;
+  readonly corruptLogs: number;
   /** Simulated time from the end of fault injection to convergence. */
   readonly convergedAfterMs: number;
   readonly traceHash: string;
@@ -59,7 +59,7 @@ export class RaftWorld {
   readonly #groups: GroupHistory;
   readonly #trace = new TraceHash();
   readonly #plant: RaftPlant | undefined;
-  #refusalCount = 0;
+  #corruptLogCount = 0;
   #crashCount = 0;
   #proposalCount = 0;
   #membershipCount = 0;
@@ -157,7 +157,7 @@ export class RaftWorld {
       reads: this.#groups.safety.reads.count,
       membershipChanges: this.#membershipCount,
       repairs: [...this.#members.values()].reduce((sum, { disk }) => sum + disk.repairCount, 0),
-      refusals: this.#refusalCount,
+      corruptLogs: this.#corruptLogCount,
       convergedAfterMs,
       traceHash: this.#trace.value,
     };
@@ -323,7 +323,7 @@ export class RaftWorld {
         return;
       }
       if (!startUnlessDamaged(member)) {
-        this.#refusalCount += 1;
+        this.#corruptLogCount += 1;
         member.disk.unflip();
         this.#startLater(member);
       }
@@ -475,6 +475,6 @@ export class RaftWorld {
       const status = member.node?.status();
       return `${String(member.raftId)}: ${JSON.stringify(status)}`;
     });
-    return `no agreement after ${String(this.scenario.livenessMs)} ms of calm\n${lines.join('\n')}`;
+    return `no agreement after ${String(this.scenario.livenessMs)} ms without faults\n${lines.join('\n')}`;
   }
 }

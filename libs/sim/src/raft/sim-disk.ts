@@ -26,7 +26,10 @@ const SEALER: Sealer = {
     Buffer.concat([head, Buffer.from([label.length]), label, plain]),
   open: (_keyId, sealed, label) => {
     const length = sealed[0] ?? 0;
-    assert(Buffer.compare(sealed.subarray(1, 1 + length), label) === 0, 'the seal is of another place');
+    assert(
+      Buffer.compare(sealed.subarray(1, 1 + length), label) === 0,
+      'the frame was encrypted for another position',
+    );
     return Buffer.from(sealed.subarray(1 + length));
   },
 };

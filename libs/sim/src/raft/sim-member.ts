@@ -126,7 +126,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
    * @throws SwarmError `data_loss` if the disk is corrupt.
    */
   start(): void {
-    assert(this.#node === undefined, 'a member that runs cannot be started');
+    assert(this.#node === undefined, 'the member is already running');
     const stored = this.disk.load();
     this.process.start();
     this.#writes = [];

@@ -20,7 +20,7 @@ export function findProblem(hosts: readonly SimHost[]): Problem | undefined {
   const planes = hosts.map(({ manager }) => manager.plane).filter((plane) => plane !== undefined);
   const leader = planes.find(({ isLeading }) => isLeading);
   if (leader === undefined || planes.filter(({ isLeading }) => isLeading).length > 1) {
-    return notConverged('there is not one leader');
+    return notConverged('there is no leader, or more than one');
   }
   const mismatch = findRoleMismatch(hosts, leader);
   if (mismatch !== undefined) {
@@ -51,7 +51,7 @@ export function convergenceFailure(
   reported?: Problem,
 ): Violation {
   const problem =
-    reported ?? findProblem(hosts) ?? notConverged('the last change of the users was not acknowledged');
+    reported ?? findProblem(hosts) ?? notConverged('the last user command was not acknowledged');
   const leader = hosts.map(({ manager }) => manager.plane).find((plane) => plane?.isLeading === true);
   const tasks = (leader?.replica.store.view().list('task') ?? []).map(
     ({ id, serviceName, slot, nodeId, desiredState, status }) =>
@@ -59,7 +59,7 @@ export function convergenceFailure(
   );
   return new Violation(
     problem.property,
-    `${problem.text} after ${String(afterMs)} ms of calm\n${[describeManagers(hosts), ...tasks].join('\n')}`,
+    `${problem.text} after ${String(afterMs)} ms without faults\n${[describeManagers(hosts), ...tasks].join('\n')}`,
   );
 }
 
@@ -90,7 +90,7 @@ function findRoleMismatch(hosts: readonly SimHost[], leader: SimManager): string
     const runs = manager.process.isUp ? String(manager.member?.raftId) : 'nothing';
     const expected = desired === 'manager' ? `voter ${runs}` : '';
     if (role !== desired || memberships !== expected || manager.process.isUp !== (desired === 'manager')) {
-      return `${nodeId} is to be ${String(desired)}, has a certificate as ${role}, runs ${runs}, and is in the group as: ${memberships}`;
+      return `${nodeId}: desired role ${String(desired)}, certificate role ${role}, running ${runs}, Raft membership: ${memberships}`;
     }
   }
   return undefined;

@@ -79,7 +79,7 @@ function crashManager(
 function startManagerLater(world: WorldContext, manager: ManagerProcess, downtimeMs = 50): void {
   world.queue.after(downtimeMs + world.random.nextInt(8_000), () => {
     if (manager.isEnabled && !manager.process.isUp && !manager.start()) {
-      world.refusalCount += 1;
+      world.corruptLogCount += 1;
       manager.member?.disk.unflip();
       startManagerLater(world, manager);
     }

@@ -70,7 +70,7 @@ export class RaftPort implements ReplicationPort {
   }
 
   status(): RaftStatus {
-    throw new SwarmError('internal', 'the replica asks for no status');
+    throw new SwarmError('internal', 'status requests are not simulated');
   }
 
   /** Applies a committed entry, then notifies its proposer. */
@@ -83,7 +83,7 @@ export class RaftPort implements ReplicationPort {
     }
     this.#reject(
       lost,
-      new SwarmError('unavailable', 'another change was committed in the place of this one'),
+      new SwarmError('unavailable', 'another entry was committed at the index of this change'),
     );
   }
 

@@ -84,7 +84,7 @@ export class SimAgent {
       },
       roleRequested: this.#options.onDesiredRole,
       removed: () => {
-        throw new Error(`${this.nodeId} was told that it is not part of the cluster`);
+        throw new Error(`${this.nodeId} was rejected as not a member of the cluster`);
       },
     });
     void this.#worker.start();

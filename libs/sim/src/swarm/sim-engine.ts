@@ -197,7 +197,7 @@ export class SimEngine {
       throw new SwarmError('not_found', `No such image: ${reference}`);
     }
     if (this.#fails(this.#options.pullFailureShare)) {
-      throw new SwarmError('unavailable', 'the registry does not answer');
+      throw new SwarmError('unavailable', 'the registry did not respond');
     }
     const isNew = !this.#images.has(reference);
     this.#images.add(reference);

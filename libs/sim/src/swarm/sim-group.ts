@@ -114,7 +114,7 @@ export class SimGroup {
         loop: { requests: this.#requests, schedule, withLeader: (error) => error },
         self: (): Member => ({ raftId: node.raftId, ...self }),
         newRaftId,
-        reportAddress: () => Promise.reject(new Error('no address changes here')),
+        reportAddress: () => Promise.reject(new Error('address changes are not simulated')),
         admitsAll: false,
         logger: silentLog,
       });

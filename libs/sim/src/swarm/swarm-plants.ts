@@ -129,7 +129,7 @@ function withoutLastNetworks(frame: Uint8Array): Uint8Array {
 export function plantedForManager(
   plant: SwarmPlant | undefined,
   frame: Uint8Array,
-  context: { readonly chance: () => number; readonly answer: (frame: Uint8Array) => void },
+  context: { readonly chance: () => number; readonly reply: (frame: Uint8Array) => void },
 ): Uint8Array | undefined {
   if (plant !== 'ackBeforeCommit') {
     return frame;
@@ -138,6 +138,6 @@ export function plantedForManager(
   if (message.t !== 'status' || context.chance() > 0.1) {
     return frame;
   }
-  context.answer(encodeFrame({ t: 'statusAck', batch: message.batch }));
+  context.reply(encodeFrame({ t: 'statusAck', batch: message.batch }));
   return undefined;
 }

@@ -75,7 +75,7 @@ export class SwarmWorld implements WorldContext {
   readonly #extension: WorldExtension | undefined;
   isSafetyPhase = true;
   crashCount = 0;
-  refusalCount = 0;
+  corruptLogCount = 0;
   /** The host of each member. Joining members get IDs far above the founder's. */
   readonly #hostOfMember = new Map<number, SimHost>();
   #lastRaftId = JOINED_RAFT_IDS;
@@ -260,7 +260,7 @@ export class SwarmWorld implements WorldContext {
       const target = this.hosts.find((host) => addressOf(host.number) === addr);
       const host = this.hosts[number - 1];
       if (target === undefined || host === undefined) {
-        throw new Error(`${addr} is no host`);
+        throw new Error(`${addr} is not a host`);
       }
       const { nodeId, address, role } = host;
       const socket = this.connections.dial({
@@ -277,7 +277,7 @@ export class SwarmWorld implements WorldContext {
           },
         },
         toAgent: (frame) => plantedForAgent(this.#swarmPlant, frame, chance),
-        toManager: (frame, answer) => plantedForManager(this.#swarmPlant, frame, { chance, answer }),
+        toManager: (frame, reply) => plantedForManager(this.#swarmPlant, frame, { chance, reply }),
       });
       this.#extension?.onDial?.(host, target, socket);
       return socket;
@@ -347,7 +347,7 @@ export class SwarmWorld implements WorldContext {
       sessions: this.connections.count,
       joins: this.#lastRaftId - JOINED_RAFT_IDS,
       repairs: this.hosts.reduce((sum, { manager }) => sum + (manager.member?.disk.repairCount ?? 0), 0),
-      refusals: this.refusalCount,
+      corruptLogs: this.corruptLogCount,
       convergedAfterMs,
       traceHash: this.trace.value,
     };

@@ -18,5 +18,5 @@ export interface WorldContext extends RequestsContext {
   readonly isSafetyPhase: boolean;
   crashCount: number;
   /** Starts that failed on a corrupt log. */
-  refusalCount: number;
+  corruptLogCount: number;
 }
