@@ -411,6 +411,25 @@ test('plans a prune and removes only objects that are still unused', async () =>
   });
 });
 
+test('a prune plan excludes a registry image that a service only mounts', async () => {
+  cluster.commit((tx) => {
+    const task = { container: { image: 'nginx:1.27', imageMounts: [{ image: 'assets:1', target: '/srv' }] } };
+    const spec = { name: 'site', task, mode: { type: 'replicated', replicas: 0 } } as const;
+    tx.create('service', { id: 's2', spec, specVersion: 1 });
+  });
+  const images = ['assets', 'unused'].map((name) => ({
+    ...image,
+    id: `sha256:${name}`,
+    tags: [`${name}:1`],
+    digests: [`${name}@sha256:${'a'.repeat(64)}`],
+    layers: [],
+    usedBy: [],
+  }));
+  handlers = { one: (hostRequest) => (hostRequest.ask === 'images' ? images : []) };
+  const plan = await leader.local().call('planPrune', { query: { node: ['one'] } });
+  expect(plan.items.map(({ name }) => name)).toEqual(['unused:1']);
+});
+
 /** Simulates a node with one file. */
 function stubFileStreams(file: { content: Buffer; loseNode?: () => void }): void {
   cluster.managers[1]!.streams = (request) => {

@@ -3,6 +3,7 @@ import { Controller, Inject } from '@nestjs/common';
 import type { Permission, PruneItem, RequestOf, ResponseOf } from '@skep/contract';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
+import { imagesOf } from '@skep/model';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
 import { assertAccess, deployerPermissionsIn } from '../../access/authorization.ts';
@@ -52,7 +53,7 @@ export class PruneController {
       boundServices: (nodeId: string, volume: string) =>
         this.hosts.view((tx) => servicesBoundTo(tx, nodeId, volume)),
       withNamed: query.named === true,
-      serviceImages: containerSpecs.map(({ image }) => image),
+      serviceImages: containerSpecs.flatMap(imagesOf),
       serviceVolumes: containerSpecs.flatMap(({ mounts = [] }) =>
         mounts.flatMap(({ type, source }) => (type === 'volume' && source !== undefined ? source : [])),
       ),
