@@ -1,4 +1,5 @@
 import { SwarmError, tryParseJson } from '@skep/kernel';
+import { STACK_LABEL } from '@skep/model';
 
 /** The query of every list, after validation. */
 export interface ListQuery {
@@ -72,6 +73,15 @@ export function hasLabel(labels: Readonly<Record<string, string>> | undefined, f
   const key = equals < 0 ? filter : filter.slice(0, equals);
   const value = labels?.[key];
   return value !== undefined && (equals < 0 || value === filter.slice(equals + 1));
+}
+
+/** Matches the filter `stack`, if there is one. */
+export function isInStack({ labels }: Pick<ListFacts, 'labels'>, stack: string | undefined): boolean {
+  return stack === undefined || labels?.[STACK_LABEL] === stack;
+}
+
+export function specFacts({ id, spec }: { id: string; spec: Pick<ListFacts, 'name' | 'labels'> }): ListFacts {
+  return { id, name: spec.name, labels: spec.labels };
 }
 
 function matchesName(name: string, filter: string): boolean {

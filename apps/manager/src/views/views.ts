@@ -4,7 +4,6 @@ import {
   BASE_PERMISSIONS,
   permissionsOf,
   type ClusterView,
-  type ConfigDataView,
   type ConfigView,
   type EventView,
   type MeView,
@@ -36,11 +35,6 @@ import type { ReadTx } from '@skep/store';
 
 import type { Principal } from '../access/principal.ts';
 import { toGitSummary } from './git-view.ts';
-
-/** Returns the label filter that selects the objects of a stack. */
-export function stackLabel(stack: string): string {
-  return `${STACK_LABEL}=${stack}`;
-}
 
 /**
  * Returns the cluster without its secrets. The functions in this file are the only place that removes secrets from
@@ -79,18 +73,9 @@ function fingerprintOf(certificatePem: string): string {
   return `sha256:${createHash('sha256').update(der).digest('hex')}`;
 }
 
-export function toSecretView(secret: Secret): SecretView {
-  const { data: _data, ...rest } = secret;
+export function toPayloadView(payload: Secret | Config): SecretView & ConfigView {
+  const { data: _data, ...rest } = payload;
   return rest;
-}
-
-export function toConfigView(config: Config): ConfigView {
-  const { data: _data, ...rest } = config;
-  return rest;
-}
-
-export function toConfigDataView(config: Config): ConfigDataView {
-  return { ...config, data: Buffer.from(config.data).toString('base64') };
 }
 
 /** `sessions` is the number of open sessions. */

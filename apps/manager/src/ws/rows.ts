@@ -8,7 +8,7 @@ import {
 } from '@skep/contract';
 import type { Kind, ObjectOf, StoreEvent } from '@skep/store';
 
-import { toClusterView, toConfigView, toSecretView, toStackRow } from '../views/views.ts';
+import { toClusterView, toPayloadView, toStackRow } from '../views/views.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 
@@ -42,8 +42,8 @@ const TO_ROW = {
   task: toTaskRow,
   stack: (object: ObjectOf['stack']): StreamRows['stacks'] => toStackRow(object),
   network: (object: ObjectOf['network']): StreamRows['networks'] => object,
-  secret: (object: ObjectOf['secret']): StreamRows['secrets'] => toSecretView(object),
-  config: (object: ObjectOf['config']): StreamRows['configs'] => toConfigView(object),
+  secret: (object: ObjectOf['secret']): StreamRows['secrets'] => toPayloadView(object),
+  config: (object: ObjectOf['config']): StreamRows['configs'] => toPayloadView(object),
 } as const;
 
 function toTaskRow(task: ObjectOf['task']): TaskRow {

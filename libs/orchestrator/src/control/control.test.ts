@@ -9,7 +9,7 @@ import { TestStore, aSpec } from '../testing/test-store.ts';
 import { createCluster } from './cluster.ts';
 import { createNetwork, removeNetwork } from './network.ts';
 import { removeNode, updateNode } from './node.ts';
-import { createConfig, createSecret, removeConfig, removeSecret, updateSecret } from './payload.ts';
+import { createPayload, removePayload, updatePayload } from './payload.ts';
 import { resolveNode, resolveService } from './resolve.ts';
 import {
   createService,
@@ -35,7 +35,9 @@ describe('services', () => {
   test('resolves references to IDs and leaves the rest of the spec unchanged', () => {
     const store = new TestStore();
     const network = store.run((tx) => createNetwork(tx, { name: 'net' }, store));
-    const secret = store.run((tx) => createSecret(tx, { spec: { name: 'pw' }, data: bytes('x') }, store));
+    const secret = store.run((tx) =>
+      createPayload(tx, 'secret', { spec: { name: 'pw' }, data: bytes('x') }, store),
+    );
     const spec = aSpec('web', {
       task: {
         container: { image: 'sample', secrets: [{ secretId: '', secretName: 'pw', file }] },
@@ -431,34 +433,40 @@ describe('secrets and configs', () => {
   test('enforces size limits, unique names, label-only updates and the in-use check', () => {
     const store = new TestStore();
     expect(
-      store.errorOf((tx) => createSecret(tx, { spec: { name: 's' }, data: new Uint8Array(512_000) }, store)),
+      store.errorOf((tx) =>
+        createPayload(tx, 'secret', { spec: { name: 's' }, data: new Uint8Array(512_000) }, store),
+      ),
     ).toBe('invalid_argument: secret data must be larger than 0 and less than 512000 bytes');
     expect(
-      store.errorOf((tx) => createConfig(tx, { spec: { name: 's' }, data: new Uint8Array(0) }, store)),
+      store.errorOf((tx) =>
+        createPayload(tx, 'config', { spec: { name: 's' }, data: new Uint8Array(0) }, store),
+      ),
     ).toBe('invalid_argument: config data must be larger than 0 and less than 1024000 bytes');
-    const secret = store.run((tx) => createSecret(tx, { spec: { name: 's' }, data: bytes('a') }, store));
-    expect(store.errorOf((tx) => createSecret(tx, { spec: { name: 'S' }, data: bytes('a') }, store))).toBe(
-      'name_conflict: secret S already exists',
+    const secret = store.run((tx) =>
+      createPayload(tx, 'secret', { spec: { name: 's' }, data: bytes('a') }, store),
     );
-    expect(store.errorOf((tx) => updateSecret(tx, { ref: 's', spec: { name: 't' } }))).toBe(
+    expect(
+      store.errorOf((tx) => createPayload(tx, 'secret', { spec: { name: 'S' }, data: bytes('a') }, store)),
+    ).toBe('name_conflict: secret S already exists');
+    expect(store.errorOf((tx) => updatePayload(tx, 'secret', { ref: 's', spec: { name: 't' } }))).toBe(
       'invalid_argument: only updates to Labels are allowed',
     );
     store.run((tx) =>
-      updateSecret(tx, { ref: 's', spec: { name: 's', labels: { a: 'b' } }, data: bytes('a') }),
+      updatePayload(tx, 'secret', { ref: 's', spec: { name: 's', labels: { a: 'b' } }, data: bytes('a') }),
     );
     const container = { image: 'x', secrets: [{ secretId: secret.id, secretName: 's', file }] };
     store.run((tx) => {
       createService(tx, aSpec('b', { task: { container } }), store);
       createService(tx, aSpec('a', { task: { container } }), store);
     });
-    expect(store.errorOf((tx) => removeSecret(tx, 's'))).toBe(
+    expect(store.errorOf((tx) => removePayload(tx, 'secret', 's'))).toBe(
       "invalid_argument: secret 's' is in use by the following services: a, b",
     );
     store.run((tx) => removeService(tx, 'a'));
-    expect(store.errorOf((tx) => removeSecret(tx, 's'))).toBe(
+    expect(store.errorOf((tx) => removePayload(tx, 'secret', 's'))).toBe(
       "invalid_argument: secret 's' is in use by the following service: b",
     );
-    expect(store.errorOf((tx) => removeConfig(tx, 's'))).toBe('not_found: config s not found');
+    expect(store.errorOf((tx) => removePayload(tx, 'config', 's'))).toBe('not_found: config s not found');
   });
 });
 

@@ -2,6 +2,8 @@ import { SwarmError } from '@skep/kernel';
 import type { ApiToken, Config, Network, Node, Secret, Service, Stack, Task, User } from '@skep/model';
 import { KIND_TITLES, type Kind, type NamedKind, type ObjectOf, type ReadTx } from '@skep/store';
 
+import type { PayloadKind } from './payload-versions.ts';
+
 /**
  * Resolves a reference: a full ID, a unique name or a unique ID prefix. Objects that are pending deletion do not match.
  * The other `resolve` functions work the same way.
@@ -15,12 +17,8 @@ export function resolveNetwork(tx: ReadTx, ref: string): Network {
   return resolveNamed(tx, 'network', ref);
 }
 
-export function resolveSecret(tx: ReadTx, ref: string): Secret {
-  return resolveNamed(tx, 'secret', ref);
-}
-
-export function resolveConfig(tx: ReadTx, ref: string): Config {
-  return resolveNamed(tx, 'config', ref);
+export function resolvePayload(tx: ReadTx, kind: PayloadKind, ref: string): Secret | Config {
+  return resolveNamed(tx, kind, ref);
 }
 
 export function resolveStack(tx: ReadTx, ref: string): Stack {

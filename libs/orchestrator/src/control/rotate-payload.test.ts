@@ -3,7 +3,7 @@ import { beforeEach, expect, test } from 'vitest';
 import type { ServiceSpec } from '@skep/model';
 
 import { TestStore, aSpec } from '../testing/test-store.ts';
-import { createConfig, createSecret, removeSecret } from './payload.ts';
+import { createPayload, removePayload } from './payload.ts';
 import { rotatePayload, servicesOnOldVersions } from './rotate-payload.ts';
 import { createService, rollbackService } from './service.ts';
 
@@ -19,7 +19,9 @@ let store: TestStore;
 
 beforeEach(() => {
   store = new TestStore();
-  store.run((tx) => createSecret(tx, { spec: { name: 'pw', labels: { a: 'b' } }, data: bytes('1') }, store));
+  store.run((tx) =>
+    createPayload(tx, 'secret', { spec: { name: 'pw', labels: { a: 'b' } }, data: bytes('1') }, store),
+  );
   ['web', 'api'].forEach((name) => store.run((tx) => createService(tx, withSecret(name), store)));
   store.run((tx) => createService(tx, aSpec('other'), store));
 });
@@ -53,10 +55,12 @@ test('updates the remaining services later, after which old versions can be remo
   rotate('2', 'web');
   const { payload } = rotate('3', 'web');
   expect(servicesOnOldVersions(store.view, 'secret', payload).map(({ spec }) => spec.name)).toEqual(['api']);
-  expect(store.errorOf((tx) => removeSecret(tx, 'pw.1'))).toMatch(/in use by the following service: api/);
+  expect(store.errorOf((tx) => removePayload(tx, 'secret', 'pw.1'))).toMatch(
+    /in use by the following service: api/,
+  );
   rotate(undefined, 'api');
   expect([valueOf('web'), valueOf('api')]).toEqual(['3', '3']);
-  store.run((tx) => removeSecret(tx, 'pw.1'));
+  store.run((tx) => removePayload(tx, 'secret', 'pw.1'));
 });
 
 test('a service rollback restores the previous version', () => {
@@ -66,7 +70,7 @@ test('a service rollback restores the previous version', () => {
 });
 
 test('rotates configs too', () => {
-  store.run((tx) => createConfig(tx, { spec: { name: 'conf' }, data: bytes('a') }, store));
+  store.run((tx) => createPayload(tx, 'config', { spec: { name: 'conf' }, data: bytes('a') }, store));
   const input = { ref: 'conf', data: bytes('b'), services: [] };
   store.run((tx) => rotatePayload(tx, 'config', input, store));
   expect(store.view.byName('config', 'conf')?.data).toEqual(bytes('b'));

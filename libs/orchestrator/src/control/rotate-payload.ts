@@ -4,8 +4,8 @@ import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { ControlEnv } from './env.ts';
 import { originalNameOf, retirePayload, type PayloadKind } from './payload-versions.ts';
-import { createConfig, createSecret } from './payload.ts';
-import { resolveConfig, resolveSecret, resolveService } from './resolve.ts';
+import { createPayload } from './payload.ts';
+import { resolvePayload, resolveService } from './resolve.ts';
 import { updateService } from './service.ts';
 
 export interface RotatePayloadInput {
@@ -26,7 +26,7 @@ export interface RotatedPayload {
  * Creates a new version of a secret or config under the same name. The previous version is renamed to `name.N` and kept
  * for rollbacks and for the services that still use it.
  * @throws SwarmError `failed_precondition` "secret x already has this value"; `invalid_argument` for a previous
- * version, or a service that does not use it; and the errors of {@link createSecret} and {@link updateService}.
+ * version, or a service that does not use it; and the errors of {@link createPayload} and {@link updateService}.
  */
 export function rotatePayload(
   tx: WriteTx,
@@ -34,8 +34,7 @@ export function rotatePayload(
   input: RotatePayloadInput,
   env: ControlEnv,
 ): RotatedPayload {
-  const current: Secret | Config =
-    kind === 'secret' ? resolveSecret(tx, input.ref) : resolveConfig(tx, input.ref);
+  const current = resolvePayload(tx, kind, input.ref);
   const newest = originalNameOf(current);
   if (newest !== undefined) {
     throw new SwarmError(
@@ -86,7 +85,7 @@ function addVersion(tx: WriteTx, kind: PayloadKind, { current, data, env }: Adde
     throw new SwarmError('failed_precondition', `${kind} ${spec.name} already has this value`);
   }
   retirePayload(tx, kind, current);
-  return kind === 'secret' ? createSecret(tx, { spec, data }, env) : createConfig(tx, { spec, data }, env);
+  return createPayload(tx, kind, { spec, data }, env);
 }
 
 /** Returns the IDs of all versions of a secret or config, including the newest. */

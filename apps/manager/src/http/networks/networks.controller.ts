@@ -11,9 +11,8 @@ import { Ids } from '../../core/ids.ts';
 import { nodeName } from '../../core/lookup.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { hasLabel, isAny, toPage } from '../../request/list.ts';
+import { isAny, isInStack, specFacts, toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { stackLabel } from '../../views/views.ts';
 
 @Controller()
 export class NetworksController {
@@ -33,9 +32,9 @@ export class NetworksController {
           ({ spec, pendingDelete }) =>
             pendingDelete !== true &&
             isAny(driver, (value) => (spec.driver ?? 'overlay') === value) &&
-            (stack === undefined || hasLabel(spec.labels, stackLabel(stack))),
+            isInStack(spec, stack),
         );
-      const page = toPage(networks, query, ({ id, spec }) => ({ id, name: spec.name, labels: spec.labels }));
+      const page = toPage(networks, query, specFacts);
       return { ...page, rev: tx.logIndex };
     });
   }

@@ -6,7 +6,7 @@ import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded, detailFields } from '@skep/controlplane/audit';
 import { SwarmError, type Clock } from '@skep/kernel';
-import { resolveSecret } from '@skep/orchestrator/control/resolve';
+import { resolvePayload } from '@skep/orchestrator/control/resolve';
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { specTarget } from '../../audit/targets.ts';
@@ -50,9 +50,11 @@ export class ComparisonsService {
     }
     this.#limit.record(user, nowMs);
     const { secret, isEqual } = this.controlPlane.view((tx) => {
-      const found = resolveSecret(tx, ref);
+      const found = resolvePayload(tx, 'secret', ref);
       const other =
-        otherRef === undefined ? Buffer.from(data ?? '', 'base64') : resolveSecret(tx, otherRef).data;
+        otherRef === undefined
+          ? Buffer.from(data ?? '', 'base64')
+          : resolvePayload(tx, 'secret', otherRef).data;
       return { secret: found, isEqual: isSame(found.data, other) };
     });
     await this.auditLog.record(

@@ -6,20 +6,18 @@ import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { ComparisonsService } from './comparisons.service.ts';
 import { PayloadsService } from './payloads.service.ts';
-import { RotationsService } from './rotations.service.ts';
 
 /** REST endpoints for secrets and configs. They have the same lifecycle, but a secret's data cannot be read. */
 @Controller()
 export class PayloadsController {
   constructor(
     @Inject(PayloadsService) private readonly payloads: PayloadsService,
-    @Inject(RotationsService) private readonly rotations: RotationsService,
     @Inject(ComparisonsService) private readonly comparisons: ComparisonsService,
   ) {}
 
   @Handles('listSecrets')
   listSecrets(@Input() { query }: RequestOf<'listSecrets'>): ResponseOf<'listSecrets'> {
-    return this.payloads.listSecrets(query);
+    return this.payloads.list('secret', query);
   }
 
   @Handles('createSecret')
@@ -27,12 +25,12 @@ export class PayloadsController {
     @Input() { body }: RequestOf<'createSecret'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'createSecret'>> {
-    return this.payloads.createSecret(body, caller);
+    return this.payloads.create('secret', body, caller);
   }
 
   @Handles('getSecret')
   getSecret(@Input() { params }: RequestOf<'getSecret'>): SecretView {
-    return this.payloads.getSecret(params.secret);
+    return this.payloads.get('secret', params.secret);
   }
 
   @Handles('patchSecret')
@@ -40,7 +38,7 @@ export class PayloadsController {
     @Input() input: RequestOf<'patchSecret'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'patchSecret'>> {
-    return this.payloads.patchSecret(input, caller);
+    return this.payloads.patch('secret', input.params.secret, input, caller);
   }
 
   @Handles('rotateSecret')
@@ -48,7 +46,7 @@ export class PayloadsController {
     @Input() { params, body }: RequestOf<'rotateSecret'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'rotateSecret'>> {
-    return this.rotations.rotateSecret(params.secret, body, caller);
+    return this.payloads.rotate('secret', params.secret, body, caller);
   }
 
   @Handles('compareSecret')
@@ -64,12 +62,12 @@ export class PayloadsController {
     @Input() { params }: RequestOf<'removeSecret'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'removeSecret'>> {
-    return this.payloads.removeSecret(params.secret, caller);
+    return this.payloads.remove('secret', params.secret, caller);
   }
 
   @Handles('listConfigs')
   listConfigs(@Input() { query }: RequestOf<'listConfigs'>): ResponseOf<'listConfigs'> {
-    return this.payloads.listConfigs(query);
+    return this.payloads.list('config', query);
   }
 
   @Handles('createConfig')
@@ -77,12 +75,12 @@ export class PayloadsController {
     @Input() { body }: RequestOf<'createConfig'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'createConfig'>> {
-    return this.payloads.createConfig(body, caller);
+    return this.payloads.create('config', body, caller);
   }
 
   @Handles('getConfig')
   getConfig(@Input() { params }: RequestOf<'getConfig'>): ConfigDataView {
-    return this.payloads.getConfig(params.config);
+    return this.payloads.getConfigWithData(params.config);
   }
 
   @Handles('patchConfig')
@@ -90,7 +88,7 @@ export class PayloadsController {
     @Input() input: RequestOf<'patchConfig'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'patchConfig'>> {
-    return this.payloads.patchConfig(input, caller);
+    return this.payloads.patch('config', input.params.config, input, caller);
   }
 
   @Handles('rotateConfig')
@@ -98,7 +96,7 @@ export class PayloadsController {
     @Input() { params, body }: RequestOf<'rotateConfig'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'rotateConfig'>> {
-    return this.rotations.rotateConfig(params.config, body, caller);
+    return this.payloads.rotate('config', params.config, body, caller);
   }
 
   @Handles('removeConfig')
@@ -106,6 +104,6 @@ export class PayloadsController {
     @Input() { params }: RequestOf<'removeConfig'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'removeConfig'>> {
-    return this.payloads.removeConfig(params.config, caller);
+    return this.payloads.remove('config', params.config, caller);
   }
 }

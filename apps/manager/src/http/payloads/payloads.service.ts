@@ -2,27 +2,32 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { ConfigDataView, RequestOf, ResponseOf, SecretView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { coded } from '@skep/controlplane/audit';
+import { changeEvent, coded, recordRevision } from '@skep/controlplane/audit';
 import { defined } from '@skep/kernel';
-import type { Config, Secret } from '@skep/model';
+import { createPayload, removePayload, updatePayload } from '@skep/orchestrator/control/payload';
+import type { PayloadKind } from '@skep/orchestrator/control/payload-versions';
+import { resolvePayload } from '@skep/orchestrator/control/resolve';
 import {
-  createConfig,
-  createSecret,
-  removeConfig,
-  removeSecret,
-  updateConfig,
-  updateSecret,
-} from '@skep/orchestrator/control/payload';
-import { resolveConfig, resolveSecret } from '@skep/orchestrator/control/resolve';
+  rotatePayload,
+  servicesOnOldVersions,
+  type RotatedPayload,
+} from '@skep/orchestrator/control/rotate-payload';
 
-import { specTarget, versionOf } from '../../audit/targets.ts';
+import { assertAccess } from '../../access/authorization.ts';
+import { specTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
-import { hasLabel, toPage, type ListFacts } from '../../request/list.ts';
+import { isInStack, specFacts, toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { stackLabel, toConfigDataView, toConfigView, toSecretView } from '../../views/views.ts';
+import { toPayloadView, toServiceView } from '../../views/views.ts';
 
+const AUDIT_ACTIONS = {
+  secret: { create: 'secret.create', update: 'secret.update', remove: 'secret.remove' },
+  config: { create: 'config.create', update: 'config.update', remove: 'config.remove' },
+} as const;
+
+/** The operations on secrets and configs. Both kinds have the same request and response types. */
 @Injectable()
 export class PayloadsService {
   constructor(
@@ -31,125 +36,111 @@ export class PayloadsService {
     @Inject(Ids) private readonly ids: Ids,
   ) {}
 
-  listSecrets(query: RequestOf<'listSecrets'>['query']): ResponseOf<'listSecrets'> {
+  list(kind: PayloadKind, query: RequestOf<'listSecrets'>['query']): ResponseOf<'listSecrets'> {
     return this.controlPlane.view((tx) => {
-      const page = toPage(ofStack(tx.list('secret'), query.stack), query, factsOf);
-      return { ...page, items: page.items.map(toSecretView), rev: tx.logIndex };
+      const payloads = tx.list(kind).filter(({ spec }) => isInStack(spec, query.stack));
+      const page = toPage(payloads, query, specFacts);
+      return { ...page, items: page.items.map(toPayloadView), rev: tx.logIndex };
     });
   }
 
-  getSecret(ref: string): SecretView {
-    return this.controlPlane.view((tx) => toSecretView(resolveSecret(tx, ref)));
+  /** Returns a secret or config without its data. */
+  get(kind: PayloadKind, ref: string): SecretView {
+    return this.controlPlane.view((tx) => toPayloadView(resolvePayload(tx, kind, ref)));
   }
 
-  async createSecret(
+  getConfigWithData(ref: string): ConfigDataView {
+    const config = this.controlPlane.view((tx) => resolvePayload(tx, 'config', ref));
+    return { ...config, data: Buffer.from(config.data).toString('base64') };
+  }
+
+  async create(
+    kind: PayloadKind,
     { data, ...spec }: RequestOf<'createSecret'>['body'],
     caller: Caller,
   ): Promise<ResponseOf<'createSecret'>> {
     const { value, rev } = await this.writer.write(
       caller,
-      { action: 'secret.create', target: specTarget('secret') },
-      (tx) => createSecret(tx, { spec, data: Buffer.from(data, 'base64') }, this.ids),
+      { action: AUDIT_ACTIONS[kind].create, target: specTarget(kind) },
+      (tx) => createPayload(tx, kind, { spec, data: Buffer.from(data, 'base64') }, this.ids),
     );
-    return { rev, item: this.getSecret(value.id) };
+    return { rev, item: this.get(kind, value.id) };
   }
 
-  async patchSecret(
-    { params, query, body }: RequestOf<'patchSecret'>,
+  async patch(
+    kind: PayloadKind,
+    ref: string,
+    { query, body }: Omit<RequestOf<'patchSecret'>, 'params'>,
     caller: Caller,
   ): Promise<ResponseOf<'patchSecret'>> {
     const { value, rev } = await this.writer.write(
       caller,
-      { action: 'secret.update', target: specTarget('secret'), detail: coded('labels') },
+      { action: AUDIT_ACTIONS[kind].update, target: specTarget(kind), detail: coded('labels') },
       (tx) => {
-        const { id, spec } = resolveSecret(tx, params.secret);
-        return updateSecret(
+        const spec = { ...resolvePayload(tx, kind, ref).spec, labels: body.labels };
+        return updatePayload(
           tx,
-          defined({
-            ref: id,
-            spec: { ...spec, labels: body.labels },
-            data: body.data === undefined ? undefined : new Uint8Array(Buffer.from(body.data, 'base64')),
-            ...versionOf(query),
-          }),
+          kind,
+          defined({ ref, spec, data: decode(body.data), version: query.version }),
         );
       },
     );
-    return { rev, item: this.getSecret(value.id) };
+    return { rev, item: this.get(kind, value.id) };
   }
 
-  async removeSecret(ref: string, caller: Caller): Promise<ResponseOf<'removeSecret'>> {
-    const { rev } = await this.writer.write(
-      caller,
-      { action: 'secret.remove', target: specTarget('secret') },
-      (tx) => removeSecret(tx, ref),
-    );
-    return { rev };
-  }
-
-  listConfigs(query: RequestOf<'listConfigs'>['query']): ResponseOf<'listConfigs'> {
-    return this.controlPlane.view((tx) => {
-      const page = toPage(ofStack(tx.list('config'), query.stack), query, factsOf);
-      return { ...page, items: page.items.map(toConfigView), rev: tx.logIndex };
-    });
-  }
-
-  getConfig(ref: string): ConfigDataView {
-    return this.controlPlane.view((tx) => toConfigDataView(resolveConfig(tx, ref)));
-  }
-
-  async createConfig(
-    { data, ...spec }: RequestOf<'createConfig'>['body'],
+  /** Creates a new version, and updates the given services to use it. */
+  async rotate(
+    kind: PayloadKind,
+    ref: string,
+    body: RequestOf<'rotateSecret'>['body'],
     caller: Caller,
-  ): Promise<ResponseOf<'createConfig'>> {
-    const { value, rev } = await this.writer.write(
+  ): Promise<ResponseOf<'rotateSecret'>> {
+    const { services = [] } = body;
+    if (services.length > 0) {
+      assertAccess(caller.principal, 'service.write');
+    }
+    const data = decode(body.data);
+    const { value, rev } = await this.writer.write<RotatedPayload>(
       caller,
-      { action: 'config.create', target: specTarget('config') },
-      (tx) => createConfig(tx, { spec, data: Buffer.from(data, 'base64') }, this.ids),
-    );
-    return { rev, item: this.#configView(value.id) };
-  }
-
-  async patchConfig(
-    { params, query, body }: RequestOf<'patchConfig'>,
-    caller: Caller,
-  ): Promise<ResponseOf<'patchConfig'>> {
-    const { value, rev } = await this.writer.write(
-      caller,
-      { action: 'config.update', target: specTarget('config'), detail: coded('labels') },
+      {
+        action: `${kind}.rotate`,
+        target: ({ payload }) => specTarget(kind)(payload),
+        detail: ({ services: updated }) =>
+          updated.length === 0
+            ? coded('newVersion')
+            : coded('forServices', updated.map(({ after }) => after.spec.name).join(', ')),
+        events: ({ services: updated }) =>
+          updated.map(({ after: { id, spec } }) => changeEvent('updated', { id, name: spec.name }, caller)),
+      },
       (tx) => {
-        const { id, spec } = resolveConfig(tx, params.config);
-        return updateConfig(
-          tx,
-          defined({
-            ref: id,
-            spec: { ...spec, labels: body.labels },
-            data: body.data === undefined ? undefined : new Uint8Array(Buffer.from(body.data, 'base64')),
-            ...versionOf(query),
-          }),
-        );
+        const rotated = rotatePayload(tx, kind, defined({ ref, data, services }), this.ids);
+        rotated.services.forEach(({ after }) => {
+          recordRevision(tx, after, caller);
+        });
+        return rotated;
       },
     );
-    return { rev, item: this.#configView(value.id) };
+    return this.controlPlane.view((tx) => ({
+      rev,
+      services: value.services.flatMap(({ after }) => {
+        const service = tx.get('service', after.id);
+        return service === undefined ? [] : [toServiceView(tx, service)];
+      }),
+      outdatedServices: servicesOnOldVersions(tx, kind, value.payload).map(({ id, spec }) => ({
+        id,
+        name: spec.name,
+      })),
+      item: this.get(kind, value.payload.id),
+    }));
   }
 
-  async removeConfig(ref: string, caller: Caller): Promise<ResponseOf<'removeConfig'>> {
-    const { rev } = await this.writer.write(
-      caller,
-      { action: 'config.remove', target: specTarget('config') },
-      (tx) => removeConfig(tx, ref),
-    );
+  async remove(kind: PayloadKind, ref: string, caller: Caller): Promise<ResponseOf<'removeSecret'>> {
+    const change = { action: AUDIT_ACTIONS[kind].remove, target: specTarget(kind) };
+    const { rev } = await this.writer.write(caller, change, (tx) => removePayload(tx, kind, ref));
     return { rev };
   }
-
-  #configView(id: string): ResponseOf<'createConfig'>['item'] {
-    return this.controlPlane.view((tx) => toConfigView(resolveConfig(tx, id)));
-  }
 }
 
-function factsOf({ id, spec }: Secret | Config): ListFacts {
-  return { id, name: spec.name, labels: spec.labels };
-}
-
-function ofStack<T extends Secret | Config>(items: readonly T[], stack: string | undefined): readonly T[] {
-  return stack === undefined ? items : items.filter(({ spec }) => hasLabel(spec.labels, stackLabel(stack)));
+function decode(base64: string | undefined): Uint8Array | undefined {
+  return base64 === undefined ? undefined : new Uint8Array(Buffer.from(base64, 'base64'));
 }

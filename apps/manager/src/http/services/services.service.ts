@@ -35,11 +35,11 @@ import { Ids } from '../../core/ids.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { ImagePins } from '../../planning/image-pins.ts';
 import { listResponse } from '../../request/list-response.ts';
-import { hasLabel, isAny, toPage } from '../../request/list.ts';
+import { isAny, isInStack, specFacts, toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { validateValue } from '../../request/validate.ts';
 import { snapshotNodes, nodesOf } from '../../views/findings.ts';
-import { stackLabel, toServiceView } from '../../views/views.ts';
+import { toServiceView } from '../../views/views.ts';
 import { ServiceJsonCache, subjectOf, viewOf } from './service-views.ts';
 
 /** A service reference and the expected version. */
@@ -82,9 +82,9 @@ export class ServicesService {
           ({ spec, pendingDelete }) =>
             pendingDelete !== true &&
             isAny(mode, (type) => spec.mode.type === type) &&
-            (stack === undefined || hasLabel(spec.labels, stackLabel(stack))),
+            isInStack(spec, stack),
         );
-      const found = toPage(services, query, ({ id, spec }) => ({ id, name: spec.name, labels: spec.labels }));
+      const found = toPage(services, query, specFacts);
       const items = found.items.map((service) => subjectOf(tx, service));
       return { page: { ...found, items, rev: tx.logIndex }, nodeOf: snapshotNodes(tx) };
     });

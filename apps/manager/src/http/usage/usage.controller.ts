@@ -16,6 +16,7 @@ import {
   PAGE_MAX,
   isAny,
   matches,
+  specFacts,
   toPage,
   type ListFacts,
   type ListQuery,
@@ -55,7 +56,7 @@ export class UsageController {
     const usage = this.controlPlane.usage();
     return this.controlPlane.view((tx) => ({
       ...toUsagePage(tx.list('service'), query, {
-        facts: ({ id, spec }) => ({ id, name: spec.name, labels: spec.labels }),
+        facts: specFacts,
         measure: (service) => usageOfService(tx, usage, service),
       }),
       rev: tx.logIndex,

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { WriteTx } from '@skep/store';
 
 import { TestStore, aSpec } from '../../testing/test-store.ts';
-import { createSecret } from '../payload.ts';
+import { createPayload } from '../payload.ts';
 import { createService, restartService, rollbackService, scaleService, updateService } from '../service.ts';
 import {
   STACK_LABEL,
@@ -242,7 +242,7 @@ describe('stacks', () => {
 
   test('rejects new data for a secret that the stack does not own', () => {
     const store = new TestStore();
-    store.run((tx) => createSecret(tx, { spec: { name: 'demo_pw' }, data: bytes('x') }, store));
+    store.run((tx) => createPayload(tx, 'secret', { spec: { name: 'demo_pw' }, data: bytes('x') }, store));
     expect(store.errorOf((tx) => deployStack(tx, withSecret('y'), store))).toBe(
       'invalid_argument: secret demo_pw already exists with different data and does not belong to this stack; use another name',
     );

@@ -18,7 +18,7 @@ import { ENTRY_CHANGES_MAX, servicesReferencing, type ReadTx, type WriteTx } fro
 import type { ControlEnv } from '../env.ts';
 import { createNetwork, removeNetwork } from '../network.ts';
 import { originalNameOf, isStillReferenced, retirePayload } from '../payload-versions.ts';
-import { createConfig, createSecret, removeConfig, removeSecret } from '../payload.ts';
+import { createPayload, removePayload } from '../payload.ts';
 import { removeService } from '../service.ts';
 import { copiesOf } from './stack-copies.ts';
 import { gitOfRevision } from './stack-git.ts';
@@ -195,7 +195,7 @@ function deployPayload(
   const { spec, data, from } = payload;
   const { name } = spec;
   const create = (fields: { spec: SecretSpec; data: Uint8Array }): string =>
-    (kind === 'secret' ? createSecret(tx, fields, env) : createConfig(tx, fields, env)).id;
+    createPayload(tx, kind, fields, env).id;
   const existing: Secret | Config | undefined = tx.byName(kind, name);
   const previous = from === undefined ? undefined : tx.get(kind, from);
   if (previous !== undefined && !isDeepEqual(previous.data, existing?.data)) {
@@ -298,8 +298,8 @@ function* prune(
 
 const REMOVERS: Readonly<Record<StackChange['kind'], (tx: WriteTx, id: string) => unknown>> = {
   service: removeService,
-  secret: removeSecret,
-  config: removeConfig,
+  secret: (tx: WriteTx, ref: string) => removePayload(tx, 'secret', ref),
+  config: (tx: WriteTx, ref: string) => removePayload(tx, 'config', ref),
   network: removeNetwork,
 };
 
