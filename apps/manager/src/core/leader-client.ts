@@ -11,6 +11,13 @@ export const LEADER_WAIT_MS = 5000;
 /** Delay between attempts. A newly elected leader needs time to apply its log. */
 const RETRY_MS = 30;
 
+/** Whether this manager's information about the nodes is current. */
+export interface Freshness {
+  /** This manager's node, whose state it always knows. */
+  readonly selfId: string;
+  readonly leaderlessSinceMs: number | undefined;
+}
+
 /** Tracks whether there is a leader, and forwards requests to it. */
 @Injectable()
 export class LeaderClient {
@@ -30,6 +37,10 @@ export class LeaderClient {
   /** The time at which this manager lost the leader. Undefined while there is one. */
   get leaderlessSinceMs(): number | undefined {
     return this.#leaderlessSinceMs;
+  }
+
+  get freshness(): Freshness {
+    return { selfId: this.controlPlane.nodeId, leaderlessSinceMs: this.#leaderlessSinceMs };
   }
 
   hasLeader(): boolean {

@@ -10,10 +10,10 @@ import {
 import { defined } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
 
-import { LeaderClient } from '../core/leader-client.ts';
+import { LeaderClient, type Freshness } from '../core/leader-client.ts';
 import { nodeName } from '../core/lookup.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
-import { markStale, type Freshness } from '../views/node-freshness.ts';
+import { markStale } from '../views/node-freshness.ts';
 
 /** Reports the state of the Raft group as this manager sees it. */
 @Injectable()
@@ -26,12 +26,7 @@ export class RaftReporter {
   view(): RaftView {
     const status = this.controlPlane.status();
     const members = this.controlPlane.view((tx) =>
-      status.managers.map((manager) =>
-        toMember(tx, manager, {
-          leaderId: status.leader?.nodeId,
-          freshness: { selfId: status.nodeId, leaderlessSinceMs: this.leader.leaderlessSinceMs },
-        }),
-      ),
+      status.managers.map((manager) => toMember(tx, manager, status.leader?.nodeId, this.leader.freshness)),
     );
     const hasQuorum = this.leader.hasLeader();
     return {
@@ -92,7 +87,8 @@ function diskAdvice(disk: ControlPlaneStatus['disk']): string[] {
 function toMember(
   tx: ReadTx,
   manager: ManagerInfo,
-  { leaderId, freshness }: { readonly leaderId: string | undefined; readonly freshness: Freshness },
+  leaderId: string | undefined,
+  freshness: Freshness,
 ): RaftMemberView {
   const stored = tx.get('node', manager.nodeId);
   const node = stored === undefined ? undefined : markStale(stored, freshness);

@@ -1,11 +1,6 @@
 import type { Node } from '@skep/model';
 
-/** Whether this manager's information about the nodes is current. */
-export interface Freshness {
-  /** This manager's node, whose state it always knows. */
-  readonly selfId: string;
-  readonly leaderlessSinceMs: number | undefined;
-}
+import type { Freshness } from '../core/leader-client.ts';
 
 /**
  * Returns a node as it may be shown. Only the leader receives heartbeats, so without a leader the stored state is stale

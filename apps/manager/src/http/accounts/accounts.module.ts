@@ -3,13 +3,12 @@ import { Module } from '@nestjs/common';
 import { AuthModule } from '../../auth/auth.module.ts';
 import { SessionController } from './session.controller.ts';
 import { TokensController } from './tokens.controller.ts';
-import { TokensService } from './tokens.service.ts';
 import { UsersController } from './users.controller.ts';
 import { UsersService } from './users.service.ts';
 
 @Module({
   imports: [AuthModule],
   controllers: [SessionController, TokensController, UsersController],
-  providers: [TokensService, UsersService],
+  providers: [UsersService],
 })
 export class AccountsModule {}

@@ -1,40 +1,143 @@
 import { Controller, Inject, Req } from '@nestjs/common';
 import type { Request } from 'express';
 
-import type { RequestOf, ResponseOf } from '@skep/contract';
+import { ROLE_PERMISSIONS, roleHolds, type RequestOf, type ResponseOf } from '@skep/contract';
+import type { ControlPlane } from '@skep/controlplane';
+import { coded } from '@skep/controlplane/audit';
+import { SwarmError, defined, type RandomBytes } from '@skep/kernel';
+import type { ApiToken } from '@skep/model';
+import { createApiToken, removeApiToken } from '@skep/orchestrator/control/access';
+import { resolveApiToken } from '@skep/orchestrator/control/resolve';
+import type { ReadTx } from '@skep/store';
 
+import { newCredential } from '../../access/credential.ts';
+import type { Principal } from '../../access/principal.ts';
+import { Writer } from '../../audit/writer.ts';
+import { Ids } from '../../core/ids.ts';
+import { CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { toPage } from '../../request/list.ts';
 import { withAcceptedRole } from '../../request/released-clients.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { TokensService } from './tokens.service.ts';
+import { toTokenView } from '../../views/views.ts';
+
+const TOKEN_PREFIX = 'SKEP-';
+const TOKENS_PER_OWNER_MAX = 100;
+const DAY_MS = 86_400_000;
 
 @Controller()
 export class TokensController {
-  constructor(@Inject(TokensService) private readonly tokens: TokensService) {}
+  constructor(
+    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(Writer) private readonly writer: Writer,
+    @Inject(Ids) private readonly ids: Ids,
+    @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
+  ) {}
 
   @Handles('listTokens')
   list(
     @Input() { query }: RequestOf<'listTokens'>,
-    @From() caller: Caller,
+    @From() { principal }: Caller,
     @Req() request: Request,
   ): ResponseOf<'listTokens'> {
-    const page = this.tokens.list(query, caller.principal);
-    return { ...page, items: page.items.map((token) => withAcceptedRole(token, request)) };
+    return this.controlPlane.view((tx) => {
+      const visible = tx.list('apiToken').filter((token) => maySee(principal, token));
+      const page = toPage(visible, query, ({ id, name }) => ({ id, name }));
+      const items = page.items.map((token) => withAcceptedRole(toTokenView(tx, token), request));
+      return { ...page, items, rev: tx.logIndex };
+    });
   }
 
+  /**
+   * @throws SwarmError `permission_denied` if the caller is a token, or the role has permissions that the caller lacks.
+   */
   @Handles('createToken')
-  create(
+  async create(
     @Input() { body }: RequestOf<'createToken'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'createToken'>> {
-    return this.tokens.create(body, caller);
+    const { principal } = caller;
+    if (principal.kind === 'token') {
+      throw new SwarmError(
+        'permission_denied',
+        'an API token cannot create tokens; sign in to the console, use swarm login, or run the command on a manager',
+      );
+    }
+    const isEscalation = ROLE_PERMISSIONS[body.role].some(
+      (permission) => !roleHolds(principal.role, permission),
+    );
+    if (isEscalation) {
+      throw new SwarmError(
+        'permission_denied',
+        `the role ${principal.role} cannot create a token with the role ${body.role}`,
+      );
+    }
+    const credential = newCredential(TOKEN_PREFIX, this.randomBytes);
+    const { value, rev } = await this.writer.write(
+      caller,
+      {
+        action: 'token.create',
+        target: targetOf,
+        detail: coded(body.days === 1 ? 'day' : 'days', body.role, String(body.days)),
+      },
+      (tx) => {
+        const ownerId = principal.userId;
+        const owned = tx.list('apiToken').filter((token) => hasOwner(tx, token, ownerId));
+        if (owned.length >= TOKENS_PER_OWNER_MAX) {
+          throw new SwarmError(
+            'resource_exhausted',
+            `the limit of ${String(TOKENS_PER_OWNER_MAX)} tokens per user is reached; remove a token first`,
+          );
+        }
+        const expiresAtMs = tx.nowMs + body.days * DAY_MS;
+        const { name, role } = body;
+        return createApiToken(
+          tx,
+          defined({
+            name,
+            role,
+            tokenSha256: credential.sha256,
+            expiresAtMs,
+            ownerId,
+          }),
+          this.ids,
+        );
+      },
+    );
+    const item = this.controlPlane.view((tx) => toTokenView(tx, resolveApiToken(tx, value.id)));
+    return { rev, item, token: credential.text };
   }
 
   @Handles('removeToken')
-  remove(
+  async remove(
     @Input() { params }: RequestOf<'removeToken'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'removeToken'>> {
-    return this.tokens.remove(params.token, caller);
+    const { rev } = await this.writer.write(caller, { action: 'token.remove', target: targetOf }, (tx) => {
+      const token = resolveApiToken(tx, params.token);
+      if (!maySee(caller.principal, token)) {
+        throw new SwarmError('not_found', `API token ${params.token} not found`);
+      }
+      if (caller.principal.kind === 'token' && token.id !== caller.principal.tokenId) {
+        throw new SwarmError('permission_denied', 'an API token can remove only itself');
+      }
+      return removeApiToken(tx, token.id);
+    });
+    return { rev };
   }
+}
+
+/** Reports whether a token belongs to a user or, without `userId`, was created on a manager host. */
+function hasOwner(tx: ReadTx, token: ApiToken, userId: string | undefined): boolean {
+  return userId === undefined ? tx.get('user', token.ownerId) === undefined : token.ownerId === userId;
+}
+
+function maySee({ role, userId, tokenId }: Principal, token: ApiToken): boolean {
+  return (
+    roleHolds(role, 'token.all') || token.id === tokenId || (userId !== undefined && token.ownerId === userId)
+  );
+}
+
+function targetOf(token: ApiToken): { kind: string; id: string; name: string } {
+  return { kind: 'token', id: token.id, name: token.name };
 }

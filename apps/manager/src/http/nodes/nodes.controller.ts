@@ -1,43 +1,101 @@
 import { Controller, Inject } from '@nestjs/common';
 
-import type { NodeView, RequestOf, ResponseOf } from '@skep/contract';
-import type { Reader } from '@skep/reasons';
+import { roleHolds, type NodeView, type RequestOf, type ResponseOf } from '@skep/contract';
+import type { ControlPlane, UpdateContext, EventDraft } from '@skep/controlplane';
+import { coded, type AuditDetail } from '@skep/controlplane/audit';
+import { SwarmError, mergePatch } from '@skep/kernel';
+import { NodeSpec, type Node, type NodeRole } from '@skep/model';
+import { assertVersion } from '@skep/orchestrator/control/env';
+import { updateNode } from '@skep/orchestrator/control/node';
+import { nodeProblem, type Reader } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
 
+import { versionOf } from '../../audit/targets.ts';
+import { Writer, toUpdateContext } from '../../audit/writer.ts';
+import { LeaderClient } from '../../core/leader-client.ts';
 import { Localized } from '../../core/localized.decorator.ts';
+import { findNode, nodeName } from '../../core/lookup.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { hasLabel, isAny, toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { NodesService } from './nodes.service.ts';
+import { validateValue } from '../../request/validate.ts';
+import { withWhy } from '../../views/findings.ts';
+import { markStale } from '../../views/node-freshness.ts';
+
+interface SpecChange {
+  readonly ref: string;
+  readonly version?: number;
+  readonly toSpec: (node: Node) => NodeSpec;
+}
 
 @Controller()
 export class NodesController {
-  constructor(@Inject(NodesService) private readonly nodes: NodesService) {}
+  constructor(
+    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(Writer) private readonly writer: Writer,
+    @Inject(LeaderClient) private readonly leader: LeaderClient,
+  ) {}
 
   @Handles('listNodes')
   list(@Input() { query }: RequestOf<'listNodes'>, @Localized() reader: Reader): ResponseOf<'listNodes'> {
-    return this.nodes.list(query, reader);
+    const { role, availability, state, nodeLabel } = query;
+    return this.controlPlane.view((tx) => {
+      const all = tx.list('node').map((node) => markStale(node, this.leader.freshness));
+      const nodes = all.filter(
+        (node) =>
+          (role === undefined || node.spec.role === role) &&
+          (availability === undefined || node.spec.availability === availability) &&
+          (state === undefined || node.status.state === state) &&
+          isAny(nodeLabel, (label) => hasLabel(node.spec.labels, label)),
+      );
+      const page = toPage(nodes, query, (node) => ({
+        id: node.id,
+        name: nodeName(node),
+        labels: node.description?.engine.labels,
+      }));
+      const items = page.items.map((node) => withWhy(node, nodeProblem(node, all), reader));
+      return { ...page, items, rev: tx.logIndex };
+    });
   }
 
+  /** Returns a node with the explanation of its problem, if any. */
   @Handles('getNode')
   get(@Input() { params }: RequestOf<'getNode'>, @Localized() reader: Reader): NodeView {
-    return this.nodes.read(params.node, reader);
+    const all = this.controlPlane.view((tx) => tx.list('node'));
+    const node = this.#get(params.node);
+    return withWhy(node, nodeProblem(node, all), reader);
   }
 
   @Handles('patchNode')
-  patch(@Input() input: RequestOf<'patchNode'>, @From() caller: Caller): Promise<ResponseOf<'patchNode'>> {
-    return this.nodes.patch(input, caller);
+  patch(
+    @Input() { params, query, body }: RequestOf<'patchNode'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'patchNode'>> {
+    const isOperation = Object.keys(body).every((key) => key === 'availability');
+    if (!isOperation && !roleHolds(caller.principal.role, 'node.write')) {
+      throw new SwarmError(
+        'permission_denied',
+        `the role ${caller.principal.role} may only change a node's availability`,
+        { details: { permission: 'node.write', role: caller.principal.role } },
+      );
+    }
+    return this.#changeSpec(
+      {
+        ref: params.node,
+        ...versionOf(query),
+        toSpec: (node) => validateValue(NodeSpec, mergePatch(node.spec, body)),
+      },
+      caller,
+    );
   }
 
   @Handles('putNode')
-  put(@Input() input: RequestOf<'putNode'>, @From() caller: Caller): Promise<ResponseOf<'putNode'>> {
-    return this.nodes.put(input, caller);
-  }
-
-  @Handles('removeNode')
-  remove(
-    @Input() { params, query }: RequestOf<'removeNode'>,
+  put(
+    @Input() { params, query, body }: RequestOf<'putNode'>,
     @From() caller: Caller,
-  ): Promise<ResponseOf<'removeNode'>> {
-    return this.nodes.remove(params.node, query.force === true, caller);
+  ): Promise<ResponseOf<'putNode'>> {
+    return this.#changeSpec({ ref: params.node, ...versionOf(query), toSpec: () => body }, caller);
   }
 
   @Handles('promoteNode')
@@ -45,7 +103,10 @@ export class NodesController {
     @Input() { params }: RequestOf<'promoteNode'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'promoteNode'>> {
-    return this.nodes.setRole(params.node, 'manager', caller);
+    return this.#changeSpec(
+      { ref: params.node, toSpec: ({ spec }) => ({ ...spec, role: 'manager' }) },
+      caller,
+    );
   }
 
   @Handles('demoteNode')
@@ -53,6 +114,125 @@ export class NodesController {
     @Input() { params }: RequestOf<'demoteNode'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'demoteNode'>> {
-    return this.nodes.setRole(params.node, 'worker', caller);
+    return this.#changeSpec(
+      { ref: params.node, toSpec: ({ spec }) => ({ ...spec, role: 'worker' }) },
+      caller,
+    );
   }
+
+  @Handles('removeNode')
+  async remove(
+    @Input() { params, query }: RequestOf<'removeNode'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'removeNode'>> {
+    const node = this.#get(params.node);
+    const context: UpdateContext<void> = toUpdateContext(caller, {
+      action: 'node.remove',
+      target: targetOf(node),
+    });
+    const { rev } = await this.controlPlane.removeNode(context, node.id, { force: query.force === true });
+    return { rev };
+  }
+
+  /**
+   * The control plane changes the role, because it must protect the quorum. The other fields change in one transaction.
+   */
+  async #changeSpec(change: SpecChange, caller: Caller): Promise<ResponseOf<'patchNode'>> {
+    const node = this.#get(change.ref);
+    assertVersion(node, change.version);
+    const desiredRole = change.toSpec(node).role;
+    let rev: number | undefined;
+    if (desiredRole !== node.spec.role) {
+      rev = await this.#changeRole(node, desiredRole, caller);
+    }
+    const now = this.#get(node.id);
+    if (!isSameSpec(change.toSpec(now), now.spec) || rev === undefined) {
+      const detail = detailOf(now.spec, change.toSpec(now));
+      const result = await this.writer.write<Node>(
+        caller,
+        {
+          action: 'node.update',
+          target: targetOf(node),
+          ...(detail === undefined ? {} : { detail }),
+          events: (after) => availabilityEvents(now, after, caller),
+        },
+        (tx) => {
+          const current = this.#find(tx, node.id);
+          const isUntouched = rev === undefined && change.version !== undefined;
+          const version = isUntouched ? { version: change.version } : {};
+          const spec = { ...change.toSpec(current), role: current.spec.role };
+          return updateNode(tx, { node: node.id, spec, ...version });
+        },
+      );
+      rev = result.rev;
+    }
+    return { rev, item: this.#get(node.id) };
+  }
+
+  async #changeRole(node: Node, role: NodeRole, caller: Caller): Promise<number> {
+    const action = role === 'manager' ? 'node.promote' : 'node.demote';
+    const context: UpdateContext<void> = toUpdateContext(caller, { action, target: targetOf(node) });
+    const { rev } =
+      role === 'manager'
+        ? await this.controlPlane.promoteNode(context, node.id)
+        : await this.controlPlane.demoteNode(context, node.id);
+    return rev;
+  }
+
+  #get(ref: string): Node {
+    return markStale(
+      this.controlPlane.view((tx) => this.#find(tx, ref)),
+      this.leader.freshness,
+    );
+  }
+
+  #find(tx: ReadTx, ref: string): Node {
+    return findNode(tx, ref, this.controlPlane.nodeId);
+  }
+}
+
+function targetOf(node: Node): { kind: string; id: string; name: string } {
+  return { kind: 'node', id: node.id, name: nodeName(node) };
+}
+
+function isSameSpec(a: NodeSpec, b: NodeSpec): boolean {
+  return describeChanges(a, b) === '';
+}
+
+/** The console offers to undo a change of availability, so the detail has both values as parameters. */
+function detailOf(before: NodeSpec, after: NodeSpec): AuditDetail | undefined {
+  if (isSameSpec(before, after)) {
+    return undefined;
+  }
+  const what = describeChanges(before, after);
+  if (before.availability !== after.availability) {
+    const params = { what, availabilityBefore: before.availability, availabilityAfter: after.availability };
+    return [{ code: 'text', params }];
+  }
+  return before.name === after.name && before.role === after.role ? coded('labels') : coded('text', what);
+}
+
+function describeChanges(before: NodeSpec, after: NodeSpec): string {
+  const keys = ['name', 'labels', 'role', 'availability'] as const;
+  return keys
+    .filter((key) => JSON.stringify(before[key] ?? null) !== JSON.stringify(after[key] ?? null))
+    .map((key) => (key === 'labels' ? 'labels' : `${key} ${before[key] ?? ''} -> ${after[key] ?? ''}`))
+    .join(', ');
+}
+
+/** Returns the event of an availability change. It names the actor, which explains why tasks moved. */
+function availabilityEvents(before: Node, after: Node, { actor }: Pick<Caller, 'actor'>): EventDraft[] {
+  const { availability } = after.spec;
+  const name = nodeName(after);
+  return availability === before.spec.availability
+    ? []
+    : [
+        {
+          action: `node.${availability}`,
+          severity: 'info',
+          target: { kind: 'node', id: after.id, name },
+          message: `node ${name} was set to ${availability} by ${actor.name}`,
+          attributes: { by: actor.name },
+        },
+      ];
 }

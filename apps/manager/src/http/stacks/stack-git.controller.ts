@@ -1,62 +1,191 @@
 import { Controller, Inject } from '@nestjs/common';
 
-import type { Plan, RequestOf, ResponseOf } from '@skep/contract';
+import type { Plan, RequestOf, ResponseOf, StackGitDeployed, StackGitView } from '@skep/contract';
+import type { ControlPlane } from '@skep/controlplane';
+import { INITIAL_POLL_STATE, type GitSettings, type GitSyncController } from '@skep/controlplane/gitops';
+import type { DeployResult } from '@skep/controlplane/stacks';
+import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
+import type { StackGit } from '@skep/model';
+import { resolveStack } from '@skep/orchestrator/control/resolve';
+import { changeStackGit, requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
+import { Writer } from '../../audit/writer.ts';
+import { apiUrl, type ManagerConfig } from '../../core/config.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { StackGitService } from './stack-git.service.ts';
+import { toGitView, webhookPath } from '../../views/git-view.ts';
+import { ownerOf } from './git-authorizer.ts';
+import { GIT_SYNC, type GitSync } from './git-sync.provider.ts';
+
+/** Timeout for Git operations. A follower that forwarded the request gives up after 30 s. */
+const LIMIT_MS = 20_000;
 
 @Controller()
 export class StackGitController {
-  constructor(@Inject(StackGitService) private readonly service: StackGitService) {}
+  constructor(
+    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(CONFIG) private readonly config: ManagerConfig,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
+    @Inject(Writer) private readonly writer: Writer,
+    @Inject(GIT_SYNC) private readonly sync: GitSync,
+  ) {}
 
   @Handles('getStackGit')
   get(@Input() { params }: RequestOf<'getStackGit'>): ResponseOf<'getStackGit'> {
-    return { git: this.service.get(params.stack) };
-  }
-
-  @Handles('deployStackGit')
-  deploy(
-    @Input() { params, body }: RequestOf<'deployStackGit'>,
-    @From() caller: Caller,
-  ): Promise<ResponseOf<'deployStackGit'>> {
-    return this.service.deploy(params.stack, body, caller);
+    return { git: this.#view(params.stack) };
   }
 
   @Handles('planStackGit')
-  plan(@Input() { params, body }: RequestOf<'planStackGit'>, @From() caller: Caller): Promise<Plan> {
-    return this.service.plan(params.stack, body, caller);
+  plan(
+    @Input() { params: { stack: name }, body }: RequestOf<'planStackGit'>,
+    @From() caller: Caller,
+  ): Promise<Plan> {
+    return this.#controller().plan(defined(body), { name, caller, timeoutMs: LIMIT_MS });
   }
 
+  /** Deploys from a repository and keeps the stack in sync with it. An existing webhook keeps its secret. */
+  @Handles('deployStackGit')
+  async deploy(
+    @Input() { params: { stack: name }, body }: RequestOf<'deployStackGit'>,
+    @From() caller: Caller,
+  ): Promise<StackGitDeployed> {
+    const { prune, webhook, reset, pollIntervalMs, ...source } = body;
+    const previous = this.controlPlane.view((tx) => tx.byName('stack', name)?.git);
+    const isSameServer = previous?.address === body.address;
+    const webhookSecret =
+      webhook === false ? undefined : (previous?.webhookSecret ?? this.#newSecret(webhook));
+    const settings = defined<GitSettings>({
+      ...source,
+      everyMs: pollIntervalMs,
+      hostKeys: isSameServer ? previous.hostKeys : undefined,
+      isPruneOff: prune === false ? true : undefined,
+      webhookSecret,
+      ...this.#setBy(caller),
+    });
+    const deployed = await this.#controller().deploy({ name, caller, timeoutMs: LIMIT_MS, settings, reset });
+    return this.#toResponse(
+      name,
+      deployed,
+      webhookSecret === previous?.webhookSecret ? undefined : webhookSecret,
+    );
+  }
+
+  /**
+   * Updates the given settings. A change of the source is deployed at once, so that settings that do not work are not
+   * stored.
+   */
   @Handles('updateStackGit')
-  update(
-    @Input() { params, body }: RequestOf<'updateStackGit'>,
+  async update(
+    @Input() { params: { stack: name }, body }: RequestOf<'updateStackGit'>,
     @From() caller: Caller,
-  ): Promise<ResponseOf<'updateStackGit'>> {
-    return this.service.update(params.stack, body, caller);
+  ): Promise<StackGitDeployed> {
+    const previous = this.controlPlane.view((tx) => requireStackGit(tx, name));
+    const { prune, webhook, forgetHostKey, pollIntervalMs, ...sourceChanges } = body;
+    const webhookSecret =
+      webhook === false ? undefined : (this.#newSecret(webhook) ?? previous.webhookSecret);
+    const changes = {
+      ...Object.fromEntries(Object.entries(sourceChanges).map(([key, value]) => [key, value ?? undefined])),
+      ...(pollIntervalMs === undefined ? {} : { everyMs: pollIntervalMs ?? undefined }),
+      ...(prune === undefined ? {} : { isPruneOff: prune ? undefined : true }),
+      ...(forgetHostKey === true || (body.address ?? previous.address) !== previous.address
+        ? { hostKeys: undefined }
+        : {}),
+      webhookSecret,
+      ...this.#setBy(caller),
+    };
+    const newSecret = webhook === true ? webhookSecret : undefined;
+    if (Object.keys(sourceChanges).length > 0 || prune !== undefined || forgetHostKey === true) {
+      const settings = defined<GitSettings>({ ...previous, ...changes });
+      const deployed = await this.#controller().deploy({ name, caller, timeoutMs: LIMIT_MS, settings });
+      return this.#toResponse(name, deployed, newSecret);
+    }
+    const { rev } = await this.#controller().withLock(name, LIMIT_MS, () =>
+      this.writer.write(
+        caller,
+        { action: 'stackGit.update', target: { kind: 'stack', name }, detail: Object.keys(body).join(', ') },
+        (tx) => changeStackGit(tx, name, (git) => defined<StackGit>({ ...git, ...changes })),
+      ),
+    );
+    return this.#toResponse(name, { rev }, newSecret);
   }
 
+  /** Deploys the latest commit, unless it is already deployed. */
   @Handles('syncStackGit')
-  sync(
-    @Input() { params, body }: RequestOf<'syncStackGit'>,
+  async syncNow(
+    @Input() { params: { stack: name }, body }: RequestOf<'syncStackGit'>,
     @From() caller: Caller,
-  ): Promise<ResponseOf<'syncStackGit'>> {
-    return this.service.syncNow(params.stack, body?.reset, caller);
+  ): Promise<StackGitDeployed> {
+    const reset = body?.reset;
+    const { revision } = this.controlPlane.view((tx) => requireStackGit(tx, name));
+    const isForced =
+      reset === true || this.controlPlane.view((tx) => resolveStack(tx, name)).revision !== revision;
+    const request = { name, caller, timeoutMs: LIMIT_MS, isForced, reset };
+    return this.#toResponse(name, await this.#controller().deploy(request));
   }
 
   @Handles('lookAtStackGit')
   syncByReleasedPath(
     @Input() request: RequestOf<'syncStackGit'>,
     @From() caller: Caller,
-  ): Promise<ResponseOf<'syncStackGit'>> {
-    return this.sync(request, caller);
+  ): Promise<StackGitDeployed> {
+    return this.syncNow(request, caller);
   }
 
   @Handles('removeStackGit')
-  remove(
-    @Input() { params }: RequestOf<'removeStackGit'>,
+  async remove(
+    @Input() { params: { stack: name } }: RequestOf<'removeStackGit'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'removeStackGit'>> {
-    return this.service.remove(params.stack, caller);
+    const { rev } = await this.#controller().withLock(name, LIMIT_MS, () =>
+      this.writer.write(caller, { action: 'stackGit.remove', target: { kind: 'stack', name } }, (tx) =>
+        changeStackGit(tx, name, () => undefined),
+      ),
+    );
+    this.sync.current?.forget(name);
+    return { rev };
+  }
+
+  #view(name: string): StackGitView | null {
+    const { git, ...stack } = this.controlPlane.view((tx) => resolveStack(tx, name));
+    const context = {
+      memory: this.sync.current?.stateOf(name) ?? INITIAL_POLL_STATE,
+      nowMs: this.clock.nowMs(),
+    };
+    return git === undefined ? null : toGitView(stack, git, context);
+  }
+
+  #controller(): GitSyncController<Caller> {
+    if (this.sync.current === undefined) {
+      throw new SwarmError('not_leader', 'this manager is no longer the leader');
+    }
+    return this.sync.current;
+  }
+
+  #setBy({ principal }: Caller): Pick<GitSettings, 'owner' | 'setAtMs'> {
+    return { owner: ownerOf(principal), setAtMs: this.clock.nowMs() };
+  }
+
+  #newSecret(isRequested: boolean | undefined): string | undefined {
+    return isRequested === true ? Buffer.from(this.randomBytes(32)).toString('base64url') : undefined;
+  }
+
+  #toResponse(name: string, deployed: Partial<DeployResult> | undefined, secret?: string): StackGitDeployed {
+    const item = this.#view(name);
+    if (item === null) {
+      throw new SwarmError(
+        'cancelled',
+        `stack ${name} was disconnected from its Git repository during the request`,
+      );
+    }
+    const path = webhookPath(name);
+    return defined({
+      rev: deployed?.rev ?? this.controlPlane.appliedRev(),
+      item,
+      plan: deployed?.plan,
+      warnings: deployed?.warnings,
+      webhook: secret === undefined ? undefined : { path, url: `${apiUrl(this.config)}${path}`, secret },
+    });
   }
 }

@@ -4,13 +4,12 @@ import { HistoryModule } from '../../history/history.module.ts';
 import { PlanningModule } from '../../planning/planning.module.ts';
 import { gitSyncProvider } from './git-sync.provider.ts';
 import { StackGitController } from './stack-git.controller.ts';
-import { StackGitService } from './stack-git.service.ts';
 import { StacksController } from './stacks.controller.ts';
 import { WebhookController } from './webhook.controller.ts';
 
 @Module({
   imports: [HistoryModule, PlanningModule],
   controllers: [StackGitController, StacksController, WebhookController],
-  providers: [StackGitService, gitSyncProvider],
+  providers: [gitSyncProvider],
 })
 export class StacksModule {}

@@ -19,8 +19,9 @@ import {
 } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
+import { LeaderClient } from '../../core/leader-client.ts';
 import { Localized } from '../../core/localized.decorator.ts';
-import { nodeName, taskName } from '../../core/lookup.ts';
+import { findNode, nodeName, taskName } from '../../core/lookup.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
@@ -31,8 +32,8 @@ import {
   withWhy,
   type ExplainContext,
 } from '../../views/findings.ts';
+import { markStale } from '../../views/node-freshness.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
-import { NodesService } from '../nodes/nodes.service.ts';
 
 const ATTEMPTS_MAX = 10;
 const LINES = 20;
@@ -47,7 +48,7 @@ export class ExplainController {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LogCollector) private readonly logs: LogCollector,
-    @Inject(NodesService) private readonly nodes: Pick<NodesService, 'get'>,
+    @Inject(LeaderClient) private readonly leader: LeaderClient,
   ) {}
 
   @Handles('explainTask')
@@ -86,8 +87,8 @@ export class ExplainController {
 
   @Handles('explainNode')
   node(@Input() { params }: RequestOf<'explainNode'>, @Localized() reader: Reader): ExplainView {
-    const node = this.nodes.get(params.node);
     return this.controlPlane.view((tx) => {
+      const node = markStale(findNode(tx, params.node, this.controlPlane.nodeId), this.leader.freshness);
       const finding = nodeProblem(node, tx.list('node')) ?? dataPathFailure(tx, new Set([node.id]));
       return explain(tx, { name: nodeName(node), finding }, { reader, nowMs: this.clock.nowMs() });
     });

@@ -2,12 +2,11 @@ import { Module } from '@nestjs/common';
 
 import { AgentsModule } from '../../agents/agents.module.ts';
 import { WebSocketModule } from '../../ws/ws.module.ts';
-import { NodesModule } from '../nodes/nodes.module.ts';
 import { ExplainController } from './explain.controller.ts';
 import { TasksController } from './tasks.controller.ts';
 
 @Module({
-  imports: [AgentsModule, NodesModule, WebSocketModule],
+  imports: [AgentsModule, WebSocketModule],
   controllers: [TasksController, ExplainController],
 })
 export class TasksModule {}
