@@ -1,6 +1,7 @@
 import { rightThatGives, roleHolds, type Access } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import { Role, type HostPermission, type User } from '@skep/model';
+import { isSessionExpired } from '@skep/orchestrator/control/access';
 import type { ReadTx } from '@skep/store';
 
 import type { Principal } from './principal.ts';
@@ -43,12 +44,7 @@ function tokenStatus(tx: ReadTx, { tokenId, name }: Principal, nowMs: number): A
 function sessionStatus(tx: ReadTx, { sessionId, userId }: Principal, nowMs: number): AccessStatus {
   const session = tx.get('session', sessionId ?? '');
   const user = tx.get('user', userId ?? '');
-  if (
-    session === undefined ||
-    user === undefined ||
-    session.expiresAtMs <= nowMs ||
-    session.endsAtMs <= nowMs
-  ) {
+  if (session === undefined || user === undefined || isSessionExpired(session, nowMs)) {
     return { ended: 'the session has expired or was revoked; sign in again' };
   }
   return userStatus(user, user.name);

@@ -1,4 +1,4 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
 
 import type { RandomBytes } from '@skep/kernel';
 
@@ -18,11 +18,10 @@ export function newCredential(prefix: string, randomBytes: RandomBytes): Credent
 }
 
 export function sha256Of(text: string): string {
-  return createHash('sha256').update(text, 'utf8').digest('hex');
+  return hash('sha256', text);
 }
 
-/** Compares two digests in constant time. */
-export function isSameDigest(a: string, b: string): boolean {
-  const [left, right] = [Buffer.from(a, 'utf8'), Buffer.from(b, 'utf8')];
-  return left.length === right.length && timingSafeEqual(left, right);
+/** Compares in constant time. Both values are hashed first, so that their lengths may differ. */
+export function isSameSecret(a: string | Uint8Array, b: string | Uint8Array): boolean {
+  return timingSafeEqual(hash('sha256', a, 'buffer'), hash('sha256', b, 'buffer'));
 }

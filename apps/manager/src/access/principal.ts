@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
-import { Actor, Role } from '@skep/model';
+import { defined } from '@skep/kernel';
+import { Actor, Role, type User } from '@skep/model';
 
 /** The authenticated identity of a request. A follower sends it as JSON when it forwards the request to the leader. */
 export const Principal = z.strictObject({
@@ -41,6 +42,25 @@ export function localPrincipal(hostname: string, via: string | undefined): Princ
     from: hostname,
     via: parsed.success ? parsed.data : 'cli',
   };
+}
+
+export function sessionPrincipal(
+  user: User,
+  session: { id?: string; expiresAtMs: number },
+  from: string,
+): Principal {
+  return defined({
+    kind: 'user',
+    id: `user:${user.name}`,
+    name: user.name,
+    role: user.role,
+    userId: user.id,
+    sessionId: session.id,
+    locale: user.locale,
+    sessionExpiresAtMs: session.expiresAtMs,
+    from,
+    via: 'console',
+  });
 }
 
 /** Parses a forwarded principal. @throws if it does not match this build's schema. */

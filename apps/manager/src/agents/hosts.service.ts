@@ -111,16 +111,17 @@ export class HostsService {
   }
 
   audit(
-    { principal, requestId }: Pick<Caller, 'principal' | 'requestId'>,
+    caller: Pick<Caller, 'principal' | 'requestId'>,
     { node }: NodeRef,
     note: Pick<AuditNote, 'action' | 'target'> & { readonly detail?: AuditDetail },
   ): Promise<void> {
     const detail = [...coded('onNode', node), ...partsOf(note.detail)];
-    return this.auditLog.record(
-      principal,
-      { requestId, from: principal.from },
-      { action: note.action, target: note.target, outcome: 'ok', ...detailFields(detail) },
-    );
+    return this.auditLog.record(caller, {
+      action: note.action,
+      target: note.target,
+      outcome: 'ok',
+      ...detailFields(detail),
+    });
   }
 
   #sendDeduplicated<Q extends HostRequest>(

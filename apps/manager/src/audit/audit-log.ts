@@ -8,7 +8,7 @@ import { defined, errorMessage } from '@skep/kernel';
 import { AuditRecord, type Actor } from '@skep/model';
 
 import { sha256Of } from '../access/credential.ts';
-import { actorOf, localPrincipal, type Principal } from '../access/principal.ts';
+import { actorOf, localPrincipal } from '../access/principal.ts';
 import type { ManagerConfig } from '../core/config.ts';
 import { Ids } from '../core/ids.ts';
 import { LeaderClient } from '../core/leader-client.ts';
@@ -34,11 +34,6 @@ export const AuditNote = AuditRecord.pick({
 });
 export type AuditNote = z.infer<typeof AuditNote>;
 
-interface Request {
-  readonly requestId: string;
-  readonly from: string;
-}
-
 /**
  * Audits actions that do not change the state, such as rejected requests, key reads and backups. It works on any
  * manager. Without a quorum the entry goes to the manager's log, and the action still proceeds.
@@ -57,20 +52,23 @@ export class AuditLog {
   ) {}
 
   /** Resolves when the entry is written or the write has failed. */
-  async record(principal: Principal, request: Request, note: AuditNote): Promise<void> {
+  async record(
+    { principal, requestId }: Pick<Caller, 'principal' | 'requestId'>,
+    note: AuditNote,
+  ): Promise<void> {
     try {
       if (!this.leader.hasLeader()) {
         throw new Error('no leader');
       }
       if (this.controlPlane.status().isLeader) {
-        await this.write(actorOf(principal), request.requestId, note);
+        await this.write(actorOf(principal), requestId, note);
         return;
       }
       const { status } = await withTimeout(
         this.controlPlane.forward({
           method: 'POST',
           path: notePath(note),
-          headers: { 'x-request-id': request.requestId, [FROM_HEADER]: request.from },
+          headers: { 'x-request-id': requestId, [FROM_HEADER]: principal.from },
           principal,
         }),
         WAIT_MS,
@@ -81,21 +79,18 @@ export class AuditLog {
       }
     } catch (error: unknown) {
       this.logger.warn(
-        { action: note.action, actor: principal.id, from: request.from, reason: errorMessage(error) },
+        { action: note.action, actor: principal.id, from: principal.from, reason: errorMessage(error) },
         'failed to write the audit entry',
       );
     }
   }
 
   /** Audits the disclosure of a cluster secret. Call it before returning the secret. */
-  async recordDisclosure({ principal, requestId }: Caller, action: string, detail?: string): Promise<void> {
+  async recordDisclosure(caller: Caller, action: string, detail?: string): Promise<void> {
+    const { principal, requestId } = caller;
     const target = { kind: 'cluster' };
     this.logger.warn({ actor: principal.id, from: principal.from, action, detail, requestId }, 'disclosed');
-    await this.record(
-      principal,
-      { requestId, from: principal.from },
-      defined({ action, target, outcome: 'ok', detail }),
-    );
+    await this.record(caller, defined({ action, target, outcome: 'ok', detail }));
   }
 
   /**
@@ -116,19 +111,17 @@ export class AuditLog {
   }
 
   /** Records that credentials were sent for a caller's request. */
-  recordCredentialUse({ principal, requestId }: Caller, use: CredentialUse): Promise<void> {
-    return this.record(principal, { requestId, from: principal.from }, credentialEntry(use));
+  recordCredentialUse(caller: Caller, use: CredentialUse): Promise<void> {
+    return this.record(caller, credentialEntry(use));
   }
 
   /** The same for automatic uses, which repeat: see {@link RepeatedUses}. Without a caller, the actor is `system`. */
   recordRepeatedCredentialUse(use: CredentialUse, caller?: Caller): Promise<void> {
-    const { principal, requestId } = caller ?? {
+    const requester = caller ?? {
       principal: { ...localPrincipal(this.config.hostname, 'system'), id: 'system' },
       requestId: this.ids.newId(),
     };
-    return this.#uses.record(use, (entry) =>
-      this.record(principal, { requestId, from: principal.from }, entry),
-    );
+    return this.#uses.record(use, (entry) => this.record(requester, entry));
   }
 
   /** Writes the entry. Leader only. @throws SwarmError `not_leader`, `unavailable`. */

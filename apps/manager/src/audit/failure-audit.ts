@@ -23,15 +23,14 @@ export class FailureAudit {
   ) {}
 
   record(operation: Operation, request: Request, error: unknown): void {
-    const { principal, requestId, from } = contextOf(request);
+    const { principal, requestId } = contextOf(request);
     if (!isSwarmError(error) || UNAUDITED_CODES.has(error.code) || principal === undefined) {
       return;
     }
     this.logger.info({ requestId, op: operation, code: error.code }, 'request rejected');
     this.#write(() =>
       this.auditLog.record(
-        principal,
-        { requestId, from },
+        { principal, requestId },
         {
           action: actionOf(operation, request.body),
           target: targetOf(operation, request),

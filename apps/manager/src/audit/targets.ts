@@ -1,16 +1,12 @@
+import type { AuditRecord } from '@skep/model';
+
+type Target = AuditRecord['target'];
+
 /** Returns a function that builds the audit target of an object whose name is in its spec. */
-export function specTarget(kind: string): (object: {
-  readonly id: string;
-  readonly spec: { readonly name?: string | undefined };
-}) => {
-  kind: string;
-  id: string;
-  name: string;
-} {
-  return (object) => ({ kind, id: object.id, name: object.spec.name ?? object.id });
+export function specTarget(kind: string): (object: { id: string; spec: { name: string } }) => Target {
+  return ({ id, spec }) => ({ kind, id, name: spec.name });
 }
 
-/** Returns the expected version for optimistic concurrency control, if the client sent one. */
-export function versionOf(query: { readonly version?: number | undefined }): { readonly version?: number } {
-  return query.version === undefined ? {} : { version: query.version };
+export function userTarget({ id, name }: { readonly id: string; readonly name: string }): Target {
+  return { kind: 'user', id, name };
 }

@@ -9,7 +9,7 @@ import { authorize } from '../access/authorization.ts';
 import { enforceHostPermissions } from '../access/host-permissions.ts';
 import { LEADER_WAIT_MS } from '../core/leader-client.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
-import type { Caller } from '../request/request-context.ts';
+import type { Caller, RequestContext } from '../request/request-context.ts';
 
 /** Writes API changes to the replicated store, each with its actor and audit entry. */
 @Injectable()
@@ -30,7 +30,10 @@ export class Writer {
 }
 
 /** Builds the update context of a change, for control plane functions that open the transaction themselves. */
-export function toUpdateContext<T>(caller: Caller, change: Change<T>): UpdateContext<T> {
+export function toUpdateContext<T>(
+  caller: Pick<Caller, 'actor' | 'requestId'>,
+  change: Change<T>,
+): UpdateContext<T> {
   const { events } = change;
   return defined({
     actor: caller.actor,
@@ -46,4 +49,13 @@ export function toUpdateContext<T>(caller: Caller, change: Change<T>): UpdateCon
     },
     events,
   });
+}
+
+/** Builds the update context of a user who is signing in, and therefore has no principal yet. */
+export function signInContext<T>(
+  name: string,
+  { from, requestId }: RequestContext,
+  change: Change<T>,
+): UpdateContext<T> {
+  return toUpdateContext({ actor: { name: `user:${name}`, from, via: 'console' }, requestId }, change);
 }

@@ -15,6 +15,7 @@ import {
   VIA_HEADER,
   localPrincipal,
   parsePrincipal,
+  sessionPrincipal,
   type Principal,
 } from '../access/principal.ts';
 import type { ManagerConfig } from '../core/config.ts';
@@ -100,21 +101,7 @@ export class Authenticator {
       if (session === undefined || user === undefined) {
         throw new SwarmError('unauthenticated', 'the session has expired or was revoked; sign in again');
       }
-      return this.#withCurrentRole(
-        tx,
-        defined({
-          kind: 'user',
-          id: `user:${user.name}`,
-          name: user.name,
-          role: user.role,
-          userId: user.id,
-          sessionId: session.id,
-          locale: user.locale,
-          sessionExpiresAtMs: session.expiresAtMs,
-          from: context.from,
-          via: 'console',
-        }),
-      );
+      return this.#withCurrentRole(tx, sessionPrincipal(user, session, context.from));
     });
   }
 
@@ -135,7 +122,7 @@ export function headerText(request: IncomingMessage, name: string): string | und
  */
 export function assertSameOrigin(request: IncomingMessage, options: { readonly isChange: boolean }): void {
   const origin = headerText(request, 'origin');
-  if (origin !== undefined && hostOf(origin) !== headerText(request, 'host')) {
+  if (origin !== undefined && URL.parse(origin)?.host !== headerText(request, 'host')) {
     throw new SwarmError(
       'permission_denied',
       `cross-origin requests from ${origin} cannot use a session cookie`,
@@ -147,8 +134,4 @@ export function assertSameOrigin(request: IncomingMessage, options: { readonly i
       'changes made with a session cookie require the X-Requested-With header; programs should use an API token',
     );
   }
-}
-
-function hostOf(origin: string): string | undefined {
-  return URL.canParse(origin) ? new URL(origin).host : undefined;
 }

@@ -2,16 +2,16 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { PasswordLinkView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { coded, detailFields } from '@skep/controlplane/audit';
+import { coded } from '@skep/controlplane/audit';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { User } from '@skep/model';
 import { setPasswordLink, updateUser } from '@skep/orchestrator/control/access';
 import type { ReadTx } from '@skep/store';
 
-import { isSameDigest, newCredential, sha256Of } from '../access/credential.ts';
-import { Writer } from '../audit/writer.ts';
+import { isSameSecret, newCredential, sha256Of } from '../access/credential.ts';
+import { userTarget } from '../audit/targets.ts';
+import { Writer, signInContext } from '../audit/writer.ts';
 import { apiUrl, type ManagerConfig } from '../core/config.ts';
-import { LEADER_WAIT_MS } from '../core/leader-client.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../core/tokens.ts';
 import type { Caller, RequestContext } from '../request/request-context.ts';
 import { PasswordHasher } from './password.ts';
@@ -51,7 +51,7 @@ export class PasswordLinks {
       caller,
       {
         action: 'user.update',
-        target: ({ user }: CreatedLink) => ({ kind: 'user', id: user.id, name: user.name }),
+        target: ({ user }: CreatedLink) => userTarget(user),
         detail: coded('linkMade'),
       },
       (tx) => {
@@ -75,16 +75,11 @@ export class PasswordLinks {
     this.throttle.succeeded(attempt);
     const passwordHash = await this.hasher.hash(password);
     const { value } = await this.controlPlane.update(
-      {
-        actor: { name: `user:${name}`, from: context.from, via: 'console' },
-        requestId: context.requestId,
-        timeoutMs: LEADER_WAIT_MS,
-        audit: (user: User) => ({
-          action: 'user.update',
-          target: { kind: 'user', id: user.id, name: user.name },
-          ...detailFields(coded('linkUsed')),
-        }),
-      },
+      signInContext<User>(name, context, {
+        action: 'user.update',
+        target: userTarget,
+        detail: coded('linkUsed'),
+      }),
       (tx) => updateUser(tx, defined({ user: userOfLink(tx, digest, tx.nowMs).id, passwordHash, locale })),
     );
     return value;
@@ -94,7 +89,7 @@ export class PasswordLinks {
 function userOfLink(tx: ReadTx, digest: string, nowMs: number): User {
   const user = tx
     .list('user')
-    .find(({ link }) => link !== undefined && isSameDigest(link.tokenSha256, digest));
+    .find(({ link }) => link !== undefined && isSameSecret(link.tokenSha256, digest));
   if (user?.link === undefined || user.link.expiresAtMs <= nowMs || user.disabled === true) {
     throw new SwarmError(
       'unauthenticated',

@@ -4,6 +4,7 @@ import type { Logger } from 'pino';
 import { API_PREFIX } from '@skep/contract';
 import { errorMessage } from '@skep/kernel';
 
+import type { Principal } from '../access/principal.ts';
 import { LeaderClient } from '../core/leader-client.ts';
 import { LOGGER } from '../core/tokens.ts';
 import { FROM_HEADER, type RequestContext } from '../request/request-context.ts';
@@ -34,7 +35,7 @@ export class SessionExtender {
       return;
     }
     this.#inFlight.add(sessionId);
-    this.#extend(context)
+    this.#extend(principal, context)
       .catch((error: unknown) => {
         this.logger.debug({ reason: errorMessage(error) }, 'failed to extend the session');
       })
@@ -43,10 +44,7 @@ export class SessionExtender {
       });
   }
 
-  async #extend({ principal, requestId, from }: RequestContext): Promise<void> {
-    if (principal === undefined) {
-      return;
-    }
+  async #extend(principal: Principal, { requestId, from }: RequestContext): Promise<void> {
     const response = await this.leader.forward({
       method: 'POST',
       path: `${API_PREFIX}/session/extend`,

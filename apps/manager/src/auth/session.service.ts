@@ -11,8 +11,10 @@ import {
 } from '@skep/orchestrator/control/access';
 
 import { newCredential } from '../access/credential.ts';
-import type { Principal } from '../access/principal.ts';
+import { actorOf, sessionPrincipal, type Principal } from '../access/principal.ts';
 import { FailureAudit } from '../audit/failure-audit.ts';
+import { userTarget } from '../audit/targets.ts';
+import { signInContext } from '../audit/writer.ts';
 import { Ids } from '../core/ids.ts';
 import { LEADER_WAIT_MS } from '../core/leader-client.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../core/tokens.ts';
@@ -88,12 +90,7 @@ export class SessionService {
   async open(user: User, context: RequestContext): Promise<OpenedSession> {
     const credential = newCredential('', this.randomBytes);
     const { value: expiresAtMs } = await this.controlPlane.update(
-      {
-        actor: { name: `user:${user.name}`, from: context.from, via: 'console' },
-        requestId: context.requestId,
-        timeoutMs: LEADER_WAIT_MS,
-        audit: { action: 'session.create', target: { kind: 'user', id: user.id, name: user.name } },
-      },
+      signInContext<number>(user.name, context, { action: 'session.create', target: userTarget(user) }),
       (tx) => {
         removeExpiredSessions(tx);
         return createSession(
@@ -112,17 +109,7 @@ export class SessionService {
     return {
       cookie: credential.text,
       maxAgeSeconds: SESSION_ABSOLUTE_MS / 1000,
-      principal: defined({
-        kind: 'user',
-        id: `user:${user.name}`,
-        name: user.name,
-        role: user.role,
-        userId: user.id,
-        locale: user.locale,
-        sessionExpiresAtMs: expiresAtMs,
-        from: context.from,
-        via: 'console',
-      }),
+      principal: sessionPrincipal(user, { expiresAtMs }, context.from),
     };
   }
 
@@ -133,7 +120,7 @@ export class SessionService {
     }
     await this.controlPlane.update(
       {
-        actor: { name: principal.id, from: principal.from, via: principal.via },
+        actor: actorOf(principal),
         requestId,
         timeoutMs: LEADER_WAIT_MS,
         audit: { action: 'session.remove', target: { kind: 'user', name: principal.name } },
@@ -153,11 +140,7 @@ export class SessionService {
   /** Extends a session, up to its absolute expiry. Returns the new expiry. */
   async extend(principal: Principal, requestId: string): Promise<number> {
     const { value } = await this.controlPlane.update(
-      {
-        actor: { name: principal.id, from: principal.from, via: principal.via },
-        requestId,
-        timeoutMs: LEADER_WAIT_MS,
-      },
+      { actor: actorOf(principal), requestId, timeoutMs: LEADER_WAIT_MS },
       (tx) => {
         const sessionId = principal.sessionId ?? '';
         extendSession(tx, sessionId, tx.nowMs + SESSION_SLIDING_MS);

@@ -7,11 +7,11 @@ import type { Cluster, User } from '@skep/model';
 import { createUser } from '@skep/orchestrator/control/access';
 import { setSetupLink, requireCluster } from '@skep/orchestrator/control/cluster';
 
-import { isSameDigest, newCredential, sha256Of } from '../access/credential.ts';
-import { toUpdateContext } from '../audit/writer.ts';
+import { isSameSecret, newCredential, sha256Of } from '../access/credential.ts';
+import { userTarget } from '../audit/targets.ts';
+import { signInContext, toUpdateContext } from '../audit/writer.ts';
 import { apiUrl, type ManagerConfig } from '../core/config.ts';
 import { Ids } from '../core/ids.ts';
-import { LEADER_WAIT_MS } from '../core/leader-client.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../core/tokens.ts';
 import type { Caller, RequestContext } from '../request/request-context.ts';
 import { PasswordHasher } from './password.ts';
@@ -63,7 +63,7 @@ export class SetupService {
     );
     return {
       token: credential.text,
-      url: `${this.#consoleUrl()}/setup#token=${credential.text}`,
+      url: `${apiUrl(this.config)}/setup#token=${credential.text}`,
       expiresAtMs,
     };
   }
@@ -78,7 +78,7 @@ export class SetupService {
     const digest = sha256Of(request.token);
     const assertToken = (cluster: Cluster, nowMs: number): void => {
       const { setup } = cluster;
-      if (setup === undefined || setup.expiresAtMs <= nowMs || !isSameDigest(setup.tokenSha256, digest)) {
+      if (setup === undefined || setup.expiresAtMs <= nowMs || !isSameSecret(setup.tokenSha256, digest)) {
         throw new SwarmError(
           'unauthenticated',
           'the setup link is invalid, already used or older than 30 minutes; create a new one on a manager host: swarm setup-link',
@@ -91,12 +91,7 @@ export class SetupService {
     this.throttle.succeeded(attempt);
     const passwordHash = await this.hasher.hash(request.password);
     const { value } = await this.controlPlane.update(
-      {
-        actor: { name: `user:${request.username}`, from: context.from, via: 'console' },
-        requestId: context.requestId,
-        timeoutMs: LEADER_WAIT_MS,
-        audit: (user: User) => ({ action: 'setup', target: { kind: 'user', id: user.id, name: user.name } }),
-      },
+      signInContext<User>(request.username, context, { action: 'setup', target: userTarget }),
       (tx) => {
         assertToken(requireCluster(tx), tx.nowMs);
         setSetupLink(tx, undefined);
@@ -113,9 +108,5 @@ export class SetupService {
       },
     );
     return value;
-  }
-
-  #consoleUrl(): string {
-    return apiUrl(this.config);
   }
 }

@@ -59,7 +59,7 @@ export interface UpdateClusterInput {
   readonly maskSensitiveValues?: boolean | undefined;
   readonly restrictLoopback?: boolean | undefined;
   readonly caForceRotate?: number | undefined;
-  readonly version?: number;
+  readonly version?: number | undefined;
 }
 
 /**

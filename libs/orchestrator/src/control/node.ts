@@ -10,7 +10,7 @@ export interface UpdateNodeInput {
   /** ID, hostname or ID prefix. */
   readonly node: string;
   readonly spec: NodeSpec;
-  readonly version?: number;
+  readonly version?: number | undefined;
 }
 
 /**

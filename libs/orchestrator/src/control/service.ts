@@ -33,7 +33,7 @@ export interface UpdateServiceInput {
   readonly service: string;
   readonly spec: ServiceSpec;
   /** The version that the client last read. If absent, the update is unconditional. */
-  readonly version?: number;
+  readonly version?: number | undefined;
 }
 
 /**
@@ -97,12 +97,12 @@ function unfinishedStatus(service: Service): UpdateStatus | undefined {
 
 export interface ServiceTarget {
   readonly service: string;
-  readonly version?: number;
+  readonly version?: number | undefined;
 }
 
 export interface RollbackInput extends ServiceTarget {
   /** The previous image, pinned to the digest that ran, because its tag may have moved since. */
-  readonly image?: string;
+  readonly image?: string | undefined;
 }
 
 /**

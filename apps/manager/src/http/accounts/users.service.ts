@@ -15,6 +15,7 @@ import {
 import { resolveUser } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
+import { userTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';
 import { PasswordHasher } from '../../auth/password.ts';
 import { SessionService } from '../../auth/session.service.ts';
@@ -74,7 +75,7 @@ export class UsersService {
     const passwordHash = await this.hasher.hash(password ?? randomPassword);
     const { value, rev } = await this.writer.write(
       caller,
-      { action: 'user.create', target: targetOf, detail: coded('role', rest.role) },
+      { action: 'user.create', target: userTarget, detail: coded('role', rest.role) },
       (tx) => createUser(tx, defined({ ...rest, passwordHash }), this.ids),
     );
     return { rev, item: this.get(value.id) };
@@ -89,7 +90,7 @@ export class UsersService {
     const changed = [...Object.keys(rest), ...(password === undefined ? [] : ['password'])];
     const { value, rev } = await this.writer.write(
       caller,
-      { action: 'user.update', target: targetOf, detail: coded('changed', changed.join(', ')) },
+      { action: 'user.update', target: userTarget, detail: coded('changed', changed.join(', ')) },
       (tx) =>
         updateUser(tx, defined({ user: ref, ...rest, passwordHash, keptTokenId: caller.principal.tokenId })),
     );
@@ -100,7 +101,7 @@ export class UsersService {
   async endSessions(ref: string, caller: Caller): Promise<ResponseOf<'endUserSessions'>> {
     const { value, rev } = await this.writer.write(
       caller,
-      { action: 'session.remove', target: targetOf, detail: coded('allLogins') },
+      { action: 'session.remove', target: userTarget, detail: coded('allLogins') },
       (tx) => revokeSessions(tx, ref, caller.principal.sessionId ?? caller.principal.tokenId),
     );
     const remainingTokens = this.controlPlane.view((tx) =>
@@ -113,7 +114,7 @@ export class UsersService {
   }
 
   async remove(ref: string, caller: Caller): Promise<ResponseOf<'removeUser'>> {
-    const { rev } = await this.writer.write(caller, { action: 'user.remove', target: targetOf }, (tx) =>
+    const { rev } = await this.writer.write(caller, { action: 'user.remove', target: userTarget }, (tx) =>
       removeUser(tx, ref),
     );
     return { rev };
@@ -137,7 +138,11 @@ export class UsersService {
       password === undefined ? undefined : await this.#newPassword(user, password, caller.principal.from);
     const { value } = await this.writer.write(
       caller,
-      { action: 'user.update', target: targetOf, detail: coded('ownChanged', Object.keys(body).join(', ')) },
+      {
+        action: 'user.update',
+        target: userTarget,
+        detail: coded('ownChanged', Object.keys(body).join(', ')),
+      },
       (tx) => {
         const changes = defined({ passwordHash, locale: body.locale });
         if (passwordHash === undefined) {
@@ -164,8 +169,4 @@ export class UsersService {
     }
     return this.hasher.hash(password.new);
   }
-}
-
-function targetOf(user: User): { kind: string; id: string; name: string } {
-  return { kind: 'user', id: user.id, name: user.name };
 }

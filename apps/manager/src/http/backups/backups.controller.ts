@@ -108,17 +108,12 @@ export class BackupsController {
     }
     const { job } = this.controlPlane.backups.startJob(body);
     if (body.type === 'restore-images') {
-      const { principal, requestId } = caller;
-      await this.auditLog.record(
-        principal,
-        { requestId, from: principal.from },
-        {
-          action: 'backupImages.restore',
-          target: defined({ kind: 'backup', name: body.name }),
-          outcome: 'ok',
-          detail: `to ${body.node ?? 'the leader'}`,
-        },
-      );
+      await this.auditLog.record(caller, {
+        action: 'backupImages.restore',
+        target: defined({ kind: 'backup', name: body.name }),
+        outcome: 'ok',
+        detail: `to ${body.node ?? 'the leader'}`,
+      });
     }
     return { item: toJobView(job) };
   }

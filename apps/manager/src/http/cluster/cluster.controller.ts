@@ -8,7 +8,6 @@ import { Cluster, ClusterSpec } from '@skep/model';
 import { requireCluster, updateCluster } from '@skep/orchestrator/control/cluster';
 
 import { AuditLog } from '../../audit/audit-log.ts';
-import { versionOf } from '../../audit/targets.ts';
 import { Writer, toUpdateContext } from '../../audit/writer.ts';
 import { findNode } from '../../core/lookup.ts';
 import { CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
@@ -81,7 +80,7 @@ export class ClusterController {
       },
       (tx) => {
         const spec = validateValue(ClusterSpec, mergePatch(requireCluster(tx).spec, patch));
-        const cluster = updateCluster(tx, { spec, deployerRights, ...extra, ...versionOf(query) });
+        const cluster = updateCluster(tx, { spec, deployerRights, ...extra, version: query.version });
         return syncUnlockKey(tx, cluster, this.randomBytes);
       },
     );

@@ -10,7 +10,6 @@ import { updateNode } from '@skep/orchestrator/control/node';
 import { nodeProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import { versionOf } from '../../audit/targets.ts';
 import { Writer, toUpdateContext } from '../../audit/writer.ts';
 import { LeaderClient } from '../../core/leader-client.ts';
 import { Localized } from '../../core/localized.decorator.ts';
@@ -25,7 +24,7 @@ import { markStale } from '../../views/node-freshness.ts';
 
 interface SpecChange {
   readonly ref: string;
-  readonly version?: number;
+  readonly version?: number | undefined;
   readonly toSpec: (node: Node) => NodeSpec;
 }
 
@@ -83,7 +82,7 @@ export class NodesController {
     return this.#changeSpec(
       {
         ref: params.node,
-        ...versionOf(query),
+        version: query.version,
         toSpec: (node) => validateValue(NodeSpec, mergePatch(node.spec, body)),
       },
       caller,
@@ -95,7 +94,7 @@ export class NodesController {
     @Input() { params, query, body }: RequestOf<'putNode'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'putNode'>> {
-    return this.#changeSpec({ ref: params.node, ...versionOf(query), toSpec: () => body }, caller);
+    return this.#changeSpec({ ref: params.node, version: query.version, toSpec: () => body }, caller);
   }
 
   @Handles('promoteNode')
@@ -158,10 +157,9 @@ export class NodesController {
         },
         (tx) => {
           const current = this.#find(tx, node.id);
-          const isUntouched = rev === undefined && change.version !== undefined;
-          const version = isUntouched ? { version: change.version } : {};
+          const version = rev === undefined ? change.version : undefined;
           const spec = { ...change.toSpec(current), role: current.spec.role };
-          return updateNode(tx, { node: node.id, spec, ...version });
+          return updateNode(tx, { node: node.id, spec, version });
         },
       );
       rev = result.rev;

@@ -69,7 +69,7 @@ export class NotificationsController {
   @Handles('testNotificationChannel')
   async test(
     @Input() { params: { channel } }: RequestOf<'testNotificationChannel'>,
-    @From() { principal, requestId }: Caller,
+    @From() caller: Caller,
   ): Promise<ResponseOf<'testNotificationChannel'>> {
     const controller = this.loop.current;
     if (controller === undefined) {
@@ -77,11 +77,7 @@ export class NotificationsController {
     }
     const tested = await controller.sendTest(channel);
     const target = { kind: 'notificationChannel', name: channel };
-    await this.auditLog.record(
-      principal,
-      { requestId, from: principal.from },
-      { action: 'notificationChannel.test', target, outcome: 'ok' },
-    );
+    await this.auditLog.record(caller, { action: 'notificationChannel.test', target, outcome: 'ok' });
     return { item: this.#toView(tested) };
   }
 

@@ -1,5 +1,3 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
-
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
@@ -8,6 +6,7 @@ import { coded, detailFields } from '@skep/controlplane/audit';
 import { SwarmError, type Clock } from '@skep/kernel';
 import { resolvePayload } from '@skep/orchestrator/control/resolve';
 
+import { isSameSecret } from '../../access/credential.ts';
 import { AuditLog } from '../../audit/audit-log.ts';
 import { specTarget } from '../../audit/targets.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
@@ -35,11 +34,11 @@ export class ComparisonsService {
   async compare(
     ref: string,
     { data, secret: otherRef }: RequestOf<'compareSecret'>['body'],
-    { principal, requestId }: Caller,
+    caller: Caller,
   ): Promise<ResponseOf<'compareSecret'>> {
     const nowMs = this.clock.nowMs();
     // The limit is per user, so more tokens do not allow more guesses.
-    const user = userKeyOf(principal);
+    const user = userKeyOf(caller.principal);
     const retryAfterSeconds = this.#limit.waitSeconds(user, nowMs);
     if (retryAfterSeconds !== undefined) {
       throw new SwarmError(
@@ -55,24 +54,14 @@ export class ComparisonsService {
         otherRef === undefined
           ? Buffer.from(data ?? '', 'base64')
           : resolvePayload(tx, 'secret', otherRef).data;
-      return { secret: found, isEqual: isSame(found.data, other) };
+      return { secret: found, isEqual: isSameSecret(found.data, other) };
     });
-    await this.auditLog.record(
-      principal,
-      { requestId, from: principal.from },
-      {
-        action: 'secret.compare',
-        target: specTarget('secret')(secret),
-        outcome: 'ok',
-        ...detailFields(coded(isEqual ? 'same' : 'other')),
-      },
-    );
+    await this.auditLog.record(caller, {
+      action: 'secret.compare',
+      target: specTarget('secret')(secret),
+      outcome: 'ok',
+      ...detailFields(coded(isEqual ? 'same' : 'other')),
+    });
     return { isEqual };
   }
-}
-
-/** Compares in constant time. */
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
-  const [one, other] = [a, b].map((bytes) => createHash('sha256').update(bytes).digest());
-  return one !== undefined && other !== undefined && timingSafeEqual(one, other);
 }

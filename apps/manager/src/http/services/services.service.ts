@@ -29,7 +29,7 @@ import {
 import type { Reader } from '@skep/reasons';
 import type { WriteTx } from '@skep/store';
 
-import { specTarget, versionOf } from '../../audit/targets.ts';
+import { specTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
@@ -132,7 +132,7 @@ export class ServicesService {
     return this.#change(command, caller, (tx) => {
       const before = resolveService(tx, change.ref);
       const spec = this.pins.pinned(tx, change.toSpec(before.spec), before.spec);
-      const after = updateService(tx, { service: before.id, spec, ...versionOf(change.query) });
+      const after = updateService(tx, { service: before.id, spec, version: change.query.version });
       this.#setCredentials(tx, after, change.registryLogin);
       return { before, after };
     });
@@ -157,7 +157,7 @@ export class ServicesService {
     }
     return this.#change({ action: 'service.scale', change: 'updated' }, caller, (tx) => {
       const before = resolveService(tx, change.ref);
-      const input = { service: before.id, replicas: change.replicas, ...versionOf(change.query) };
+      const input = { service: before.id, replicas: change.replicas, version: change.query.version };
       return { before, after: scaleService(tx, input) };
     });
   }
@@ -166,11 +166,7 @@ export class ServicesService {
   rollback(target: Target & { readonly image: string | undefined }, caller: Caller): Promise<Changed> {
     return this.#change({ action: 'service.rollback', change: 'updated' }, caller, (tx) => {
       const before = resolveService(tx, target.ref);
-      const input = defined<Parameters<typeof rollbackService>[1]>({
-        service: before.id,
-        image: target.image,
-        ...versionOf(target.query),
-      });
+      const input = { service: before.id, image: target.image, version: target.query.version };
       return { before, after: rollbackService(tx, input) };
     });
   }
@@ -180,7 +176,7 @@ export class ServicesService {
     await this.pins.volumes.prepare([spec], 'write');
     return this.#change({ action: 'service.restart', change: 'updated' }, caller, (tx) => {
       const before = resolveService(tx, target.ref);
-      return { before, after: restartService(tx, { service: before.id, ...versionOf(target.query) }) };
+      return { before, after: restartService(tx, { service: before.id, version: target.query.version }) };
     });
   }
 
@@ -202,7 +198,7 @@ export class ServicesService {
           },
         ],
       },
-      (tx) => move(tx, { service: target.ref, by: caller.actor.name, ...versionOf(target.query) }),
+      (tx) => move(tx, { service: target.ref, by: caller.actor.name, version: target.query.version }),
     );
     return { rev, item: this.get(value.id) };
   }
@@ -244,7 +240,7 @@ export class ServicesService {
     );
     return {
       rev,
-      item: this.controlPlane.view((tx) => toServiceView(tx, resolveService(tx, value.after.id))),
+      item: this.get(value.after.id),
       ...(value.warnings.length === 0 ? {} : { warnings: value.warnings }),
     };
   }

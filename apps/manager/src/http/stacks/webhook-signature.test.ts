@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 
-import { isSame, proofOf } from './webhook-signature.ts';
+import { isSameSecret } from '../../access/credential.ts';
+import { proofOf } from './webhook-signature.ts';
 
 test('extracts a signature or a token from the headers', () => {
   const hex = 'ab'.repeat(32);
@@ -11,5 +12,9 @@ test('extracts a signature or a token from the headers', () => {
   expect(proofOf({ 'x-gitlab-token': 's' })).toMatchObject({ text: 's' });
   expect(proofOf({ authorization: 'Bearer s' })).toMatchObject({ text: 's' });
   expect(proofOf({ 'x-hub-signature': `sha1=${hex.slice(24)}`, authorization: 'Basic s' })).toBeUndefined();
-  expect([isSame('a', 'a'), isSame('a', 'b'), isSame('', 'a')]).toEqual([true, false, false]);
+  expect([isSameSecret('a', 'a'), isSameSecret('a', 'b'), isSameSecret('', 'a')]).toEqual([
+    true,
+    false,
+    false,
+  ]);
 });

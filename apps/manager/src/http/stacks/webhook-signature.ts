@@ -1,4 +1,3 @@
-import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 
 /** How a webhook request proves knowledge of the secret. */
@@ -20,15 +19,4 @@ export function proofOf(headers: IncomingHttpHeaders): WebhookProof | undefined 
   const token = headers['x-gitlab-token'];
   const text = typeof token === 'string' ? token : /^Bearer +(\S+)$/i.exec(headers.authorization ?? '')?.[1];
   return text === undefined ? undefined : { type: 'secret', text };
-}
-
-/** Returns an HMAC to which the body can be streamed. */
-export function signatureOf(secret: string): ReturnType<typeof createHmac> {
-  return createHmac('sha256', secret);
-}
-
-/** Compares in constant time. */
-export function isSame(actual: string, expected: string): boolean {
-  const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
-  return timingSafeEqual(digest(actual), digest(expected));
 }

@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto';
+import { createHmac, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 
 import { Controller, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
@@ -8,6 +8,7 @@ import { API_PREFIX } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 
+import { isSameSecret } from '../../access/credential.ts';
 import { networkOf } from '../../auth/sign-in-throttle.ts';
 import { LeaderClient } from '../../core/leader-client.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
@@ -15,7 +16,7 @@ import { RateLimiter } from '../../request/rate-limiter.ts';
 import { contextOf } from '../../request/request-context.ts';
 import { webhookPath } from '../../views/git-view.ts';
 import { GIT_SYNC, type GitSync } from './git-sync.provider.ts';
-import { isSame, proofOf, signatureOf } from './webhook-signature.ts';
+import { proofOf } from './webhook-signature.ts';
 
 /** GitHub sends payloads of up to 25 MB. The body is only hashed, never buffered. */
 const BODY_BYTES_MAX = 25 * 1024 * 1024;
@@ -83,15 +84,15 @@ export class WebhookController {
 async function verifySecret(request: IncomingMessage, secret: string): Promise<boolean> {
   const proof = proofOf(request.headers);
   if (proof?.type !== 'signature') {
-    return isSame(proof?.text ?? '', secret);
+    return isSameSecret(proof?.text ?? '', secret);
   }
-  return isSame(proof.hex.toLowerCase(), await computeSignature(request, secret));
+  return isSameSecret(proof.hex.toLowerCase(), await computeSignature(request, secret));
 }
 
 /** Computes the expected signature while streaming the body. */
 function computeSignature(request: IncomingMessage, secret: string): Promise<string> {
   return new Promise((resolve, reject) => {
-    const signature = signatureOf(secret);
+    const signature = createHmac('sha256', secret);
     let bytes = 0;
     request.on('data', (chunk: Buffer) => {
       bytes += chunk.length;
