@@ -18,21 +18,14 @@ export type { Measured, UsageView } from './dispatcher/nodes/usage-cache.ts';
 export { ImageIndex } from './images/image-index.ts';
 export { ImageResolver } from './images/image-resolver.ts';
 export { neededImages } from './images/needed-images.ts';
-export {
-  ControllerLoop,
-  type Controller,
-  type ControllerPorts,
-  type Term,
-  type LoopLog,
-} from './leadership/controller.ts';
+export { ControllerLoop, type ControllerPorts } from './leadership/controller.ts';
 export { Leadership, type DutyRole, type DutySet, type LeaderDuty } from './leadership/leadership.ts';
-export { ControlLoops, type ControlLoopPorts } from './loops/control-loops.ts';
-export type { LoopPorts } from './loops/leader-loops.ts';
+export { ControlLoops } from './loops/control-loops.ts';
 export { createControlPlane } from './manager/control-plane.ts';
 export { managerAdvice } from './membership/manager-advice.ts';
 export type { ControlPlaneStatus, ManagerInfo } from './membership/manager-list.ts';
 export { readerFor } from './notifications/utc-reader.ts';
 export { serviceSummary } from './state/service-summary.ts';
-export type { AuditDraft, EventDraft, UpdateContext, UpdateResult } from './state/state-access.ts';
+export type { EventDraft, UpdateContext, UpdateResult } from './state/state-access.ts';
 export { isMetadataAddress } from './transport/metadata-address.ts';
 export { streamFileDurably } from './wal/durable-file.ts';

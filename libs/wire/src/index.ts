@@ -1,11 +1,5 @@
 export { ATTACHED_CONTAINERS_MAX, WireAttachmentResult, WireContainer } from './attachments.ts';
-export {
-  ASSIGNMENT_KINDS,
-  AssignmentChange,
-  Assignments,
-  WirePayload,
-  type AssignmentKind,
-} from './assignments.ts';
+export { AssignmentChange, Assignments, WirePayload, type AssignmentKind } from './assignments.ts';
 export { encodeAssignments } from './assignments-frame.ts';
 export { ErrorRecordSchema, fromWireError, toWireError } from './error-record.ts';
 export { isOnlyExpired } from './expired-certificate.ts';

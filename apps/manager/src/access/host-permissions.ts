@@ -1,5 +1,5 @@
 import { listNames, type StackSpecs } from '@skep/compose';
-import { holdsHostRight, type FieldProblem } from '@skep/contract';
+import { holdsHostRight, type FieldProblem, type Plan } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import {
   HostPermission,
@@ -53,27 +53,19 @@ export function enforceHostPermissions<T, X extends ReadTx>(tx: X, role: Role, c
   return value;
 }
 
-/** A plan's findings on host access: warnings if the caller has the permissions, blockers if not. */
-export interface HostFindings {
-  readonly warnings: readonly FieldProblem[];
-  readonly blockers: readonly FieldProblem[];
-}
-
 /** The positions in the compose file that request host access. */
 type Positions = StackSpecs['hostAccessPositions'];
 
 /** Most compose files mount these, and a user who has the permission has nothing to review. */
 const TIME_ZONE = /^mounts host path \/etc\/(?:localtime|timezone)$/;
 
-/** Runs the check of {@link enforceHostPermissions} for a planned change. */
+/** Runs the check of {@link enforceHostPermissions} for a plan. Permitted access is a warning, the rest a blocker. */
 export function hostFindings(
   tx: ReadTx,
-  {
-    before,
-    role,
-    places,
-  }: { readonly before: readonly Service[]; readonly role: Role; readonly places?: Positions },
-): HostFindings {
+  before: readonly Service[],
+  role: Role,
+  places?: Positions,
+): Pick<Plan, 'warnings' | 'blockers'> {
   const demands = addedHostAccess(tx, before, role);
   const allowed = demands
     .filter(({ denied }) => denied.length === 0)

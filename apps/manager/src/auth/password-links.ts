@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import type { PasswordLinkView } from '@skep/contract';
+import type { PasswordLinkView, RequestOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
@@ -26,11 +26,7 @@ interface CreatedLink {
   readonly expiresAtMs: number;
 }
 
-export interface ChosenPassword {
-  readonly token: string;
-  readonly password: string;
-  readonly locale?: string | undefined;
-}
+type ChosenPassword = RequestOf<'choosePassword'>['body'];
 
 /** One-time links with which new users set a password and existing users reset it. */
 @Injectable()

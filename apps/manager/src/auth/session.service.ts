@@ -1,5 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 
+import type { RequestOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { User } from '@skep/model';
@@ -52,10 +53,9 @@ export class SessionService {
    * `resource_exhausted`.
    */
   async signIn(
-    credentials: { readonly username: string; readonly password: string },
+    { username, password }: RequestOf<'signIn'>['body'],
     context: RequestContext,
   ): Promise<OpenedSession> {
-    const { username, password } = credentials;
     const user = this.controlPlane.view((tx) => tx.byName('user', username));
     const isValid = await this.verifyPassword(user, { username, password, from: context.from });
     if (!isValid || user === undefined || user.disabled === true) {

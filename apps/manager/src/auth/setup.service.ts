@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import type { SetupTokenView } from '@skep/contract';
+import type { RequestOf, SetupTokenView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { Cluster, User } from '@skep/model';
@@ -19,13 +19,6 @@ import { SignInThrottle } from './sign-in-throttle.ts';
 
 const TOKEN_PREFIX = 'SKEPSET-';
 const TOKEN_TTL_MS = 30 * 60_000;
-
-export interface FirstAdministrator {
-  readonly token: string;
-  readonly username: string;
-  readonly password: string;
-  readonly locale?: string | undefined;
-}
 
 /** Manages the one-time link that creates the first administrator. Root on a manager can always create a new link. */
 @Injectable()
@@ -72,7 +65,7 @@ export class SetupService {
    * Creates an administrator and invalidates the token, atomically.
    * @throws SwarmError `unauthenticated` for an invalid, used or expired token; `name_conflict`.
    */
-  async setUp(request: FirstAdministrator, context: RequestContext): Promise<User> {
+  async setUp(request: RequestOf<'setUp'>['body'], context: RequestContext): Promise<User> {
     const attempt = { subject: 'the set-up link', address: context.from };
     this.throttle.begin(attempt);
     const digest = sha256Of(request.token);

@@ -6,24 +6,19 @@ import type { Logger } from 'pino';
 
 import type { DependencyState } from '@skep/contract';
 import { processTimers } from '@skep/io/timers';
-import { SwarmError, backoffMs, defined, errorMessage, every } from '@skep/kernel';
+import { SwarmError, backoffMs, errorMessage, every } from '@skep/kernel';
 
 import { findMigrationsDir, migrate, readMigrations } from './migrate.ts';
 import { isOutage } from './outage.ts';
 import { connectWithConfig, open, type PostgresAddress } from './postgres-address.ts';
 import { poolConfig } from './postgres-client.ts';
-import { PostgresProcess } from './postgres-process.ts';
+import { PostgresProcess, type PostgresOptions } from './postgres-process.ts';
 import type { PrismaClient, prismaFor } from './prisma-client.ts';
 import { sql, type Statement } from './sql.ts';
 
-export interface DatabaseOptions {
+export interface DatabaseOptions extends Omit<PostgresOptions, 'onExit'> {
   readonly mode: 'embedded' | 'external' | 'off';
   readonly url: string | undefined;
-  readonly dataDir: string;
-  readonly runDir: string;
-  readonly runAs?: { readonly uid: number; readonly gid: number };
-  readonly installation?: string;
-  readonly logger: Logger;
 }
 
 const RETRY_MS_MIN = 500;
@@ -69,18 +64,10 @@ export class Database implements Executor {
   constructor(options: DatabaseOptions) {
     this.#options = options;
     if (options.mode === 'embedded') {
-      this.#process = new PostgresProcess(
-        defined({
-          dataDir: options.dataDir,
-          runDir: options.runDir,
-          runAs: options.runAs,
-          installation: options.installation,
-          logger: options.logger,
-          onExit: () => {
-            this.reconnect('the history database exited and is restarting');
-          },
-        }),
-      );
+      this.#process = new PostgresProcess({
+        ...options,
+        onExit: () => this.reconnect('the history database exited and is restarting'),
+      });
     }
   }
 

@@ -3,6 +3,7 @@ import { processTimers, sleep } from '@skep/io/timers';
 import type { Subscription } from '@skep/store';
 import type { Logger } from 'pino';
 
+import type { ControlPlane } from '@skep/controlplane';
 import { errorMessage, every, isSwarmError } from '@skep/kernel';
 import type { HistoryEntry } from '@skep/model';
 
@@ -24,14 +25,8 @@ const POLICY_CHECK_MS = 5000;
 /** A purge rewrites whole tables, so a failed one is not retried sooner. */
 const PURGE_RETRY_MS = 10 * 60_000;
 
-/** The part of the control plane that the projector uses. */
-export interface HistorySource {
-  historyAfter(afterIndex: number, limit?: number): readonly HistoryEntry[];
-  watch(options: { readonly onReady: () => void }): Subscription;
-}
-
 export interface ProjectorOptions {
-  readonly source: HistorySource;
+  readonly source: Pick<ControlPlane, 'historyAfter' | 'watch'>;
   readonly database: Database;
   readonly clusterId: () => string;
   readonly encryption: () => HistoryEncryption;

@@ -8,7 +8,6 @@ import {
   type StackAuthorizer,
   type StackPorts,
 } from '@skep/controlplane/stacks';
-import { defined } from '@skep/kernel';
 
 import { authorize } from '../access/authorization.ts';
 import { hostFindings, enforceHostPermissions } from '../access/host-permissions.ts';
@@ -32,10 +31,7 @@ const authorizer: StackAuthorizer<Caller> = {
     authorize(tx, principal, { access: 'stack.write', nowMs: tx.nowMs });
   },
   enforceHostPermissions: (tx, { principal }, change) => enforceHostPermissions(tx, principal.role, change),
-  reviewHostAccess: (tx, { principal: { role } }, before, places) => {
-    const { warnings, blockers } = hostFindings(tx, defined({ before, role, places }));
-    return { warnings: [...warnings], blockers: [...blockers] };
-  },
+  reviewHostAccess: (tx, { principal: { role } }, before, places) => hostFindings(tx, before, role, places),
   maskFor: (tx, { principal }) => (isMaskedFor(tx, principal.role) ? withCurrentValues : undefined),
 };
 

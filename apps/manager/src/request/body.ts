@@ -1,7 +1,7 @@
 import express, { type NextFunction, type Request, type RequestHandler, type Response } from 'express';
 
 import { Bytes, type Access } from '@skep/contract';
-import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
+import { SwarmError, errorMessage, isRecord, isSwarmError } from '@skep/kernel';
 import type { HostPermission } from '@skep/model';
 
 import { assertAccess } from '../access/authorization.ts';
@@ -38,15 +38,6 @@ const parserOf = (limit: number): RequestHandler =>
 const parseLarge = parserOf(BODY_BYTES_MAX);
 const parseSmall = parserOf(SMALL_BODY_BYTES_MAX);
 const parseBytes = express.raw({ limit: BODY_BYTES_MAX, type: CBOR_TYPE });
-
-interface BodyParserError {
-  readonly type: string;
-  readonly message: string;
-}
-
-function isBodyParserError(error: unknown): error is BodyParserError {
-  return typeof error === 'object' && error !== null && 'type' in error && typeof error.type === 'string';
-}
 
 interface AuthPorts {
   readonly identify: (request: Request) => Principal | undefined;
@@ -120,8 +111,7 @@ function accessOf(request: Request): Access | undefined {
 }
 
 function toSwarmError(error: unknown, limit: number): SwarmError {
-  const type = isBodyParserError(error) ? error.type : '';
-  switch (type) {
+  switch (isRecord(error) ? error['type'] : undefined) {
     case 'entity.too.large':
       return new SwarmError(
         'too_large',

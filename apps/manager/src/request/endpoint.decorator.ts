@@ -23,19 +23,11 @@ import { validate } from './validate.ts';
 
 export const OPERATION_KEY = 'skep:operation';
 
-const METHODS = {
-  GET: RequestMethod.GET,
-  POST: RequestMethod.POST,
-  PUT: RequestMethod.PUT,
-  PATCH: RequestMethod.PATCH,
-  DELETE: RequestMethod.DELETE,
-} as const;
-
 /** Binds a method to an operation of the contract's endpoint table: method, path, status, permission and schemas. */
 export function Handles(operation: Operation): MethodDecorator {
   const row: TableRow = ENDPOINTS[operation];
   return applyDecorators(
-    RequestMapping({ path: API_PREFIX + row.path, method: METHODS[row.method] }),
+    RequestMapping({ path: API_PREFIX + row.path, method: RequestMethod[row.method] }),
     HttpCode(row.status),
     SetMetadata(OPERATION_KEY, operation),
   );

@@ -1,3 +1,4 @@
+import type { Request } from 'express';
 import type { z } from 'zod';
 
 import { withStandardNames, type Endpoint } from '@skep/contract';
@@ -12,28 +13,15 @@ const KEY_CHARS_MAX = 100;
 /** With `reportInput` an issue shows whether the value was missing. */
 const PARSE_OPTIONS = { ...PLAIN_LIMITS, reportInput: true };
 
-interface RawRequest {
-  readonly params: unknown;
-  readonly query: unknown;
-  readonly body?: unknown;
-  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
-}
-
-interface Validated {
-  readonly params: unknown;
-  readonly query: unknown;
-  readonly body: unknown;
-}
-
 /**
  * Validates a request against its endpoint. Errors name the path of every invalid field and unknown key. `If-Match:
  * "<version>"` sets the query's `version` if the operation has one.
  * @throws SwarmError `invalid_argument`.
  */
-export function validate(endpoint: Endpoint, request: RawRequest): Validated {
+export function validate(endpoint: Endpoint, request: Request): Record<'params' | 'query' | 'body', unknown> {
   const query = withIfMatch(endpoint, request);
   const parts = [
-    ['params', endpoint.params.safeParse(request.params ?? {}, PARSE_OPTIONS)],
+    ['params', endpoint.params.safeParse(request.params, PARSE_OPTIONS)],
     ['query', endpoint.query.safeParse(query, PARSE_OPTIONS)],
     ['body', endpoint.body.safeParse(withStandardNames(endpoint.body, request.body), PARSE_OPTIONS)],
   ] as const;
@@ -70,11 +58,11 @@ function invalid(errors: readonly FieldError[], isBodyMissing: boolean): SwarmEr
   });
 }
 
-function withIfMatch(endpoint: Endpoint, request: RawRequest): unknown {
+function withIfMatch(endpoint: Endpoint, request: Request): unknown {
   const header = request.headers['if-match'];
   const hasVersion = 'shape' in endpoint.query && 'version' in (endpoint.query.shape as object);
-  if (typeof header !== 'string' || !hasVersion || typeof request.query !== 'object') {
-    return request.query ?? {};
+  if (typeof header !== 'string' || !hasVersion) {
+    return request.query;
   }
   return { version: header.replace(/^(?:W\/)?"(.*)"$/, '$1'), ...request.query };
 }

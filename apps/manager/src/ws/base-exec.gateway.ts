@@ -1,6 +1,6 @@
 import { SubscribeMessage, type OnGatewayConnection, type OnGatewayDisconnect } from '@nestjs/websockets';
 import { ExecClientFrame, type Access, type ExecServerFrame } from '@skep/contract';
-import type { ControlPlane } from '@skep/controlplane';
+import type { ControlPlane, StreamRequest } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 
 import { authorize } from '../access/authorization.ts';
@@ -107,16 +107,7 @@ export abstract class BaseExecGateway
   }
 }
 
-interface Command {
-  /** Empty: the first of bash, ash, sh that exists. */
-  readonly command: string[];
-  readonly tty: boolean;
-  readonly cols: number | undefined;
-  readonly rows: number | undefined;
-  readonly user: string | undefined;
-  readonly env: string[] | undefined;
-  readonly workingDir: string | undefined;
-}
+type Command = Omit<Extract<StreamRequest, { kind: 'exec' }>, 'kind' | 'taskId' | 'shell'>;
 
 /** Converts a start frame to the command that is sent to the node. */
 export function commandOf({ cmd = [], tty = true, cols, rows, user, env, workingDir }: ExecStart): Command {

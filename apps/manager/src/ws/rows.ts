@@ -12,18 +12,7 @@ import { toClusterView, toPayloadView, toStackRow } from '../views/views.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 
-/** The topic of each kind that the stream publishes. Users, tokens and sessions are not published. */
-export const TOPIC_OF_KIND: Readonly<Partial<Record<Kind, StreamTopic>>> = {
-  cluster: 'cluster',
-  node: 'nodes',
-  service: 'services',
-  task: 'tasks',
-  stack: 'stacks',
-  network: 'networks',
-  secret: 'secrets',
-  config: 'configs',
-};
-
+/** The kinds that the stream publishes. Users, tokens and sessions are not published. */
 export const KIND_OF_TOPIC = {
   cluster: 'cluster',
   nodes: 'node',
@@ -34,6 +23,10 @@ export const KIND_OF_TOPIC = {
   secrets: 'secret',
   configs: 'config',
 } as const satisfies Readonly<Record<StreamTopic, Kind>>;
+
+const TOPIC_OF_KIND = new Map<Kind, StreamTopic>(
+  Object.entries(KIND_OF_TOPIC).map(([topic, kind]) => [kind, topic as StreamTopic]),
+);
 
 const TO_ROW = {
   cluster: (object: ObjectOf['cluster']): unknown => withBothNames(ClusterView, toClusterView(object)),
@@ -61,7 +54,7 @@ export function toRow(kind: keyof typeof TO_ROW, object: ObjectOf[Kind]): Row {
  * columns, with null for removed ones.
  */
 export function toOp(event: StoreEvent): StreamOp | undefined {
-  const topic = TOPIC_OF_KIND[event.kind];
+  const topic = TOPIC_OF_KIND.get(event.kind);
   if (topic === undefined) {
     return undefined;
   }

@@ -1,3 +1,4 @@
+import type { RequestOf } from '@skep/contract';
 import type { KeyedMutex } from '@skep/io/concurrency';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { formatBackupDestination, type BackupPlan, type BackupRecord } from '@skep/model';
@@ -28,17 +29,7 @@ import { JobQueue, type BackupJob, type StartedJob } from './job-queue.ts';
 /** The longest sleep. It bounds the effect of a clock step, and is the delay after work that left no record. */
 const POLL_MS = 20_000;
 
-interface BackupChoice {
-  /** Absent: the newest backup. */
-  readonly name?: string | undefined;
-  /** Absent: the passphrase of the schedule. */
-  readonly passphrase?: string | undefined;
-}
-
-export type BackupJobRequest =
-  | { readonly type: 'backup' }
-  | (BackupChoice & { readonly type: 'check' })
-  | (BackupChoice & { readonly type: 'restore-images'; readonly node?: string | undefined });
+export type BackupJobRequest = RequestOf<'startBackupJob'>['body'];
 
 /** State that outlives a term, because an operation can outlive its abort. */
 interface SharedState {

@@ -1,3 +1,4 @@
+import type { BackupJobView } from '@skep/contract';
 import { Mutex } from '@skep/io/concurrency';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import type { BackupRecord } from '@skep/model';
@@ -5,16 +6,8 @@ import type { BackupRecord } from '@skep/model';
 const QUEUED_MAX = 32;
 const FINISHED_MAX = 64;
 
-/** The state of a job, in the form that the REST API returns. */
-export interface BackupJob {
-  id: string;
-  type: 'backup' | 'check' | 'restore-images';
-  state: 'queued' | 'running' | 'completed' | 'failed';
-  current?: string;
-  bytes: number;
-  backup?: BackupRecord;
-  error?: { code: string; message: string };
-}
+/** The state of a job: the API's view, with the record in its stored form. */
+export type BackupJob = Omit<BackupJobView, 'backup'> & { backup?: BackupRecord };
 
 /** A job at the time it was queued, and its result. Callers may ignore `done`. */
 export interface StartedJob {

@@ -1,5 +1,5 @@
 import { SwarmError, defined, type Clock } from '@skep/kernel';
-import { DEFAULT_NODE_CERT_EXPIRY_NS, type Cluster, type NodeRole } from '@skep/model';
+import { DEFAULT_NODE_CERT_EXPIRY_NS, type Cluster, type Node, type NodeRole } from '@skep/model';
 import { digestOfToken, type ManagerAddress, type RpcRequest, type RpcResponse } from '@skep/wire';
 import type { Logger } from 'pino';
 
@@ -154,10 +154,6 @@ export function managerHosts(address: string, hostname: string | undefined): str
   return hosts;
 }
 
-export function certificateRecord(issued: IssuedCertificate): {
-  issuedAtMs: number;
-  expiresAtMs: number;
-  fingerprint: string;
-} {
+export function certificateRecord(issued: IssuedCertificate): NonNullable<Node['certificate']> {
   return { issuedAtMs: issued.issuedAtMs, expiresAtMs: issued.expiresAtMs, fingerprint: issued.fingerprint };
 }

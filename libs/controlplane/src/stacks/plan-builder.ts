@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract';
 import { defined } from '@skep/kernel';
-import type { Config, Network, Secret, Service, ServiceSpec } from '@skep/model';
+import type { Config, Network, Secret, Service } from '@skep/model';
 import { NodeSet, VolumeIndex, forecastTasks } from '@skep/orchestrator';
 import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
 import type { WriteTx } from '@skep/store';
@@ -13,15 +13,9 @@ import { readableSpec } from './readable-spec.ts';
 /** An object of a stack before or after a change. */
 export type PlannedObject = Service | Network | Secret | Config;
 
-export interface ObjectChange {
-  readonly kind: StackChange['kind'];
-  readonly op: StackChange['op'];
-  readonly id: string;
-  readonly name: string;
+export interface ObjectChange extends StackChange {
   readonly before: PlannedObject | undefined;
   readonly after: PlannedObject | undefined;
-  /** See StackChange. */
-  readonly desired?: ServiceSpec | undefined;
 }
 
 /** Returns the effect of a change on one object and, for a service, on its tasks. */

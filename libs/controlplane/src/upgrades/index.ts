@@ -1,3 +1,3 @@
-export { PackageStore, type PackageState } from './package-store.ts';
+export { PackageStore } from './package-store.ts';
 export { UpgradeService } from './upgrade-service.ts';
 export { UpgradeTakeover, type TakeoverPorts } from './upgrade-takeover.ts';

@@ -6,13 +6,7 @@ import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
 import { notFound, resolveUser } from './resolve.ts';
 
-export interface CreateUserInput {
-  readonly name: string;
-  readonly role: UserRole;
-  /** Argon2id in PHC form. */
-  readonly passwordHash: string;
-  readonly locale?: string;
-}
+export type CreateUserInput = Pick<User, 'name' | 'role' | 'passwordHash' | 'locale'>;
 
 /** @throws SwarmError `name_conflict`. */
 export function createUser(tx: WriteTx, input: CreateUserInput, env: ControlEnv): User {

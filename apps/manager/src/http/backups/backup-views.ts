@@ -1,4 +1,5 @@
 import type { BackupJobView, BackupRecordView, BackupScheduleView, SavedHistoryView } from '@skep/contract';
+import type { BackupJob } from '@skep/controlplane/backups';
 import { defined } from '@skep/kernel';
 import type {
   BackupDestinationSpec,
@@ -46,9 +47,6 @@ export function toRecordView({ place, history, ...record }: BackupRecord): Backu
   return defined({ ...record, destination: place, history: history && toHistoryView(history) });
 }
 
-export function toJobView({
-  backup,
-  ...job
-}: Omit<BackupJobView, 'backup'> & { readonly backup?: BackupRecord | undefined }): BackupJobView {
+export function toJobView({ backup, ...job }: BackupJob): BackupJobView {
   return defined({ ...job, backup: backup && toRecordView(backup) });
 }

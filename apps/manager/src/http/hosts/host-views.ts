@@ -6,7 +6,7 @@ import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@
 
 import type { NodeRef } from '../../agents/hosts.service.ts';
 import { lookupNames, namesOf } from './image-names.ts';
-import { ambiguousTags } from './image-resolution.ts';
+import { ambiguousTags, type ImagesOfNode } from './image-resolution.ts';
 
 export function toContainerView(at: NodeRef, container: HostContainer): ContainerView {
   const { taskId, error, startedAtMs, finishedAtMs, health, labels, ...rest } = container;
@@ -47,10 +47,7 @@ export function toVolumeView(tx: ReadTx, at: NodeRef, volume: HostVolume): Volum
 }
 
 /** Returns one row per image, with the nodes that have it. */
-export function toImageViews(
-  tx: ReadTx,
-  found: readonly { readonly at: NodeRef; readonly answer: readonly HostImage[] }[],
-): ImageView[] {
+export function toImageViews(tx: ReadTx, found: readonly ImagesOfNode[]): ImageView[] {
   const byId = new Map<
     string,
     { image: HostImage; readonly nodes: ImageView['nodes']; readonly names: Set<string> }

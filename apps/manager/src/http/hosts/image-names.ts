@@ -1,13 +1,11 @@
-interface NamedImage {
-  /** In Docker's short form: `nginx:1.27`, `registry:5000/web:2`. */
-  readonly tags: readonly string[];
-  /** `nginx@sha256:...`. */
-  readonly digests: readonly string[];
-  readonly manifest?: string | undefined;
-}
+import type { HostImage } from '@skep/wire';
 
-/** Returns all names that identify an image. See `lookupNames`. */
-export function namesOf({ tags, digests, manifest }: NamedImage): string[] {
+/** Returns all names that identify an image, in short form: `nginx:1.27`, `nginx@sha256:...`. See `lookupNames`. */
+export function namesOf({
+  tags,
+  digests,
+  manifest,
+}: Pick<HostImage, 'tags' | 'digests' | 'manifest'>): string[] {
   return [...tags, ...digests, ...(manifest === undefined ? [] : [manifest])];
 }
 

@@ -14,20 +14,13 @@ import {
   mergeTextEdit,
   type ParsedCompose,
 } from '@skep/controlplane/stacks';
-import { ServiceSpec } from '@skep/model';
+import { ServiceSpec, type Service } from '@skep/model';
 import { resolveService } from '@skep/orchestrator/control/resolve';
 
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { isMaskedFor, mask } from '../../masking/mask.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { validateValue } from '../../request/validate.ts';
-
-interface StoredService {
-  readonly id: string;
-  readonly version: number;
-  /** With network names instead of IDs. */
-  readonly spec: ServiceSpec;
-}
 
 /** Exports a service as a compose file, and plans the change that an edit of this file makes. */
 @Injectable()
@@ -72,7 +65,8 @@ export class ServiceComposeService {
     }
   }
 
-  #find(ref: string): StoredService {
+  /** The spec has network names instead of IDs. */
+  #find(ref: string): Pick<Service, 'id' | 'version' | 'spec'> {
     return this.controlPlane.view((tx) => {
       const { id, version, spec } = resolveService(tx, ref);
       return { id, version, spec: withNetworkNames(tx, spec) };

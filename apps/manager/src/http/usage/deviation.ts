@@ -1,16 +1,12 @@
-type Values = readonly (number | null)[];
+import type { UsageTrend } from '@skep/contract';
 
-interface TaskTrend {
-  readonly name: string;
-  readonly cpusUsed: Values;
-  readonly memoryUsedBytes: Values;
-}
+type Values = readonly (number | null)[];
 
 /**
  * Sorts tasks by their deviation from the mean, so that outliers such as a memory leak come first. CPU and memory have
  * equal weight, each relative to its mean.
  */
-export function byDeviation<T extends TaskTrend>(tasks: readonly T[]): T[] {
+export function byDeviation<T extends Omit<UsageTrend, 'id'>>(tasks: readonly T[]): T[] {
   const cpuDeviations = deviations(tasks.map(({ cpusUsed }) => cpusUsed));
   const memoryDeviations = deviations(tasks.map(({ memoryUsedBytes }) => memoryUsedBytes));
   return tasks

@@ -128,10 +128,7 @@ export class UsageController {
 }
 
 /** An unknown name or ID matches nothing, as in every list. */
-function runningTasks(
-  tx: ReadTx,
-  { service, node }: { readonly service?: string[] | undefined; readonly node?: string[] | undefined },
-): Task[] {
+function runningTasks(tx: ReadTx, { service, node }: RequestOf<'listTaskUsage'>['query']): Task[] {
   return tx.list('task').filter((task) => {
     const at = tx.get('node', task.nodeId ?? '');
     return (

@@ -29,6 +29,7 @@ export interface ArchiveFilesOptions {
   readonly clusterId: string;
   readonly key: BackupKey;
   readonly signal?: AbortSignal | undefined;
+  /** `bytes` counts the file data processed since the last call. It is 0 while other work makes progress. */
   readonly onProgress?: ((progress: { current: string; bytes: number }) => void) | undefined;
 }
 

@@ -5,10 +5,9 @@ import { encodeTreeRecord, type TreeRecord } from '@skep/wire';
 
 import type { NodeVolumes } from '../../broker/node-volumes.ts';
 import type { ReadsState } from '../../state/state-access.ts';
-import type { BackupStorage } from '../backup-storage.ts';
 import { BackupKey } from '../format/backup-file.ts';
 import { listImages, listVolumes, prune, type ArchivedVolume, type PruneOptions } from './archive-catalog.ts';
-import { ArchiveFiles, type BackupStamp } from './archive-files.ts';
+import { ArchiveFiles, type ArchiveFilesOptions, type BackupStamp } from './archive-files.ts';
 import { describeCopy, headNames, type CopyId } from './archive-names.ts';
 import { CopyReader } from './copy-reader.ts';
 import { imageCopy, saveImage } from './image-saver.ts';
@@ -23,15 +22,10 @@ export type { ArchivedVolume };
 /** Small records are joined into messages of at least this size. */
 const BATCH_BYTES = 256 * 1024;
 
-interface VolumeArchiveOptions {
-  readonly storage: BackupStorage;
-  readonly clusterId: string;
+interface VolumeArchiveOptions extends Omit<ArchiveFilesOptions, 'key'> {
   readonly passphrase: string;
   readonly nodes: NodeVolumes;
   readonly view: ReadsState['view'];
-  readonly signal?: AbortSignal | undefined;
-  /** `bytes` counts the file data processed since the last call. It is 0 while other work makes progress. */
-  readonly onProgress?: ((progress: { current: string; bytes: number }) => void) | undefined;
 }
 
 /**

@@ -2,22 +2,18 @@ import { createHash } from 'node:crypto';
 
 import { AwsV4Signer } from 'aws4fetch';
 
+import type { BackupBucket } from '@skep/model';
+
 interface Request {
   readonly method: string;
   readonly url: URL;
   readonly body: Uint8Array;
 }
 
-interface SigningKey {
-  readonly region: string;
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-}
-
 /** Returns the Signature Version 4 headers of an S3 request. The signature covers the body. */
 export async function signedHeaders(
   { method, url, body }: Request,
-  { region, accessKeyId, secretAccessKey }: SigningKey,
+  { region, accessKeyId, secretAccessKey }: Pick<BackupBucket, 'region' | 'accessKeyId' | 'secretAccessKey'>,
   nowMs: number,
 ): Promise<Record<string, string>> {
   const signer = new AwsV4Signer({
