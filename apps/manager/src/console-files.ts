@@ -140,9 +140,7 @@ export class ConsoleFiles {
   ): void {
     const extension = extname(name);
     response.status(status);
-    for (const [header, value] of Object.entries(SECURITY_HEADERS)) {
-      response.setHeader(header, value);
-    }
+    response.set(SECURITY_HEADERS);
     response.setHeader('content-type', MEDIA_TYPES[extension] ?? 'application/octet-stream');
     response.setHeader('cache-control', name.startsWith('/_next/static/') ? IMMUTABLE : 'no-cache');
     response.setHeader('etag', file.etag);

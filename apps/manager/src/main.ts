@@ -1,6 +1,7 @@
 import 'reflect-metadata';
 
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -49,7 +50,7 @@ async function main(): Promise<void> {
   await controlPlane.start();
   // Not earlier: while it waits for its unlock key or a backup, a signal must end the manager at once and leave no
   // server behind.
-  const stopped = stopSignal();
+  const stopped = Promise.race([once(process, 'SIGTERM'), once(process, 'SIGINT')]);
   const database = createDatabase(config, logger);
   const databaseStarted = database.start();
   const projector = new Projector({
@@ -152,17 +153,6 @@ async function openControlPlane(
         : { raftThreadUrl: new URL('./raft-thread.mjs', import.meta.url) }),
     }),
   );
-}
-
-async function stopSignal(): Promise<void> {
-  await new Promise<void>((resolve) => {
-    process.once('SIGTERM', () => {
-      resolve();
-    });
-    process.once('SIGINT', () => {
-      resolve();
-    });
-  });
 }
 
 main().catch((error: unknown) => {

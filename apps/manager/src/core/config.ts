@@ -6,6 +6,7 @@ import { parseArgs } from 'node:util';
 import {
   SwarmError,
   VERSION,
+  errorMessage,
   formatHostPort,
   hostOf,
   parseListenAddress,
@@ -135,7 +136,7 @@ function parseFlags(
   try {
     return parseArgs({ args: [...args], options: OPTIONS, strict: true }).values;
   } catch (error: unknown) {
-    throw new SwarmError('invalid_argument', error instanceof Error ? error.message : String(error));
+    throw new SwarmError('invalid_argument', errorMessage(error));
   }
 }
 

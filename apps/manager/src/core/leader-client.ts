@@ -1,7 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { ControlPlane, ForwardedResponse, ForwardedRequest } from '@skep/controlplane';
-import { sleep } from '@skep/io/timers';
+import { resolvesWithin, sleep } from '@skep/io/timers';
 import { SwarmError, isSwarmError, isRecord, tryParseJson, type Clock } from '@skep/kernel';
 
 import { CLOCK, CONTROL_PLANE } from './tokens.ts';
@@ -53,19 +53,15 @@ export class LeaderClient {
     if (this.hasLeader()) {
       return;
     }
-    await new Promise<void>((resolve, reject) => {
-      const timer = setTimeout(() => {
-        stop();
-        reject(noLeader());
-      }, timeoutMs);
-      const stop = this.controlPlane.onStatus(() => {
-        if (this.hasLeader()) {
-          clearTimeout(timer);
-          stop();
-          resolve();
-        }
-      });
+    const elected = Promise.withResolvers<undefined>();
+    const stop = this.controlPlane.onStatus(() => {
+      if (this.hasLeader()) {
+        elected.resolve(undefined);
+      }
     });
+    if (!(await resolvesWithin(elected.promise, timeoutMs).finally(stop))) {
+      throw noLeader();
+    }
   }
 
   /**

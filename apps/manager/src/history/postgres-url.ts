@@ -4,7 +4,7 @@ import type { ConnectionOptions } from 'node:tls';
 
 import type { ClientConfig } from 'pg';
 
-import { SwarmError, errorMessage } from '@skep/kernel';
+import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
 const SSL_MODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
 type SslMode = (typeof SSL_MODES)[number];
@@ -109,7 +109,7 @@ function commonConfig(parameters: Parameters): ConnectionConfig {
   const binding = choice(parameters, 'channel_binding', ['disable', 'prefer', 'require']) ?? 'prefer';
   const seconds = (name: string): number => integer(name, parameters.get(name) ?? '0') * 1000;
   const methods = parameters.get('require_auth');
-  return withValues({
+  return defined<Record<string, unknown>>({
     user: parameters.get('user'),
     password: parameters.get('password'),
     database: parameters.get('dbname'),
@@ -143,7 +143,7 @@ function tlsConfig(parameters: Parameters, mode: SslMode, hostName: string): Con
     return tlsConfig(parameters, 'verify-full', hostName);
   }
   const isUnverified = [parameters.get('sslmode'), parameters.get('ssl')].includes('no-verify');
-  const ssl: ConnectionOptions = withValues({
+  const ssl: ConnectionOptions = defined<Record<string, unknown>>({
     ca,
     cert: file('sslcert'),
     key: file('sslkey'),
@@ -156,7 +156,10 @@ function tlsConfig(parameters: Parameters, mode: SslMode, hostName: string): Con
     rejectUnauthorized: mode === 'verify-full' || (ca !== undefined && !isUnverified),
     checkServerIdentity: mode === 'verify-full' ? undefined : () => undefined,
   });
-  return withValues({ ssl, sslnegotiation: choice(parameters, 'sslnegotiation', ['postgres', 'direct']) });
+  return defined<Record<string, unknown>>({
+    ssl,
+    sslnegotiation: choice(parameters, 'sslnegotiation', ['postgres', 'direct']),
+  });
 }
 
 function readParameterFile(name: string, path: string): string {
@@ -165,10 +168,6 @@ function readParameterFile(name: string, path: string): string {
   } catch (error) {
     throw invalid(`${name} must be readable by the manager's user: ${errorMessage(error)}`);
   }
-}
-
-function withValues(values: object): object {
-  return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined));
 }
 
 function choice<T extends string>(

@@ -7,6 +7,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { errorMessage, every, isSwarmError } from '@skep/kernel';
 import type { HistoryEntry } from '@skep/model';
 
+import { drain } from '../core/watch.ts';
 import type { Database } from './database.ts';
 import type { HistoryEncryption } from './encryption-policy.ts';
 import { cleanRevisions, type Clean } from './old-revisions.ts';
@@ -140,11 +141,7 @@ export class Projector {
 
   /** Drains the subscription. Most entries have no history records and need no query. */
   #poll(): void {
-    for (;;) {
-      const result = this.#subscription?.poll();
-      if (result === undefined || (result.type === 'entries' && result.entries.length === 0)) {
-        return;
-      }
+    for (const result of drain(this.#subscription)) {
       if (result.type === 'resync' || result.entries.some(({ history }) => history.length > 0)) {
         this.wake();
       }

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 
 import { StreamableFile } from '@nestjs/common';
 
@@ -6,11 +7,6 @@ import type { Page } from './list.ts';
 
 /** Items per chunk. Serializing one chunk takes a few milliseconds. */
 const CHUNK_ITEMS = 250;
-
-const yieldToEventLoop = (): Promise<void> =>
-  new Promise((resolve) => {
-    setImmediate(resolve);
-  });
 
 /** Serializes a page as `{"items":[...],"next":"...","rev":1}` in chunks, and yields to the event loop between them. */
 export async function jsonChunks<T>(

@@ -1,4 +1,4 @@
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, isRecord, tryParseJson } from '@skep/kernel';
 
 import { isLegacyUnknownRoute } from './legacy-errors.ts';
 
@@ -17,13 +17,7 @@ export function unknownRoute(): SwarmError {
 
 /** Whether the body of a 404 response says that the route does not exist, rather than an object. */
 export function isUnknownRoute(body: Uint8Array): boolean {
-  try {
-    const { detail, details } = JSON.parse(Buffer.from(body).toString()) as {
-      readonly detail?: unknown;
-      readonly details?: { readonly reason?: unknown };
-    };
-    return details?.reason === REASON || isLegacyUnknownRoute(detail);
-  } catch {
-    return false;
-  }
+  const problem = tryParseJson(Buffer.from(body).toString());
+  const { detail, details } = isRecord(problem) ? problem : {};
+  return (isRecord(details) && details['reason'] === REASON) || isLegacyUnknownRoute(detail);
 }

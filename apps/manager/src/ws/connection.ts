@@ -1,14 +1,8 @@
-import {
-  Catch,
-  Injectable,
-  type ArgumentsHost,
-  type ExceptionFilter,
-  type PipeTransform,
-} from '@nestjs/common';
+import { Catch, Injectable, type ArgumentsHost, type ExceptionFilter } from '@nestjs/common';
 import { ConnectedSocket, MessageBody } from '@nestjs/websockets';
 import type { Access } from '@skep/contract';
 import { Mutex } from '@skep/io/concurrency';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, tryParseJson } from '@skep/kernel';
 import type { RawData, WebSocket } from 'ws';
 import type { z } from 'zod';
 
@@ -141,10 +135,8 @@ function isCount(value: unknown): value is number {
 
 /** Parses one JSON text frame. @throws SwarmError `invalid_argument`. */
 function parseFrame(data: unknown): Readonly<Record<string, unknown>> {
-  let frame: unknown;
-  try {
-    frame = JSON.parse(String(data));
-  } catch {
+  const frame = tryParseJson(String(data));
+  if (frame === undefined) {
     throw new SwarmError('invalid_argument', 'the frame is not valid JSON');
   }
   if (typeof frame !== 'object' || frame === null) {
@@ -160,21 +152,9 @@ function toBytes(data: RawData): Uint8Array {
   return data instanceof ArrayBuffer ? new Uint8Array(data) : data;
 }
 
-/** Validates a frame in the same way as an HTTP body. */
-class FramePipe implements PipeTransform {
-  readonly #schema: z.ZodType;
-
-  constructor(schema: z.ZodType) {
-    this.#schema = schema;
-  }
-
-  transform(value: unknown): unknown {
-    return validateValue(this.#schema, value);
-  }
-}
-
-/** Parameter decorator that injects the validated frame. */
-export const Frame = (schema: z.ZodType): ParameterDecorator => MessageBody(new FramePipe(schema));
+/** Parameter decorator that injects the frame, validated in the same way as an HTTP body. */
+export const Frame = (schema: z.ZodType): ParameterDecorator =>
+  MessageBody({ transform: (frame: unknown) => validateValue(schema, frame) });
 
 /** Parameter decorator that injects the frame's {@link Connection}. */
 export const By = ConnectedSocket;

@@ -41,15 +41,8 @@ export class LogMerger {
       this.#isSorted = true;
     }
     // Emit everything up to the last line that has waited long enough: the lines before it are older.
-    let count = isEnd ? this.#waiting.length : 0;
-    if (!isEnd) {
-      for (let index = this.#waiting.length - 1; index >= 0; index -= 1) {
-        if (nowMs - (this.#waiting[index]?.arrivedMs ?? nowMs) >= REORDER_MS) {
-          count = index + 1;
-          break;
-        }
-      }
-    }
+    const count =
+      this.#waiting.findLastIndex(({ arrivedMs }) => isEnd || nowMs - arrivedMs >= REORDER_MS) + 1;
     return this.#waiting.splice(0, count).map(({ tsNs, line }) => {
       this.#chars -= line[4].length;
       const isLate = tsNs < this.#lastTsNs;

@@ -10,6 +10,7 @@ import type { WebSocket } from 'ws';
 import { authorize } from '../access/authorization.ts';
 import type { Principal } from '../access/principal.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
+import { drain } from '../core/watch.ts';
 import { toSwarmError } from '../request/problem.filter.ts';
 
 /** Maximum number of sockets per manager. The last ones are reserved, so that administrators can always connect. */
@@ -94,11 +95,7 @@ export class OpenSockets implements OnApplicationShutdown {
 
   #readChanges(): void {
     let hasChanged = false;
-    for (;;) {
-      const result = this.#subscription?.poll();
-      if (result === undefined || (result.type === 'entries' && result.entries.length === 0)) {
-        break;
-      }
+    for (const result of drain(this.#subscription)) {
       hasChanged ||=
         result.type === 'resync' ||
         result.entries.some(({ events }) => events.some(({ kind }) => AUTH_KINDS.has(kind)));

@@ -5,6 +5,7 @@ import type { Clock } from '@skep/kernel';
 import type { Subscription } from '@skep/store';
 
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
+import { drain } from '../core/watch.ts';
 import { KIND_OF_TOPIC, toOp, toRow } from './rows.ts';
 
 /** The stream operations of one or more applied log entries. */
@@ -100,11 +101,7 @@ export class StateFeed implements OnApplicationShutdown {
     this.#lastFlushMs = this.clock.monotonicMs();
     const ops: StreamOp[] = [];
     let isReset = false;
-    for (;;) {
-      const result = this.#subscription?.poll(POLL_ENTRIES_MAX);
-      if (result === undefined || (result.type === 'entries' && result.entries.length === 0)) {
-        break;
-      }
+    for (const result of drain(this.#subscription, POLL_ENTRIES_MAX)) {
       if (result.type === 'resync') {
         isReset = true;
         continue;

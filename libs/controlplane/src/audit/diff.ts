@@ -3,7 +3,7 @@ import type { AuditDetailPart } from '@skep/model';
 import { coded } from './audit-detail.ts';
 
 import type { FieldChange } from '@skep/contract';
-import { defined, isRecord } from '@skep/kernel';
+import { defined, isDeepEqual, isRecord } from '@skep/kernel';
 
 /** The most changes reported. A spec has far fewer fields. */
 const CHANGES_MAX = 200;
@@ -23,9 +23,6 @@ export function fieldChanges(before: unknown, after: unknown): FieldChange[] {
 }
 
 function collect(before: unknown, after: unknown, path: string, changes: FieldChange[]): void {
-  if (isSame(before, after)) {
-    return;
-  }
   if (isRecord(before) && isRecord(after)) {
     for (const key of [...new Set([...Object.keys(before), ...Object.keys(after)])].sort()) {
       collect(before[key], after[key], path === '' ? key : `${path}.${key}`, changes);
@@ -38,13 +35,9 @@ function collect(before: unknown, after: unknown, path: string, changes: FieldCh
     }
     return;
   }
-  changes.push(
-    defined({
-      path,
-      before,
-      after,
-    }),
-  );
+  if (!isDeepEqual(before, after)) {
+    changes.push(defined({ path, before, after }));
+  }
 }
 
 /** Formats changes as one line for an audit entry. */
@@ -59,23 +52,6 @@ function summarizeOne({ path, before, after }: FieldChange): string {
 
 function toText(value: unknown): string {
   return value === undefined ? 'unset' : typeof value === 'string' ? value : JSON.stringify(value);
-}
-
-function isSame(a: unknown, b: unknown): boolean {
-  return JSON.stringify(sorted(a)) === JSON.stringify(sorted(b));
-}
-
-function sorted(value: unknown): unknown {
-  if (Array.isArray(value)) {
-    return value.map(sorted);
-  }
-  if (!isRecord(value)) {
-    return value;
-  }
-  const entries = Object.entries(value).filter(([, item]) => item !== undefined);
-  return Object.fromEntries(
-    entries.sort(([a], [b]) => (a < b ? -1 : 1)).map(([key, item]) => [key, sorted(item)]),
-  );
 }
 
 function isObjectList(value: unknown): value is unknown[] {

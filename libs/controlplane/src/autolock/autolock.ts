@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 
-import { errorMessage } from '@skep/kernel';
+import { errorMessage, isDeepEqual } from '@skep/kernel';
 
 import type { RaftHandle } from '../driver/raft-handle.ts';
 import { catchUp } from '../state/catch-up.ts';
@@ -33,7 +33,11 @@ export class Autolock {
   /** Rewraps the data key if needed. Called after cluster changes, and periodically. */
   check(): void {
     const { raft, log } = this.#ports;
-    if (this.#isBusy || raft.status().leader === undefined || isSame(this.#desiredKey(), this.#current)) {
+    if (
+      this.#isBusy ||
+      raft.status().leader === undefined ||
+      isDeepEqual(this.#desiredKey(), this.#current)
+    ) {
       return;
     }
     this.#isBusy = true;
@@ -55,7 +59,7 @@ export class Autolock {
     // disk.
     await catchUp(raft, replica);
     const key = this.#desiredKey();
-    if (isSame(key, this.#current)) {
+    if (isDeepEqual(key, this.#current)) {
       return;
     }
     await raft.setKeyEncryptionKey(key);
@@ -76,8 +80,4 @@ export class Autolock {
     }
     return cluster.unlockKey === undefined ? undefined : parseUnlockKey(cluster.unlockKey);
   }
-}
-
-function isSame(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
-  return a === b || (a !== undefined && b !== undefined && Buffer.compare(a, b) === 0);
 }

@@ -1,5 +1,6 @@
-import type { Readable } from 'node:stream';
+import { addAbortSignal, type Readable } from 'node:stream';
 
+import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, tryParseJson } from '@skep/kernel';
 import {
   HOST_RESPONSES,
@@ -38,43 +39,18 @@ export class HostClient {
     question: Q,
     timeoutMs: number,
   ): Promise<HostResponse<Q['ask']>> {
-    const timeoutError = new SwarmError(
-      'deadline_exceeded',
-      `no response within ${String(Math.round(timeoutMs / 1000))} seconds`,
+    const abort = new AbortController();
+    const response = this.read(nodeId, { kind: 'host', question }).then((stream) =>
+      readResponse(addAbortSignal(abort.signal, stream)),
     );
-    let response: Readable | undefined;
-    const state = { isTimedOut: false };
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise<never>((_resolve, reject) => {
-      timer = setTimeout(() => {
-        state.isTimedOut = true;
-        reject(timeoutError);
-        response?.destroy(timeoutError);
-      }, timeoutMs);
-    });
-    const body = (async () => {
-      response = await this.read(nodeId, { kind: 'host', question });
-      if (state.isTimedOut) {
-        response.destroy();
-        throw timeoutError;
-      }
-      const chunks: Buffer[] = [];
-      let bytes = 0;
-      for await (const chunk of response as AsyncIterable<Buffer>) {
-        bytes += chunk.byteLength;
-        if (bytes > RESPONSE_BYTES_MAX) {
-          throw new SwarmError('too_large', "the node's response is too large");
-        }
-        chunks.push(chunk);
-      }
-      return Buffer.concat(chunks).toString();
-    })();
-    try {
-      return parseResponse(question, await Promise.race([body, timeout]));
-    } finally {
-      clearTimeout(timer);
-      body.catch(() => undefined);
+    if (!(await resolvesWithin(response, timeoutMs))) {
+      abort.abort();
+      throw new SwarmError(
+        'deadline_exceeded',
+        `no response within ${String(Math.round(timeoutMs / 1000))} seconds`,
+      );
     }
+    return parseResponse(question, await response);
   }
 
   /** Reads from a node with backpressure. Destroying the stream cancels the operation on the node. */
@@ -139,6 +115,19 @@ function pipeOf(channel: StreamChannel): BytePipe {
       channel.close();
     },
   };
+}
+
+async function readResponse(stream: AsyncIterable<Buffer>): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of stream) {
+    bytes += chunk.byteLength;
+    if (bytes > RESPONSE_BYTES_MAX) {
+      throw new SwarmError('too_large', "the node's response is too large");
+    }
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString();
 }
 
 function parseResponse<Q extends HostRequest>(question: Q, text: string): HostResponse<Q['ask']> {

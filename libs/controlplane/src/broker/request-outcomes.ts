@@ -7,8 +7,8 @@ interface Watched {
   readonly requestId: string;
   /** The term in which the request was sent. The leader executes it only in this term. */
   readonly term: number;
-  outcome: RequestOutcome | undefined;
-  resolve: ((outcome: RequestOutcome) => void) | undefined;
+  /** The first outcome wins. */
+  readonly resolve: (outcome: RequestOutcome) => void;
 }
 
 /** A request that is tracked from before it is sent. */
@@ -26,18 +26,14 @@ export class RequestOutcomes {
   readonly #watched = new Set<Watched>();
 
   watch(requestId: string, term: number): WatchedRequest {
-    const watched: Watched = { requestId, term, outcome: undefined, resolve: undefined };
+    const { promise, resolve } = Promise.withResolvers<RequestOutcome>();
+    const watched = { requestId, term, resolve };
     this.#watched.add(watched);
     return {
-      outcome: () =>
-        watched.outcome === undefined
-          ? new Promise((resolve) => {
-              watched.resolve = resolve;
-            })
-          : Promise.resolve(watched.outcome),
+      outcome: () => promise,
       end: () => {
         this.#watched.delete(watched);
-        settle(watched, 'unknown');
+        watched.resolve('unknown');
       },
     };
   }
@@ -45,7 +41,7 @@ export class RequestOutcomes {
   applied({ requestId, error }: Pick<AppliedEntry, 'requestId' | 'error'>): void {
     for (const watched of this.#watched) {
       if (watched.requestId === requestId && error === undefined) {
-        settle(watched, 'made');
+        watched.resolve('made');
       }
     }
   }
@@ -54,7 +50,7 @@ export class RequestOutcomes {
   reachedTerm(term: number): void {
     for (const watched of this.#watched) {
       if (term > watched.term) {
-        settle(watched, 'notMade');
+        watched.resolve('notMade');
       }
     }
   }
@@ -62,13 +58,7 @@ export class RequestOutcomes {
   /** Called when a snapshot replaces entries that this manager has not seen. */
   restored(): void {
     for (const watched of this.#watched) {
-      settle(watched, 'unknown');
+      watched.resolve('unknown');
     }
   }
-}
-
-/** The first outcome wins. */
-function settle(watched: Watched, outcome: RequestOutcome): void {
-  watched.outcome ??= outcome;
-  watched.resolve?.(watched.outcome);
 }

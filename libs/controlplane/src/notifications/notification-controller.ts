@@ -1,5 +1,6 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { NotificationChannel, NotificationState } from '@skep/model';
+import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotified } from '@skep/orchestrator/control/notification';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
@@ -174,11 +175,7 @@ export class NotificationController implements Controller {
   }
 
   async #deliver({ name, place, sealed }: NotificationChannel, message: Message): Promise<void> {
-    const cluster = this.#ports.view((tx) => tx.cluster());
-    if (cluster === undefined) {
-      throw new SwarmError('failed_precondition', 'the cluster is not initialised yet');
-    }
-    const credentials = decryptCredentials(cluster, sealed);
+    const credentials = decryptCredentials(this.#ports.view(requireCluster), sealed);
     const audit = (error?: unknown): void => {
       if (place.type === 'webhook' || place.username !== undefined) {
         const target = { kind: 'notificationChannel', name };

@@ -1,10 +1,10 @@
-import { SwarmError, isDeepEqual, isSwarmError } from '@skep/kernel';
+import { SwarmError, isDeepEqual, isSwarmError, unwrap } from '@skep/kernel';
 import { staticAddressProblem, type Attachment, type Network, type NetworkAttachment } from '@skep/model';
 import { addressOf, attachmentsOn, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { AddressAllocator } from '../allocator/ipam.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
-import { nameOfNode } from '../nodes/node-name.ts';
+import { nodeTitle } from '../nodes/node-name.ts';
 import type { ControlEnv } from './env.ts';
 import { resolveNetwork } from './resolve.ts';
 import { describeOwner } from './static-addresses.ts';
@@ -156,11 +156,7 @@ function addressFor(
     throw new SwarmError('failed_precondition', `network ${name} has no subnet yet; try again in a moment`);
   }
   if (staticIp === undefined) {
-    const chosen = context.allocator.choose(tx, network);
-    if (!chosen.ok) {
-      throw chosen.error;
-    }
-    return chosen.value;
+    return unwrap(context.allocator.choose(tx, network));
   }
   return staticAddress(tx, network, staticIp);
 }
@@ -187,10 +183,7 @@ function staticAddress(tx: ReadTx, network: Network, staticIp: string): string {
 /** Lists the containers on a network for an error message, such as `web on h2`. Returns undefined if there are none. */
 export function containersOn(tx: ReadTx, networkId: string): string | undefined {
   const names = attachmentsOn(tx, networkId)
-    .map(({ name, nodeId }) => {
-      const node = tx.get('node', nodeId);
-      return `${name} on ${node === undefined ? nodeId : nameOfNode(node)}`;
-    })
+    .map(({ name, nodeId }) => `${name} on ${nodeTitle(tx, nodeId)}`)
     .sort();
   const shown = names.slice(0, 5).join(', ');
   return names.length === 0

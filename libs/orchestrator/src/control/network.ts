@@ -1,4 +1,4 @@
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, unwrap } from '@skep/kernel';
 import {
   isEncryptedNetwork,
   isPredefinedNetwork,
@@ -53,11 +53,8 @@ export function createNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): 
   }
   assertValidIpam(spec);
   const id = env.newId();
-  for (const chosen of [chooseSubnets(tx, { id, spec }), chooseVni(tx, spec.driverOpts)]) {
-    if (!chosen.ok) {
-      throw chosen.error;
-    }
-  }
+  unwrap(chooseSubnets(tx, { id, spec }));
+  unwrap(chooseVni(tx, spec.driverOpts));
   return tx.create('network', { id, spec });
 }
 

@@ -1,6 +1,8 @@
 import type { ControlPlane } from '@skep/controlplane';
 import type { StoreEvent, Subscription } from '@skep/store';
 
+import { drain } from '../../core/watch.ts';
+
 /** The reasons that nodes report for failed or rejected tasks. Unknown reasons of newer nodes count as `other`. */
 export const FAILURE_REASONS = [
   'engine.unknown',
@@ -67,11 +69,7 @@ export class FailureWatch {
   poll(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    for (;;) {
-      const result = this.#subscription.poll();
-      if (result.type === 'entries' && result.entries.length === 0) {
-        return;
-      }
+    for (const result of drain(this.#subscription)) {
       for (const event of result.type === 'entries' ? result.entries.flatMap(({ events }) => events) : []) {
         const reason = failureOf(event, this.#sinceMs);
         if (reason !== undefined) {
