@@ -27,5 +27,6 @@ export type { ControlPlaneStatus, ManagerInfo } from './membership/manager-list.
 export { readerFor } from './notifications/utc-reader.ts';
 export { serviceSummary } from './state/service-summary.ts';
 export type { EventDraft, UpdateContext, UpdateResult } from './state/state-access.ts';
+export { controlsOf, unwrapNodeError } from './transport/byte-pipe.ts';
 export { isMetadataAddress } from './transport/metadata-address.ts';
 export { streamFileDurably } from './wal/durable-file.ts';

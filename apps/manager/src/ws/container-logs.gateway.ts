@@ -1,7 +1,13 @@
 import { Inject, UseFilters } from '@nestjs/common';
 import { WebSocketGateway } from '@nestjs/websockets';
 import { SOCKETS } from '@skep/contract';
-import type { HostClient, StreamChannel, StreamRequest } from '@skep/controlplane';
+import {
+  controlsOf,
+  unwrapNodeError,
+  type HostClient,
+  type StreamChannel,
+  type StreamRequest,
+} from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 
 import { HostsService, type NodeRef } from '../agents/hosts.service.ts';
@@ -60,21 +66,16 @@ function containerLogs(hosts: HostClient, host: NodeRef, container: string): Log
         if (request.kind !== 'host') {
           throw new SwarmError('internal', 'only a host is asked for the logs of a container');
         }
-        return withTaskId(await hosts.open(nodeId, request.open), container, (error) =>
-          hosts.toNodeError(error),
-        );
+        return withTaskId(await hosts.open(nodeId, request.open), container);
       },
     },
   };
 }
 
 /** Adds the task ID to the lines from a host, and unwraps its errors. */
-function withTaskId(
-  channel: StreamChannel,
-  taskId: string,
-  unwrapError: (error: SwarmError) => SwarmError,
-): StreamChannel {
+function withTaskId(channel: StreamChannel, taskId: string): StreamChannel {
   return {
+    ...controlsOf(channel),
     onItem: (callback) => {
       channel.onItem((item) => {
         callback(item.type === 'lines' ? { ...item, taskId } : item);
@@ -82,21 +83,9 @@ function withTaskId(
     },
     onClose: (callback) => {
       channel.onClose((error) => {
-        callback(error === undefined ? undefined : unwrapError(error));
+        callback(error === undefined ? undefined : unwrapNodeError(error));
       });
     },
-    onDrain: (callback) => {
-      channel.onDrain(callback);
-    },
     send: (input) => channel.send(input),
-    pause: () => {
-      channel.pause();
-    },
-    resume: () => {
-      channel.resume();
-    },
-    close: () => {
-      channel.close();
-    },
   };
 }

@@ -10,7 +10,6 @@ import {
   FollowerMessage,
   type LeaderMessage,
   type ForwardedResponse,
-  type ForwardedRequest,
   type ForwardedRequestHandler,
 } from './channel-messages.ts';
 import type { StreamChannel, StreamRequest } from './stream-api.ts';
@@ -111,7 +110,7 @@ export class FollowerServer {
     message: Extract<FollowerMessage, { t: 'request' }>,
     nodeId: string,
   ): Promise<LeaderMessage> {
-    const { id, term } = message;
+    const { t: _tag, id, term, ...request } = message;
     const requestId = message.headers['x-request-id'];
     try {
       if (requestId !== undefined) {
@@ -125,7 +124,7 @@ export class FollowerServer {
       if (handler === undefined) {
         throw new SwarmError('unavailable', "the leader's API is still starting; try again");
       }
-      const response: ForwardedResponse = await handler(toRequest(message), nodeId);
+      const response: ForwardedResponse = await handler(defined(request), nodeId);
       if (response.body.byteLength > FORWARD_BODY_BYTES_MAX) {
         throw new SwarmError('too_large', 'the response exceeds 10 MiB; request less data');
       }
@@ -142,15 +141,4 @@ export class FollowerServer {
       this.#terms.delete(requestId ?? '');
     }
   }
-}
-
-function toRequest(message: Extract<FollowerMessage, { t: 'request' }>): ForwardedRequest {
-  const { method, path, headers, body, principal } = message;
-  return defined({
-    method,
-    path,
-    headers,
-    body,
-    principal,
-  });
 }

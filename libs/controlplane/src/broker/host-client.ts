@@ -10,7 +10,7 @@ import {
   type HostStreamOpen,
 } from '@skep/wire';
 
-import { unwrapNodeError, readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
+import { controlsOf, readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
 import type { StreamChannel, StreamRequest } from './stream-api.ts';
 
 /** The maximum size of a node's response, such as a container list. */
@@ -63,11 +63,6 @@ export class HostClient {
     await writePipe(pipeOf(await this.open(nodeId, open)), source);
   }
 
-  /** Restores the node's original error from the close error of a stream that {@link open} returned. */
-  toNodeError(error: SwarmError): SwarmError {
-    return unwrapNodeError(error);
-  }
-
   /** @throws SwarmError `unimplemented` when the node or the leader is too old for it. */
   async open(nodeId: string, open: HostStreamOpen): Promise<StreamChannel> {
     try {
@@ -88,6 +83,7 @@ export class HostClient {
 
 function pipeOf(channel: StreamChannel): BytePipe {
   return {
+    ...controlsOf(channel),
     onData: (callback) => {
       channel.onItem((item) => {
         if (item.type === 'output') {
@@ -95,24 +91,9 @@ function pipeOf(channel: StreamChannel): BytePipe {
         }
       });
     },
-    onClose: (callback) => {
-      channel.onClose(callback);
-    },
-    onDrain: (callback) => {
-      channel.onDrain(callback);
-    },
     send: (data) => channel.send({ type: 'stdin', data }),
     end: () => {
       channel.send({ type: 'stdinEnd' });
-    },
-    pause: () => {
-      channel.pause();
-    },
-    resume: () => {
-      channel.resume();
-    },
-    close: () => {
-      channel.close();
     },
   };
 }

@@ -9,7 +9,7 @@ import type { HostStreamOpen, StreamOpen } from '@skep/wire';
 
 import type { AgentStream } from '../dispatcher/session/session-streams.ts';
 import type { ReadsState } from '../state/state-access.ts';
-import { readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
+import { controlsOf, readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
 
 /** Streams volume data to and from nodes, on the leader only. A volume is never buffered in full. */
 export interface NodeVolumes {
@@ -77,6 +77,7 @@ function supportsVolumeStreams({ description }: Node): boolean {
 
 function pipeOf(stream: AgentStream): BytePipe {
   return {
+    ...controlsOf(stream),
     onData: (callback) => {
       stream.onPart(({ data }) => {
         if (data !== undefined) {
@@ -84,24 +85,9 @@ function pipeOf(stream: AgentStream): BytePipe {
         }
       });
     },
-    onClose: (callback) => {
-      stream.onClose(callback);
-    },
-    onDrain: (callback) => {
-      stream.onDrain(callback);
-    },
     send: (data) => stream.send({ channel: 'stdin', data }),
     end: () => {
       stream.send({ end: true });
-    },
-    pause: () => {
-      stream.pause();
-    },
-    resume: () => {
-      stream.resume();
-    },
-    close: () => {
-      stream.close();
     },
   };
 }

@@ -22,6 +22,8 @@ const QUEUE_LENGTH_MAX = 32;
 const ORDINARY_LENGTH = 64 * 1024;
 const HEAP_MIB = 384;
 
+type ResponseTo<J extends ComposeJob> = Extract<ComposeResponse, { kind: J['kind'] }>;
+
 interface QueuedJob {
   readonly job: ComposeJob;
   readonly size: number;
@@ -45,27 +47,18 @@ export class ComposeReader {
   /** @throws SwarmError `too_large` if parsing times out, `resource_exhausted` if the queue is full. */
   async read(text: ComposeText, kept: ExistingPayloads): Promise<ParsedCompose> {
     const response = await this.#submit({ kind: 'read', text, kept }, text.source.length);
-    if (response.kind !== 'read') {
-      throw unexpected(response);
-    }
     return response.reading;
   }
 
   /** Removes the secrets from a file that an earlier version stored. @throws SwarmError like {@link read}. */
   async clean(source: string, variables: Readonly<Record<string, string>>): Promise<StoredText> {
     const response = await this.#submit({ kind: 'clean', source, variables }, source.length);
-    if (response.kind !== 'clean') {
-      throw unexpected(response);
-    }
     return response.stored;
   }
 
   /** Generates a Compose file for the objects of a stack. @throws SwarmError like {@link read}. */
   async export(stack: ExportInput): Promise<string> {
     const response = await this.#submit({ kind: 'export', stack }, 0);
-    if (response.kind !== 'export') {
-      throw unexpected(response);
-    }
     return response.source;
   }
 
@@ -80,7 +73,7 @@ export class ComposeReader {
     await worker?.terminate();
   }
 
-  async #submit(job: ComposeJob, size: number): Promise<ComposeResponse> {
+  async #submit<J extends ComposeJob>(job: J, size: number): Promise<ResponseTo<J>> {
     if (this.#queue.length >= QUEUE_LENGTH_MAX) {
       throw busy();
     }
@@ -96,7 +89,10 @@ export class ComposeReader {
     if (outcome instanceof SwarmError) {
       throw outcome;
     }
-    return outcome;
+    if (outcome.kind !== job.kind) {
+      throw unexpected(outcome);
+    }
+    return outcome as ResponseTo<J>;
   }
 
   #next(): void {

@@ -96,3 +96,16 @@ export async function writePipe(pipe: BytePipe, source: AsyncIterable<Uint8Array
     pipe.close();
   }
 }
+
+type StreamControls = Pick<BytePipe, 'onClose' | 'onDrain' | 'pause' | 'resume' | 'close'>;
+
+/** Delegates flow control and closing to `stream`, for adapters that convert only its data. */
+export function controlsOf(stream: StreamControls): StreamControls {
+  return {
+    onClose: (callback) => stream.onClose(callback),
+    onDrain: (callback) => stream.onDrain(callback),
+    pause: () => stream.pause(),
+    resume: () => stream.resume(),
+    close: () => stream.close(),
+  };
+}

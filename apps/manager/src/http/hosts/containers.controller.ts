@@ -1,7 +1,7 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import type { StreamItem } from '@skep/controlplane';
+import { unwrapNodeError, type StreamItem } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 import type { HostRequest } from '@skep/wire';
 
@@ -52,7 +52,7 @@ export class ContainersController {
     @Input() { params, query, body }: RequestOf<'stopContainer'>,
     @From() caller: Caller,
   ): Promise<ActionResponse> {
-    return this.#change(caller, query.node, { ask: 'stopContainer', ...params, ...timeoutOf(body) });
+    return this.#change(caller, query.node, { ask: 'stopContainer', ...params, ...body });
   }
 
   @Handles('restartContainer')
@@ -60,7 +60,7 @@ export class ContainersController {
     @Input() { params, query, body }: RequestOf<'restartContainer'>,
     @From() caller: Caller,
   ): Promise<ActionResponse> {
-    return this.#change(caller, query.node, { ask: 'restartContainer', ...params, ...timeoutOf(body) });
+    return this.#change(caller, query.node, { ask: 'restartContainer', ...params, ...body });
   }
 
   @Handles('removeContainer')
@@ -102,7 +102,7 @@ export class ContainersController {
         if (error === undefined) {
           resolve();
         } else {
-          reject(this.hosts.client.toNodeError(error));
+          reject(unwrapNodeError(error));
         }
       });
       channel.onItem((item: StreamItem) => {
@@ -128,10 +128,4 @@ export class ContainersController {
     });
     return { ...host, container };
   }
-}
-
-function timeoutOf(body: { readonly timeoutSeconds?: number | undefined } | undefined): {
-  readonly timeoutSeconds?: number;
-} {
-  return body?.timeoutSeconds === undefined ? {} : { timeoutSeconds: body.timeoutSeconds };
 }
