@@ -115,8 +115,8 @@ export class Database implements Executor {
   }
 
   /** Runs one statement and returns its rows. @throws SwarmError `unavailable` with the reason. */
-  rows<Row extends object>({ text, values }: Statement): Promise<Row[]> {
-    return this.#use(async ({ pool }) => (await pool.query<Row>(text, [...values])).rows);
+  rows<Row extends object>(statement: Statement): Promise<Row[]> {
+    return this.#use(({ pool }) => executorOf(pool).rows(statement));
   }
 
   /** Runs statements atomically. @throws SwarmError `unavailable` with the reason. */
@@ -135,10 +135,7 @@ export class Database implements Executor {
       let isDone = false;
       try {
         await client.query('BEGIN');
-        const value = await work({
-          rows: async <Row extends object>({ text, values }: Statement) =>
-            (await client.query<Row>(text, [...values])).rows,
-        });
+        const value = await work(executorOf(client));
         await client.query('COMMIT');
         isDone = true;
         return value;
@@ -161,10 +158,7 @@ export class Database implements Executor {
       signal.addEventListener('abort', end);
       try {
         signal.throwIfAborted();
-        return await work({
-          rows: async <Row extends object>({ text, values }: Statement) =>
-            (await client.query<Row>(text, [...values])).rows,
-        });
+        return await work(executorOf(client));
       } catch (error: unknown) {
         signal.throwIfAborted();
         throw error;
@@ -269,6 +263,13 @@ export class Database implements Executor {
       logger.warn({ reason: this.#reason }, 'failed to open the history database');
     }
   }
+}
+
+function executorOf(client: Pick<Pool, 'query'>): Executor {
+  return {
+    rows: async <Row extends object>({ text, values }: Statement) =>
+      (await client.query<Row>(text, [...values])).rows,
+  };
 }
 
 function poolOf(config: ClientConfig): Pool {

@@ -7,9 +7,8 @@ export interface HistoryPosition {
 }
 
 /** Returns the `next` cursor of a page if there are more items. */
-export function nextOf(items: readonly { readonly id: string }[], hasMore: boolean): { next?: string } {
-  const last = items.at(-1);
-  return hasMore && last !== undefined ? { next: last.id } : {};
+export function nextOf(last: string | number | undefined, hasMore: boolean): { next?: string } {
+  return hasMore && last !== undefined ? { next: String(last) } : {};
 }
 
 /** @throws SwarmError `invalid_argument`. */
@@ -21,6 +20,14 @@ export function parseCursor(text: string): HistoryPosition {
   return { logIndex: BigInt(match[1] ?? '0'), seq: Number(match[2]) };
 }
 
-export function badCursor(): SwarmError {
+/** Parses the cursor of a list of revisions. @throws SwarmError `invalid_argument`. */
+export function parseRevisionCursor(text: string): number {
+  if (!Number.isSafeInteger(Number(text))) {
+    throw badCursor();
+  }
+  return Number(text);
+}
+
+function badCursor(): SwarmError {
   return new SwarmError('invalid_argument', 'invalid cursor; use the one returned by the previous page');
 }

@@ -10,7 +10,7 @@ import { historyId } from '../views/views.ts';
 import type { Database } from './database.ts';
 import { historyCipherOf } from './encryption-policy.ts';
 import type { Prisma } from './generated/client.ts';
-import { badCursor, nextOf, parseCursor } from './history-cursor.ts';
+import { nextOf, parseCursor, parseRevisionCursor } from './history-cursor.ts';
 import { eventsOfStore, type EventQuery } from './store-events.ts';
 import { toTarget } from './stored-records.ts';
 
@@ -62,7 +62,7 @@ export class HistoryReader {
       message: row.message,
       ...(row.attributes === null ? {} : { attributes: row.attributes as Record<string, string> }),
     }));
-    return { items, ...nextOf(items, rows.length > limit), source: 'database' };
+    return { items, ...nextOf(items.at(-1)?.id, rows.length > limit), source: 'database' };
   }
 
   /** @throws SwarmError `unavailable` while there is no database. */
@@ -92,7 +92,7 @@ export class HistoryReader {
       ...('detailParts' in row ? { detailParts: row.detailParts as AuditDetailPart[] } : {}),
       requestId: row.requestId,
     }));
-    return { items, ...nextOf(items, rows.length > limit), source: 'database' };
+    return { items, ...nextOf(items.at(-1)?.id, rows.length > limit), source: 'database' };
   }
 
   /** Returns the services that an actor changed most recently. */
@@ -115,10 +115,7 @@ export class HistoryReader {
     query: RequestOf<'listServiceRevisions'>['query'],
   ): Promise<ResponseOf<'listServiceRevisions'>> {
     const limit = query.limit ?? LIMIT_DEFAULT;
-    const before = query.cursor === undefined ? undefined : Number(query.cursor);
-    if (before !== undefined && !Number.isSafeInteger(before)) {
-      throw badCursor();
-    }
+    const before = query.cursor === undefined ? undefined : parseRevisionCursor(query.cursor);
     const where = defined<Prisma.ServiceRevisionWhereInput>({
       clusterId: this.#clusterId(),
       serviceId,
@@ -142,8 +139,7 @@ export class HistoryReader {
       spec: ServiceSpec.parse(row.spec),
       ...(row.message === null ? {} : { message: row.message }),
     }));
-    const last = items.at(-1);
-    const next = rows.length > limit && last !== undefined ? { next: String(last.revision) } : {};
+    const next = nextOf(items.at(-1)?.revision, rows.length > limit);
     return { items, ...next, rev: this.controlPlane.appliedRev() };
   }
 
@@ -196,10 +192,7 @@ export class HistoryReader {
     query: RequestOf<'listStackRevisions'>['query'],
   ): Promise<ResponseOf<'listStackRevisions'>> {
     const limit = query.limit ?? LIMIT_DEFAULT;
-    const before = query.cursor === undefined ? undefined : Number(query.cursor);
-    if (before !== undefined && !Number.isSafeInteger(before)) {
-      throw badCursor();
-    }
+    const before = query.cursor === undefined ? undefined : parseRevisionCursor(query.cursor);
     const rows = await this.database.query((client) =>
       client.stackRevision.findMany({
         where: defined({
@@ -219,8 +212,7 @@ export class HistoryReader {
       deployedAtMs: row.at.getTime(),
       ...(row.message === null ? {} : { message: row.message }),
     }));
-    const last = items.at(-1);
-    const next = rows.length > limit && last !== undefined ? { next: String(last.revision) } : {};
+    const next = nextOf(items.at(-1)?.revision, rows.length > limit);
     return { items, ...next, rev: this.controlPlane.appliedRev() };
   }
 
@@ -288,10 +280,6 @@ function toDate(ms: number): Date {
   return new Date(Math.min(ms, 8.64e15));
 }
 
-function toActor(row: {
-  readonly actorName: string;
-  readonly actorFrom: string;
-  readonly actorVia: string;
-}): Actor {
+function toActor(row: Record<'actorName' | 'actorFrom' | 'actorVia', string>): Actor {
   return Actor.parse({ name: row.actorName, from: row.actorFrom, via: row.actorVia });
 }

@@ -1,7 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { ControlPlane } from '@skep/controlplane';
-import { errorMessage, type Clock } from '@skep/kernel';
+import { defined, errorMessage, type Clock } from '@skep/kernel';
 import type { SavedHistory } from '@skep/model';
 
 import { CLOCK, CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
@@ -45,11 +45,7 @@ export class HistorySaver {
       const { file, records, sinceMs, isComplete } = await this.database.transaction((tx) =>
         copyHistory(storedRecords(tx, clusterId, historyCipherOf(this.controlPlane)), limits),
       );
-      const metadata = {
-        ...(sinceMs === undefined ? {} : { sinceMs }),
-        ...(isComplete ? {} : { isCut: true }),
-      };
-      return { file, saved: { records, ...metadata } };
+      return { file, saved: defined({ records, sinceMs, isCut: isComplete ? undefined : true }) };
     } catch (error) {
       return { saved: { records: 0, error: errorMessage(error) } };
     }

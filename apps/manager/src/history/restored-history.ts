@@ -142,13 +142,13 @@ interface Files {
 }
 
 function filesIn(folder: string): Files {
-  const [history = '', encrypted = '', begun = '', settled = ''] = [
-    'zst',
-    'encrypted',
-    'begun',
-    'settled',
-  ].map((extension) => join(folder, `restored-history.${extension}`));
-  return { history, encrypted, begun, settled };
+  const file = (extension: string): string => join(folder, `restored-history.${extension}`);
+  return {
+    history: file('zst'),
+    encrypted: file('encrypted'),
+    begun: file('begun'),
+    settled: file('settled'),
+  };
 }
 
 /** Removes the index files first, because the history is ignored without them. */

@@ -28,7 +28,7 @@ export function eventsOfStore(
     .filter(({ target }) => changedBy === undefined || changedServices.has(target.id ?? ''))
     .reverse();
   const items = found.slice(0, limit);
-  return { items, ...nextOf(items, found.length > limit), source: 'store' };
+  return { items, ...nextOf(items.at(-1)?.id, found.length > limit), source: 'store' };
 }
 
 function matchesEvent(event: EventView, query: EventQuery): boolean {

@@ -4,6 +4,7 @@ import type { FieldProblem } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
 import type { ServiceSpec } from '@skep/model';
+import { withImage } from '@skep/orchestrator/control/service';
 import type { ReadTx } from '@skep/store';
 
 import {
@@ -55,14 +56,8 @@ export class ImagePins {
    * @throws SwarmError `failed_precondition` for an ambiguous name.
    */
   pinned(tx: ReadTx, spec: ServiceSpec, before?: ServiceSpec): ServiceSpec {
-    const { container } = spec.task;
-    if (before !== undefined && imageOf(before) === container.image) {
-      return spec;
-    }
-    const image = this.#resolve(tx, spec, before);
-    return image === container.image
-      ? spec
-      : { ...spec, task: { ...spec.task, container: { ...container, image } } };
+    const isUnchanged = before !== undefined && imageOf(before) === imageOf(spec);
+    return isUnchanged ? spec : withImage(spec, this.#resolve(tx, spec, before));
   }
 
   /** Returns the image of each service of a stack. A deploy resolves every name again. */

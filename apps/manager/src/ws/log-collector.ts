@@ -4,7 +4,7 @@ import type { ControlPlane, StreamChannel, StreamItem } from '@skep/controlplane
 import { defined, errorMessage } from '@skep/kernel';
 
 import { CONTROL_PLANE } from '../core/tokens.ts';
-import { LogSources, type LogSource, type LogTask } from './log-sources.ts';
+import { LogSources, type LogOptions, type LogSource, type LogTask } from './log-sources.ts';
 
 type Line = ResponseOf<'getLogs'>['lines'][number];
 
@@ -32,35 +32,17 @@ export class LogCollector {
         previous: query.previous,
       }),
     );
-    const tail = query.tail ?? TAIL_DEFAULT;
+    const { tail = TAIL_DEFAULT, stdout = true, stderr = true, sinceMs, untilMs } = query;
+    const options = defined<LogOptions>({ follow: false, tail, stdout, stderr, sinceMs, untilMs });
     const batch = new LogBatch(this.sources);
-    await Promise.all(sources.map((source) => this.#read(source, { query, tail, batch })));
+    await Promise.all(sources.map((source) => this.#read(source, options, batch)));
     return batch.result(tail);
   }
 
-  async #read(
-    source: LogSource,
-    {
-      query,
-      tail,
-      batch,
-    }: { readonly query: RequestOf<'getLogs'>['query']; readonly tail: number; readonly batch: LogBatch },
-  ): Promise<void> {
+  async #read(source: LogSource, options: LogOptions, batch: LogBatch): Promise<void> {
     let channel: StreamChannel;
     try {
-      channel = await this.controlPlane.openStream(
-        this.sources.request(
-          source,
-          defined({
-            follow: false,
-            tail,
-            stdout: query.stdout ?? true,
-            stderr: query.stderr ?? true,
-            sinceMs: query.sinceMs,
-            untilMs: query.untilMs,
-          }),
-        ),
-      );
+      channel = await this.controlPlane.openStream(this.sources.request(source, options));
     } catch (error: unknown) {
       batch.failed(source, errorMessage(error));
       return;

@@ -137,10 +137,15 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
 
 /** Pins the digest only if the image name matches, because another update may have raced with the request. */
 function withPinnedImage(spec: ServiceSpec, image: string | undefined): ServiceSpec {
-  const { container } = spec.task;
-  return image?.startsWith(`${container.image}@`) === true
-    ? { ...spec, task: { ...spec.task, container: { ...container, image } } }
-    : spec;
+  return image?.startsWith(`${spec.task.container.image}@`) === true ? withImage(spec, image) : spec;
+}
+
+/** Returns the same spec object if it already has this image. */
+export function withImage(spec: ServiceSpec, image: string): ServiceSpec {
+  const { task } = spec;
+  return image === task.container.image
+    ? spec
+    : { ...spec, task: { ...task, container: { ...task.container, image } } };
 }
 
 /**

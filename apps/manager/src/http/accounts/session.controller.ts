@@ -55,7 +55,7 @@ export class SessionController {
       }
       throw error;
     });
-    return this.#signedIn(await this.sessions.open(user, context), { request, response });
+    return this.#signedIn(await this.sessions.open(user, context), request, response);
   }
 
   @Handles('createSetupToken')
@@ -69,7 +69,7 @@ export class SessionController {
     @Req() request: Request,
     @Res({ passthrough: true }) response: Response,
   ): Promise<MeView> {
-    return this.#signedIn(await this.sessions.signIn(body, contextOf(request)), { request, response });
+    return this.#signedIn(await this.sessions.signIn(body, contextOf(request)), request, response);
   }
 
   @Handles('choosePassword')
@@ -85,7 +85,7 @@ export class SessionController {
       }
       throw error;
     });
-    return this.#signedIn(await this.sessions.open(user, context), { request, response });
+    return this.#signedIn(await this.sessions.open(user, context), request, response);
   }
 
   @Handles('signOut')
@@ -127,10 +127,7 @@ export class SessionController {
     });
   }
 
-  #signedIn(
-    session: OpenedSession,
-    { request, response }: { readonly request: Request; readonly response: Response },
-  ): MeView {
+  #signedIn(session: OpenedSession, request: Request, response: Response): MeView {
     const { isSecure } = contextOf(request);
     const { cookie, maxAgeSeconds, principal } = session;
     response.setHeader('set-cookie', formatSessionCookie({ isSecure, value: cookie, maxAgeSeconds }));

@@ -23,7 +23,9 @@ const ExtraSettings = Cluster.pick({
   restrictLoopback: true,
   maskSensitiveValues: true,
   caForceRotate: true,
-}).extend({ deployerPermissions: Cluster.shape.deployerRights });
+})
+  .extend({ deployerPermissions: Cluster.shape.deployerRights })
+  .strip();
 
 function settingsOf({
   spec,
@@ -55,21 +57,10 @@ export class ClusterController {
     @Input() { query, body }: RequestOf<'patchCluster'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'patchCluster'>> {
-    const {
-      deployerPermissions,
-      volumeFailover,
-      restrictLoopback,
-      maskSensitiveValues,
-      caForceRotate,
-      ...patch
-    } = body;
-    const { deployerPermissions: deployerRights, ...extra } = validateValue(ExtraSettings, {
-      deployerPermissions,
-      volumeFailover,
-      restrictLoopback,
-      maskSensitiveValues,
-      caForceRotate,
-    });
+    const { deployerPermissions: deployerRights, ...extra } = validateValue(ExtraSettings, body);
+    const patch = Object.fromEntries(
+      Object.entries(body).filter(([key]) => !Object.hasOwn(ExtraSettings.shape, key)),
+    );
     const before = settingsOf(this.get());
     const { rev } = await this.writer.write<Cluster>(
       caller,

@@ -3,7 +3,6 @@ import type { Readable } from 'node:stream';
 
 import { Controller, Inject, Req, Res, StreamableFile } from '@nestjs/common';
 import { VolumeIndex, assertNotInTransfer, canTransfer } from '@skep/orchestrator';
-import type { HostStreamOpen } from '@skep/wire';
 import type { Request, Response } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
@@ -74,30 +73,20 @@ export class VolumesController {
 
   @Handles('downloadVolumeFile')
   download(
-    @Input() { params, query }: RequestOf<'downloadVolumeFile'>,
+    @Input() input: RequestOf<'downloadVolumeFile'>,
     @From() caller: Caller,
     @Res({ passthrough: true }) response: Response,
   ): Promise<StreamableFile> {
-    const path = normalizePath(query.path);
-    return this.#send(caller, response, {
-      node: query.node,
-      open: { kind: 'readFile', volume: params.volume, path, asTar: false },
-      fileName: posix.basename(path),
-    });
+    return this.#download(input, caller, response, { asTar: false });
   }
 
   @Handles('downloadVolume')
   downloadAll(
-    @Input() { params, query }: RequestOf<'downloadVolume'>,
+    @Input() input: RequestOf<'downloadVolume'>,
     @From() caller: Caller,
     @Res({ passthrough: true }) response: Response,
   ): Promise<StreamableFile> {
-    const path = normalizePath(query.path);
-    return this.#send(caller, response, {
-      node: query.node,
-      open: { kind: 'readFile', volume: params.volume, path, asTar: true },
-      fileName: `${posix.basename(path) || params.volume}.tar`,
-    });
+    return this.#download(input, caller, response, { asTar: true });
   }
 
   @Handles('uploadVolumeFile')
@@ -133,31 +122,22 @@ export class VolumesController {
   }
 
   /** Streams a download. It is audited before the first byte is sent. */
-  async #send(
+  async #download(
+    { params: { volume }, query }: RequestOf<'downloadVolume' | 'downloadVolumeFile'>,
     caller: Caller,
     response: Response,
-    {
-      node,
-      open,
-      fileName,
-    }: {
-      readonly node: string;
-      readonly open: Extract<HostStreamOpen, { kind: 'readFile' }>;
-      readonly fileName: string;
-    },
+    { asTar }: { readonly asTar: boolean },
   ): Promise<StreamableFile> {
-    const host = this.hosts.resolveNode(node);
-    const content = await this.hosts.client.read(host.nodeId, open);
+    const host = this.hosts.resolveNode(query.node);
+    const path = normalizePath(query.path);
+    const fileName = asTar ? `${posix.basename(path) || volume}.tar` : posix.basename(path);
+    const content = await this.hosts.client.read(host.nodeId, { kind: 'readFile', volume, path, asTar });
     response.once('close', () => content.destroy());
     if (response.destroyed) {
       content.destroy();
     }
     await waitForFirstChunk(content);
-    await this.hosts.audit(caller, host, {
-      action: 'volume.read',
-      target: targetOf(open.volume),
-      detail: open.path,
-    });
+    await this.hosts.audit(caller, host, { action: 'volume.read', target: targetOf(volume), detail: path });
     if (content.errored !== null) {
       // The node disconnected in the meantime, and nothing has been sent yet.
       throw content.errored;

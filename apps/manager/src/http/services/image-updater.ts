@@ -5,6 +5,7 @@ import { coded } from '@skep/controlplane/audit';
 import { SwarmError } from '@skep/kernel';
 import type { Service, Task } from '@skep/model';
 import { resolveService } from '@skep/orchestrator/control/resolve';
+import { withImage } from '@skep/orchestrator/control/service';
 import type { ReadTx } from '@skep/store';
 
 import { HostsService, unavailableReason } from '../../agents/hosts.service.ts';
@@ -67,8 +68,7 @@ export class ImageUpdater {
               `the image of service ${spec.name} changed during the request; try again`,
             );
           }
-          const container = { ...spec.task.container, image };
-          return { ...spec, task: { ...spec.task, container } };
+          return withImage(spec, image);
         },
       },
       caller,

@@ -2,6 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import { isDeepEqual } from '@skep/kernel';
 import type { Service, ServiceSpec } from '@skep/model';
+import { withImage } from '@skep/orchestrator/control/service';
 import type { ReadTx } from '@skep/store';
 
 import { HostsService } from '../../agents/hosts.service.ts';
@@ -52,9 +53,7 @@ export class RollbackImages {
         .resolveDigest({ service, tag, resolverNode }, QUERY_TIMEOUT_MS)
         .catch(() => undefined),
     ]);
-    return ran === undefined || now === undefined || ran === now
-      ? spec
-      : { ...spec, task: { ...spec.task, container: { ...container, image: `${tag}@${ran}` } } };
+    return ran === undefined || now === undefined || ran === now ? spec : withImage(spec, `${tag}@${ran}`);
   }
 
   async #digestThatRan(tasks: readonly PastTask[]): Promise<string | undefined> {

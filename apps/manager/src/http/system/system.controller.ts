@@ -4,12 +4,12 @@ import type { Request, Response } from 'express';
 import { API_PREFIX, toOpenApi, type HealthView } from '@skep/contract';
 
 import { assertAccess } from '../../access/authorization.ts';
-import { actorOf } from '../../access/principal.ts';
+import { actorOf, type Principal } from '../../access/principal.ts';
 import { AUDIT_PATH, AuditLog, parseNote } from '../../audit/audit-log.ts';
 import { Authenticator } from '../../auth/authenticator.ts';
 import { HealthService } from '../../health/health.service.ts';
 import { Handles } from '../../request/endpoint.decorator.ts';
-import { contextOf } from '../../request/request-context.ts';
+import { contextOf, type RequestContext } from '../../request/request-context.ts';
 import { unknownRoute } from '../../request/unknown-route.ts';
 import { EXEC_AUDIT_PATH, ExecAuditor } from '../../ws/exec-auditor.ts';
 import { MetricsService } from './metrics.service.ts';
@@ -78,11 +78,7 @@ export class SystemController {
   /** Writes an audit entry that a follower forwarded. */
   @Post(AUDIT_PATH.slice(1))
   async audit(@Req() request: Request, @Res() response: Response): Promise<void> {
-    const context = contextOf(request);
-    const principal = this.authenticator.authenticate(request);
-    if (!context.isForwarded || principal === undefined) {
-      throw unknownRoute();
-    }
+    const { principal, context } = this.#forwardedBy(request);
     await this.auditLog.write(actorOf(principal), context.requestId, parseNote(request.query));
     response.status(204).end();
   }
@@ -95,12 +91,18 @@ export class SystemController {
     @Query('program') program: string,
     @Res() response: Response,
   ): Promise<void> {
+    const { principal, context } = this.#forwardedBy(request);
+    await this.auditor.write({ principal, context }, taskId, program);
+    response.status(204).end();
+  }
+
+  /** Internal routes do not exist for a request that no follower forwarded. */
+  #forwardedBy(request: Request): { principal: Principal; context: RequestContext } {
     const context = contextOf(request);
     const principal = this.authenticator.authenticate(request);
     if (!context.isForwarded || principal === undefined) {
       throw unknownRoute();
     }
-    await this.auditor.write({ principal, context }, taskId, program);
-    response.status(204).end();
+    return { principal, context };
   }
 }

@@ -35,16 +35,9 @@ export class RestoresController {
   ) {}
 
   @Handles('startVolumeRestore')
-  start(
-    @Input() { body }: RequestOf<'startVolumeRestore'>,
+  async start(
+    @Input() { body }: Pick<RequestOf<'startVolumeRestore'>, 'body'>,
     @From() caller: Caller,
-  ): Promise<ResponseOf<'startVolumeRestore'>> {
-    return this.#start(body, caller);
-  }
-
-  async #start(
-    body: RequestOf<'startVolumeRestore'>['body'],
-    caller: Caller,
   ): Promise<ResponseOf<'startVolumeRestore'>> {
     const copies = await this.controlPlane.backups.listCopies();
     const { value, rev } = await this.writer.write(
@@ -68,7 +61,7 @@ export class RestoresController {
   ): Promise<ResponseOf<'restoreVolume'>> {
     const { volume, node, backup, toNode, toVolume } = request.body;
     const key = JSON.stringify([volume, node, backup, toNode, toVolume]);
-    const item = this.#followed.get(key) ?? (await this.#start(request.body, caller)).item;
+    const item = this.#followed.get(key) ?? (await this.start(request, caller)).item;
     this.#followed.set(key, item);
     [...this.#followed.keys()].slice(0, -FOLLOWED_MAX).forEach((oldest) => this.#followed.delete(oldest));
     const transfer = await this.#waitForEnd(item.id);

@@ -11,7 +11,7 @@ import type { WriteTx } from '@skep/store';
 
 import type { ControlEnv } from '../env.ts';
 import { resolveServiceSpec } from '../service-spec.ts';
-import { createService, isRetryable, updateService } from '../service.ts';
+import { createService, isRetryable, updateService, withImage } from '../service.ts';
 
 const DIGEST_LENGTH = 16;
 
@@ -78,13 +78,6 @@ function withDefaultRestart(spec: ServiceSpec, existing: Service | undefined): S
 }
 
 const imageOf = ({ task }: ServiceSpec): string => task.container.image;
-
-function withImage(spec: ServiceSpec, image: string): ServiceSpec {
-  const { task } = spec;
-  return image === imageOf(spec)
-    ? spec
-    : { ...spec, task: { ...task, container: { ...task.container, image } } };
-}
 
 /** Applies the new digest of the file's image, unless the service was manually switched to another image. */
 function withNewBuild(current: ServiceSpec, file: ServiceSpec, image: string): ServiceSpec {
