@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { releaseMemoryWhenIdle } from './memory-trimming.ts';
 
 /** A fake process. `tick` runs one check and returns the actions that it triggered. */
-function fakeProcess(): { readonly look: (busyShare: number) => string; readonly stop: () => void } {
+function fakeProcess(): { readonly tick: (busyShare: number) => string; readonly stop: () => void } {
   let actions = '';
   let share = 0;
   let tick: () => void = () => undefined;
@@ -23,7 +23,7 @@ function fakeProcess(): { readonly look: (busyShare: number) => string; readonly
     },
   });
   return {
-    look: (busyShare) => {
+    tick: (busyShare) => {
       actions = '';
       share = busyShare;
       tick();
@@ -36,25 +36,25 @@ function fakeProcess(): { readonly look: (busyShare: number) => string; readonly
 const runTicks = (tick: (share: number) => string, shares: readonly number[]): string[] => shares.map(tick);
 
 test('releases memory once after a burst has ended', () => {
-  const { look: tick } = fakeProcess();
+  const { tick } = fakeProcess();
   // Process start-up counts as a burst.
   expect(runTicks(tick, [0.6, 0.01, 0.01, 0.01])).toEqual(['', 'collect', 'enough trim', '']);
   expect(runTicks(tick, [0.3, 0.4, 0.04, 0.01, 0.01])).toEqual(['', '', 'collect', 'enough trim', '']);
 });
 
 test('stops collecting when new work starts, and collects again after it', () => {
-  const { look: tick } = fakeProcess();
+  const { tick } = fakeProcess();
   expect(runTicks(tick, [0.01, 0.6, 0.01, 0.01])).toEqual(['collect', 'enough', 'collect', 'enough trim']);
 });
 
 test('releases memory periodically while idle', () => {
-  const { look: tick } = fakeProcess();
+  const { tick } = fakeProcess();
   const actions = Array.from({ length: 200 }, () => tick(0.02)).filter((one) => one === 'collect');
   expect(actions).toHaveLength(4);
 });
 
 test('does nothing after it is stopped', () => {
-  const { look: tick, stop } = fakeProcess();
+  const { tick, stop } = fakeProcess();
   stop();
   expect(tick(0.01)).toBe('');
 });

@@ -31,7 +31,7 @@ function cookieOf(headers: Headers): string {
 
 async function setUp(): Promise<string> {
   const { token } = await server.local().call('createSetupToken');
-  const response = await server.ask('POST', '/api/v1/bootstrap/setup', {
+  const response = await server.request('POST', '/api/v1/bootstrap/setup', {
     body: { token, username: 'admin', password: PASSWORD },
   });
   expect(response.status).toBe(201);
@@ -40,22 +40,24 @@ async function setUp(): Promise<string> {
 
 describe('setup link', () => {
   test('creates the first administrator once and signs them in', async () => {
-    expect((await server.ask('GET', '/api/v1/bootstrap')).json).toMatchObject({ state: 'setup' });
+    expect((await server.request('GET', '/api/v1/bootstrap')).json).toMatchObject({ state: 'setup' });
     const { token, url } = await server.local().call('createSetupToken');
     expect(url).toContain(`/setup#token=${token}`);
     const body = { token, username: 'admin', password: PASSWORD };
-    const first = await server.ask('POST', '/api/v1/bootstrap/setup', { body });
+    const first = await server.request('POST', '/api/v1/bootstrap/setup', { body });
     expect(first.status).toBe(201);
     expect(first.headers.get('set-cookie')).toMatch(/^sid=\S+; Path=\/; HttpOnly; SameSite=Strict/);
-    const again = await server.ask('POST', '/api/v1/bootstrap/setup', { body: { ...body, username: 'two' } });
+    const again = await server.request('POST', '/api/v1/bootstrap/setup', {
+      body: { ...body, username: 'two' },
+    });
     expect([again.status, server.problem(again).code]).toEqual([401, 'unauthenticated']);
-    expect((await server.ask('GET', '/api/v1/bootstrap')).json).toMatchObject({ state: 'ready' });
-    const me = await server.ask('GET', '/api/v1/me', { headers: { cookie: cookieOf(first.headers) } });
+    expect((await server.request('GET', '/api/v1/bootstrap')).json).toMatchObject({ state: 'ready' });
+    const me = await server.request('GET', '/api/v1/me', { headers: { cookie: cookieOf(first.headers) } });
     expect(me.json).toMatchObject({ principal: 'user:admin', role: 'admin', via: 'session' });
   });
 
   test('can be created only on a manager host', async () => {
-    const response = await server.ask('POST', '/api/v1/bootstrap/setup-token', {
+    const response = await server.request('POST', '/api/v1/bootstrap/setup-token', {
       headers: await server.bearer(),
     });
     expect(response.status).toBe(403);
@@ -63,7 +65,7 @@ describe('setup link', () => {
 
   test('rejects a short password and names the field', async () => {
     const { token } = await server.local().call('createSetupToken');
-    const response = await server.ask('POST', '/api/v1/bootstrap/setup', {
+    const response = await server.request('POST', '/api/v1/bootstrap/setup', {
       body: { token, username: 'admin', password: 'short' },
     });
     expect(server.problem(response).errors).toMatchObject([{ path: 'password' }]);
@@ -74,22 +76,22 @@ describe('setup link', () => {
 describe('sessions', () => {
   test('signing out invalidates the session on the server', async () => {
     const cookie = await setUp();
-    const signOut = await server.ask('DELETE', '/api/v1/session', { headers: { cookie, ...CONSOLE } });
+    const signOut = await server.request('DELETE', '/api/v1/session', { headers: { cookie, ...CONSOLE } });
     expect(signOut.status).toBe(204);
     expect(signOut.headers.get('set-cookie')).toContain('Max-Age=0');
-    expect((await server.ask('GET', '/api/v1/me', { headers: { cookie } })).status).toBe(401);
+    expect((await server.request('GET', '/api/v1/me', { headers: { cookie } })).status).toBe(401);
   });
 
   test('rejects cross-site writes', async () => {
     const cookie = await setUp();
     const path = '/api/v1/cluster';
     const body = { name: 'mine' };
-    const bare = await server.ask('PATCH', path, { body, headers: { cookie } });
-    const foreign = await server.ask('PATCH', path, {
+    const bare = await server.request('PATCH', path, { body, headers: { cookie } });
+    const foreign = await server.request('PATCH', path, {
       body,
       headers: { cookie, ...CONSOLE, origin: 'https://evil.example' },
     });
-    const own = await server.ask('PATCH', path, {
+    const own = await server.request('PATCH', path, {
       body,
       headers: { cookie, ...CONSOLE, origin: server.origin },
     });
@@ -98,11 +100,11 @@ describe('sessions', () => {
 
   test('a password change requires the current password and revokes other sessions', async () => {
     const cookie = await setUp();
-    const other = await server.ask('POST', '/api/v1/session', {
+    const other = await server.request('POST', '/api/v1/session', {
       body: { username: 'admin', password: PASSWORD },
     });
     const change = (current: string): Promise<{ status: number }> =>
-      server.ask('PATCH', '/api/v1/me', {
+      server.request('PATCH', '/api/v1/me', {
         headers: { cookie, ...CONSOLE },
         body: { password: { current, new: 'another long password' } },
       });
@@ -110,7 +112,7 @@ describe('sessions', () => {
     expect((await change(PASSWORD)).status).toBe(200);
     const after = await Promise.all(
       [cookie, cookieOf(other.headers)].map((one) =>
-        server.ask('GET', '/api/v1/me', { headers: { cookie: one } }),
+        server.request('GET', '/api/v1/me', { headers: { cookie: one } }),
       ),
     );
     expect(after.map(({ status }) => status)).toEqual([200, 401]);
@@ -122,7 +124,7 @@ describe('sessions', () => {
       cluster.first.view((tx) => tx.list('session')[0]!);
     const before = session().expiresAtMs - 120_000;
     cluster.commit((tx) => tx.patch('session', session().id, { expiresAtMs: before }));
-    await server.ask('GET', '/api/v1/me', { headers: { cookie } });
+    await server.request('GET', '/api/v1/me', { headers: { cookie } });
     await until('the session is extended', () => session().expiresAtMs > before);
   });
 
@@ -130,7 +132,7 @@ describe('sessions', () => {
     await setUp();
     const statuses: number[] = [];
     for (let index = 0; index < 8; index += 1) {
-      const response = await server.ask('POST', '/api/v1/session', {
+      const response = await server.request('POST', '/api/v1/session', {
         body: { username: 'admin', password: `wrong ${String(index)}` },
       });
       statuses.push(response.status);
@@ -146,7 +148,7 @@ describe('sessions', () => {
     const cookie = await setUp();
     const statuses: number[] = [];
     for (let index = 0; index < 7; index += 1) {
-      const response = await server.ask('PATCH', '/api/v1/me', {
+      const response = await server.request('PATCH', '/api/v1/me', {
         headers: { cookie, ...CONSOLE },
         body: { password: { current: `wrong ${String(index)}`, new: 'another long password' } },
       });
@@ -160,7 +162,7 @@ describe('sessions', () => {
     await setUp();
     const [unknown, wrong] = await Promise.all(
       ['nobody', 'admin'].map((username) =>
-        server.ask('POST', '/api/v1/session', { body: { username, password: 'not the password' } }),
+        server.request('POST', '/api/v1/session', { body: { username, password: 'not the password' } }),
       ),
     );
     expect(server.problem(unknown!).detail).toBe(server.problem(wrong!).detail);
@@ -171,9 +173,9 @@ describe('users', () => {
   const NEW_PASSWORD = 'a password of their own';
   const user = (name: string) => server.local().call('getUser', { params: { user: name } });
   const setPassword = (token: string, password = NEW_PASSWORD) =>
-    server.ask('POST', '/api/v1/session/password-link', { body: { token, password } });
+    server.request('POST', '/api/v1/session/password-link', { body: { token, password } });
   const signIn = (username: string, password: string) =>
-    server.ask('POST', '/api/v1/session', { body: { username, password } });
+    server.request('POST', '/api/v1/session', { body: { username, password } });
 
   test('reports the last sign-in and the number of open sessions', async () => {
     await server.local().call('createUser', { body: { name: 'ada', role: 'viewer', password: PASSWORD } });
@@ -239,12 +241,12 @@ describe('users', () => {
     await signIn('admin', PASSWORD);
     await signIn('admin', PASSWORD);
     const own = { headers: { cookie, ...CONSOLE } };
-    const response = await server.ask('DELETE', '/api/v1/users/admin/sessions', own);
+    const response = await server.request('DELETE', '/api/v1/users/admin/sessions', own);
     expect([response.status, response.json]).toMatchObject([200, { item: { name: 'admin', sessions: 1 } }]);
-    expect((await server.ask('GET', '/api/v1/me', own)).status).toBe(200);
+    expect((await server.request('GET', '/api/v1/me', own)).status).toBe(200);
     const { item } = await server.local().call('endUserSessions', { params: { user: 'admin' } });
     expect(item.sessions).toBe(0);
-    expect((await server.ask('GET', '/api/v1/me', own)).status).toBe(401);
+    expect((await server.request('GET', '/api/v1/me', own)).status).toBe(401);
   });
 });
 
@@ -263,7 +265,7 @@ describe('roles', () => {
       }
       const path = `/api/v1${endpoint.path.replace(/:\w+/g, 'none')}`;
       const body = endpoint.method === 'GET' ? {} : { raw: '"no"' };
-      const response = await server.ask(endpoint.method, path, { headers, ...body });
+      const response = await server.request(endpoint.method, path, { headers, ...body });
       const isAllowed = endpoint.access === 'signed-in' || granted.includes(endpoint.access);
       expect([operation, response.status === 403]).toEqual([operation, !isAllowed]);
     }
@@ -272,7 +274,10 @@ describe('roles', () => {
   test('every non-public endpoint requires authentication', async () => {
     for (const endpoint of Object.values<Endpoint>(ENDPOINTS)) {
       if (endpoint.access !== 'public') {
-        const response = await server.ask(endpoint.method, `/api/v1${endpoint.path.replace(/:\w+/g, 'x')}`);
+        const response = await server.request(
+          endpoint.method,
+          `/api/v1${endpoint.path.replace(/:\w+/g, 'x')}`,
+        );
         expect([endpoint.path, response.status]).toEqual([endpoint.path, 401]);
       }
     }
@@ -293,7 +298,7 @@ describe('roles', () => {
 describe('API tokens', () => {
   test("cannot exceed their owner's role and stop working when removed", async () => {
     const deployer = await server.bearer('deployer');
-    const more = await server.ask('POST', '/api/v1/tokens', {
+    const more = await server.request('POST', '/api/v1/tokens', {
       headers: deployer,
       body: { name: 'up', role: 'admin', days: 1 },
     });
@@ -303,11 +308,11 @@ describe('API tokens', () => {
       body: { name: 'ci', role: 'viewer', days: 1 },
     });
     const headers = { authorization: `Bearer ${token}` };
-    expect((await server.ask('GET', '/api/v1/me', { headers })).json).toMatchObject({
+    expect((await server.request('GET', '/api/v1/me', { headers })).json).toMatchObject({
       principal: 'token:ci',
     });
     await client.call('removeToken', { params: { token: item.id } });
-    expect((await server.ask('GET', '/api/v1/me', { headers })).status).toBe(401);
+    expect((await server.request('GET', '/api/v1/me', { headers })).status).toBe(401);
   });
 
   test('cannot create tokens or remove other tokens', async () => {
@@ -324,17 +329,17 @@ describe('API tokens', () => {
     expect(new Set([admin, viewer, other].map(({ item }) => item.ownerId)).size).toBe(3);
     expect(viewer.item.ownerName).toBe('local');
     await expect(createToken('V', 'viewer')).rejects.toMatchObject({ code: 'name_conflict' });
-    const created = await server.ask('POST', '/api/v1/tokens', {
+    const created = await server.request('POST', '/api/v1/tokens', {
       headers: admin.headers,
       body: { name: 'more', role: 'viewer', days: 1 },
     });
     expect([created.status, server.problem(created).code]).toEqual([403, 'permission_denied']);
-    const listed = await server.ask('GET', '/api/v1/tokens', { headers: viewer.headers });
+    const listed = await server.request('GET', '/api/v1/tokens', { headers: viewer.headers });
     expect(listed.json).toMatchObject({ items: [{ name: 'v' }] });
     const removed = [
-      await server.ask('DELETE', admin.path, { headers: viewer.headers }),
-      await server.ask('DELETE', viewer.path, { headers: admin.headers }),
-      await server.ask('DELETE', viewer.path, { headers: viewer.headers }),
+      await server.request('DELETE', admin.path, { headers: viewer.headers }),
+      await server.request('DELETE', viewer.path, { headers: admin.headers }),
+      await server.request('DELETE', viewer.path, { headers: viewer.headers }),
     ];
     expect(removed.map(({ status }) => status)).toEqual([404, 403, 200]);
   });
@@ -356,8 +361,8 @@ describe('API tokens', () => {
       }
     });
     const headers = { authorization: 'Bearer old-viewer' };
-    expect((await server.ask('DELETE', '/api/v1/tokens/old-admin', { headers })).status).toBe(404);
-    expect((await server.ask('GET', '/api/v1/tokens', { headers })).json).toMatchObject({
+    expect((await server.request('DELETE', '/api/v1/tokens/old-admin', { headers })).status).toBe(404);
+    expect((await server.request('GET', '/api/v1/tokens', { headers })).json).toMatchObject({
       items: [{ id: 'old-viewer' }],
     });
   });
@@ -367,15 +372,17 @@ describe('API tokens', () => {
       .local()
       .call('createToken', { body: { name: 'old', role: 'viewer', days: 1 } });
     cluster.commit((tx) => tx.patch('apiToken', item.id, { expiresAtMs: 1 }));
-    const expired = await server.ask('GET', '/api/v1/me', { headers: { authorization: `Bearer ${token}` } });
-    const malformed = await server.ask('GET', '/api/v1/me', { headers: { authorization: 'Basic eDp5' } });
+    const expired = await server.request('GET', '/api/v1/me', {
+      headers: { authorization: `Bearer ${token}` },
+    });
+    const malformed = await server.request('GET', '/api/v1/me', { headers: { authorization: 'Basic eDp5' } });
     expect(server.problem(expired).detail).toContain('has expired');
     expect(server.problem(malformed).detail).toContain('Bearer');
   });
 });
 
 test('sets nosniff and rejects an unknown Host header', async () => {
-  const response = await server.ask('GET', '/api/v1/bootstrap');
+  const response = await server.request('GET', '/api/v1/bootstrap');
   expect(response.headers.get('x-content-type-options')).toBe('nosniff');
   expect(response.headers.get('strict-transport-security')).toBeNull();
   const status = await new Promise((resolve) => {
@@ -389,7 +396,7 @@ test('sets nosniff and rejects an unknown Host header', async () => {
 
 test('audits denied writes', async () => {
   const headers = await server.bearer('viewer');
-  await server.ask('DELETE', '/api/v1/services/web', { headers });
+  await server.request('DELETE', '/api/v1/services/web', { headers });
   const records = () => cluster.first.historyAfter(0).map(({ record }) => record);
   await until('the refusal is recorded', () =>
     records().some((record) => record.type === 'audit' && record.outcome === 'denied'),

@@ -102,7 +102,7 @@ describe('invalid input', () => {
     for (const [index, ref] of refs.slice(0, endpoint.path.includes(':') ? refs.length : 1).entries()) {
       const path = `/api/v1${endpoint.path.replace(/:\w+/g, encodeURI(ref))}`;
       for (const raw of endpoint.method === 'GET' || index > 0 ? [undefined] : invalidBodies) {
-        const response = await server.ask(
+        const response = await server.request(
           endpoint.method,
           `${path}?limit=zz&nope=1`,
           defined({
@@ -120,7 +120,7 @@ describe('invalid input', () => {
   });
 
   test('reports the line and column of malformed JSON', async () => {
-    const response = await server.ask('POST', '/api/v1/services', {
+    const response = await server.request('POST', '/api/v1/services', {
       raw: '{"name": "web",\n  oops}',
       headers: admin,
     });
@@ -129,7 +129,7 @@ describe('invalid input', () => {
   });
 
   test('rejects a body over 4 MiB', async () => {
-    const response = await server.ask('POST', '/api/v1/services', {
+    const response = await server.request('POST', '/api/v1/services', {
       raw: `"${'x'.repeat(10_000_000)}"`,
       headers: admin,
     });
@@ -137,7 +137,7 @@ describe('invalid input', () => {
   });
 
   test('names each invalid field, including unknown keys', async () => {
-    const response = await server.ask('POST', '/api/v1/services', {
+    const response = await server.request('POST', '/api/v1/services', {
       headers: admin,
       body: { ...WEB, name: 'no spaces', replica: 1, mode: { type: 'replicated', replicas: -1 } },
     });
@@ -150,7 +150,7 @@ describe('invalid input', () => {
   });
 
   test('returns 404 for an unknown path', async () => {
-    const response = await server.ask('GET', '/api/v1/nothing', { headers: admin });
+    const response = await server.request('GET', '/api/v1/nothing', { headers: admin });
     expect([response.status, server.problem(response).code]).toEqual([404, 'not_found']);
   });
 });
@@ -301,12 +301,12 @@ describe('services', () => {
       code: 'name_conflict',
     });
     await client.call('scaleService', { params: { service: 'one' }, body: { replicas: 4 } });
-    const stale = await server.ask('PUT', '/api/v1/services/one', {
+    const stale = await server.request('PUT', '/api/v1/services/one', {
       headers: { ...admin, 'if-match': `"${String(item.version)}"` },
       body: { ...WEB, name: 'one' },
     });
     expect([stale.status, server.problem(stale).code]).toEqual([409, 'version_conflict']);
-    const clash = await server.ask('POST', '/api/v1/services', {
+    const clash = await server.request('POST', '/api/v1/services', {
       headers: admin,
       body: { ...WEB, name: 'two', endpoint: { ports: [port] } },
     });
@@ -671,12 +671,15 @@ secrets: {key: {file: key.txt}}
   test('reports source errors with line and column and deploys nothing', async () => {
     const bad = 'services:\n  web:\n    image: nginx\n    build: .\n   x: 1\n';
     const rev = cluster.logIndex;
-    const response = await server.ask('PUT', '/api/v1/stacks/bad', { headers: admin, body: { source: bad } });
+    const response = await server.request('PUT', '/api/v1/stacks/bad', {
+      headers: admin,
+      body: { source: bad },
+    });
     expect(response.status).toBe(400);
     const { errors } = server.problem(response);
     expect(errors?.[0]?.line).toBeGreaterThan(0);
     expect(errors?.[0]?.column).toBeGreaterThan(0);
-    const rejected = await server.ask('PUT', '/api/v1/stacks/bad', {
+    const rejected = await server.request('PUT', '/api/v1/stacks/bad', {
       headers: admin,
       body: { source: 'services:\n  web:\n    image: nginx\n    nonsense: 1\n' },
     });
@@ -688,7 +691,7 @@ secrets: {key: {file: key.txt}}
   });
 
   test('rejects a source of 2 MiB', async () => {
-    const response = await server.ask('PUT', '/api/v1/stacks/big', {
+    const response = await server.request('PUT', '/api/v1/stacks/big', {
       headers: admin,
       body: { source: `# ${'x'.repeat(2 * 1024 * 1024)}` },
     });
@@ -705,12 +708,12 @@ describe('sensitive data', () => {
       body: { name: 'db', data: Buffer.from(canary).toString('base64') },
     });
     await client.call('createUser', { body: { name: 'grace', role: 'viewer', password } });
-    await server.ask('POST', '/api/v1/session', { body: { username: 'grace', password } });
+    await server.request('POST', '/api/v1/session', { body: { username: 'grace', password } });
     const reported: string[] = [];
     for (const [operation, endpoint] of Object.entries<Endpoint>(ENDPOINTS)) {
       if (endpoint.method === 'GET' && operation !== 'getLogs') {
         const path = endpoint.path.replace(':secret', 'db').replace(':user', 'grace').replace(/:\w+/, 'self');
-        reported.push((await server.ask('GET', `/api/v1${path}`, { headers: admin })).text);
+        reported.push((await server.request('GET', `/api/v1${path}`, { headers: admin })).text);
       }
     }
     const all = [...reported, ...server.logLines].join('\n');
@@ -753,13 +756,13 @@ test('patches node labels, drains a node and rejects demoting the last manager',
 });
 
 test('serves health checks, metrics and the OpenAPI document', async () => {
-  expect((await server.ask('GET', '/healthz')).text).toBe('ok\n');
-  expect((await server.ask('GET', '/readyz')).status).toBe(200);
-  expect((await server.ask('GET', '/metrics')).status).toBe(401);
-  expect((await server.ask('GET', '/metrics', { headers: admin })).text).toContain(
+  expect((await server.request('GET', '/healthz')).text).toBe('ok\n');
+  expect((await server.request('GET', '/readyz')).status).toBe(200);
+  expect((await server.request('GET', '/metrics')).status).toBe(401);
+  expect((await server.request('GET', '/metrics', { headers: admin })).text).toContain(
     'skep_store_objects{kind="node"} 1',
   );
-  expect((await server.ask('GET', '/api/v1/openapi.json')).json).toMatchObject({ openapi: '3.1.0' });
+  expect((await server.request('GET', '/api/v1/openapi.json')).json).toMatchObject({ openapi: '3.1.0' });
 });
 
 test('paginates lists with a cursor', async () => {

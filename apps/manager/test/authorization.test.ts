@@ -39,7 +39,7 @@ describe('a request that arrives during an election', () => {
   test('is denied if the role lacks the permission', async () => {
     const headers = await leader.bearer('viewer');
     cluster.elect(undefined);
-    const pending = follower.ask('POST', '/api/v1/users', { headers, body: EVE });
+    const pending = follower.request('POST', '/api/v1/users', { headers, body: EVE });
     const response = await pending;
     expect([response.status, follower.problem(response).code]).toEqual([403, 'permission_denied']);
     expect(names()).toEqual([]);
@@ -52,7 +52,7 @@ describe('a request that arrives during an election', () => {
     const headers = { authorization: `Bearer ${token}` };
     cluster.elect(undefined);
     const waiting = untilWaitingForLeader(cluster.managers[1]!);
-    const pending = follower.ask('POST', '/api/v1/users', { headers, body: EVE });
+    const pending = follower.request('POST', '/api/v1/users', { headers, body: EVE });
     await waiting;
     cluster.commit((tx) => tx.patch('apiToken', item.id, { role: 'viewer' }));
     cluster.elect(cluster.managers[1]);
@@ -72,7 +72,7 @@ test('the leader authorizes a forwarded request against its own state', async ()
     cluster.commit((tx) => tx.remove('apiToken', item.id));
     return forward.call(manager, request);
   };
-  const response = await follower.ask('POST', '/api/v1/users', {
+  const response = await follower.request('POST', '/api/v1/users', {
     headers: { authorization: `Bearer ${token}` },
     body: EVE,
   });
@@ -89,7 +89,7 @@ test('rejects a write whose token is removed before it commits', async () => {
     release = resolve;
   });
   const update = vi.spyOn(cluster.first, 'update');
-  const pending = leader.ask('POST', '/api/v1/users', {
+  const pending = leader.request('POST', '/api/v1/users', {
     headers: { authorization: `Bearer ${token}` },
     body: EVE,
   });
@@ -109,11 +109,11 @@ const audit = () =>
 describe('on any manager, the audit log records', () => {
   test('reads of the join tokens and the unlock key, and backups', async () => {
     const headers = await leader.bearer('admin');
-    await follower.ask('GET', '/api/v1/cluster/join-tokens', { headers });
-    await follower.ask('GET', '/api/v1/cluster/unlock-key', { headers });
-    await leader.ask('GET', '/api/v1/cluster/join-tokens', { headers });
-    await leader.ask('GET', '/api/v1/cluster/join-tokens', { headers });
-    const backup = await follower.ask('POST', '/api/v1/cluster/backup', {
+    await follower.request('GET', '/api/v1/cluster/join-tokens', { headers });
+    await follower.request('GET', '/api/v1/cluster/unlock-key', { headers });
+    await leader.request('GET', '/api/v1/cluster/join-tokens', { headers });
+    await leader.request('GET', '/api/v1/cluster/join-tokens', { headers });
+    const backup = await follower.request('POST', '/api/v1/cluster/backup', {
       headers,
       body: { passphrase: 'a long passphrase' },
     });
@@ -131,9 +131,9 @@ describe('on any manager, the audit log records', () => {
   test('failed sign-ins, without unknown usernames', async () => {
     await leader.local().call('createUser', { body: EVE as never });
     for (const username of ['eve', 'my password']) {
-      await follower.ask('POST', '/api/v1/session', { body: { username, password: 'wrong' } });
+      await follower.request('POST', '/api/v1/session', { body: { username, password: 'wrong' } });
     }
-    await follower.ask('POST', '/api/v1/bootstrap/setup', {
+    await follower.request('POST', '/api/v1/bootstrap/setup', {
       body: { token: 'wrong', username: 'mallory', password: PASSWORD },
     });
     await until('they are recorded', () => audit().length === 4);
@@ -170,7 +170,7 @@ test('the local socket ignores a forged principal', async () => {
 });
 
 test("audits a request denied by a follower under the caller's name", async () => {
-  await follower.ask('DELETE', '/api/v1/services/web', { headers: await leader.bearer('viewer') });
+  await follower.request('DELETE', '/api/v1/services/web', { headers: await leader.bearer('viewer') });
   const denied = () =>
     cluster.first
       .historyAfter(0)

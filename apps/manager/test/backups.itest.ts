@@ -65,7 +65,7 @@ test('a new schedule creates a readable backup immediately and never exposes the
   const seen = [await viewer.call('getBackupSchedule', {}), await viewer.call('listBackups', {})];
   expect(JSON.stringify([item, seen, cluster.first.historyAfter(0)])).not.toContain(PASSPHRASE);
   await expect(viewer.call('makeBackup', {})).rejects.toMatchObject({ code: 'permission_denied' });
-  const { text } = await server.ask('GET', '/metrics', { headers: await server.bearer('viewer') });
+  const { text } = await server.request('GET', '/metrics', { headers: await server.bearer('viewer') });
   expect(text).toMatch(/^skep_backup_last_success_timestamp_seconds \d{10}/m);
   expect(text).toMatch(/^skep_backup_failures 0$/m);
   await admin.call('removeBackupSchedule', {});

@@ -38,19 +38,19 @@ afterAll(async () => {
 });
 
 test('serves pages at clean URLs with a CSP and ETag revalidation', async () => {
-  const page = await server.ask('GET', '/services', { headers: { 'accept-encoding': 'identity' } });
+  const page = await server.request('GET', '/services', { headers: { 'accept-encoding': 'identity' } });
   expect([page.status, page.text]).toEqual([200, FILES['out/services.html']]);
   expect(page.headers.get('cache-control')).toBe('no-cache');
   expect(page.headers.get('content-security-policy')).toContain("script-src 'self' 'sha256-abc='; ");
   expect(page.headers.get('x-content-type-options')).toBe('nosniff');
   const etag = page.headers.get('etag') ?? '';
-  const again = await server.ask('GET', '/services', { headers: { 'if-none-match': etag } });
+  const again = await server.request('GET', '/services', { headers: { 'if-none-match': etag } });
   expect(again.status).toBe(304);
-  expect((await server.ask('GET', '/')).text).toBe(FILES['out/index.html']);
+  expect((await server.request('GET', '/')).text).toBe(FILES['out/index.html']);
 });
 
 test('serves 404.html with status 404 for an unknown path', async () => {
-  const missing = await server.ask('GET', '/nowhere');
+  const missing = await server.request('GET', '/nowhere');
   expect([missing.status, missing.text]).toEqual([404, FILES['out/404.html']]);
 });
 
@@ -71,9 +71,9 @@ test.each([
 });
 
 test('serves static assets as immutable, including those of the previous build', async () => {
-  const script = await server.ask('GET', '/_next/static/app.js');
+  const script = await server.request('GET', '/_next/static/app.js');
   expect(script.headers.get('cache-control')).toContain('immutable');
-  expect((await server.ask('GET', '/_next/static/old.js')).text).toBe('old()');
+  expect((await server.request('GET', '/_next/static/old.js')).text).toBe('old()');
 });
 
 test.each([
@@ -99,7 +99,7 @@ test.each([
 });
 
 test('the console does not shadow the API, and the stream reports the console build', async () => {
-  expect((await server.ask('GET', '/api/v1/bootstrap')).status).toBe(200);
+  expect((await server.request('GET', '/api/v1/bootstrap')).status).toBe(200);
   const socket = await server.socket('/stream', await server.bearer()).open();
   socket.send({ t: 'hello', v: 1, topics: [] });
   expect(await socket.frame('welcome')).toMatchObject({ build: 'b42' });

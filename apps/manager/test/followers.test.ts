@@ -27,11 +27,11 @@ afterEach(async () => {
 
 test('a follower forwards writes as the same principal and serves reads locally', async () => {
   const headers = await leader.bearer('deployer');
-  const created = await follower.ask('POST', '/api/v1/secrets', { headers, body: SECRET });
+  const created = await follower.request('POST', '/api/v1/secrets', { headers, body: SECRET });
   expect(created.status).toBe(201);
   expect(Number(created.headers.get('x-skep-rev'))).toBe(cluster.logIndex);
   expect(cluster.managers[1]!.forwarded).toHaveLength(1);
-  const read = await follower.ask('GET', '/api/v1/secrets/s', { headers });
+  const read = await follower.request('GET', '/api/v1/secrets/s', { headers });
   expect(read.json).toMatchObject({ spec: { name: 's' } });
   expect(cluster.managers[1]!.forwarded).toHaveLength(1);
   const audit = cluster.first
@@ -49,19 +49,21 @@ test.each([
   async (_name, own, permissions) => {
     const headers = { ...(await leader.bearer('admin')), ...own };
     const expected = { permissions, allPermissions: PERMISSIONS };
-    expect((await follower.ask('GET', '/api/v1/me', { headers })).json).toMatchObject(expected);
-    expect((await follower.ask('POST', '/api/v1/session/extend', { headers })).json).toMatchObject(expected);
+    expect((await follower.request('GET', '/api/v1/me', { headers })).json).toMatchObject(expected);
+    expect((await follower.request('POST', '/api/v1/session/extend', { headers })).json).toMatchObject(
+      expected,
+    );
     expect(cluster.managers[1]!.forwarded).toHaveLength(1);
   },
 );
 
 test("passes the leader's errors through unchanged", async () => {
   const headers = await leader.bearer('deployer');
-  await follower.ask('POST', '/api/v1/secrets', { headers, body: SECRET });
-  const conflict = await follower.ask('POST', '/api/v1/secrets', { headers, body: SECRET });
+  await follower.request('POST', '/api/v1/secrets', { headers, body: SECRET });
+  const conflict = await follower.request('POST', '/api/v1/secrets', { headers, body: SECRET });
   expect([conflict.status, follower.problem(conflict).code]).toEqual([409, 'name_conflict']);
   expect(conflict.headers.get('content-type')).toContain('application/problem+json');
-  const denied = await follower.ask('POST', '/api/v1/users', {
+  const denied = await follower.request('POST', '/api/v1/users', {
     headers,
     body: { name: 'x', role: 'admin', password: 'correct horse battery' },
   });
@@ -73,7 +75,7 @@ test('names the leader to upgrade if it does not support a request', async () =>
   const problem = { code: 'not_found', detail: 'no such address; GET /api/v1/openapi.json lists them' };
   const body = Buffer.from(JSON.stringify(problem));
   cluster.managers[1]!.forward = () => Promise.resolve({ status: 404, headers: {}, body });
-  const response = await follower.ask('POST', '/api/v1/secrets/s/rotate', {
+  const response = await follower.request('POST', '/api/v1/secrets/s/rotate', {
     headers,
     body: { data: 'eA==' },
   });
@@ -87,24 +89,24 @@ test('sign-in works on any manager', async () => {
   await follower.local().call('createUser', {
     body: { name: 'ada', role: 'admin', password: 'correct horse battery' },
   });
-  const signedIn = await follower.ask('POST', '/api/v1/session', {
+  const signedIn = await follower.request('POST', '/api/v1/session', {
     body: { username: 'ada', password: 'correct horse battery' },
   });
   expect(signedIn.status).toBe(201);
   const cookie = signedIn.headers.getSetCookie()[0]!.split(';')[0]!;
-  const elsewhere = await leader.ask('GET', '/api/v1/me', { headers: { cookie } });
+  const elsewhere = await leader.request('GET', '/api/v1/me', { headers: { cookie } });
   expect(elsewhere.json).toMatchObject({ principal: 'user:ada' });
 });
 
 test('forwards requests for replication progress to the leader', async () => {
   const headers = await leader.bearer('viewer');
   const rev = cluster.logIndex;
-  const raft = await follower.ask('GET', '/api/v1/cluster/raft/progress', { headers });
+  const raft = await follower.request('GET', '/api/v1/cluster/raft/progress', { headers });
   expect(raft.json).toMatchObject({
     isLeader: true,
     members: [{ matchIndex: rev }, { matchIndex: rev }],
   });
-  const own = await follower.ask('GET', '/api/v1/cluster/raft', { headers });
+  const own = await follower.request('GET', '/api/v1/cluster/raft', { headers });
   expect([own.json, own.text.includes('matchIndex')]).toMatchObject([{ isLeader: false }, false]);
 });
 
@@ -112,11 +114,11 @@ test('a client cannot forge a forwarded request', async () => {
   const forged = Buffer.from(
     JSON.stringify({ kind: 'local', id: 'x', name: 'x', role: 'admin', from: 'x', via: 'api' }),
   );
-  const response = await leader.ask('GET', '/api/v1/me', {
+  const response = await leader.request('GET', '/api/v1/me', {
     headers: { 'x-skep-principal': forged.toString('base64url'), 'x-skep-from': '10.0.0.1' },
   });
   expect(response.status).toBe(401);
-  const internal = await leader.ask('POST', '/internal/v1/audit/exec/t', {
+  const internal = await leader.request('POST', '/internal/v1/audit/exec/t', {
     headers: { ...(await leader.bearer()), 'x-skep-from': '10.0.0.1' },
   });
   expect(internal.status).toBe(404);
@@ -127,14 +129,14 @@ test('without a leader, writes fail after five seconds and reads succeed', async
   cluster.elect(undefined);
   const start = performance.now();
   const [write, read] = await Promise.all([
-    follower.ask('POST', '/api/v1/secrets', { headers, body: SECRET }),
-    follower.ask('GET', '/api/v1/secrets', { headers }),
+    follower.request('POST', '/api/v1/secrets', { headers, body: SECRET }),
+    follower.request('GET', '/api/v1/secrets', { headers }),
   ]);
   expect(performance.now() - start).toBeLessThan(6500);
   expect([write.status, follower.problem(write).code]).toEqual([503, 'unavailable']);
   expect(follower.problem(write).detail).toContain('no leader');
   expect(read.status).toBe(200);
-  expect((await follower.ask('GET', '/readyz')).status).toBe(503);
+  expect((await follower.request('GET', '/readyz')).status).toBe(503);
 });
 
 test('without a leader, the status of other nodes is unknown', async () => {
@@ -151,7 +153,7 @@ test('without a leader, the status of other nodes is unknown', async () => {
     }
   });
   const nodeStates = async () => {
-    const { json, headers: responseHeaders } = await follower.ask('GET', '/api/v1/nodes', { headers });
+    const { json, headers: responseHeaders } = await follower.request('GET', '/api/v1/nodes', { headers });
     expect(responseHeaders.has('x-skep-known-until')).toBe(cluster.leader === undefined);
     return (json as { items: Node[] }).items
       .map(({ spec, status, manager }) => [spec.name, status.state, manager?.reachability, manager?.isLeader])
@@ -175,7 +177,7 @@ test('without a leader, the status of other nodes is unknown', async () => {
 test('a write waits for an election to finish', async () => {
   const headers = await leader.bearer('admin');
   cluster.elect(undefined);
-  const write = follower.ask('POST', '/api/v1/secrets', { headers, body: SECRET });
+  const write = follower.request('POST', '/api/v1/secrets', { headers, body: SECRET });
   setTimeout(() => {
     cluster.elect(cluster.managers[1]);
   }, 300);
@@ -195,9 +197,9 @@ test('retries a request that did not reach the leader, but not an in-doubt reque
     const failure = failures.shift();
     return failure === undefined ? forward(request) : Promise.reject(failure);
   };
-  expect((await follower.ask('POST', '/api/v1/secrets', { headers, body: SECRET })).status).toBe(201);
+  expect((await follower.request('POST', '/api/v1/secrets', { headers, body: SECRET })).status).toBe(201);
   failures.push(new SwarmError('unavailable', 'the answer of the leader is unknown'));
-  const unknown = await follower.ask('POST', '/api/v1/configs', { headers, body: SECRET });
+  const unknown = await follower.request('POST', '/api/v1/configs', { headers, body: SECRET });
   expect([unknown.status, follower.problem(unknown).detail]).toEqual([
     503,
     'the answer of the leader is unknown',
@@ -208,7 +210,7 @@ test('retries a request that did not reach the leader, but not an in-doubt reque
 test('a manager reports its own full disk with advice', async () => {
   const headers = await leader.bearer('admin');
   cluster.managers[1]!.disk = 'full';
-  const raft = await follower.ask('GET', '/api/v1/cluster/raft', { headers });
+  const raft = await follower.request('GET', '/api/v1/cluster/raft', { headers });
   expect(raft.json).toMatchObject({
     disk: 'full',
     log: { slowestWriteMs: 4 },
@@ -217,7 +219,9 @@ test('a manager reports its own full disk with advice', async () => {
     ]) as unknown,
   });
   cluster.managers[1]!.disk = 'ok';
-  expect((await leader.ask('GET', '/api/v1/cluster/raft', { headers })).json).toMatchObject({ disk: 'ok' });
+  expect((await leader.request('GET', '/api/v1/cluster/raft', { headers })).json).toMatchObject({
+    disk: 'ok',
+  });
 });
 
 test('the local socket sets no keep-alive timeout', async () => {

@@ -24,9 +24,9 @@ beforeEach(() => {
 
 /** Returns the unauthenticated readiness response that a load balancer gets. */
 async function readiness(): Promise<Pick<TestResponse, 'status' | 'text'>> {
-  const { status, text } = await server.ask('GET', '/readyz');
-  expect((await server.ask('HEAD', '/readyz')).status).toBe(status);
-  expect((await server.ask('GET', '/healthz')).status, 'alive all the time').toBe(200);
+  const { status, text } = await server.request('GET', '/readyz');
+  expect((await server.request('HEAD', '/readyz')).status).toBe(status);
+  expect((await server.request('GET', '/healthz')).status, 'alive all the time').toBe(200);
   return { status, text };
 }
 

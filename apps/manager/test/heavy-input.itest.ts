@@ -47,18 +47,18 @@ test('ten concurrent expensive plans do not block other requests', async () => {
   delay.enable();
   const plans = [...names, ...names].map(async (name) => {
     const body = { source: TEXTS[name] };
-    const response = await server.ask('POST', '/api/v1/stacks/heavy/plan', { headers: deployer, body });
+    const response = await server.request('POST', '/api/v1/stacks/heavy/plan', { headers: deployer, body });
     remaining -= 1;
-    return { name, answer: response };
+    return { name, response };
   });
   let served = 0;
   while (remaining > 0) {
-    const { status } = await server.ask('GET', '/api/v1/services', { headers: viewer });
+    const { status } = await server.request('GET', '/api/v1/services', { headers: viewer });
     expect(status).toBe(200);
     served += 1;
   }
   delay.disable();
-  for (const { name, answer: response } of await Promise.all(plans)) {
+  for (const { name, response } of await Promise.all(plans)) {
     // A blocker, the time limit and a full queue each give a message.
     expect([200, 413, 429], name).toContain(response.status);
     const { blockers = [], detail } = response.json as { blockers?: { message: string }[]; detail?: string };

@@ -61,7 +61,7 @@ const outcome = (response: Promise<unknown>): Promise<string> =>
 
 describe('in a new cluster', () => {
   test('denies host access to a deployer and states the remedy', async () => {
-    const response = await server.ask('POST', '/api/v1/services', {
+    const response = await server.request('POST', '/api/v1/services', {
       headers: await server.bearer('deployer'),
       body: WITH_PATH,
     });
@@ -119,7 +119,7 @@ describe('in a new cluster', () => {
   test('a user has the permissions of their role', async () => {
     const password = 'correct horse battery';
     await admin.call('createUser', { body: { name: 'dan', role: 'deployer', password } });
-    const signedIn = await server.ask('POST', '/api/v1/session', { body: { username: 'dan', password } });
+    const signedIn = await server.request('POST', '/api/v1/session', { body: { username: 'dan', password } });
     const cookie = signedIn.headers.getSetCookie()[0]?.split(';')[0] ?? '';
     const dan = server.client({ cookie, 'x-requested-with': 'console' });
     expect(await outcome(dan.call('createService', { body: WITH_PATH }))).toBe(REFUSAL);
@@ -278,7 +278,7 @@ test("a registry on the host's loopback needs host.network, except in an upgrade
 test('a limit error names the field and a remedy', async () => {
   const headers = await server.bearer('deployer');
   const body = web({ mounts: Array.from({ length: 5000 }, () => ({ type: 'tmpfs', target: '/a' })) });
-  expect(server.problem(await server.ask('POST', '/api/v1/services', { headers, body })).detail).toMatch(
+  expect(server.problem(await server.request('POST', '/api/v1/services', { headers, body })).detail).toMatch(
     /^task\.container\.mounts: has 5000 items but may have at most \d+ items; remove some$/,
   );
 });

@@ -155,7 +155,7 @@ async function leakingReads(headers: Record<string, string>): Promise<string[]> 
     for (const task of endpoint.method === 'GET' && operation !== 'getLogs' ? tasks : []) {
       const names: Record<string, string> = { stack: 'shop', config: 'shop_c', task, ...params };
       const path = endpoint.path.replace(/:(\w+)/g, (_, name: string) => names[name] ?? 'self');
-      const { text, status, json } = await follower.ask('GET', `/api/v1${path}`, { headers });
+      const { text, status, json } = await follower.request('GET', `/api/v1${path}`, { headers });
       if (status === 200) {
         const standard = withStandardNames(endpoint.response, json);
         expect(endpoint.response.safeParse(standard).error, operation).toBeUndefined();
@@ -199,7 +199,7 @@ test.each(['viewer', 'operator'] as const)('no read operation shows a value to t
 test('neither a plan nor a label filter confirms a guess', async () => {
   const headers = await leader.bearer('viewer');
   const plan = async (spec: unknown): Promise<string> =>
-    (await follower.ask('POST', '/api/v1/plan', { headers, body: { kind: 'service', ...params, spec } }))
+    (await follower.request('POST', '/api/v1/plan', { headers, body: { kind: 'service', ...params, spec } }))
       .text;
   const { spec, previousSpec } = service();
   const correctGuess = await plan(spec);
@@ -220,7 +220,9 @@ test('neither a plan nor a label filter confirms a guess', async () => {
   ];
   expect(others[1]).toContain('task.container.env');
   expect(others.join()).not.toMatch(FORMS);
-  const filtered = await leader.ask('GET', '/api/v1/services?label=skep.backup.before%3Dguess', { headers });
+  const filtered = await leader.request('GET', '/api/v1/services?label=skep.backup.before%3Dguess', {
+    headers,
+  });
   expect(filtered.status).toBe(403);
 });
 

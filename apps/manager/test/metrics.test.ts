@@ -40,7 +40,7 @@ afterAll(async () => {
 
 /** Scrapes `/metrics` and returns the value of each series. */
 async function scrape(): Promise<ReadonlyMap<string, number>> {
-  const { status, text } = await server.ask('GET', '/metrics', { headers: viewer });
+  const { status, text } = await server.request('GET', '/metrics', { headers: viewer });
   expect(status).toBe(200);
   const lines = text.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
   return new Map(
@@ -194,7 +194,7 @@ test('counts rejected requests by error code', async () => {
 });
 
 test('the documentation lists exactly the exported metrics', async () => {
-  const { text } = await server.ask('GET', '/metrics', { headers: viewer });
+  const { text } = await server.request('GET', '/metrics', { headers: viewer });
   const exported = [...text.matchAll(/^# TYPE (skep_\w+)/gm)].map(([, name]) => name);
   const page = readFileSync(join(ROOT, 'docs/operations/monitoring.md'), 'utf8');
   const documented = [...page.matchAll(/^\| `(skep_\w+)/gm)].map(([, name]) => name);

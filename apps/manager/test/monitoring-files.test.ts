@@ -29,7 +29,7 @@ let metrics = '';
 
 beforeAll(async () => {
   const server = await TestApiServer.start(new FakeCluster().first);
-  metrics = (await server.ask('GET', '/metrics', { headers: await server.bearer('viewer') })).text;
+  metrics = (await server.request('GET', '/metrics', { headers: await server.bearer('viewer') })).text;
   await server.stop();
 });
 

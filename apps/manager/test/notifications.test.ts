@@ -28,7 +28,7 @@ const randomBytes = (count: number): Uint8Array => crypto.getRandomValues(new Ui
 
 /** Webhook receiver on loopback. */
 class WebhookServer {
-  answer: 'ok' | 'fail' | 'repeat' | 'redirect' = 'ok';
+  behaviour: 'ok' | 'fail' | 'repeat' | 'redirect' = 'ok';
   readonly got: { readonly path: string; readonly signature: unknown; readonly body: string }[] = [];
   readonly #server: Server = createServer((request, response) => {
     const chunks: Buffer[] = [];
@@ -36,12 +36,14 @@ class WebhookServer {
     request.on('end', () => {
       const signature = request.headers['x-skep-signature-256'];
       this.got.push({ path: request.url ?? '', signature, body: Buffer.concat(chunks).toString() });
-      if (this.answer === 'redirect') {
+      if (this.behaviour === 'redirect') {
         response.writeHead(302, { location: `${this.url}/elsewhere` }).end();
-      } else if (this.answer === 'repeat') {
+      } else if (this.behaviour === 'repeat') {
         response.writeHead(404).end(`Cannot POST ${request.url ?? ''}`);
       } else {
-        response.writeHead(this.answer === 'ok' ? 204 : 404).end(this.answer === 'ok' ? '' : 'no_such_hook');
+        response
+          .writeHead(this.behaviour === 'ok' ? 204 : 404)
+          .end(this.behaviour === 'ok' ? '' : 'no_such_hook');
       }
     });
   });
@@ -152,7 +154,7 @@ describe('notification channel API', () => {
     ['fail', /returned HTTP 404 \(no_such_hook\): create a new webhook URL/],
     ['redirect', /redirects to 127\.0\.0\.1:\d+: redirects are not followed, so use the final URL/],
   ] as const)('explains the error when a webhook responds with %s', async (mode, expected) => {
-    hook.answer = mode;
+    hook.behaviour = mode;
     await put({ place: { type: 'webhook', form: 'discord', url: hook.url }, ...filter });
     await expect(sendTest()).rejects.toThrow(expected);
     expect(hook.got).toHaveLength(1);
@@ -161,7 +163,7 @@ describe('notification channel API', () => {
   });
 
   test('redacts the URL from a response that echoes it', async () => {
-    hook.answer = 'repeat';
+    hook.behaviour = 'repeat';
     const url = `${hook.url}/services/T0/secret-part?token=another%20key`;
     await put({ place: { type: 'webhook', form: 'slack', url }, ...filter });
     await expect(sendTest()).rejects.toThrow(

@@ -46,7 +46,7 @@ afterAll(async () => {
 });
 
 const deploy = (source: string, more: object = {}) =>
-  server.ask('PUT', '/api/v1/stacks/shop', { headers: admin, body: { source, ...more } });
+  server.request('PUT', '/api/v1/stacks/shop', { headers: admin, body: { source, ...more } });
 
 /** Returns every GET response and state stream frame that a role receives. */
 async function readEverything(role: UserRole): Promise<string> {
@@ -62,12 +62,12 @@ async function readEverything(role: UserRole): Promise<string> {
     // Join tokens and the unlock key are secrets that these endpoints return by design.
     if (endpoint.method === 'GET' && !['getLogs', 'getUnlockKey', 'getJoinTokens'].includes(operation)) {
       const path = endpoint.path.replace(/:(\w+)/g, (_, name: string) => names[name] ?? 'self');
-      responses.push((await server.ask('GET', `/api/v1${path}`, { headers })).text);
+      responses.push((await server.request('GET', `/api/v1${path}`, { headers })).text);
     }
   }
   const socket = await server.socket('/stream', headers, 'console.v1').open();
   socket.send({ t: 'hello', v: 1, build: 'b', locale: 'en', topics: STREAM_TOPICS });
-  await until('the stream has told of the secrets', () =>
+  await until('the stream has reported the secrets', () =>
     JSON.stringify(socket.frames).includes('shop_typed'),
   );
   socket.ws.close();
@@ -100,10 +100,10 @@ describe('secrets from every input path', () => {
       deploy(SOURCE.replace('"PLANTED-typed"', '"PLANTED${%"'), sent),
       deploy(SOURCE.replace('"PLANTED-typed"', '[PLANTED]'), sent),
       deploy(SOURCE.replace('"PLANTED-typed"}', '"PLANTED'), sent),
-      server.ask('POST', '/api/v1/session', { body: { username: 'grace', password: 'PLANTED-wrong' } }),
-      server.ask('POST', '/api/v1/secrets', { headers: admin, raw: '{"name":"x","data":"PLANTED' }),
-      server.ask('POST', '/api/v1/secrets', { headers: admin, body: { name: 'x', data: 'PLANTED!' } }),
-      server.ask('POST', '/api/v1/secrets', {
+      server.request('POST', '/api/v1/session', { body: { username: 'grace', password: 'PLANTED-wrong' } }),
+      server.request('POST', '/api/v1/secrets', { headers: admin, raw: '{"name":"x","data":"PLANTED' }),
+      server.request('POST', '/api/v1/secrets', { headers: admin, body: { name: 'x', data: 'PLANTED!' } }),
+      server.request('POST', '/api/v1/secrets', {
         headers: admin,
         body: { name: 'db', data: base64('PLANTED') },
       }),
@@ -150,7 +150,7 @@ describe('secrets from every input path', () => {
       ['PLANTED-typed', 'PLANTED-wrong', 'x'].map(async (guess) => {
         const source = SOURCE.replace('PLANTED-typed', guess);
         const body = { kind: 'stack', name: 'shop', source, variables: VARIABLES, files: FILES };
-        return (await server.ask('POST', '/api/v1/plan', { headers: admin, body })).text;
+        return (await server.request('POST', '/api/v1/plan', { headers: admin, body })).text;
       }),
     );
     expect(JSON.parse(plans[0]!)).toMatchObject({ blockers: [] });
@@ -161,9 +161,9 @@ describe('secrets from every input path', () => {
     const headers = await server.bearer(role);
     const body = { source: SOURCE };
     const denied = await Promise.all([
-      server.ask('GET', '/api/v1/stacks/shop/source', { headers }),
-      server.ask('POST', '/api/v1/stacks/shop/plan', { headers, body }),
-      server.ask('POST', '/api/v1/plan', { headers, body: { kind: 'stack', name: 'shop', ...body } }),
+      server.request('GET', '/api/v1/stacks/shop/source', { headers }),
+      server.request('POST', '/api/v1/stacks/shop/plan', { headers, body }),
+      server.request('POST', '/api/v1/plan', { headers, body: { kind: 'stack', name: 'shop', ...body } }),
     ]);
     expect(denied.map(({ status }) => status)).toEqual([403, 403, 403]);
   });
@@ -184,7 +184,9 @@ test('the leader redacts stack sources that an earlier version stored', async ()
   const upgraded = await TestApiServer.start(old.first);
   try {
     const headers = await upgraded.bearer('admin');
-    expect((await upgraded.ask('GET', '/api/v1/stacks/shop/source', { headers })).text).not.toContain(MARKER);
+    expect((await upgraded.request('GET', '/api/v1/stacks/shop/source', { headers })).text).not.toContain(
+      MARKER,
+    );
     const stored = (): string => old.first.view((tx) => JSON.stringify(tx.get('stack', 'oldstack')));
     await until('the text is cleaned', () => !stored().includes(MARKER));
     expect(JSON.parse(stored())).toMatchObject({

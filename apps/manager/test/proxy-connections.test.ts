@@ -16,7 +16,7 @@ test('the keep-alive timeout of the API port exceeds the idle timeout of common 
     servers.add((message as { server: Server }).server);
   };
   subscribe('http.server.request.start', recordServer);
-  const response = await apiServer.ask('GET', '/healthz');
+  const response = await apiServer.request('GET', '/healthz');
   unsubscribe('http.server.request.start', recordServer);
   const server = [...servers].find(
     (one) => (one.address() as { port?: number }).port === apiServer.edge.port,

@@ -40,7 +40,7 @@ afterEach(async () => {
 });
 
 describe.each(['leader', 'follower'] as const)('through the %s', (name) => {
-  const put = (body: unknown) => servers[name].ask('PUT', CHANNEL, { headers, body });
+  const put = (body: unknown) => servers[name].request('PUT', CHANNEL, { headers, body });
 
   test.each([STANDARD, RELEASED])('accepts %j and returns both names', async (body) => {
     expect((await put(body)).json).toMatchObject({
@@ -86,7 +86,7 @@ describe.each(['leader', 'follower'] as const)('through the %s', (name) => {
 
   test.each(['deployerPermissions', 'deployerRights'])('sets %s, and streams both names', async (field) => {
     const given = ['host.paths'];
-    const { json } = await servers[name].ask('PATCH', '/api/v1/cluster', {
+    const { json } = await servers[name].request('PATCH', '/api/v1/cluster', {
       headers,
       body: { [field]: given },
     });
@@ -104,7 +104,7 @@ test.each([
   [7, STANDARD],
 ])('a follower sends a leader of level %i the names that it knows', async (level, expected) => {
   setLeaderLevel(level);
-  await servers.follower.ask('PUT', CHANNEL, { headers, body: STANDARD });
+  await servers.follower.request('PUT', CHANNEL, { headers, body: STANDARD });
   const [forwarded] = cluster.managers[1]!.forwarded;
   expect(JSON.parse(Buffer.from(forwarded?.body ?? []).toString())).toEqual(expected);
 });

@@ -26,7 +26,7 @@ const WITH_BODY = (Object.keys(ENDPOINTS) as Operation[]).filter(
 
 const send = (operation: Operation, raw: string, headers?: Record<string, string>): Promise<TestResponse> => {
   const { method, path }: Endpoint = ENDPOINTS[operation];
-  return server.ask(
+  return server.request(
     method,
     `/api/v1${path.replace(/:\w+/g, 'x')}`,
     defined({

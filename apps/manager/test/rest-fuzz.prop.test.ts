@@ -101,7 +101,7 @@ function requestOf(endpoint: Endpoint): fc.Arbitrary<FuzzRequest> {
 async function send(endpoint: Endpoint, { refs, query, body }: FuzzRequest): Promise<boolean> {
   const remainingRefs = [...refs];
   const path = endpoint.path.replace(/:\w+/g, () => encodeURIComponent(remainingRefs.shift() ?? 'x'));
-  const response = await server.ask(
+  const response = await server.request(
     endpoint.method,
     `/api/v1${path}${query === '' ? '' : `?${query}`}`,
     defined({ headers: admin, body: redirectToLoopback(body) }),

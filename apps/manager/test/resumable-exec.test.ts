@@ -76,7 +76,7 @@ async function open(
   const socket = await server.socket(path, headers).open();
   const before = sources.length;
   socket.send({ t: 'start', cols: 80, rows: 24, keep: true, ...startFields });
-  await until('the node is asked', () => sources.length > before);
+  await until('the node has the request', () => sources.length > before);
   return socket;
 }
 
@@ -92,7 +92,7 @@ test('a session resumes through another manager for the same owner and is audite
   sources[0]!.emit({ type: 'shell', place: POSITION });
   expect(await first.frame('started')).toMatchObject({ session: POSITION, node: 'manager-1' });
   first.send({ t: 'ack', bytes: 70 });
-  await until('it is told', () => sources[0]!.sent.length === 1);
+  await until('the node has the input', () => sources[0]!.sent.length === 1);
   expect(sources[0]!.sent).toEqual([{ type: 'shown', bytes: 70 }]);
   first.ws.terminate();
   await until('the stream is closed', () => sources[0]!.isClosed);
@@ -130,7 +130,7 @@ test('distinguishes a closed, a taken-over and an ended session', async () => {
   sources[0]!.emit({ type: 'shell', place: POSITION });
   await closed.frame('started');
   closed.send({ t: 'close' });
-  await until('the node is told', () => sources[0]!.sent.length === 1);
+  await until('the node has the input', () => sources[0]!.sent.length === 1);
   expect(sources[0]!.sent).toEqual([{ type: 'hangUp' }]);
   sources[0]!.emit({ type: 'exit', exitCode: 129 });
   sources[0]!.end();

@@ -43,7 +43,7 @@ afterEach(async () => {
 });
 
 async function signIn(server: TestApiServer): Promise<Record<string, string>> {
-  const response = await server.ask('POST', '/api/v1/session', {
+  const response = await server.request('POST', '/api/v1/session', {
     body: { username: 'dan', password: PASSWORD },
   });
   return { cookie: response.headers.getSetCookie()[0]!.split(';')[0]!, 'x-requested-with': 'test' };
@@ -73,7 +73,7 @@ describe('the WebSockets of a user close immediately on every manager', () => {
     ['when their role changes', () => changeDan({ role: 'viewer' })],
     ['when an administrator sets their password', () => changeDan({ password: 'another long password' })],
     ['when they are removed', () => leader.local().call('removeUser', { params: { user: 'dan' } })],
-    ['when they sign out', (headers) => leader.ask('DELETE', '/api/v1/session', { headers })],
+    ['when they sign out', (headers) => leader.request('DELETE', '/api/v1/session', { headers })],
     [
       'when their session expires',
       () => {
@@ -98,7 +98,7 @@ describe('the WebSockets of a user close immediately on every manager', () => {
     const [mine, other] = [await signIn(leader), await signIn(leader)];
     const [surviving] = await openAll(mine);
     const revoked = await follower.socket('/logs/stream', other).open();
-    const response = await leader.ask('PATCH', '/api/v1/me', {
+    const response = await leader.request('PATCH', '/api/v1/me', {
       headers: mine,
       body: { password: { current: PASSWORD, new: 'another long password' } },
     });
@@ -110,7 +110,7 @@ describe('the WebSockets of a user close immediately on every manager', () => {
   test('when the token is removed or its owner loses the permission', async () => {
     const asDan = await signIn(leader);
     const createToken = async (name: string): Promise<Record<string, string>> => {
-      const response = await leader.ask('POST', '/api/v1/tokens', {
+      const response = await leader.request('POST', '/api/v1/tokens', {
         headers: asDan,
         body: { name, role: 'deployer', days: 1 },
       });

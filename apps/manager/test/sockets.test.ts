@@ -363,7 +363,7 @@ describe('logs', () => {
       source.end();
       return source;
     };
-    const response = await server.ask('GET', '/api/v1/logs?task=t1&tail=5', {
+    const response = await server.request('GET', '/api/v1/logs?task=t1&tail=5', {
       headers: await server.bearer('viewer'),
     });
     expect(response.json).toMatchObject({
@@ -374,7 +374,7 @@ describe('logs', () => {
 
   test('reports an unreachable agent per task without failing the request', async () => {
     putTask('t1');
-    const response = await server.ask('GET', '/api/v1/logs?task=t1', {
+    const response = await server.request('GET', '/api/v1/logs?task=t1', {
       headers: await server.bearer('viewer'),
     });
     expect(response.json).toMatchObject({ lines: [], tasks: [{ id: 't1', problem: 'no agent answers' }] });

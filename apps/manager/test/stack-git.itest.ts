@@ -62,7 +62,7 @@ const failures = () =>
     .historyAfter(0)
     .filter(({ record }) => record.type === 'event' && record.action === 'stack.gitFailed').length;
 const callWebhook = (headers: Record<string, string>, body?: string, path = webhook.path) =>
-  follower.ask('POST', path, { headers, ...(body === undefined ? {} : { raw: body }) });
+  follower.request('POST', path, { headers, ...(body === undefined ? {} : { raw: body }) });
 const signature = (body: string) =>
   `sha256=${createHmac('sha256', webhook.secret).update(body).digest('hex')}`;
 
@@ -174,7 +174,7 @@ test('a git server on the loopback needs host.network, except in an upgraded clu
     deployer.call('planStackGit', { params, body: { address, paths: ['deploy'], secret: 'repo' } });
   await plan();
   await admin.call('patchCluster', { body: { restrictLoopback: true } });
-  const requests = server.asked.length;
+  const requests = server.requests.length;
   const port = String(server.port);
   for (const host of ['127.0.0.1', 'localhost', '127.1', '0x7f000001', '0.0.0.0', '[::ffff:127.0.0.1]']) {
     await expect(plan(`http://${host}:${port}/shop.git`)).rejects.toThrow(
@@ -183,7 +183,7 @@ test('a git server on the loopback needs host.network, except in an upgraded clu
   }
   const overSsh = { address: `ssh://2130706433:${port}/shop.git` };
   await expect(deployer.call('planStackGit', { params, body: overSsh })).rejects.toThrow('host.network');
-  expect(server.asked).toHaveLength(requests);
+  expect(server.requests).toHaveLength(requests);
   // An administrator chose this stack's address.
   await deployer.call('lookAtStackGit', { params });
   await admin.call('patchCluster', { body: { deployerRights: ['host.network'] } });

@@ -130,13 +130,13 @@ export class TestApiServer {
     this.manager.packages.clear();
   }
 
-  async ask(method: string, path: string, request: RequestOptions = {}): Promise<TestResponse> {
-    const body = request.raw ?? (request.body === undefined ? undefined : JSON.stringify(request.body));
+  async request(method: string, path: string, options: RequestOptions = {}): Promise<TestResponse> {
+    const body = options.raw ?? (options.body === undefined ? undefined : JSON.stringify(options.body));
     const response = await fetch(
       this.origin + path,
       defined({
         method,
-        headers: { ...request.headers },
+        headers: { ...options.headers },
         redirect: 'manual',
         body,
       }),

@@ -26,19 +26,19 @@ afterEach(async () => {
 describe('metrics role', () => {
   test('reads /metrics and nothing that requires another permission', async () => {
     const headers = await leader.bearer('metrics');
-    expect((await leader.ask('GET', '/metrics', { headers })).status).toBe(200);
+    expect((await leader.request('GET', '/metrics', { headers })).status).toBe(200);
     const reads = Object.values<Endpoint>(ENDPOINTS).filter(
       ({ method, access }) => method === 'GET' && access.includes('.'),
     );
     const responses = await Promise.all(
-      reads.map(({ path }) => leader.ask('GET', `/api/v1${path}`, { headers })),
+      reads.map(({ path }) => leader.request('GET', `/api/v1${path}`, { headers })),
     );
     expect(new Set(responses.map(({ status }) => status))).toEqual(new Set([403]));
   });
 
   test('cannot be assigned to users', async () => {
     const body = { name: 'ada', role: 'metrics' };
-    const { status, text } = await leader.ask('POST', '/api/v1/users', {
+    const { status, text } = await leader.request('POST', '/api/v1/users', {
       headers: await leader.bearer(),
       body,
     });
@@ -48,14 +48,14 @@ describe('metrics role', () => {
   test('is reported by name only to clients that support it', async () => {
     const [metrics, headers] = [await leader.bearer('metrics'), await leader.bearer()];
     const legacy = { role: 'viewer', actualRole: 'metrics' };
-    expect((await leader.ask('GET', '/api/v1/tokens?name=metrics', { headers })).json).toMatchObject({
+    expect((await leader.request('GET', '/api/v1/tokens?name=metrics', { headers })).json).toMatchObject({
       items: [legacy],
     });
-    expect((await leader.ask('GET', '/api/v1/me', { headers: metrics })).json).toMatchObject({
+    expect((await leader.request('GET', '/api/v1/me', { headers: metrics })).json).toMatchObject({
       ...legacy,
       permissions: [],
     });
-    expect((await leader.ask('GET', '/api/v1/roles', { headers })).text).not.toContain('metrics');
+    expect((await leader.request('GET', '/api/v1/roles', { headers })).text).not.toContain('metrics');
     expect((await leader.local().call('listTokens', {})).items.map(({ role }) => role)).toContain('metrics');
   });
 
@@ -78,7 +78,7 @@ describe('a CLI login', () => {
   let apiToken: Record<string, string>;
 
   const status = async (headers: Record<string, string>): Promise<number> =>
-    (await follower.ask('GET', '/api/v1/me', { headers })).status;
+    (await follower.request('GET', '/api/v1/me', { headers })).status;
   const create = async (name: string): Promise<Record<string, string>> => {
     const { token } = await leader
       .client(session)
@@ -88,7 +88,7 @@ describe('a CLI login', () => {
 
   beforeEach(async () => {
     await leader.local().call('createUser', { body: { name: 'ada', role: 'admin', password: PASSWORD } });
-    const { headers } = await leader.ask('POST', '/api/v1/session', {
+    const { headers } = await leader.request('POST', '/api/v1/session', {
       body: { username: 'ada', password: PASSWORD },
     });
     session = { cookie: headers.get('set-cookie')!.split(';')[0]!, 'x-requested-with': 'swarm-cli' };

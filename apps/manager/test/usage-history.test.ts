@@ -258,7 +258,7 @@ test('a follower fetches history that the leader gained by a backfill', async ()
 });
 
 test('accepts a backfill only from managers', async () => {
-  const external = await leader.ask('POST', '/internal/v1/usage-changes', {
+  const external = await leader.request('POST', '/internal/v1/usage-changes', {
     headers: await leader.bearer('admin'),
   });
   expect(external.status).toBe(404);
@@ -385,7 +385,7 @@ test('tolerates an older leader without a history, and logs nothing', async () =
   expect(cluster.managers[1]!.forwarded.length).toBeGreaterThan(0);
   expect((await getHistory(follower)).series).toEqual({});
   expect(follower.logLines.filter((line) => line.includes('usage history'))).toEqual([]);
-  const external = await leader.ask('GET', '/internal/v1/usage-changes', {
+  const external = await leader.request('GET', '/internal/v1/usage-changes', {
     headers: await leader.bearer('viewer'),
   });
   expect(external.status).toBe(404);

@@ -117,14 +117,14 @@ test('names a leader that is too old to serve usage', async () => {
     code: 'unimplemented',
     message: expect.stringContaining('upgrade manager-1') as string,
   });
-  const metrics = await follower.ask('GET', '/metrics', { headers: await leader.bearer('viewer') });
+  const metrics = await follower.request('GET', '/metrics', { headers: await leader.bearer('viewer') });
   expect([metrics.status, metrics.text.includes('skep_node_cpus{')]).toEqual([200, false]);
 });
 
 test('every manager exports the same Prometheus metrics', async () => {
   const headers = await leader.bearer('viewer');
   const scrape = async (server: TestApiServer): Promise<string[]> =>
-    (await server.ask('GET', '/metrics', { headers })).text
+    (await server.request('GET', '/metrics', { headers })).text
       .split('\n')
       .filter((line) => /^skep_(node_(cpu|mem)|task_(cpu|mem|oom))/.test(line));
   const labels = `service="web",task="web.1",task_id="web-1",node="manager-1"`;
@@ -140,6 +140,6 @@ test('every manager exports the same Prometheus metrics', async () => {
   expect(await scrape(leader)).toEqual(lines);
   cluster.first.usageView = { node: () => undefined, task: () => undefined };
   expect(await scrape(leader)).toEqual([]);
-  const external = await leader.ask('GET', '/internal/v1/usage-metrics', { headers });
+  const external = await leader.request('GET', '/internal/v1/usage-metrics', { headers });
   expect(external.status).toBe(404);
 });

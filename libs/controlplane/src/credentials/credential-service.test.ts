@@ -53,29 +53,32 @@ function newCluster(
     { pullCredentials: (request, { nodeId }) => service.nextCredentials(request, nodeId) },
     server,
   );
-  const ask = (changes: object = {}, nodeId = 'n1'): Promise<RpcResponse<'pullCredentials'>> =>
+  const requestCredentials = (changes: object = {}, nodeId = 'n1'): Promise<RpcResponse<'pullCredentials'>> =>
     loopback.client(nodeId).call('pullCredentials', { taskId: 't1', image: IMAGE, refused: [], ...changes });
-  return { ask, run };
+  return { requestCredentials, run };
 }
 
 const credentials = { username: 'ada', password: 'pw' };
 
 test('sends credentials only to the node whose task needs the image', async () => {
-  const { ask, run } = newCluster([{ credentials }]);
-  expect(await ask()).toEqual({ t: 'login', login: { id: 'l0', credentials } });
-  await expect(ask({}, 'n2')).rejects.toThrow('no task on this node currently needs');
-  await expect(ask({ image: 'registry.example.com/other' })).rejects.toThrow(
+  const { requestCredentials, run } = newCluster([{ credentials }]);
+  expect(await requestCredentials()).toEqual({ t: 'login', login: { id: 'l0', credentials } });
+  await expect(requestCredentials({}, 'n2')).rejects.toThrow('no task on this node currently needs');
+  await expect(requestCredentials({ image: 'registry.example.com/other' })).rejects.toThrow(
     'no task on this node currently needs',
   );
   run((tx) => tx.patch('task', 't1', { desiredState: 'shutdown' }));
-  await expect(ask()).rejects.toThrow('no task on this node currently needs');
+  await expect(requestCredentials()).rejects.toThrow('no task on this node currently needs');
 });
 
 test('returns the next credentials after a rejection, until none are left', async () => {
-  const { ask } = newCluster([{ serviceId: 's1', credentials }, { credentials: { username: 'all' } }]);
-  expect(await ask()).toMatchObject({ login: { id: 'l0' } });
-  expect(await ask({ refused: ['l0'] })).toMatchObject({ login: { id: 'l1' } });
-  expect(await ask({ refused: ['l0', 'l1'] })).toEqual({ t: 'login' });
+  const { requestCredentials } = newCluster([
+    { serviceId: 's1', credentials },
+    { credentials: { username: 'all' } },
+  ]);
+  expect(await requestCredentials()).toMatchObject({ login: { id: 'l0' } });
+  expect(await requestCredentials({ refused: ['l0'] })).toMatchObject({ login: { id: 'l1' } });
+  expect(await requestCredentials({ refused: ['l0', 'l1'] })).toEqual({ t: 'login' });
 });
 
 test('shares one helper result between concurrent requests', async () => {
@@ -84,33 +87,38 @@ test('shares one helper result between concurrent requests', async () => {
     calls += 1;
     return Promise.resolve({ username: `${name}@${registry}`, password: 'pw' });
   };
-  const { ask } = newCluster([{ helper: 'ecr-login' }], { getHelperCredentials });
-  const [first] = await Promise.all([ask(), ask()]);
+  const { requestCredentials } = newCluster([{ helper: 'ecr-login' }], { getHelperCredentials });
+  const [first] = await Promise.all([requestCredentials(), requestCredentials()]);
   expect(first).toMatchObject({ login: { credentials: { username: 'ecr-login@registry.example.com' } } });
   expect(calls).toBe(1);
 });
 
 test("reports a helper's error only when no other credentials are left", async () => {
   const failing = { helper: 'broken', repositories: 'team' };
-  await expect(newCluster([failing]).ask()).rejects.toThrow('no login');
-  expect(await newCluster([failing, { credentials }]).ask()).toMatchObject({ login: { credentials } });
+  await expect(newCluster([failing]).requestCredentials()).rejects.toThrow('no login');
+  expect(await newCluster([failing, { credentials }]).requestCredentials()).toMatchObject({
+    login: { credentials },
+  });
 });
 
 test('a follower redirects to the leader', async () => {
-  const { ask } = newCluster([], {}, following('10.0.0.1:2377'));
-  await expect(ask()).rejects.toMatchObject({ code: 'not_leader', details: { leaderAddr: '10.0.0.1:2377' } });
+  const { requestCredentials } = newCluster([], {}, following('10.0.0.1:2377'));
+  await expect(requestCredentials()).rejects.toMatchObject({
+    code: 'not_leader',
+    details: { leaderAddr: '10.0.0.1:2377' },
+  });
 });
 
 test('audits each use of credentials with the registry and node', async () => {
   const uses: unknown[] = [];
-  await newCluster([{ credentials }], { audit: (use) => uses.push(use) }).ask();
+  await newCluster([{ credentials }], { audit: (use) => uses.push(use) }).requestCredentials();
   const target = { kind: 'registryLogin', id: 'l0', name: 'registry.example.com' };
   expect(uses).toEqual([{ target, sentTo: 'node n1 for registry.example.com' }]);
 });
 
 test('a node gets credentials for an image that its task mounts', async () => {
-  const { ask, run } = newCluster([{ credentials }]);
+  const { requestCredentials, run } = newCluster([{ credentials }]);
   const container = { image: 'web', imageMounts: [{ image: IMAGE, target: '/a' }] };
   run((tx) => tx.patch('task', 't1', { spec: { container } }));
-  expect(await ask()).toMatchObject({ login: { credentials } });
+  expect(await requestCredentials()).toMatchObject({ login: { credentials } });
 });

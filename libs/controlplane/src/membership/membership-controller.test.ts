@@ -43,7 +43,7 @@ function clusterOf(roles: readonly NodeRole[]) {
   const view: MembershipPorts['view'] = (fn) => fn(store.view());
   const update: MembershipPorts['update'] = (_context, fn) =>
     Promise.resolve({ value: run(fn), rev: logIndex });
-  const keeper = new MembershipController({
+  const controller = new MembershipController({
     nodeId: 'n1',
     newId,
     log: pino({ level: 'silent' }),
@@ -53,26 +53,26 @@ function clusterOf(roles: readonly NodeRole[]) {
     update,
   } as unknown as MembershipPorts);
   const node = (id: string): Node | undefined => store.view().get('node', id);
-  return { keeper, node };
+  return { controller, node };
 }
 
 test.each<{ readonly when: string; readonly roles: readonly NodeRole[]; readonly expected: NodeRole }>([
   { when: 'all managers were demoted at once', roles: ['worker', 'worker'], expected: 'manager' },
   { when: 'another one is to take over', roles: ['worker', 'manager'], expected: 'worker' },
 ])("when $when, the leader's desired role is $expected", async ({ roles, expected }) => {
-  const { keeper, node } = clusterOf(roles);
-  keeper.start();
+  const { controller, node } = clusterOf(roles);
+  controller.start();
   await until(() => node('n1')?.manager !== undefined);
-  keeper.stop();
+  controller.stop();
   expect(node('n1')?.spec.role).toBe(expected);
 });
 
 test("stores a manager's protocol level in its node, and clears it after a downgrade", async () => {
-  const { keeper, node } = clusterOf(['manager']);
-  keeper.start();
-  keeper.announced('n1', { apiUrl: undefined, level: 3 });
+  const { controller, node } = clusterOf(['manager']);
+  controller.start();
+  controller.announced('n1', { apiUrl: undefined, level: 3 });
   await until(() => node('n1')?.manager?.level === 3);
-  keeper.announced('n1', { apiUrl: undefined, level: undefined });
+  controller.announced('n1', { apiUrl: undefined, level: undefined });
   await until(() => node('n1')?.manager?.level === undefined);
-  keeper.stop();
+  controller.stop();
 });

@@ -86,21 +86,21 @@ test('groups alerts with one cause into one message, including those that are al
   const leaders = started();
   const conditions = (atMs: number): Condition[] =>
     Array.from({ length: 100 }, (_, index) => down(`s${String(index)}`)).slice(0, 1 + atMs / 250);
-  const told = leaders.run(10 * MINUTE, conditions);
-  expect(told).toHaveLength(1);
-  expect(told[0]?.items).toHaveLength(100);
+  const notices = leaders.run(10 * MINUTE, conditions);
+  expect(notices).toHaveLength(1);
+  expect(notices[0]?.items).toHaveLength(100);
 });
 
 test('sends separate messages for different causes, the most severe first', () => {
   const leaders = started();
   const cause = { code: 'image.notfound', params: {} };
-  const told = leaders.run(2 * MINUTE, () => [
+  const notices = leaders.run(2 * MINUTE, () => [
     down('slow', { severity: 'warning' }),
     down('web', { finding: { code: 'service.down', params: {}, cause } }),
     down('api'),
     down('db', { finding: { code: 'service.looping', params: {}, cause } }),
   ]);
-  expect(names(told)).toEqual(['problem web,db', 'problem api', 'problem slow']);
+  expect(names(notices)).toEqual(['problem web,db', 'problem api', 'problem slow']);
 });
 
 test('treats a flapping condition as one alert, and backs off when it returns', () => {

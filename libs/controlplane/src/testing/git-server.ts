@@ -11,12 +11,12 @@ export class GitServer {
   readonly #server: Server;
   /** `user:password` that it asks for; anybody may read without. */
   login: string | undefined;
-  /** What it was asked, as `GET /shop.git/info/refs`. */
-  readonly asked: string[] = [];
+  /** The requests received, such as `GET /shop.git/info/refs`. */
+  readonly requests: string[] = [];
 
   constructor() {
     this.#server = createServer((request, response) => {
-      this.#answer(request, response);
+      this.#respond(request, response);
     });
   }
 
@@ -55,7 +55,7 @@ export class GitServer {
     }).trim();
   }
 
-  /** Makes a commit with these files changed, in a repository that is made when it is not there. Answers its id. */
+  /** Commits these files and returns the commit ID. Creates the repository if needed. */
   commit(files: Readonly<Record<string, string>>, subject = 'Change the shop', name = 'shop'): string {
     const work = join(this.dir, `${name}.git`);
     mkdirSync(work, { recursive: true });
@@ -71,9 +71,9 @@ export class GitServer {
     return this.git(name, 'rev-parse', 'HEAD');
   }
 
-  #answer(request: IncomingMessage, response: ServerResponse): void {
+  #respond(request: IncomingMessage, response: ServerResponse): void {
     const url = new URL(request.url ?? '/', 'http://localhost');
-    this.asked.push(`${request.method ?? ''} ${url.pathname}`);
+    this.requests.push(`${request.method ?? ''} ${url.pathname}`);
     const wanted = this.login && `Basic ${Buffer.from(this.login).toString('base64')}`;
     if (wanted !== undefined && request.headers.authorization !== wanted) {
       response.writeHead(401, { 'www-authenticate': 'Basic realm="git"' }).end();

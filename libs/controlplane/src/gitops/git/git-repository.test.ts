@@ -53,7 +53,7 @@ test('reads the files of the head commit and removes its temporary directory', a
 });
 
 test('fetches all files in one request', () => {
-  const posts = server.asked.filter((line) => line.startsWith('POST'));
+  const posts = server.requests.filter((line) => line.startsWith('POST'));
   // Refs, the commit and its files take two protocol round trips each.
   expect(posts.length).toBeLessThanOrEqual(6);
 });
@@ -97,9 +97,9 @@ test('checks the address of a redirect before connecting to it', async () => {
         }
       },
     });
-  const requests = server.asked.length;
+  const requests = server.requests.length;
   await expect(readFiles(blocking('127.0.0.1'), [])).rejects.toThrow('127.0.0.1 is refused');
-  expect(server.asked).toHaveLength(requests);
+  expect(server.requests).toHaveLength(requests);
   expect((await readFiles(blocking(''), ['app.env'])).files.size).toBe(1);
   front.close();
   await expect(readFiles(blocking(''), [])).rejects.toThrow('manager manager-1 cannot connect to');
