@@ -55,9 +55,9 @@ export async function startMemoryTrimming(timers: Timers, logger: Pick<Logger, '
   releaseMemoryWhenIdle({
     timers,
     busyShare: () => {
-      const now = performance.eventLoopUtilization();
-      const { utilization } = performance.eventLoopUtilization(now, last);
-      last = now;
+      const current = performance.eventLoopUtilization();
+      const { utilization } = performance.eventLoopUtilization(current, last);
+      last = current;
       return utilization;
     },
     collect: (isEnabled) => {

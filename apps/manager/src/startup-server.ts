@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import type { Logger } from 'pino';
 
 import { PROBLEM_MEDIA_TYPE, toProblem } from '@skep/contract';
-import { isLocked, openBackup, unlockFolder } from '@skep/controlplane';
+import { isLocked, openBackup, unlockDirectory } from '@skep/controlplane';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
 type OpenedBackup = Awaited<ReturnType<typeof openBackup>>;
@@ -50,7 +50,7 @@ export class StartupServer {
       const { key: unlockKey } = JSON.parse((await readBody(request, KEY_BYTES_MAX)).toString()) as {
         key?: unknown;
       };
-      return unlockFolder(raftDir, typeof unlockKey === 'string' ? unlockKey : '');
+      return unlockDirectory(raftDir, typeof unlockKey === 'string' ? unlockKey : '');
     });
     rmSync(this.#marker, { force: true });
     logger.info('manager unlocked');

@@ -174,7 +174,7 @@ export class FakeManager implements ControlPlane {
       onApplied: (callback) => this.store.onApplied(callback),
       confirmLeadership: () => this.catchUp(),
       nodes: () => this.volumes,
-      sealState: (passphrase, history) => this.backup(passphrase, history),
+      encryptState: (passphrase, history) => this.backup(passphrase, history),
     });
     this.addDuty(this.backups);
   }

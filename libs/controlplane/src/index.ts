@@ -1,6 +1,6 @@
 export type { ControlPlane, ServerCertificate } from './api/control-plane-api.ts';
 export type { ControlPlaneOptions } from './api/control-plane-options.ts';
-export { isLocked, unlockFolder } from './autolock/locked-folder.ts';
+export { isLocked, unlockDirectory } from './autolock/locked-directory.ts';
 export { replaceUnlockKey, syncUnlockKey } from './autolock/unlock-key.ts';
 export type { Backup } from './backups/create-backup.ts';
 export { openBackup, encryptBackup } from './backups/format/backup-file.ts';

@@ -64,7 +64,7 @@ export function hostFindings(
   tx: ReadTx,
   before: readonly Service[],
   role: Role,
-  places?: Positions,
+  positions?: Positions,
 ): Pick<Plan, 'warnings' | 'blockers'> {
   const demands = addedHostAccess(tx, before, role);
   const allowed = demands
@@ -74,8 +74,8 @@ export function hostFindings(
   const all = allowed.flatMap(({ needs }) => needs);
   const message = `host access (${listNames(all.map(({ right }) => right))}) for ${listNames(allowed.map(({ service }) => service))}: ${listNames(all.map(({ what }) => what))}`;
   return {
-    warnings: allowed.slice(0, 1).map((first) => toProblem({ ...first, message }, places)),
-    blockers: denialsOf(tx, demands, role).map((finding) => toProblem(finding, places)),
+    warnings: allowed.slice(0, 1).map((first) => toProblem({ ...first, message }, positions)),
+    blockers: denialsOf(tx, demands, role).map((finding) => toProblem(finding, positions)),
   };
 }
 
@@ -85,9 +85,9 @@ interface Finding extends Pick<AddedHostAccess, 'service' | 'needs'> {
 
 const REASON = 'host.right';
 
-function toProblem({ service, needs: [first], message }: Finding, places?: Positions): FieldProblem {
+function toProblem({ service, needs: [first], message }: Finding, positions?: Positions): FieldProblem {
   const path = first?.path ?? '';
-  return { path, code: REASON, message, ...places?.get(`${service} ${path}`) };
+  return { path, code: REASON, message, ...positions?.get(`${service} ${path}`) };
 }
 
 function denialsOf(tx: ReadTx, demands: readonly AddedHostAccess[], role: Role): Finding[] {

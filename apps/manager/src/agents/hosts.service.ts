@@ -33,7 +33,7 @@ type ResponseTo<Q extends HostRequest> = HostResponse<Q['ask']>;
 
 /** The responses of a fan-out, and the nodes that did not respond. */
 export interface HostResponses<A> {
-  readonly responses: readonly { readonly at: NodeRef; readonly answer: A }[];
+  readonly responses: readonly { readonly at: NodeRef; readonly response: A }[];
   readonly missing: MissingNode[];
 }
 
@@ -71,7 +71,7 @@ export class HostsService {
         ? tx.list('node')
         : [...new Set(refs.map((ref) => findNode(tx, ref, this.controlPlane.nodeId)))],
     );
-    const answers: { readonly at: NodeRef; readonly answer: ResponseTo<Q> }[] = [];
+    const responses: { readonly at: NodeRef; readonly response: ResponseTo<Q> }[] = [];
     const missing: MissingNode[] = [];
     const queryNode = async (node: Node): Promise<void> => {
       const at = toNodeRef(node);
@@ -81,14 +81,17 @@ export class HostsService {
         return;
       }
       try {
-        answers.push({ at, answer: await this.#sendDeduplicated(node.id, request, timeoutMs) });
+        responses.push({ at, response: await this.#sendDeduplicated(node.id, request, timeoutMs) });
       } catch (error) {
         const code = isSwarmError(error, 'deadline_exceeded') ? 'timeout' : 'failed';
         missing.push({ ...at, code, reason: errorMessage(error) });
       }
     };
     await Promise.all(nodes.map(queryNode));
-    return { responses: answers.sort(byNode), missing: missing.sort((a, b) => byNode({ at: a }, { at: b })) };
+    return {
+      responses: responses.sort(byNode),
+      missing: missing.sort((a, b) => byNode({ at: a }, { at: b })),
+    };
   }
 
   /** Sends a request to one node. @throws the SwarmError that the node returns. */
@@ -134,9 +137,11 @@ export class HostsService {
     if (inFlight !== undefined) {
       return inFlight;
     }
-    const answer = this.client.request(nodeId, request, timeoutMs).finally(() => this.#inFlight.delete(key));
-    this.#inFlight.set(key, answer);
-    return answer;
+    const response = this.client
+      .request(nodeId, request, timeoutMs)
+      .finally(() => this.#inFlight.delete(key));
+    this.#inFlight.set(key, response);
+    return response;
   }
 }
 

@@ -31,7 +31,8 @@ const authorizer: StackAuthorizer<Caller> = {
     authorize(tx, principal, { access: 'stack.write', nowMs: tx.nowMs });
   },
   enforceHostPermissions: (tx, { principal }, change) => enforceHostPermissions(tx, principal.role, change),
-  reviewHostAccess: (tx, { principal: { role } }, before, places) => hostFindings(tx, before, role, places),
+  reviewHostAccess: (tx, { principal: { role } }, before, positions) =>
+    hostFindings(tx, before, role, positions),
   maskFor: (tx, { principal }) => (isMaskedFor(tx, principal.role) ? withCurrentValues : undefined),
 };
 

@@ -28,14 +28,14 @@ export class ProblemFilter implements ExceptionFilter {
 }
 
 /** Sends the leader's error response unchanged. */
-function relay(response: Response, { response: answer }: RelayedError): void {
+function relay(response: Response, { response: relayed }: RelayedError): void {
   for (const name of ['content-type', 'retry-after', 'set-cookie']) {
-    const value = answer.headers[name];
+    const value = relayed.headers[name];
     if (value !== undefined) {
       response.setHeader(name, value);
     }
   }
-  response.status(answer.status).send(Buffer.from(answer.body));
+  response.status(relayed.status).send(Buffer.from(relayed.body));
 }
 
 export function sendProblem(

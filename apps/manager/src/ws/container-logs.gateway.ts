@@ -64,7 +64,7 @@ function containerLogs(hosts: HostClient, host: NodeRef, container: string): Log
     controlPlane: {
       openStream: async (request: StreamRequest) => {
         if (request.kind !== 'host') {
-          throw new SwarmError('internal', 'only a host is asked for the logs of a container');
+          throw new SwarmError('internal', 'container logs require a host stream');
         }
         return withTaskId(await hosts.open(nodeId, request.open), container);
       },

@@ -72,7 +72,7 @@ export class SocketAdapter implements WebSocketAdapter<GatewayRoute, Connection,
 
   create(_port: number, options?: SocketOptions): GatewayRoute {
     if (options === undefined) {
-      throw new Error('a gateway says by its options who may open its socket');
+      throw new Error('a gateway must declare its socket options');
     }
     const pattern = options.path.replace(/:(\w+)/g, '(?<$1>[^/]+)');
     const route = { options, pattern: new RegExp(`^${API_PREFIX}${pattern}$`), accept: () => undefined };

@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 
 import { expect, test } from 'vitest';
 
@@ -31,9 +31,9 @@ test('a large snapshot proceeds as the socket drains, at most two frames ahead',
   const snapshot = new StreamClient(socket, feed, ['tasks'], () => false).sendSnapshot();
   for (let done = 0; done < FRAMES; done += 1) {
     // Waits for event loop iterations, not for a timer.
-    await nextTurn();
-    await nextTurn();
-    await nextTurn();
+    await yieldToEventLoop();
+    await yieldToEventLoop();
+    await yieldToEventLoop();
     expect(sent).toBe(Math.min(done + 2, FRAMES));
     expect(built).toBe(sent * 2_000);
     waiting.shift()?.();

@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 
 import type { StreamOp, StreamServerFrame, StreamTopic } from '@skep/contract';
 
@@ -113,7 +113,7 @@ export class StreamClient implements FeedReader {
         if (rowsSinceYield >= SNAPSHOT_ROWS) {
           rowsSinceYield = 0;
           await before;
-          await nextTurn();
+          await yieldToEventLoop();
           if (this.#sending !== sending) {
             return;
           }

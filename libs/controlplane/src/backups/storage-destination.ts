@@ -37,7 +37,7 @@ export interface BackupHostPorts {
 export interface BackupSource extends ReadsState {
   readonly clusterId: string;
   nodes(): NodeVolumes;
-  sealState(passphrase: string, history?: Uint8Array): Promise<Backup>;
+  encryptState(passphrase: string, history?: Uint8Array): Promise<Backup>;
 }
 
 /** The backups of a cluster in a folder or bucket: state files, and the archive of volumes and images beside them. */
@@ -58,7 +58,7 @@ export class StorageDestination implements BackupDestination {
 
   async saveState(backup: string): Promise<VerifiedState> {
     const { file: history, saved } = await this.#host.copyHistory();
-    const { file } = await this.#source.sealState(this.#access.passphrase, history);
+    const { file } = await this.#source.encryptState(this.#access.passphrase, history);
     await this.#storage.write(backup, file);
     const stored = await this.#storage.read(backup);
     try {

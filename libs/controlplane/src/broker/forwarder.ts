@@ -62,7 +62,7 @@ export class Forwarder {
 /** Returns the error for an in-doubt request. `details.isSent` is false if a retry is safe. */
 function inDoubtError(outcome: RequestOutcome, cause: SwarmError): SwarmError {
   switch (outcome) {
-    case 'notMade':
+    case 'notApplied':
       return new SwarmError(
         'unavailable',
         'lost the connection to the leader, and the change was not applied; try again',
@@ -71,7 +71,7 @@ function inDoubtError(outcome: RequestOutcome, cause: SwarmError): SwarmError {
           details: { isSent: false },
         },
       );
-    case 'made':
+    case 'applied':
       return new SwarmError(
         'unavailable',
         'lost the connection to the leader before it responded; the change was applied at least in part, so check the current state before retrying',

@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 
 import { SwarmError } from '@skep/kernel';
 import { expect, test } from 'vitest';
@@ -53,7 +53,7 @@ test('closes a stream that opens after the request has timed out', async () => {
     code: 'deadline_exceeded',
   });
   open(stream);
-  await nextTurn();
+  await yieldToEventLoop();
   expect(stream.isClosed).toBe(true);
 });
 
@@ -63,6 +63,6 @@ test('fails only the stream when its node disconnects before it has a reader', a
   const content = await client.read('n1', { kind: 'readFile', volume: 'data', path: '/a', asTar: false });
   stream.end(new SwarmError('unavailable', 'the node is gone'));
   // An unhandled error event would crash the manager here.
-  await nextTurn();
+  await yieldToEventLoop();
   expect(content.errored).toMatchObject({ message: 'the node is gone' });
 });

@@ -15,7 +15,7 @@ describe('RequestOutcomes', () => {
     await Promise.resolve();
     expect(reported).toBeUndefined();
     outcomes.reachedTerm(5);
-    expect(await outcome).toBe('notMade');
+    expect(await outcome).toBe('notApplied');
   });
 
   test('reports a request as applied even if its entry precedes the query', async () => {
@@ -23,7 +23,7 @@ describe('RequestOutcomes', () => {
     const request = outcomes.watch('r1', 4);
     outcomes.applied({ requestId: 'r1' });
     outcomes.reachedTerm(5);
-    expect(await request.outcome()).toBe('made');
+    expect(await request.outcome()).toBe('applied');
   });
 
   test('reports a request whose entry was rejected as not applied', async () => {
@@ -31,7 +31,7 @@ describe('RequestOutcomes', () => {
     const request = outcomes.watch('r1', 4);
     outcomes.applied({ requestId: 'r1', error: new SwarmError('version_conflict', 'overtaken') });
     outcomes.reachedTerm(5);
-    expect(await request.outcome()).toBe('notMade');
+    expect(await request.outcome()).toBe('notApplied');
   });
 
   test('reports an unknown outcome after a snapshot is restored', async () => {

@@ -1,7 +1,7 @@
 import type { AppliedEntry } from '@skep/store';
 
-/** `made`: applied at least in part. `notMade`: certainly not applied. */
-export type RequestOutcome = 'made' | 'notMade' | 'unknown';
+/** `applied`: applied at least in part. `notApplied`: certainly not applied. */
+export type RequestOutcome = 'applied' | 'notApplied' | 'unknown';
 
 interface Watched {
   readonly requestId: string;
@@ -41,7 +41,7 @@ export class RequestOutcomes {
   applied({ requestId, error }: Pick<AppliedEntry, 'requestId' | 'error'>): void {
     for (const watched of this.#watched) {
       if (watched.requestId === requestId && error === undefined) {
-        watched.resolve('made');
+        watched.resolve('applied');
       }
     }
   }
@@ -50,7 +50,7 @@ export class RequestOutcomes {
   reachedTerm(term: number): void {
     for (const watched of this.#watched) {
       if (term > watched.term) {
-        watched.resolve('notMade');
+        watched.resolve('notApplied');
       }
     }
   }

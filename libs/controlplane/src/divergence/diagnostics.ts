@@ -6,7 +6,7 @@ import { EMPTY_MEMBERSHIP } from '@skep/raft';
 import type { Store } from '@skep/store';
 
 import { DataKeys } from '../wal/data-key.ts';
-import { ensureFolder, writeFileDurably } from '../wal/durable-file.ts';
+import { ensureDirectory, writeFileDurably } from '../wal/durable-file.ts';
 import { SnapshotStore } from '../wal/snapshot-file.ts';
 
 const FOLDER = 'diverged';
@@ -28,7 +28,7 @@ export interface Divergence {
  */
 export async function saveDiagnostics(divergence: Divergence, store: Store): Promise<SwarmError> {
   const folder = join(divergence.raftDir, FOLDER);
-  ensureFolder(folder);
+  ensureDirectory(folder);
   const keys = DataKeys.openOrCreate(divergence.raftDir, divergence.keyEncryptionKey);
   const meta = { logIndex: store.logIndex, term: 0, membership: EMPTY_MEMBERSHIP };
   await new SnapshotStore(folder, keys).save({ meta, data: store.snapshot() });

@@ -35,8 +35,8 @@ const lease = (state: PullLease['state'], changes: Partial<PullLease> = {}): Pul
   ...changes,
 });
 
-const PULL = { do: 'askRegistry', isForAll: true };
-const PULL_WITHOUT_LEASE = { do: 'askRegistry', isForAll: false };
+const PULL = { do: 'pullFromRegistry', isForAll: true };
+const PULL_WITHOUT_LEASE = { do: 'pullFromRegistry', isForAll: false };
 const WAIT = { do: 'wait' };
 const from = (id: string, ...nodeIds: string[]): PullDecision => ({
   do: 'fetch',

@@ -28,7 +28,7 @@ export interface Search {
 export type PullDecision =
   | { readonly do: 'fetch'; readonly manifest: string; readonly nodeIds: readonly string[] }
   /** With `isForAll`, the node takes the pull lease, and other nodes wait for its result. */
-  | { readonly do: 'askRegistry'; readonly isForAll: boolean }
+  | { readonly do: 'pullFromRegistry'; readonly isForAll: boolean }
   | { readonly do: 'wait' }
   | { readonly do: 'refuse'; readonly namesakes: readonly ImageCandidate[] }
   | { readonly do: 'giveUp' };
@@ -50,7 +50,9 @@ export function findImage(search: Search): PullDecision {
   if (resolution.is === 'several') {
     // A node with a local image of that name falls back to it if the registry does not have the name.
     const hasOwn = copies.some(({ nodeId }) => nodeId === search.nodeId);
-    return hasOwn ? { do: 'askRegistry', isForAll: false } : { do: 'refuse', namesakes: resolution.images };
+    return hasOwn
+      ? { do: 'pullFromRegistry', isForAll: false }
+      : { do: 'refuse', namesakes: resolution.images };
   }
   return fromNodes(search, copies) ?? fromRegistry(search);
 }
@@ -93,7 +95,7 @@ function fromRegistry({
   }
   if (hasRegistryFailed) {
     // A local or unservable copy exists, so the image is not gone. The registry's error is the result to report.
-    return copies.length === 0 ? { do: 'giveUp' } : { do: 'askRegistry', isForAll: false };
+    return copies.length === 0 ? { do: 'giveUp' } : { do: 'pullFromRegistry', isForAll: false };
   }
-  return { do: 'askRegistry', isForAll: lease?.state !== 'failed' };
+  return { do: 'pullFromRegistry', isForAll: lease?.state !== 'failed' };
 }

@@ -137,7 +137,7 @@ export class ImageService {
     switch (decision.do) {
       case 'wait':
         return { t: 'wait', afterMs: WAIT_MS };
-      case 'askRegistry':
+      case 'pullFromRegistry':
         if (decision.isForAll) {
           const before = copies.find((copy) => copy.nodeId === nodeId)?.image.manifest;
           this.#leases.acquire(key, { nodeId, connectionId: connection.id, before }, this.#nowMs());

@@ -71,8 +71,8 @@ export class PullLeases {
    */
   onReport(nodeId: string, manifestOf: ManifestLookup, nowMs: number): void {
     this.#settle((key, lease) => {
-      const now = lease.nodeId === nodeId && lease.state !== 'got' ? manifestOf(key, nodeId) : undefined;
-      return now !== undefined && now !== lease.before ? 'got' : undefined;
+      const current = lease.nodeId === nodeId && lease.state !== 'got' ? manifestOf(key, nodeId) : undefined;
+      return current !== undefined && current !== lease.before ? 'got' : undefined;
     }, nowMs);
   }
 

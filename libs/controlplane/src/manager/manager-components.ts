@@ -234,7 +234,7 @@ export class ManagerComponents {
       // A deposed leader learns of its successor here, which stops the loop.
       confirmLeadership: () => catchUp(raft, replica),
       nodes: () => nodeVolumes({ ...ports, openOnNode: (id, open) => dispatcher.openStream(id, open) }),
-      sealState: (passphrase, history) =>
+      encryptState: (passphrase, history) =>
         createBackup({ raft, replica, clusterId, clock: ports.clock }, passphrase, history),
     });
   }

@@ -37,16 +37,16 @@ export async function dryRun<T>(
   throw new Error('a dry run was committed');
 }
 
-/** A dry run that also reports new host access. `places` locates it in the Compose file. */
+/** A dry run that also reports new host access. `positions` locates it in the Compose file. */
 export function dryRunWithReview<C extends Requester, T>(
   ports: StackPorts<C>,
   caller: C,
   fn: (tx: WriteTx) => T,
-  places?: StackSpecs['hostAccessPositions'],
+  positions?: StackSpecs['hostAccessPositions'],
 ): Promise<{ readonly value: T } & Pick<Plan, 'warnings' | 'blockers'>> {
   return dryRun(ports, caller, (tx) => {
     const before = tx.list('service');
-    return { value: fn(tx), ...ports.authorizer.reviewHostAccess(tx, caller, before, places) };
+    return { value: fn(tx), ...ports.authorizer.reviewHostAccess(tx, caller, before, positions) };
   });
 }
 

@@ -14,10 +14,10 @@ interface TextEdit {
  * Applies an edit of a service's Compose file as a three-way merge. Fields that the file omits and concurrent changes
  * are preserved. The result is not validated.
  */
-export function mergeTextEdit(now: ServiceSpec, { opened, written }: TextEdit): unknown {
-  const isInStack = now.labels?.[STACK_LABEL] !== undefined;
+export function mergeTextEdit(current: ServiceSpec, { opened, written }: TextEdit): unknown {
+  const isInStack = current.labels?.[STACK_LABEL] !== undefined;
   const [before, after] = isInStack ? [opened, written] : [opened, written].map(withoutStackLabels);
-  return merge('', { now, before, after });
+  return merge('', { current, before, after });
 }
 
 /** Removes the stack labels, which the parser adds to every object. */
@@ -28,40 +28,40 @@ function withoutStackLabels(spec: ServiceSpec): unknown {
 }
 
 interface Versions<T> {
-  readonly now: T;
+  readonly current: T;
   readonly before: T;
   readonly after: T;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Applies the difference between `before` and `after` to `now`. `field` is the name of the merged field. */
-function merge(field: string, { now, before, after }: Versions<unknown>): unknown {
+/** Applies the difference between `before` and `after` to `current`. `field` is the name of the merged field. */
+function merge(field: string, { current, before, after }: Versions<unknown>): unknown {
   if (isDeepStrictEqual(before, after)) {
-    return now;
+    return current;
   }
-  if (now === undefined) {
+  if (current === undefined) {
     return after;
   }
-  const given = [now, before, after].filter((version) => version !== undefined);
+  const given = [current, before, after].filter((version) => version !== undefined);
   if (given.every(isRecord)) {
-    const merged = mergeFields({ now, before: before ?? {}, after: after ?? {} } as Versions<Fields>);
+    const merged = mergeFields({ current, before: before ?? {}, after: after ?? {} } as Versions<Fields>);
     return after === undefined && Object.keys(merged).length === 0 ? undefined : merged;
   }
   if (given.every((version) => Array.isArray(version))) {
-    const lists = { now, before: before ?? [], after: after ?? [] } as Versions<readonly unknown[]>;
+    const lists = { current, before: before ?? [], after: after ?? [] } as Versions<readonly unknown[]>;
     const merged = mergeEntries(field, lists);
     return merged === undefined || (after === undefined && merged.length === 0) ? after : merged;
   }
   return after;
 }
 
-function mergeFields({ now, before, after }: Versions<Fields>): Fields {
+function mergeFields({ current, before, after }: Versions<Fields>): Fields {
   const at = (fields: Fields, key: string): unknown => (Object.hasOwn(fields, key) ? fields[key] : undefined);
-  const keys = new Set([now, before, after].flatMap((fields) => Object.keys(fields)));
+  const keys = new Set([current, before, after].flatMap((fields) => Object.keys(fields)));
   return Object.fromEntries(
     [...keys].flatMap((key) => {
-      const value = merge(key, { now: at(now, key), before: at(before, key), after: at(after, key) });
+      const value = merge(key, { current: at(current, key), before: at(before, key), after: at(after, key) });
       return value === undefined ? [] : [[key, value] as const];
     }),
   );
@@ -69,19 +69,19 @@ function mergeFields({ now, before, after }: Versions<Fields>): Fields {
 
 /** Returns undefined for a list that must be replaced as a unit. */
 function mergeEntries(field: string, lists: Versions<readonly unknown[]>): readonly unknown[] | undefined {
-  const now = byName(field, lists.now);
+  const current = byName(field, lists.current);
   const before = byName(field, lists.before);
   const after = byName(field, lists.after);
-  if (now === undefined || before === undefined || after === undefined) {
+  if (current === undefined || before === undefined || after === undefined) {
     return undefined;
   }
   const edited = [...after].flatMap(([name, entry]) => {
-    const versions = { now: now.get(name), before: before.get(name), after: entry };
+    const versions = { current: current.get(name), before: before.get(name), after: entry };
     // An entry that others removed stays removed, unless the edit changed it.
-    const isRemoved = versions.now === undefined && isDeepStrictEqual(versions.before, entry);
+    const isRemoved = versions.current === undefined && isDeepStrictEqual(versions.before, entry);
     return isRemoved ? [] : [merge('', versions)];
   });
-  const others = [...now].filter(([name]) => !before.has(name) && !after.has(name));
+  const others = [...current].filter(([name]) => !before.has(name) && !after.has(name));
   return [...edited, ...others.map(([, entry]) => entry)];
 }
 

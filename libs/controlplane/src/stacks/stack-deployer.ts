@@ -97,13 +97,13 @@ export class StackDeployer<C extends Requester> {
           }),
         stack.hostAccessPositions,
       );
-      const { actions, warnings: doubts, volumes } = value;
+      const { actions, warnings: clusterWarnings, volumes } = value;
       return toPlan({
         ...base,
         actions,
         warnings: orderWarnings(warnings, [
           ...secretWarnings(stack, actions),
-          ...doubts,
+          ...clusterWarnings,
           ...volumes.warnings,
           ...review.warnings,
           ...this.#gitWarnings(name),

@@ -37,8 +37,8 @@ function serviceOf(error: unknown): string | undefined {
   return typeof service === 'string' ? service : undefined;
 }
 
-const positionOf = (service: string, path: string, places: StackSpecs['fieldPositions']) =>
-  places.get(`${service} ${path.split('[')[0] ?? ''}`) ?? places.get(`${service} `);
+const positionOf = (service: string, path: string, positions: StackSpecs['fieldPositions']) =>
+  positions.get(`${service} ${path.split('[')[0] ?? ''}`) ?? positions.get(`${service} `);
 
 /** Returns a hint with the command that creates a missing external object. */
 function remedyOf(

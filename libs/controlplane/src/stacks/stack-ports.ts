@@ -25,7 +25,7 @@ export interface StackAuthorizer<C> {
     tx: ReadTx,
     caller: C,
     before: readonly Service[],
-    places?: StackSpecs['hostAccessPositions'],
+    positions?: StackSpecs['hostAccessPositions'],
   ): Pick<Plan, 'warnings' | 'blockers'>;
   /** Returns a function that discards the sensitive values of a spec, if the caller may not read them. */
   maskFor(tx: ReadTx, caller: C): SpecMask | undefined;

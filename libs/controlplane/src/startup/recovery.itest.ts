@@ -6,7 +6,7 @@ import { updateCluster, requireCluster } from '@skep/orchestrator/control/cluste
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
-import { isLocked, unlockFolder } from '../autolock/locked-folder.ts';
+import { isLocked, unlockDirectory } from '../autolock/locked-directory.ts';
 import { newUnlockKey, parseUnlockKey, replaceUnlockKey, syncUnlockKey } from '../autolock/unlock-key.ts';
 import { openBackup } from '../backups/format/backup-file.ts';
 import type { UpdateContext } from '../state/state-access.ts';
@@ -201,13 +201,13 @@ describe('autolock', () => {
     await expect(group.restart(nodeId)).rejects.toThrow(/locked/);
     group.managers.delete(nodeId);
     expect(() =>
-      unlockFolder(
+      unlockDirectory(
         raftDir,
         newUnlockKey((count) => new Uint8Array(count)),
       ),
     ).toThrow(/incorrect unlock key/);
-    expect(() => unlockFolder(raftDir, 'nonsense')).toThrow(/unlock key/);
-    const unlocked = await group.restart(nodeId, { keyEncryptionKey: unlockFolder(raftDir, key) });
+    expect(() => unlockDirectory(raftDir, 'nonsense')).toThrow(/unlock key/);
+    const unlocked = await group.restart(nodeId, { keyEncryptionKey: unlockDirectory(raftDir, key) });
     await until('it is back', () => unlocked.status().leader !== undefined);
 
     await (
@@ -218,7 +218,7 @@ describe('autolock', () => {
     await until('the old key opens nothing any more', () =>
       dirs.every((dir) => {
         try {
-          unlockFolder(join(dir, 'raft'), key);
+          unlockDirectory(join(dir, 'raft'), key);
           return false;
         } catch {
           return true;

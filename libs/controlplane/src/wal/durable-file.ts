@@ -3,7 +3,7 @@ import { open, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 /** Fsyncs a directory, so that file creations, renames and removals in it survive a crash. */
-export function syncFolder(path: string): void {
+export function syncDirectory(path: string): void {
   const fd = openSync(path, 'r');
   try {
     fsyncSync(fd);
@@ -13,9 +13,9 @@ export function syncFolder(path: string): void {
 }
 
 /** Durably creates a directory and its parents, with mode 0700. */
-export function ensureFolder(path: string): void {
+export function ensureDirectory(path: string): void {
   if (mkdirSync(path, { recursive: true, mode: 0o700 }) !== undefined) {
-    syncFolder(dirname(path));
+    syncDirectory(dirname(path));
   }
 }
 
@@ -35,7 +35,7 @@ export function writeFileDurably(path: string, chunks: Iterable<Uint8Array>): vo
   }
   closeSync(fd);
   renameSync(tempPath, path);
-  syncFolder(dirname(path));
+  syncDirectory(dirname(path));
 }
 
 function writeFully(fd: number, bytes: Uint8Array): void {
@@ -72,5 +72,5 @@ export async function streamFileDurably(
     return;
   }
   renameSync(tempPath, path);
-  syncFolder(dirname(path));
+  syncDirectory(dirname(path));
 }

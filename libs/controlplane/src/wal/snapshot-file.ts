@@ -12,7 +12,7 @@ import {
 } from '@skep/raft';
 
 import type { DataKeys } from './data-key.ts';
-import { ensureFolder, streamFileDurably, syncFolder } from './durable-file.ts';
+import { ensureDirectory, streamFileDurably, syncDirectory } from './durable-file.ts';
 import { encodeFrame, frameAt, openFrame, reencryptFrames } from './frame.ts';
 
 const SNAPSHOT_NAME = /^(\d{16})-(\d{16})\.snapshot$/;
@@ -33,7 +33,7 @@ export class SnapshotStore {
   constructor(folder: string, keys: DataKeys) {
     this.#folder = folder;
     this.#keys = keys;
-    ensureFolder(folder);
+    ensureDirectory(folder);
   }
 
   /** Durably saves a snapshot. Older ones remain until {@link removeOld}. */
@@ -141,6 +141,6 @@ export class SnapshotStore {
     for (const name of [...stale, ...names.slice(0, Math.max(0, names.length - retainedCount))]) {
       rmSync(join(this.#folder, name), { force: true });
     }
-    syncFolder(this.#folder);
+    syncDirectory(this.#folder);
   }
 }

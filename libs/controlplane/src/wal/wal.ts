@@ -17,7 +17,7 @@ import { assert, present } from '@skep/kernel';
 import { ByteWriter, type HardState } from '@skep/raft';
 
 import type { DataKeys } from './data-key.ts';
-import { ensureFolder, streamFileDurably, syncFolder } from './durable-file.ts';
+import { ensureDirectory, streamFileDurably, syncDirectory } from './durable-file.ts';
 import { encodeFrame, reencryptFrames } from './frame.ts';
 import { assembleLog, type LoadedLog, type Segment } from './log-assembly.ts';
 import type { LogImage } from './log-image.ts';
@@ -84,7 +84,7 @@ export class Wal {
    * @throws SwarmError `data_loss` for any other corruption.
    */
   static async open(options: WalOptions): Promise<{ readonly wal: Wal; readonly image: LogImage }> {
-    ensureFolder(options.folder);
+    ensureDirectory(options.folder);
     rmSync(join(options.folder, SPARE_NAME), { force: true });
     const loaded = loadLog(options);
     const wal = new Wal(options, loaded);
@@ -226,7 +226,7 @@ export class Wal {
     await spare;
     const fd = openSync(join(this.#folder, SPARE_NAME), DURABLE);
     renameSync(join(this.#folder, SPARE_NAME), path);
-    syncFolder(this.#folder);
+    syncDirectory(this.#folder);
     if (this.#fd >= 0) {
       closeSync(this.#fd);
     }
@@ -279,7 +279,7 @@ export class Wal {
       rmSync(join(this.#folder, segmentName(segment.number)), { force: true });
     }
     if (removed.length > 0) {
-      syncFolder(this.#folder);
+      syncDirectory(this.#folder);
     }
   }
 

@@ -29,7 +29,7 @@ export class SlotExclusivityChecker {
   onStarted(taskId: string): void {
     const task = this.#tasks.get(taskId);
     if (task === undefined) {
-      throw new Violation('anytime_slotRunsOne', `task ${taskId} runs and was never made`);
+      throw new Violation('anytime_slotRunsOne', `task ${taskId} runs and was never created`);
     }
     const key = keyOf(task);
     const running = this.#running.get(key) ?? new Set();

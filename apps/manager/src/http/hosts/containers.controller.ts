@@ -26,7 +26,7 @@ export class ContainersController {
   async list(@Input() { query }: RequestOf<'listContainers'>): Promise<ResponseOf<'listContainers'>> {
     const { responses, missing } = await this.hosts.queryAll(query.node, { ask: 'containers' });
     const containers = responses
-      .flatMap(({ at, answer }) => answer.map((container) => toContainerView(at, container)))
+      .flatMap(({ at, response }) => response.map((container) => toContainerView(at, container)))
       .filter(
         (container) =>
           isAny(query.state, (state) => container.state === state) &&

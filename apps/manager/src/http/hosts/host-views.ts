@@ -52,8 +52,8 @@ export function toImageViews(tx: ReadTx, found: readonly ImagesOfNode[]): ImageV
     string,
     { image: HostImage; readonly nodes: ImageView['nodes']; readonly names: Set<string> }
   >();
-  for (const { at, answer } of found) {
-    for (const image of answer) {
+  for (const { at, response } of found) {
+    for (const image of response) {
       const entry = byId.get(image.id) ?? { image, nodes: [], names: new Set() };
       const usedBy = image.usedBy.map((user) => toUserView(tx, user));
       entry.nodes.push({ ...at, tags: image.tags, usedBy });

@@ -7,9 +7,9 @@ const imageOf = (id: string, part: object) => ({
   ...{ layers: [], architecture: 'amd64', os: 'linux', labels: {}, usedBy: [] },
   ...part,
 });
-const on = (node: string, ...answer: ImagesOfNode['answer']): ImagesOfNode => ({
+const on = (node: string, ...response: ImagesOfNode['response']): ImagesOfNode => ({
   at: { nodeId: node, node },
-  answer,
+  response,
 });
 const DIGEST = { digests: ['other@sha256:x', 'app@sha256:index'] };
 

@@ -6,7 +6,7 @@ import { lookupNames, namesOf, displayName } from './image-names.ts';
 
 export interface ImagesOfNode {
   readonly at: NodeRef;
-  readonly answer: readonly HostImage[];
+  readonly response: readonly HostImage[];
 }
 
 /** An image on one node. */
@@ -75,8 +75,8 @@ export function exactImage(name: string, found: readonly ImagesOfNode[]): ExactI
 
 /** Returns the tags that refer to different images of the same platform on these nodes. */
 export function ambiguousTags(found: readonly ImagesOfNode[]): ReadonlySet<string> {
-  const named = found.flatMap(({ at, answer }) =>
-    answer.flatMap((image) => image.tags.map((tag) => ({ tag, copy: { at, image } }))),
+  const named = found.flatMap(({ at, response }) =>
+    response.flatMap((image) => image.tags.map((tag) => ({ tag, copy: { at, image } }))),
   );
   const groups = Map.groupBy(named, ({ tag, copy: { image } }) => `${tag} ${image.os}/${image.architecture}`);
   return new Set(
@@ -88,8 +88,10 @@ export function ambiguousTags(found: readonly ImagesOfNode[]): ReadonlySet<strin
 
 function copiesOf(name: string, found: readonly ImagesOfNode[]): Copy[] {
   const names = new Set(lookupNames(name));
-  return found.flatMap(({ at, answer }) =>
-    answer.filter((image) => namesOf(image).some((each) => names.has(each))).map((image) => ({ at, image })),
+  return found.flatMap(({ at, response }) =>
+    response
+      .filter((image) => namesOf(image).some((each) => names.has(each)))
+      .map((image) => ({ at, image })),
   );
 }
 

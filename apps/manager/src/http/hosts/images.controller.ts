@@ -47,11 +47,11 @@ export class ImagesController {
           if (body.from !== undefined) {
             this.#assertCanPullFromPeers(node);
           }
-          const answer = await this.hosts.send(node.nodeId, { ask: 'pullImage', ...requested, logins });
-          if (answer.isDone) {
+          const response = await this.hosts.send(node.nodeId, { ask: 'pullImage', ...requested, logins });
+          if (response.isDone) {
             await this.hosts.audit(caller, node, { action: 'image.pull', target: targetOf(image) });
           }
-          return { ...node, ...answer };
+          return { ...node, ...response };
         } catch (error) {
           return { ...node, isDone: true, status: 'Failed', error: toNodeError(error) };
         }
@@ -96,8 +96,8 @@ export class ImagesController {
     const targets = targetNodes.map(({ nodeId }) => nodeId);
     const { responses, missing } = await this.hosts.queryAll(targets, { ask: 'images' });
     const needOf = this.hosts.view(imageNeeds);
-    const needed = responses.flatMap(({ at, answer }) =>
-      answer.flatMap((image) => {
+    const needed = responses.flatMap(({ at, response }) =>
+      response.flatMap((image) => {
         const need = isDeletedBy(image, ref) ? needOf(image) : undefined;
         return need === undefined ? [] : [{ nodeId: at.nodeId, id: image.id, need }];
       }),
@@ -105,8 +105,10 @@ export class ImagesController {
     const all =
       needed.length === 0 ? [] : (await this.hosts.queryAll(undefined, { ask: 'images' })).responses;
     const remaining = new Set(
-      all.flatMap(({ at, answer }) =>
-        answer.filter((each) => !targets.includes(at.nodeId) || !isDeletedBy(each, ref)).map(({ id }) => id),
+      all.flatMap(({ at, response }) =>
+        response
+          .filter((each) => !targets.includes(at.nodeId) || !isDeletedBy(each, ref))
+          .map(({ id }) => id),
       ),
     );
     const errors = new Map<string, SwarmError>();

@@ -62,13 +62,17 @@ export class PruneController {
       [containers, images, volumes].flatMap((responses) => responses.missing).map((one) => [one.nodeId, one]),
     );
     // Skip a node with an incomplete response, or the plan could contain objects that are in use.
-    const items = containers.responses.flatMap(({ at, answer }) => {
-      const ofNode = <A>(answers: readonly { at: NodeRef; answer: A }[]): A | undefined =>
-        answers.find((other) => other.at.nodeId === at.nodeId)?.answer;
+    const items = containers.responses.flatMap(({ at, response }) => {
+      const ofNode = <A>(responses: readonly { at: NodeRef; response: A }[]): A | undefined =>
+        responses.find((other) => other.at.nodeId === at.nodeId)?.response;
       const content = { images: ofNode(images.responses), volumes: ofNode(volumes.responses) };
       return content.images === undefined || content.volumes === undefined
         ? []
-        : planPruneOf(at, { containers: answer, images: content.images, volumes: content.volumes }, options);
+        : planPruneOf(
+            at,
+            { containers: response, images: content.images, volumes: content.volumes },
+            options,
+          );
     });
     return {
       items,
@@ -88,11 +92,11 @@ export class PruneController {
     const endMs = performance.now() + HOST_WORK_MS;
     // An unknown node fails the request before anything is removed on other nodes.
     const byNode = [...Map.groupBy(body.items, ({ nodeId }) => nodeId)].map(([nodeId, items]) => ({
-      place: this.hosts.resolveNode(nodeId),
+      node: this.hosts.resolveNode(nodeId),
       items,
     }));
     const results = await Promise.all(
-      byNode.map(async ({ place: node, items }) => {
+      byNode.map(async ({ node, items }) => {
         const done: Result[] = [];
         for (const kind of KINDS) {
           for (const item of items.filter((one) => one.kind === kind)) {

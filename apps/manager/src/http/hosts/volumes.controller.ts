@@ -29,7 +29,7 @@ export class VolumesController {
     );
     return this.hosts.view((tx) => {
       const volumes = responses
-        .flatMap(({ at, answer }) => answer.map((volume) => toVolumeView(tx, at, volume)))
+        .flatMap(({ at, response }) => response.map((volume) => toVolumeView(tx, at, volume)))
         .filter(({ isUnused }) => query.unused === undefined || query.unused === isUnused);
       const page = toPage(volumes, query, ({ name, node, nodeId, labels }) => ({
         id: `${name} ${nodeId}`,

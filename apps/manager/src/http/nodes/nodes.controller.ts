@@ -144,16 +144,16 @@ export class NodesController {
     if (desiredRole !== node.spec.role) {
       rev = await this.#changeRole(node, desiredRole, caller);
     }
-    const now = this.#get(node.id);
-    if (!isSameSpec(change.toSpec(now), now.spec) || rev === undefined) {
-      const detail = detailOf(now.spec, change.toSpec(now));
+    const before = this.#get(node.id);
+    if (!isSameSpec(change.toSpec(before), before.spec) || rev === undefined) {
+      const detail = detailOf(before.spec, change.toSpec(before));
       const result = await this.writer.write<Node>(
         caller,
         {
           action: 'node.update',
           target: targetOf(node),
           ...(detail === undefined ? {} : { detail }),
-          events: (after) => availabilityEvents(now, after, caller),
+          events: (after) => availabilityEvents(before, after, caller),
         },
         (tx) => {
           const current = this.#find(tx, node.id);

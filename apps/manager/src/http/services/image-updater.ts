@@ -99,7 +99,7 @@ export class ImageUpdater {
     }
     const { responses } = await this.hosts.queryAll(taskNodes, { ask: 'images' });
     return isRunByAll(
-      responses.flatMap(({ answer }) => answer),
+      responses.flatMap(({ response }) => response),
       digest,
       runningTasks,
     );

@@ -47,20 +47,22 @@ export class RollbackImages {
     if (tasks.length === 0 || resolverNode === undefined) {
       return spec;
     }
-    const [ran, now] = await Promise.all([
+    const [ran, current] = await Promise.all([
       this.#digestThatRan(tasks),
       this.imageUpdater
         .resolveDigest({ service, tag, resolverNode }, QUERY_TIMEOUT_MS)
         .catch(() => undefined),
     ]);
-    return ran === undefined || now === undefined || ran === now ? spec : withImage(spec, `${tag}@${ran}`);
+    return ran === undefined || current === undefined || ran === current
+      ? spec
+      : withImage(spec, `${tag}@${ran}`);
   }
 
   async #digestThatRan(tasks: readonly PastTask[]): Promise<string | undefined> {
     const nodes = [...new Set(tasks.map(({ nodeId }) => nodeId))];
     const { responses } = await this.hosts.queryAll(nodes, { ask: 'images' }, QUERY_TIMEOUT_MS);
     return digestOf(
-      responses.flatMap(({ answer }) => answer),
+      responses.flatMap(({ response }) => response),
       tasks.map(({ id }) => id),
     );
   }

@@ -45,9 +45,9 @@ export class ServiceComposeService {
     caller: Caller,
   ): Promise<ResponseOf<'planService'>> {
     const baseRev = this.controlPlane.appliedRev();
-    const { id, version, spec: now } = this.#find(ref);
-    const written = await this.#read(now, source);
-    const opened = await this.#read(now, from ?? (await this.reader.export(stackOfOne(now))));
+    const { id, version, spec: current } = this.#find(ref);
+    const written = await this.#read(current, source);
+    const opened = await this.#read(current, from ?? (await this.reader.export(stackOfOne(current))));
     const { warnings } = written;
     const [before] = opened.stack?.services ?? [];
     const [after] = written.stack?.services ?? [];
@@ -56,8 +56,8 @@ export class ServiceComposeService {
       return { ...toPlan({ baseRev, actions: [], warnings, blockers }), version };
     }
     try {
-      const changed = mergeTextEdit(now, { opened: before, written: after });
-      const spec = isDeepStrictEqual(changed, now) ? now : validateValue(ServiceSpec, changed);
+      const changed = mergeTextEdit(current, { opened: before, written: after });
+      const spec = isDeepStrictEqual(changed, current) ? current : validateValue(ServiceSpec, changed);
       const plan = await this.plans.plan({ kind: 'service', service: id, spec }, caller);
       return { ...plan, warnings: [...warnings, ...plan.warnings], version, spec };
     } catch (error: unknown) {

@@ -84,10 +84,10 @@ export class ServiceJsonCache {
   }
 }
 
-function isSame({ tasks, nodes }: CacheEntry, now: readonly Task[], nodeOf: NodeLookup): boolean {
+function isSame({ tasks, nodes }: CacheEntry, current: readonly Task[], nodeOf: NodeLookup): boolean {
   return (
-    tasks.length === now.length &&
-    now.every((task, index) => task === tasks[index] && nodeOfTask(task, nodeOf) === nodes[index])
+    tasks.length === current.length &&
+    current.every((task, index) => task === tasks[index] && nodeOfTask(task, nodeOf) === nodes[index])
   );
 }
 

@@ -135,12 +135,12 @@ export class UsageCache implements UsageView {
 }
 
 /** Returns the counter rates. A counter that has decreased was reset, so it has no rate. */
-function ratesOf<F extends object>(now: F, earlier: F | undefined, seconds: number): PerSecond<F> {
+function ratesOf<F extends object>(current: F, earlier: F | undefined, seconds: number): PerSecond<F> {
   const rates: Record<string, number> = {};
   if (earlier !== undefined) {
     // Hot path: runs for every task every few seconds, so it allocates no arrays.
-    for (const name in now) {
-      const value: unknown = now[name];
+    for (const name in current) {
+      const value: unknown = current[name];
       const last: unknown = earlier[name];
       if (name.endsWith('Total') && typeof value === 'number' && typeof last === 'number' && value >= last) {
         rates[name] = (value - last) / seconds;

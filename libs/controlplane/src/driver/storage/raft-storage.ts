@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 import type { Snapshot, StoredState } from '@skep/raft';
 
 import { DataKeys } from '../../wal/data-key.ts';
-import { ensureFolder } from '../../wal/durable-file.ts';
+import { ensureDirectory } from '../../wal/durable-file.ts';
 import { SnapshotStore } from '../../wal/snapshot-file.ts';
 import { Wal } from '../../wal/wal.ts';
 import type { RaftStartOptions } from '../raft-handle.ts';
@@ -27,7 +27,7 @@ export async function openStorage(
   options: Pick<RaftStartOptions, 'dataDir' | 'keyEncryptionKey'>,
   logger: Logger,
 ): Promise<RaftStorage> {
-  ensureFolder(options.dataDir);
+  ensureDirectory(options.dataDir);
   const keys = DataKeys.openOrCreate(options.dataDir, options.keyEncryptionKey);
   const snapshots = new SnapshotStore(join(options.dataDir, 'snapshots'), keys);
   const newest = snapshots.loadNewest();

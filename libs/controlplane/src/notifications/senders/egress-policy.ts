@@ -11,9 +11,9 @@ export interface EgressPolicy {
 }
 
 export interface SendOptions {
-  readonly reach: EgressPolicy;
+  readonly egress: EgressPolicy;
   /** Timeout of the request, including the response. */
-  readonly limitMs: number;
+  readonly timeoutMs: number;
 }
 
 /** Allows every host except cloud metadata services. */

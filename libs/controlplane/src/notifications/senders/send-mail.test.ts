@@ -32,7 +32,7 @@ function send(to: string[], security: 'none' | 'tls' | 'starttls' = 'none'): Pro
   const { port } = server.server.address() as AddressInfo;
   const place = { type: 'email', host: '127.0.0.1', port, security, from: 'skep@example.com', to } as const;
   const message = testMessage('team', { id: 'm1', atMs: 0, cluster: 'test' }, readerFor('en'));
-  return sendMail(place, {}, message, { reach: DEFAULT_EGRESS, limitMs: 20_000 });
+  return sendMail(place, {}, message, { egress: DEFAULT_EGRESS, timeoutMs: 20_000 });
 }
 
 test.each([

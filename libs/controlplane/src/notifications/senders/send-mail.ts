@@ -17,10 +17,10 @@ export async function sendMail(
   destination: MailDestination,
   { password }: ChannelCredentials,
   message: Message,
-  { reach, limitMs }: SendOptions,
+  { egress, timeoutMs }: SendOptions,
 ): Promise<void> {
   const { host, port, security, username, from, to, caPem } = destination;
-  const address = await resolveHost(host, reach);
+  const address = await resolveHost(host, egress);
   const name = greetingName(hostname(), from);
   const transport = createTransport({
     name,
@@ -31,9 +31,9 @@ export async function sendMail(
     requireTLS: security === 'starttls',
     ignoreTLS: security === 'none',
     ...(username === undefined ? {} : { auth: { user: username, pass: password ?? '' } }),
-    connectionTimeout: limitMs,
-    greetingTimeout: limitMs,
-    socketTimeout: limitMs,
+    connectionTimeout: timeoutMs,
+    greetingTimeout: timeoutMs,
+    socketTimeout: timeoutMs,
     tls: {
       ...(isIP(host) === 0 ? { servername: host } : {}),
       ...(caPem === undefined ? {} : { ca: caPem }),
@@ -56,8 +56,8 @@ export async function sendMail(
   try {
     ({ rejected } = await withTimeout(
       transport.sendMail(mail),
-      limitMs,
-      `${host} did not accept the email within ${String(limitMs / 1000)} seconds`,
+      timeoutMs,
+      `${host} did not accept the email within ${String(timeoutMs / 1000)} seconds`,
     ));
   } catch (error) {
     throw error instanceof SwarmError ? error : toMailError(destination, error);

@@ -8,7 +8,7 @@ const TIMEOUT_MS = 15_000;
 
 /** Delivers a message over the network, to a webhook or by email. */
 export const sendMessage: NotificationPorts['send'] = (destination, credentials, message) => {
-  const options = { reach: DEFAULT_EGRESS, limitMs: TIMEOUT_MS };
+  const options = { egress: DEFAULT_EGRESS, timeoutMs: TIMEOUT_MS };
   return destination.type === 'webhook'
     ? sendWebhook(destination, credentials, message, options)
     : sendMail(destination, credentials, message, options);

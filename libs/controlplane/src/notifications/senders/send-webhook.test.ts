@@ -30,15 +30,17 @@ afterAll(() => {
 });
 
 test('does not connect to a blocked host', async () => {
-  const reach = { ...DEFAULT_EGRESS, isBlocked: (host: string) => host === '127.0.0.1' };
-  await expect(sendWebhook(destination, { url }, message, { reach, limitMs: 5000 })).rejects.toMatchObject({
-    code: 'invalid_argument',
-  });
+  const egress = { ...DEFAULT_EGRESS, isBlocked: (host: string) => host === '127.0.0.1' };
+  await expect(sendWebhook(destination, { url }, message, { egress, timeoutMs: 5000 })).rejects.toMatchObject(
+    {
+      code: 'invalid_argument',
+    },
+  );
   expect(requests).toEqual([]);
 });
 
 test('times out when the server does not respond', async () => {
   await expect(
-    sendWebhook(destination, { url }, message, { reach: DEFAULT_EGRESS, limitMs: 300 }),
+    sendWebhook(destination, { url }, message, { egress: DEFAULT_EGRESS, timeoutMs: 300 }),
   ).rejects.toThrow('the hook did not respond within 0.3 seconds');
 });

@@ -29,10 +29,10 @@ export async function sendWebhook(
   { form, host, caPem }: WebhookDestination,
   { url = '', signWith }: ChannelCredentials,
   message: Message,
-  { reach, limitMs }: SendOptions,
+  { egress, timeoutMs }: SendOptions,
 ): Promise<void> {
   const address = new URL(url);
-  assertAllowed(address.hostname, reach);
+  assertAllowed(address.hostname, egress);
   const body = webhookBody(message, form);
   const headers = {
     'content-type': 'application/json',
@@ -40,14 +40,14 @@ export async function sendWebhook(
     'user-agent': 'skep',
     ...(signWith === undefined ? {} : { 'x-skep-signature-256': signatureOf(body, signWith) }),
   };
-  const signal = AbortSignal.timeout(limitMs);
-  const options = { method: 'POST', headers, body, ca: caPem, lookup: reach.lookup, signal };
+  const signal = AbortSignal.timeout(timeoutMs);
+  const options = { method: 'POST', headers, body, ca: caPem, lookup: egress.lookup, signal };
   let result: WebhookResponse;
   try {
     result = await readResponse(await sendRequest(address, options));
   } catch (error) {
     const text = signal.aborted
-      ? `${host} did not respond within ${String(limitMs / 1000)} seconds`
+      ? `${host} did not respond within ${String(timeoutMs / 1000)} seconds`
       : `cannot connect to ${host}: ${errorMessage(error)}`;
     throw new SwarmError('unavailable', text);
   }

@@ -26,7 +26,7 @@ export function isLocked(raftDir: string): boolean {
  * Returns the key encryption key of an unlock key, after verifying that it opens the state in `raftDir`.
  * @throws SwarmError `invalid_argument` if it is malformed, `failed_precondition` if it is incorrect.
  */
-export function unlockFolder(raftDir: string, unlockKey: string): Uint8Array {
+export function unlockDirectory(raftDir: string, unlockKey: string): Uint8Array {
   const key = parseUnlockKey(unlockKey);
   DataKeys.openOrCreate(raftDir, key);
   return key;
