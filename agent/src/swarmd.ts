@@ -93,6 +93,7 @@ export class Swarmd {
     const networks = await NetworkManager.open({
       stateDir: join(dataRoot, 'network'),
       runDir: join(runRoot, 'network'),
+      nameservers: this.#config.dns,
       logger: this.#log,
     });
     this.#networks = networks;

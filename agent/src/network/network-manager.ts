@@ -18,6 +18,7 @@ import { ContainerNetworks } from './container/container-networks.ts';
 import { decideDns } from './dns/dns-answer.ts';
 import { DnsServer } from './dns/dns-server.ts';
 import { HostResolvers } from './dns/host-resolvers.ts';
+import type { ResolverConfig } from './dns/resolv-conf.ts';
 import { FastPath } from './fastpath/fast-path.ts';
 import { HostNetwork } from './host/host-network.ts';
 import { findByReference, listViews, serviceViews } from './host/network-views.ts';
@@ -53,6 +54,8 @@ export interface NetworkManagerOptions {
   /** Directory that is cleared at boot. Namespace files are in `<run-dir>/netns`. */
   readonly runDir: string;
   readonly logger: Logger;
+  /** DNS servers for containers that set none. If absent or empty, containers use those of the host. */
+  readonly nameservers?: readonly string[];
   readonly naming?: Naming;
   /** Defaults to the running kernel's. Some features require a minimum release. */
   readonly kernelRelease?: string;
@@ -132,7 +135,7 @@ export class NetworkManager implements NetworkApi {
       reconciler: this.#reconciler,
       dns: this.#dns,
       ports: this.#ports,
-      hostResolvers: () => this.#resolvers.read(),
+      defaultResolvers: () => this.#defaultResolvers(),
       logger: this.#logger,
       onAdopted: () => this.#onAdopted(),
     });
@@ -324,6 +327,12 @@ export class NetworkManager implements NetworkApi {
     if (this.#host.cluster !== undefined) {
       this.#observeUnderlay(this.#host.cluster.self.dataPathAddr);
     }
+  }
+
+  #defaultResolvers(): ResolverConfig {
+    const { nameservers = [] } = this.#options;
+    const host = this.#resolvers.read();
+    return nameservers.length === 0 ? host : { ...host, nameservers };
   }
 
   #loadLocal(): void {

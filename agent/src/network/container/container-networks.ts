@@ -58,7 +58,8 @@ export interface ContainerNetworksOptions {
   readonly reconciler: KernelReconciler;
   readonly dns: DnsServer;
   readonly ports: HostPorts;
-  readonly hostResolvers: () => ResolverConfig;
+  /** The host's resolver configuration, with the servers of `swarmd --dns` if there are any. */
+  readonly defaultResolvers: () => ResolverConfig;
   readonly logger: Logger;
   /** Called once, after the running containers are adopted. Reconciliation starts then. */
   readonly onAdopted: () => Promise<void>;
@@ -303,7 +304,7 @@ export class ContainerNetworks implements NetworkProvider {
     if ((record?.gateways.ipv4 ?? record?.gateways.ipv6) === undefined) {
       return configured.filter((server) => this.#isOnlyReachableFromContainer(containerId, server));
     }
-    return configured.length > 0 ? configured : this.#options.hostResolvers().nameservers;
+    return configured.length > 0 ? configured : this.#options.defaultResolvers().nameservers;
   }
 
   /** Opens a socket in the container's namespace for a resolver on an overlay or macvlan network, which the host is not on. */
@@ -422,7 +423,7 @@ export class ContainerNetworks implements NetworkProvider {
     attachments: readonly LocalAttachment[],
     networks: readonly JoinableNetwork[],
   ): boolean {
-    const { nameservers: host } = this.#options.hostResolvers();
+    const { nameservers: host } = this.#options.defaultResolvers();
     return needsEmbeddedDns(attachments, networks, { own: dns.nameservers, host });
   }
 
@@ -433,7 +434,7 @@ export class ContainerNetworks implements NetworkProvider {
       networks,
       netnsPath: this.#options.netns.pathOf(container.containerId),
       resolvConf: renderResolvConf({
-        host: this.#options.hostResolvers(),
+        host: this.#options.defaultResolvers(),
         dns: record.request.dns,
         isEmbedded: record.isEmbeddedDns,
       }),
