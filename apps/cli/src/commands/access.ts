@@ -3,9 +3,9 @@ import { SwarmError, defined } from '@skep/kernel';
 import type { Role, UserRole } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
-import { ago, note, print, printList, printObjects, shortId, type ListOptions } from '../terminal/output.ts';
+import { ago, note, print, printList, shortId, type ListOptions } from '../terminal/output.ts';
 import { promptSecret } from '../terminal/prompts.ts';
-import { action, addFormatOption, addListOptions, type Command } from './command.ts';
+import type { Command } from './command.ts';
 
 const ROLES = 'viewer|operator|deployer|admin';
 const LINK_HELP = 'print a single-use link for the user to set a password (valid for 3 days)';
@@ -22,16 +22,18 @@ export function registerAccess(program: Command): void {
     .command('setup-link')
     .description('print a single-use link that creates an administrator (requires root on a manager)')
     .examples('swarm setup-link')
-    .action(
-      action(async ({ connection }) => {
-        print((await connection.client.call('createSetupToken', {})).url);
-      }),
-    );
+    .handle(async ({ connection }) => {
+      print((await connection.client.call('createSetupToken', {})).url);
+    });
 }
 
 function registerUserLists(user: Command): void {
-  addListOptions(user.command('ls').description('list users').examples('swarm user ls'), 'names').action(
-    action<ListOptions>(async ({ connection, options }) => {
+  user
+    .command('ls')
+    .description('list users')
+    .examples('swarm user ls')
+    .listOptions('names')
+    .handle<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listUsers', {});
       const nowMs = Date.now();
       printList<UserView>(
@@ -49,19 +51,12 @@ function registerUserLists(user: Command): void {
         },
         options,
       );
-    }),
-  );
-  addFormatOption(
-    user
-      .command('inspect <user...>')
-      .description('show detailed information on users')
-      .examples('swarm user inspect ada'),
-  ).action(
-    action<ListOptions>(async ({ connection, options, args }) => {
-      const found = args.map((name) => connection.client.call('getUser', { params: { user: name } }));
-      printObjects(await Promise.all(found), options);
-    }),
-  );
+    });
+  user
+    .command('inspect <user...>')
+    .description('show detailed information on users')
+    .examples('swarm user inspect ada')
+    .handleInspect(({ client }, name) => client.call('getUser', { params: { user: name } }));
 }
 
 function registerUserChanges(user: Command): void {
@@ -71,18 +66,14 @@ function registerUserChanges(user: Command): void {
     .examples('swarm user create --role deployer ada', 'swarm user create --link ada')
     .option(`--role <${ROLES}>`, `role: ${ROLE_HELP}`, 'viewer')
     .option('--link', LINK_HELP)
-    .action(
-      action<{ role: UserRole; link?: boolean }>(async ({ connection, options, args }) => {
-        const [name = ''] = args;
-        const { role, link } = options;
-        const body =
-          link === true
-            ? { name, role }
-            : { name, role, password: await promptSecret(`Password for ${name}`) };
-        await connection.client.call('createUser', { body });
-        print(link === true ? await createPasswordLink(connection, name) : name);
-      }),
-    );
+    .handle<{ role: UserRole; link?: boolean }>(async ({ connection, options, args }) => {
+      const [name = ''] = args;
+      const { role, link } = options;
+      const body =
+        link === true ? { name, role } : { name, role, password: await promptSecret(`Password for ${name}`) };
+      await connection.client.call('createUser', { body });
+      print(link === true ? await createPasswordLink(connection, name) : name);
+    });
   user
     .command('update <user>')
     .description('update the role or password of a user, or disable the user')
@@ -96,50 +87,41 @@ function registerUserChanges(user: Command): void {
     )
     .option('--disable', 'disable the user and revoke their sessions')
     .option('--enable', 'enable a disabled user')
-    .action(
-      action<UserUpdateOptions>(async ({ connection, options, args }) => {
-        const [name = ''] = args;
-        const { role, password, disable, enable, link, revokeSessions } = options;
-        if (disable === true && enable === true) {
-          throw new SwarmError('invalid_argument', '--disable and --enable cannot be used together');
-        }
-        const isDisabled = disable === true ? true : enable === true ? false : undefined;
-        const body = defined<RequestOf<'patchUser'>['body']>({
-          role,
-          disabled: isDisabled,
-          password: password === true ? await promptSecret(`New password for ${name}`) : undefined,
+    .handle<UserUpdateOptions>(async ({ connection, options, args }) => {
+      const [name = ''] = args;
+      const { role, password, disable, enable, link, revokeSessions } = options;
+      if (disable === true && enable === true) {
+        throw new SwarmError('invalid_argument', '--disable and --enable cannot be used together');
+      }
+      const isDisabled = disable === true ? true : enable === true ? false : undefined;
+      const body = defined<RequestOf<'patchUser'>['body']>({
+        role,
+        disabled: isDisabled,
+        password: password === true ? await promptSecret(`New password for ${name}`) : undefined,
+      });
+      const isChanged = Object.keys(body).length > 0;
+      if (!isChanged && link !== true && revokeSessions !== true) {
+        throw new SwarmError(
+          'invalid_argument',
+          'nothing to update; use --role, --password, --link, --revoke-sessions, --disable or --enable',
+        );
+      }
+      if (isChanged) {
+        await connection.client.call('patchUser', { params: { user: name }, body });
+      }
+      if (revokeSessions === true) {
+        const revoked = await connection.client.call('endUserSessions', { params: { user: name } });
+        remainingTokenNotes(name, revoked.remainingTokens).forEach((line) => {
+          note(line);
         });
-        const isChanged = Object.keys(body).length > 0;
-        if (!isChanged && link !== true && revokeSessions !== true) {
-          throw new SwarmError(
-            'invalid_argument',
-            'nothing to update; use --role, --password, --link, --revoke-sessions, --disable or --enable',
-          );
-        }
-        if (isChanged) {
-          await connection.client.call('patchUser', { params: { user: name }, body });
-        }
-        if (revokeSessions === true) {
-          const revoked = await connection.client.call('endUserSessions', { params: { user: name } });
-          remainingTokenNotes(name, revoked.remainingTokens).forEach((line) => {
-            note(line);
-          });
-        }
-        print(link === true ? await createPasswordLink(connection, name) : name);
-      }),
-    );
+      }
+      print(link === true ? await createPasswordLink(connection, name) : name);
+    });
   user
     .command('rm <user...>')
     .description('remove users, with their sessions and API tokens')
     .examples('swarm user rm ada')
-    .action(
-      action(async ({ connection, args }) => {
-        for (const name of args) {
-          await connection.client.call('removeUser', { params: { user: name } });
-          print(name);
-        }
-      }),
-    );
+    .handleRemove(({ client }, name) => client.call('removeUser', { params: { user: name } }));
 }
 
 function remainingTokenNotes(user: string, tokens: readonly TokenView[] | undefined): string[] {
@@ -175,19 +157,16 @@ function registerTokens(token: Command): void {
     .examples('swarm token create --role deployer --days 90 ci')
     .option(`--role <metrics|${ROLES}>`, `role: metrics can read only /metrics, ${ROLE_HELP}`, 'viewer')
     .option('--days <days>', 'number of days until the token expires', '90')
-    .action(
-      action<{ role: Role; days: string }>(async ({ connection, options, args }) => {
-        const body = { name: args[0] ?? '', role: options.role, days: Number(options.days) };
-        print((await connection.client.call('createToken', { body })).token);
-      }),
-    );
-  addListOptions(
-    token
-      .command('ls')
-      .description('list your API tokens (an admin sees all tokens)')
-      .examples('swarm token ls'),
-  ).action(
-    action<ListOptions>(async ({ connection, options }) => {
+    .handle<{ role: Role; days: string }>(async ({ connection, options, args }) => {
+      const body = { name: args[0] ?? '', role: options.role, days: Number(options.days) };
+      print((await connection.client.call('createToken', { body })).token);
+    });
+  token
+    .command('ls')
+    .description('list your API tokens (an admin sees all tokens)')
+    .examples('swarm token ls')
+    .listOptions()
+    .handle<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listTokens', {});
       printList<TokenView>(
         {
@@ -204,18 +183,10 @@ function registerTokens(token: Command): void {
         },
         options,
       );
-    }),
-  );
+    });
   token
     .command('rm <token...>')
     .description('revoke API tokens')
     .examples('swarm token rm ci')
-    .action(
-      action(async ({ connection, args }) => {
-        for (const name of args) {
-          await connection.client.call('removeToken', { params: { token: name } });
-          print(name);
-        }
-      }),
-    );
+    .handleRemove(({ client }, name) => client.call('removeToken', { params: { token: name } }));
 }

@@ -1,8 +1,10 @@
-import { Command as BaseCommand } from 'commander';
+import { Command as BaseCommand, Option } from 'commander';
 
 import { connect, resolveTarget, type Connection, type GlobalOptions } from '../connection/connection.ts';
+import { print, printObjects, type ListOptions } from '../terminal/output.ts';
+import { rootOf } from '../usage/tree.ts';
 
-/** A commander command with usage examples. Its subcommands are of this class too. */
+/** A commander command with usage examples, and the flags and actions that commands share. Its subcommands are of this class too. */
 export class Command extends BaseCommand {
   /** Shown in `--help` and in the CLI reference. */
   exampleLines: readonly string[] = [];
@@ -16,57 +18,84 @@ export class Command extends BaseCommand {
     this.exampleLines = lines;
     return this.addHelpText('after', `\nExamples:\n${lines.map((line) => `  ${line}`).join('\n')}`);
   }
-}
 
-/** Creates the connection that the global flags select. */
-function connectionOf(command: BaseCommand): Connection {
-  let root = command;
-  while (root.parent !== null) {
-    root = root.parent;
+  /** Adds the flags of {@link ListOptions}. `id` names what `--quiet` prints. */
+  listOptions(id = 'IDs'): this {
+    this.option('-q, --quiet', `print only ${id}`);
+    return this.option(
+      '--format <format>',
+      "output format: table, json, or a Go template such as '{{.Name}}'",
+      'table',
+    );
   }
-  return connect(resolveTarget(root.opts<GlobalOptions>()));
+
+  /** Adds the `--format` flag of an inspect command. */
+  formatOption(): this {
+    return this.option(
+      '-f, --format <format>',
+      "output format: json, or a Go template such as '{{.ID}}'",
+      'json',
+    );
+  }
+
+  /** Adds `--filter`. Pass the same keys to `toQuery`. */
+  filterOption(keys: readonly string[]): this {
+    return this.option(
+      '--filter <filter>',
+      `filter by ${keys.join(', ')}, as key=value (repeatable)`,
+      collect,
+    );
+  }
+
+  /** Adds the flags of `WaitFlags`. `until` completes the help text "do not wait". */
+  waitOptions(until: string): this {
+    // Waiting is the default, but scripts can state it.
+    const wait = new Option('--wait').conflicts('detach').hideHelp();
+    return this.option('-d, --detach', `do not wait ${until}`)
+      .addOption(wait)
+      .option('--timeout <duration>', 'maximum time to wait (default: no limit while there is progress)')
+      .option('-q, --quiet', 'suppress progress output');
+  }
+
+  /** Sets the action of a command that uses the connection that the global flags select. */
+  handle<O>(handler: (call: CommandContext<O>) => Promise<void>): this {
+    return this.action(() =>
+      handler({
+        connection: connect(resolveTarget(rootOf(this).opts<GlobalOptions>())),
+        options: this.opts<O & Record<string, unknown>>(),
+        args: this.processedArgs.flat().filter((argument) => typeof argument === 'string'),
+      }),
+    );
+  }
+
+  /** Sets an action that removes the named objects in order and prints each name. It stops at the first error. */
+  handleRemove(
+    remove: (connection: Connection, name: string, options: { readonly force?: boolean }) => Promise<unknown>,
+  ): this {
+    return this.handle<{ force?: boolean }>(async ({ connection, options, args }) => {
+      for (const name of args) {
+        await remove(connection, name, options);
+        print(name);
+      }
+    });
+  }
+
+  /** Adds `--format`, and sets an action that prints the named objects. */
+  handleInspect(get: (connection: Connection, name: string) => Promise<unknown>): this {
+    return this.formatOption().handle<ListOptions>(async ({ connection, options, args }) => {
+      printObjects(await Promise.all(args.map((name) => get(connection, name))), options);
+    });
+  }
 }
 
 /** The argument of a command handler. */
-export interface CommandContext<O> {
+interface CommandContext<O> {
   readonly connection: Connection;
   readonly options: O;
   readonly args: readonly string[];
 }
 
-/** Adapts a handler to commander, which passes the arguments, the options and the command. */
-export function action<O>(
-  handler: (call: CommandContext<O>) => Promise<void>,
-): (...params: unknown[]) => Promise<void> {
-  return async (...params) => {
-    const command = params.at(-1) as Command;
-    await handler({
-      connection: connectionOf(command),
-      options: command.opts<O & Record<string, unknown>>(),
-      args: params
-        .slice(0, -2)
-        .flat()
-        .filter((argument): argument is string => typeof argument === 'string'),
-    });
-  };
-}
-
 /** Option parser for a repeatable flag. */
 export function collect(value: string, previous: readonly string[] | undefined): string[] {
   return [...(previous ?? []), value];
-}
-
-/** Adds `--quiet` and `--format` to a list command. */
-export function addListOptions(command: Command, id = 'IDs'): Command {
-  return command
-    .option('-q, --quiet', `print only ${id}`)
-    .option('--format <format>', "output format: table, json, or a Go template such as '{{.Name}}'", 'table');
-}
-
-export function addFormatOption(command: Command): Command {
-  return command.option(
-    '-f, --format <format>',
-    "output format: json, or a Go template such as '{{.ID}}'",
-    'json',
-  );
 }

@@ -14,7 +14,7 @@ import { DEFAULT_CONTEXT, readContexts, writeContexts } from '../connection/cont
 import { fingerprintOf, hasFingerprint } from '../connection/fingerprint.ts';
 import { DEFAULT_SOCKET, parseHost } from '../connection/target.ts';
 import { print, printList, type ListOptions } from '../terminal/output.ts';
-import { addListOptions, type Command } from './command.ts';
+import type { Command } from './command.ts';
 
 interface LoginOptions {
   readonly user: string;
@@ -27,24 +27,26 @@ interface LoginOptions {
 /** Registers `swarm context` and `swarm login`. */
 export function registerContext(program: Command): void {
   const context = program.command('context').description('manage contexts (saved cluster connections)');
-  addListOptions(
-    context.command('ls').description('list contexts').examples('swarm context ls'),
-    'names',
-  ).action((options: ListOptions) => {
-    const { current, contexts } = readContexts();
-    const all = { [DEFAULT_CONTEXT]: { host: `unix://${DEFAULT_SOCKET}` }, ...contexts };
-    printList(
-      {
-        // Never print the tokens.
-        items: Object.entries(all).map(([name, { host }]) => ({ name, host, current: name === current })),
-        header: ['NAME', 'HOST'],
-        row: (item) => [`${item.name}${item.current ? ' *' : ''}`, item.host],
-        id: ({ name }) => name,
-        fields: ({ name }) => ({ Name: name }),
-      },
-      options,
-    );
-  });
+  context
+    .command('ls')
+    .description('list contexts')
+    .examples('swarm context ls')
+    .listOptions('names')
+    .action((options: ListOptions) => {
+      const { current, contexts } = readContexts();
+      const all = { [DEFAULT_CONTEXT]: { host: `unix://${DEFAULT_SOCKET}` }, ...contexts };
+      printList(
+        {
+          // Never print the tokens.
+          items: Object.entries(all).map(([name, { host }]) => ({ name, host, current: name === current })),
+          header: ['NAME', 'HOST'],
+          row: (item) => [`${item.name}${item.current ? ' *' : ''}`, item.host],
+          id: ({ name }) => name,
+          fields: ({ name }) => ({ Name: name }),
+        },
+        options,
+      );
+    });
   context
     .command('use <name>')
     .description('set the current context')

@@ -1,16 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
 import { splitPair } from '../flags/parse.ts';
-import { collect, type Command } from './command.ts';
-
-/** Adds `--filter` with the keys that {@link toQuery} accepts. */
-export function addFilterOption(command: Command, keys: readonly string[]): Command {
-  return command.option(
-    '--filter <filter>',
-    `filter by ${keys.join(', ')}, as key=value (repeatable)`,
-    collect,
-  );
-}
 
 /** Converts filters to query parameters: `name=web` becomes `{name: ['web']}`. */
 export function toQuery(

@@ -3,9 +3,9 @@ import { SwarmError } from '@skep/kernel';
 import type { NetworkSpec } from '@skep/model';
 
 import { keyValues } from '../flags/parse.ts';
-import { print, printList, printObjects, shortId, type ListOptions } from '../terminal/output.ts';
-import { action, addFormatOption, addListOptions, collect, type Command } from './command.ts';
-import { addFilterOption, toQuery } from './filters.ts';
+import { print, printList, shortId, type ListOptions } from '../terminal/output.ts';
+import { collect, type Command } from './command.ts';
+import { toQuery } from './filters.ts';
 
 const FILTERS = ['name', 'id', 'label'];
 
@@ -32,20 +32,19 @@ export function registerNetwork(program: Command): void {
     .option('--attachable', 'allow standalone containers to attach')
     .option('-o, --opt <key=value>', 'set a driver option (repeatable)', collect)
     .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
-    .action(
-      action<CreateOptions>(async ({ connection, options, args }) => {
-        const { item } = await connection.client.call('createNetwork', {
-          body: toSpec(args[0] ?? '', options),
-        });
-        print(item.id);
-      }),
-    );
-  const ls = network
+    .handle<CreateOptions>(async ({ connection, options, args }) => {
+      const { item } = await connection.client.call('createNetwork', {
+        body: toSpec(args[0] ?? '', options),
+      });
+      print(item.id);
+    });
+  network
     .command('ls')
     .description('list the networks of the cluster')
-    .examples('swarm network ls');
-  addListOptions(addFilterOption(ls, FILTERS)).action(
-    action<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
+    .examples('swarm network ls')
+    .filterOption(FILTERS)
+    .listOptions()
+    .handle<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
       const query = toQuery(options.filter, FILTERS);
       const { items } = await connection.client.call('listNetworks', { query });
       printList<NetworkView>(
@@ -63,35 +62,17 @@ export function registerNetwork(program: Command): void {
         },
         options,
       );
-    }),
-  );
-  addFormatOption(
-    network
-      .command('inspect <network...>')
-      .description('show detailed information on networks')
-      .examples('swarm network inspect front'),
-  ).action(
-    action<ListOptions>(async ({ connection, options, args }) => {
-      printObjects(
-        await Promise.all(
-          args.map((name) => connection.client.call('getNetwork', { params: { network: name } })),
-        ),
-        options,
-      );
-    }),
-  );
+    });
+  network
+    .command('inspect <network...>')
+    .description('show detailed information on networks')
+    .examples('swarm network inspect front')
+    .handleInspect(({ client }, name) => client.call('getNetwork', { params: { network: name } }));
   network
     .command('rm <network...>')
     .description('remove networks that are not in use')
     .examples('swarm network rm front')
-    .action(
-      action(async ({ connection, args }) => {
-        for (const name of args) {
-          await connection.client.call('removeNetwork', { params: { network: name } });
-          print(name);
-        }
-      }),
-    );
+    .handleRemove(({ client }, name) => client.call('removeNetwork', { params: { network: name } }));
 }
 
 /** Converts flags to a network spec. @throws SwarmError `invalid_argument` for a driver other than overlay. */

@@ -7,7 +7,7 @@ import { NotificationKind } from '@skep/model';
 import { terminalLanguage } from '../terminal/locale.ts';
 import { ago, print, printList, type ListOptions } from '../terminal/output.ts';
 import { promptSecret } from '../terminal/prompts.ts';
-import { action, addListOptions, collect, type Command } from './command.ts';
+import { collect, type Command } from './command.ts';
 
 type Body = BodyOf<'putNotificationChannel'>;
 type Destination = Body['destination'];
@@ -46,14 +46,12 @@ export function registerNotification(program: Command): void {
     .command('notification')
     .description('manage notification channels (webhooks and email)');
   registerSet(group);
-  addListOptions(
-    group
-      .command('ls')
-      .description('list notification channels and their delivery status')
-      .examples('swarm notification ls'),
-    'names',
-  ).action(
-    action<ListOptions>(async ({ connection, options }) => {
+  group
+    .command('ls')
+    .description('list notification channels and their delivery status')
+    .examples('swarm notification ls')
+    .listOptions('names')
+    .handle<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listNotificationChannels', {});
       const nowMs = Date.now();
       printList<NotificationChannelView>(
@@ -78,30 +76,20 @@ export function registerNotification(program: Command): void {
         },
         options,
       );
-    }),
-  );
+    });
   group
     .command('test <channel>')
     .description('send a test message to a notification channel')
     .examples('swarm notification test team')
-    .action(
-      action(async ({ connection, args: [channel = ''] }) => {
-        const { item } = await connection.client.call('testNotificationChannel', { params: { channel } });
-        print(`Test message sent to ${formatDestination(item)}.`);
-      }),
-    );
+    .handle(async ({ connection, args: [channel = ''] }) => {
+      const { item } = await connection.client.call('testNotificationChannel', { params: { channel } });
+      print(`Test message sent to ${formatDestination(item)}.`);
+    });
   group
     .command('rm <channel...>')
     .description('remove notification channels')
     .examples('swarm notification rm team')
-    .action(
-      action(async ({ connection, args }) => {
-        for (const channel of args) {
-          await connection.client.call('removeNotificationChannel', { params: { channel } });
-          print(channel);
-        }
-      }),
-    );
+    .handleRemove(({ client }, channel) => client.call('removeNotificationChannel', { params: { channel } }));
 }
 
 function statusOf({ error, waiting }: NotificationChannelView, healthy: string): string {
@@ -148,16 +136,14 @@ function registerSet(group: Command): void {
       collect,
     )
     .option('--stack <name>', 'send service alerts only for this stack (repeatable)', collect)
-    .action(
-      action<ChannelOptions>(async ({ connection, options, args: [channel = ''] }) => {
-        const { items } = await connection.client.call('listNotificationChannels', {});
-        const existing = items.find(({ name }) => name === channel);
-        const secrets = await readSecrets(options, existing);
-        const body = toChannel(options, secrets, terminalLanguage());
-        await connection.client.call('putNotificationChannel', { params: { channel }, body });
-        print(`Notification channel ${channel} saved. Test it with: swarm notification test ${channel}`);
-      }),
-    );
+    .handle<ChannelOptions>(async ({ connection, options, args: [channel = ''] }) => {
+      const { items } = await connection.client.call('listNotificationChannels', {});
+      const existing = items.find(({ name }) => name === channel);
+      const secrets = await readSecrets(options, existing);
+      const body = toChannel(options, secrets, terminalLanguage());
+      await connection.client.call('putNotificationChannel', { params: { channel }, body });
+      print(`Notification channel ${channel} saved. Test it with: swarm notification test ${channel}`);
+    });
 }
 
 /** Reads secrets from files. Prompts for a missing one unless the channel already has it. */

@@ -5,7 +5,7 @@ import { registryName } from '@skep/model';
 import type { Connection } from '../connection/connection.ts';
 import { ago, note, print, printList, shortId, type ListOptions } from '../terminal/output.ts';
 import { promptSecret } from '../terminal/prompts.ts';
-import { action, addListOptions, type Command } from './command.ts';
+import type { Command } from './command.ts';
 
 /** A registry with an optional repository prefix. */
 interface RegistryScope {
@@ -34,13 +34,12 @@ export function registerRegistry(program: Command): void {
   const group = program.command('registry').description('manage registry credentials');
   registerLogin(group);
   registerLogout(group);
-  addListOptions(
-    group
-      .command('ls')
-      .description('list registry credentials, without passwords')
-      .examples('swarm registry ls'),
-  ).action(
-    action<ListOptions>(async ({ connection, options }) => {
+  group
+    .command('ls')
+    .description('list registry credentials, without passwords')
+    .examples('swarm registry ls')
+    .listOptions()
+    .handle<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listRegistryLogins', {});
       const nowMs = Date.now();
       const services = items.some(({ serviceId }) => serviceId !== undefined)
@@ -67,8 +66,7 @@ export function registerRegistry(program: Command): void {
         },
         options,
       );
-    }),
-  );
+    });
 }
 
 function registerLogin(group: Command): void {
@@ -86,28 +84,23 @@ function registerLogin(group: Command): void {
       '--credential-helper <name>',
       'get short-lived credentials by running docker-credential-NAME on the managers',
     )
-    .action(
-      action<LoginOptions>(async ({ connection, options, args }) => {
-        const scope = parseRegistryScope(args[0] ?? '');
-        const { username, credentialHelper: helper } = options;
-        if ((username === undefined) === (helper === undefined)) {
-          throw new SwarmError(
-            'invalid_argument',
-            'specify exactly one of --username and --credential-helper',
-          );
-        }
-        const credentials =
-          username === undefined
-            ? undefined
-            : { username, password: await promptSecret(`Password for ${username} at ${scope.registry}`) };
-        if (credentials !== undefined) {
-          await verifyCredentials(connection, scope.registry, credentials);
-        }
-        const body = defined<BodyOf<'createRegistryLogin'>>({ ...scope, credentials, helper });
-        await connection.client.call('createRegistryLogin', { body });
-        print(titleOf(body));
-      }),
-    );
+    .handle<LoginOptions>(async ({ connection, options, args }) => {
+      const scope = parseRegistryScope(args[0] ?? '');
+      const { username, credentialHelper: helper } = options;
+      if ((username === undefined) === (helper === undefined)) {
+        throw new SwarmError('invalid_argument', 'specify exactly one of --username and --credential-helper');
+      }
+      const credentials =
+        username === undefined
+          ? undefined
+          : { username, password: await promptSecret(`Password for ${username} at ${scope.registry}`) };
+      if (credentials !== undefined) {
+        await verifyCredentials(connection, scope.registry, credentials);
+      }
+      const body = defined<BodyOf<'createRegistryLogin'>>({ ...scope, credentials, helper });
+      await connection.client.call('createRegistryLogin', { body });
+      print(titleOf(body));
+    });
 }
 
 /** Verifies the credentials through the local engine, if any, so that a wrong password fails before the next pull. */
@@ -128,20 +121,18 @@ function registerLogout(group: Command): void {
     .command('logout <registry...>')
     .description('remove registry credentials by registry or ID; running tasks are not affected')
     .examples('swarm registry logout registry.example.com')
-    .action(
-      action(async ({ connection: { client }, args }) => {
-        const { items } = await client.call('listRegistryLogins', {});
-        for (const name of args) {
-          const title = titleOf(defined(parseRegistryScope(name)));
-          const found =
-            items.find((item) => item.serviceId === undefined && titleOf(item) === title) ??
-            items.find(({ id }) => id === name || shortId(id) === name);
-          if (found === undefined) {
-            throw new SwarmError('not_found', `no credentials found for ${name}; see "swarm registry ls"`);
-          }
-          await client.call('removeRegistryLogin', { params: { login: found.id } });
-          print(titleOf(found));
+    .handle(async ({ connection: { client }, args }) => {
+      const { items } = await client.call('listRegistryLogins', {});
+      for (const name of args) {
+        const title = titleOf(defined(parseRegistryScope(name)));
+        const found =
+          items.find((item) => item.serviceId === undefined && titleOf(item) === title) ??
+          items.find(({ id }) => id === name || shortId(id) === name);
+        if (found === undefined) {
+          throw new SwarmError('not_found', `no credentials found for ${name}; see "swarm registry ls"`);
         }
-      }),
-    );
+        await client.call('removeRegistryLogin', { params: { login: found.id } });
+        print(titleOf(found));
+      }
+    });
 }

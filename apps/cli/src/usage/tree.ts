@@ -26,3 +26,7 @@ export function visibleCommands(parent: Command): Command[] {
 export function visibleOptions(command: Command): Option[] {
   return command.options.filter(({ hidden }) => !hidden);
 }
+
+export function rootOf(command: Command): Command {
+  return command.parent === null ? command : rootOf(command.parent);
+}

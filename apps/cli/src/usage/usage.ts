@@ -3,7 +3,7 @@ import type { Command, CommanderError } from 'commander';
 import { SwarmError, closest } from '@skep/kernel';
 
 import { suggestFlag, suggestCommand } from './suggestions.ts';
-import { allCommands, pathOf } from './tree.ts';
+import { allCommands, pathOf, rootOf } from './tree.ts';
 
 /**
  * Converts the usage errors of every command to `invalid_argument` SwarmErrors with a suggestion. Help and version
@@ -72,8 +72,4 @@ function didYouMean(candidates: readonly string[]): string {
 
 function flagsOf(command: Command): string[] {
   return command.options.flatMap(({ long, short }) => [long ?? [], short ?? []].flat());
-}
-
-function rootOf(command: Command): Command {
-  return command.parent === null ? command : rootOf(command.parent);
 }

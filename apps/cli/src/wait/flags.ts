@@ -1,5 +1,3 @@
-import { Option, type Command } from 'commander';
-
 import { parseDurationMs, isSwarmError } from '@skep/kernel';
 import { portConflictFindings, explainFinding } from '@skep/reasons';
 
@@ -14,17 +12,6 @@ export interface WaitFlags {
   readonly detach?: boolean;
   readonly quiet?: boolean;
   readonly timeout?: string;
-}
-
-export function addWaitFlags(command: Command, until: string): Command {
-  return (
-    command
-      .option('-d, --detach', `do not wait ${until}`)
-      // Waiting is the default, but scripts can state it.
-      .addOption(new Option('--wait').conflicts('detach').hideHelp())
-      .option('--timeout <duration>', 'maximum time to wait (default: no limit while there is progress)')
-      .option('-q, --quiet', 'suppress progress output')
-  );
 }
 
 /** Returns `--timeout` in milliseconds. The option parser has validated it. */

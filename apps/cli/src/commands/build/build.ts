@@ -6,7 +6,7 @@ import type { Connection } from '../../connection/connection.ts';
 import { isRemoteSource, parseAgents, parseContexts, parseOutput, parseSecrets } from '../../flags/build.ts';
 import { note } from '../../terminal/output.ts';
 import { sanitizeKeepingColors } from '../../terminal/sanitize.ts';
-import { action, collect, type Command } from '../command.ts';
+import { collect, type Command } from '../command.ts';
 import { openContext, parsePairs, type BuildContext } from './context.ts';
 import { openBuildSession, type BuildSession } from './session.ts';
 
@@ -84,23 +84,21 @@ export function registerBuild(program: Command): void {
     )
     .option('--iidfile <path>', 'write the image ID to a file')
     .option('-q, --quiet', 'print only the image ID')
-    .action(
-      action<BuildFlags>(async ({ connection, options, args }) => {
-        const [source = '.'] = args;
-        const session = await openSession(connection, options);
-        try {
-          const context = await openContext(source, options.file, process.stdin);
-          const query = buildQuery({ ...options, session: session?.id }, context);
-          const lines = await connection.engineStream(`/build?${query}`, context.archive);
-          const imageId = await printBuildOutput(lines as AsyncIterable<BuildLine>, options);
-          if (options.iidfile !== undefined && imageId !== undefined) {
-            writeFileSync(options.iidfile, imageId);
-          }
-        } finally {
-          session?.close();
+    .handle<BuildFlags>(async ({ connection, options, args }) => {
+      const [source = '.'] = args;
+      const session = await openSession(connection, options);
+      try {
+        const context = await openContext(source, options.file, process.stdin);
+        const query = buildQuery({ ...options, session: session?.id }, context);
+        const lines = await connection.engineStream(`/build?${query}`, context.archive);
+        const imageId = await printBuildOutput(lines as AsyncIterable<BuildLine>, options);
+        if (options.iidfile !== undefined && imageId !== undefined) {
+          writeFileSync(options.iidfile, imageId);
         }
-      }),
-    );
+      } finally {
+        session?.close();
+      }
+    });
 }
 
 function openSession(

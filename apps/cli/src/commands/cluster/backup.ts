@@ -20,7 +20,7 @@ import {
   type ListOptions,
 } from '../../terminal/output.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
-import { action, addListOptions, type Command } from '../command.ts';
+import type { Command } from '../command.ts';
 import {
   addPassphraseOption,
   readPassphraseFile,
@@ -65,21 +65,17 @@ export function registerScheduledBackups(backup: Command): void {
     .command('unschedule')
     .description('remove the backup schedule and keep the existing backups')
     .examples('swarm backup unschedule')
-    .action(
-      action(async ({ connection }) => {
-        await connection.client.call('removeBackupSchedule', {});
-        print('Backup schedule removed.');
-      }),
-    );
+    .handle(async ({ connection }) => {
+      await connection.client.call('removeBackupSchedule', {});
+      print('Backup schedule removed.');
+    });
   registerRun(backup);
-  addListOptions(
-    backup
-      .command('ls')
-      .description('list scheduled backups and the last failure')
-      .examples('swarm backup ls'),
-    'names',
-  ).action(
-    action<ListOptions>(async ({ connection, options }) => {
+  backup
+    .command('ls')
+    .description('list scheduled backups and the last failure')
+    .examples('swarm backup ls')
+    .listOptions('names')
+    .handle<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listBackups', {});
       const nowMs = Date.now();
       printList<Backup>(
@@ -102,8 +98,7 @@ export function registerScheduledBackups(backup: Command): void {
         },
         options,
       );
-    }),
-  );
+    });
   registerCheck(backup);
   registerRemove(backup);
   registerVolumeRestore(backup, 'restore-volume', [
@@ -119,21 +114,19 @@ function registerRun(backup: Command): void {
     .description('create a backup now, at the destination of the schedule')
     .examples('swarm backup run')
     .option('-q, --quiet', 'suppress progress output')
-    .action(
-      action<{ quiet?: boolean }>(async ({ connection: { client }, options }) => {
-        const fallback = (): Promise<{ item: Backup }> => client.call('makeBackup', {});
-        const item = requireBackup(await runBackupJob(client, { type: 'backup' }, { ...options, fallback }));
-        const outcome =
-          missingParts(item).length === 0 ? 'Created and verified backup' : 'Created incomplete backup';
-        print(`${outcome} ${item.name} in ${item.destination} (${formatBytes(item.sizeBytes ?? 0)}).`);
-        (item.volumes ?? []).forEach((each) => print(`  ${each.node}/${each.name}: ${describeSaved(each)}`));
-        (item.images ?? []).forEach((each) => print(`  image ${each.name}: ${describeSaved(each)}`));
-        if (item.history !== undefined) {
-          print(`  history: ${describeHistory(item.history)}`);
-        }
-        warnIfIncomplete(item);
-      }),
-    );
+    .handle<{ quiet?: boolean }>(async ({ connection: { client }, options }) => {
+      const fallback = (): Promise<{ item: Backup }> => client.call('makeBackup', {});
+      const item = requireBackup(await runBackupJob(client, { type: 'backup' }, { ...options, fallback }));
+      const outcome =
+        missingParts(item).length === 0 ? 'Created and verified backup' : 'Created incomplete backup';
+      print(`${outcome} ${item.name} in ${item.destination} (${formatBytes(item.sizeBytes ?? 0)}).`);
+      (item.volumes ?? []).forEach((each) => print(`  ${each.node}/${each.name}: ${describeSaved(each)}`));
+      (item.images ?? []).forEach((each) => print(`  image ${each.name}: ${describeSaved(each)}`));
+      if (item.history !== undefined) {
+        print(`  history: ${describeHistory(item.history)}`);
+      }
+      warnIfIncomplete(item);
+    });
 }
 
 function requireBackup(backup: Backup | undefined): Backup {
@@ -194,29 +187,27 @@ function registerSchedule(backup: Command): void {
       '--passphrase-file <file>',
       'read the encryption passphrase from a file (default: keep the current passphrase, or prompt)',
     )
-    .action(
-      action<ScheduleOptions>(async ({ connection: { client }, options }) => {
-        const { schedule } = await client.call('getBackupSchedule', {});
-        if (Object.keys(options).length === 0) {
-          print(schedule === null ? 'No backups are scheduled.' : describeSchedule(schedule, Date.now()));
-          return;
-        }
-        const plain = toSchedule(options);
-        const secrets = await readSecrets(options, schedule !== null);
-        const { destination } = plain;
-        const body: Schedule = {
-          ...plain,
-          ...(secrets.passphrase === undefined ? {} : { passphrase: secrets.passphrase }),
-          destination:
-            destination.type === 's3'
-              ? { ...destination, secretAccessKey: secrets.secretKey ?? '' }
-              : destination,
-        };
-        const { item } = await client.call('putBackupSchedule', { body });
-        print(describeSchedule(item, Date.now()));
-        note('The destination is writable and the first backup has started. Check it with: swarm backup ls');
-      }),
-    );
+    .handle<ScheduleOptions>(async ({ connection: { client }, options }) => {
+      const { schedule } = await client.call('getBackupSchedule', {});
+      if (Object.keys(options).length === 0) {
+        print(schedule === null ? 'No backups are scheduled.' : describeSchedule(schedule, Date.now()));
+        return;
+      }
+      const plain = toSchedule(options);
+      const secrets = await readSecrets(options, schedule !== null);
+      const { destination } = plain;
+      const body: Schedule = {
+        ...plain,
+        ...(secrets.passphrase === undefined ? {} : { passphrase: secrets.passphrase }),
+        destination:
+          destination.type === 's3'
+            ? { ...destination, secretAccessKey: secrets.secretKey ?? '' }
+            : destination,
+      };
+      const { item } = await client.call('putBackupSchedule', { body });
+      print(describeSchedule(item, Date.now()));
+      note('The destination is writable and the first backup has started. Check it with: swarm backup ls');
+    });
 }
 
 function registerCheck(backup: Command): void {
@@ -227,35 +218,31 @@ function registerCheck(backup: Command): void {
   addPassphraseOption(check)
     .option('--json', 'print the result as JSON')
     .option('-q, --quiet', 'suppress progress output')
-    .action(
-      action<PassphraseFlag & { json?: boolean; quiet?: boolean }>(
-        async ({ connection: { client }, options, args }) => {
-          const body = defined<BodyOf<'checkBackup'>>({
-            name: args[0],
-            passphrase: readPassphraseFile(options),
-          });
-          const fallback = (): Promise<{ item: Backup }> => client.call('checkBackup', { body });
-          const item = requireBackup(
-            await runBackupJob(client, { type: 'check', ...body }, { ...options, fallback }),
-          );
-          if (options.json === true) {
-            printJson(item);
-            return;
-          }
-          print(`${item.name} can be restored. Contents at Raft index ${String(item.rev)}:`);
-          Object.entries(item.contents ?? {}).forEach(([kind, count]) =>
-            print(`  ${kind}: ${String(count)}`),
-          );
-          (item.volumes ?? []).forEach((each) =>
-            print(`  volume ${each.node}/${each.name}: ${describeSaved(each)}`),
-          );
-          (item.images ?? []).forEach((each) => print(`  image ${each.name}: ${describeSaved(each)}`));
-          if (item.history !== undefined) {
-            print(`  history: ${describeHistory(item.history)}`);
-          }
-          warnIfIncomplete(item);
-        },
-      ),
+    .handle<PassphraseFlag & { json?: boolean; quiet?: boolean }>(
+      async ({ connection: { client }, options, args }) => {
+        const body = defined<BodyOf<'checkBackup'>>({
+          name: args[0],
+          passphrase: readPassphraseFile(options),
+        });
+        const fallback = (): Promise<{ item: Backup }> => client.call('checkBackup', { body });
+        const item = requireBackup(
+          await runBackupJob(client, { type: 'check', ...body }, { ...options, fallback }),
+        );
+        if (options.json === true) {
+          printJson(item);
+          return;
+        }
+        print(`${item.name} can be restored. Contents at Raft index ${String(item.rev)}:`);
+        Object.entries(item.contents ?? {}).forEach(([kind, count]) => print(`  ${kind}: ${String(count)}`));
+        (item.volumes ?? []).forEach((each) =>
+          print(`  volume ${each.node}/${each.name}: ${describeSaved(each)}`),
+        );
+        (item.images ?? []).forEach((each) => print(`  image ${each.name}: ${describeSaved(each)}`));
+        if (item.history !== undefined) {
+          print(`  history: ${describeHistory(item.history)}`);
+        }
+        warnIfIncomplete(item);
+      },
     );
 }
 
@@ -265,16 +252,8 @@ function registerRemove(backup: Command): void {
     .description('remove backups')
     .examples('swarm backup rm skep-2hq5xk0v4m1n-20261129T033000Z.backup')
     .option('-f, --force', 'allow removing the newest good backup, or the newest copy of a volume')
-    .action(
-      action<{ force?: boolean }>(async ({ connection, options, args }) => {
-        for (const name of args) {
-          await connection.client.call('removeBackup', {
-            params: { backup: name },
-            query: { force: options.force },
-          });
-          print(name);
-        }
-      }),
+    .handleRemove(({ client }, name, { force }) =>
+      client.call('removeBackup', { params: { backup: name }, query: { force } }),
     );
 }
 
@@ -288,14 +267,13 @@ function registerRestoreImages(backup: Command): void {
       'node that loads the images; other nodes fetch them from it (default: the leader)',
     )
     .option('-q, --quiet', 'suppress progress output');
-  addPassphraseOption(command).action(
-    action<PassphraseFlag & { node?: string; quiet?: boolean }>(({ connection, options, args }) =>
+  addPassphraseOption(command).handle<PassphraseFlag & { node?: string; quiet?: boolean }>(
+    ({ connection, options, args }) =>
       restoreImages(
         connection.client,
         { name: args[0], node: options.node, passphrase: readPassphraseFile(options) },
         options,
       ),
-    ),
   );
 }
 

@@ -4,7 +4,7 @@ import type { Connection } from '../../connection/connection.ts';
 import { fingerprintOf } from '../../connection/fingerprint.ts';
 import { hostInfo, hostInfoWithCluster, type HostInfo } from '../../connection/host-info.ts';
 import { note, print, printRaw, printObject } from '../../terminal/output.ts';
-import { action, type Command } from '../command.ts';
+import type { Command } from '../command.ts';
 import { confirmHostData } from '../volume/node-data.ts';
 
 interface InitOptions {
@@ -36,35 +36,33 @@ export function registerCluster(program: Command): void {
       '--force-new-cluster',
       'recover from a lost quorum: make this manager the only manager, with its current state',
     )
-    .action(
-      action<InitOptions>(async ({ connection, options }) => {
-        const { autolock, ...request } = options;
-        if (options.forceNewCluster === true) {
-          await forceNewCluster(connection, request);
-          return;
-        }
-        const created = (await connection.local('POST', '/local/v1/init', request)) as { nodeId?: string };
-        print(`Cluster initialized: this node (${created.nodeId ?? ''}) is now a manager.\n`);
-        if (autolock === true) {
-          await connection.client.call('patchCluster', { body: { autoLockManagers: true } });
-          const { unlockKey } = await connection.client.call('getUnlockKey', {});
-          print(
-            `Autolock is enabled. Store this key safely; "swarm unlock" requires it after a manager restarts:\n\n    ${unlockKey ?? ''}\n`,
-          );
-        }
-        const tokens = await connection.client.call('getJoinTokens', {});
-        const { nodeAddr = '', managers } = await hostInfo(connection);
-        print('To add a worker, run this command on its host:\n');
+    .handle<InitOptions>(async ({ connection, options }) => {
+      const { autolock, ...request } = options;
+      if (options.forceNewCluster === true) {
+        await forceNewCluster(connection, request);
+        return;
+      }
+      const created = (await connection.local('POST', '/local/v1/init', request)) as { nodeId?: string };
+      print(`Cluster initialized: this node (${created.nodeId ?? ''}) is now a manager.\n`);
+      if (autolock === true) {
+        await connection.client.call('patchCluster', { body: { autoLockManagers: true } });
+        const { unlockKey } = await connection.client.call('getUnlockKey', {});
         print(
-          `    swarm join --token ${tokens.worker} ${managers?.[0]?.addr ?? formatHostPort(nodeAddr, 2377)}\n`,
+          `Autolock is enabled. Store this key safely; "swarm unlock" requires it after a manager restarts:\n\n    ${unlockKey ?? ''}\n`,
         );
-        print('To add a manager, run: swarm join-token manager');
-        const setup = await connection.client.call('createSetupToken', {});
-        print(
-          `Console: https://${formatHostPort(nodeAddr, 8377)}/setup#token=${setup.token}  (single use, expires in 30 minutes)`,
-        );
-      }),
-    );
+      }
+      const tokens = await connection.client.call('getJoinTokens', {});
+      const { nodeAddr = '', managers } = await hostInfo(connection);
+      print('To add a worker, run this command on its host:\n');
+      print(
+        `    swarm join --token ${tokens.worker} ${managers?.[0]?.addr ?? formatHostPort(nodeAddr, 2377)}\n`,
+      );
+      print('To add a manager, run: swarm join-token manager');
+      const setup = await connection.client.call('createSetupToken', {});
+      print(
+        `Console: https://${formatHostPort(nodeAddr, 8377)}/setup#token=${setup.token}  (single use, expires in 30 minutes)`,
+      );
+    });
   program
     .command('join <address>')
     .description('join a cluster as a worker or manager')
@@ -76,13 +74,11 @@ export function registerCluster(program: Command): void {
       'address for overlay traffic (default: the advertised address)',
     )
     .option('--availability <active|pause|drain>', 'availability of the node', 'active')
-    .action(
-      action<InitOptions & { token: string }>(async ({ connection, options, args }) => {
-        const [address = ''] = args;
-        await connection.local('POST', '/local/v1/join', { ...options, remoteAddrs: [address] });
-        print('This node joined the cluster.');
-      }),
-    );
+    .handle<InitOptions & { token: string }>(async ({ connection, options, args }) => {
+      const [address = ''] = args;
+      await connection.local('POST', '/local/v1/join', { ...options, remoteAddrs: [address] });
+      print('This node joined the cluster.');
+    });
   registerLeave(program);
   registerTokens(program);
 }
@@ -94,18 +90,16 @@ function registerLeave(program: Command): void {
     .examples('swarm leave')
     .option('-f, --force', 'leave even if this node is a manager, which can cause a loss of quorum')
     .option('-y, --yes', 'do not prompt when services have data on this host')
-    .action(
-      action<{ force?: boolean; yes?: boolean }>(async ({ connection, options }) => {
-        if (options.force === true && (await hostInfo(connection)).state === 'inactive') {
-          // A node that was removed while it was offline leaves automatically when it reconnects.
-          note('This host is not part of a cluster.');
-          return;
-        }
-        await confirmHostData(connection, { question: 'Leave the cluster anyway?', yes: options.yes });
-        await connection.local('POST', '/local/v1/leave', { force: options.force === true });
-        print('This node left the cluster.');
-      }),
-    );
+    .handle<{ force?: boolean; yes?: boolean }>(async ({ connection, options }) => {
+      if (options.force === true && (await hostInfo(connection)).state === 'inactive') {
+        // A node that was removed while it was offline leaves automatically when it reconnects.
+        note('This host is not part of a cluster.');
+        return;
+      }
+      await confirmHostData(connection, { question: 'Leave the cluster anyway?', yes: options.yes });
+      await connection.local('POST', '/local/v1/leave', { force: options.force === true });
+      print('This node left the cluster.');
+    });
 }
 
 /** Keeps the host's addresses unless the options set others. */
@@ -137,59 +131,52 @@ function registerTokens(program: Command): void {
     .examples('swarm join-token worker', 'swarm join-token --rotate manager')
     .option('-q, --quiet', 'print only the token')
     .option('--rotate', 'generate a new token and invalidate the old one')
-    .action(
-      action<{ quiet?: boolean; rotate?: boolean }>(async ({ connection, options, args }) => {
-        const role = args[0] === 'manager' ? 'manager' : args[0] === 'worker' ? 'worker' : undefined;
-        if (role === undefined) {
-          throw new SwarmError('invalid_argument', `invalid role "${args[0] ?? ''}"; use worker or manager`);
-        }
-        const tokens =
-          options.rotate === true
-            ? await connection.client.call('rotateJoinToken', { body: { role } })
-            : await connection.client.call('getJoinTokens', {});
-        if (options.quiet === true) {
-          print(tokens[role]);
-          return;
-        }
-        const { members } = await connection.client.call('getRaft', {});
-        const address =
-          members.find(({ isLeader }) => isLeader)?.addr ?? members[0]?.addr ?? '<manager>:2377';
+    .handle<{ quiet?: boolean; rotate?: boolean }>(async ({ connection, options, args }) => {
+      const role = args[0] === 'manager' ? 'manager' : args[0] === 'worker' ? 'worker' : undefined;
+      if (role === undefined) {
+        throw new SwarmError('invalid_argument', `invalid role "${args[0] ?? ''}"; use worker or manager`);
+      }
+      const tokens =
+        options.rotate === true
+          ? await connection.client.call('rotateJoinToken', { body: { role } })
+          : await connection.client.call('getJoinTokens', {});
+      if (options.quiet === true) {
+        print(tokens[role]);
+        return;
+      }
+      const { members } = await connection.client.call('getRaft', {});
+      const address = members.find(({ isLeader }) => isLeader)?.addr ?? members[0]?.addr ?? '<manager>:2377';
+      print(
+        `To add a ${role}, run this command on its host:\n\n    swarm join --token ${tokens[role]} ${address}\n`,
+      );
+      if (role === 'manager' && members.length === 1) {
         print(
-          `To add a ${role}, run this command on its host:\n\n    swarm join --token ${tokens[role]} ${address}\n`,
+          'Add two managers: a cluster with 2 managers loses quorum if either fails, and one with 3 tolerates 1 failure.',
         );
-        if (role === 'manager' && members.length === 1) {
-          print(
-            'Add two managers: a cluster with 2 managers loses quorum if either fails, and one with 3 tolerates 1 failure.',
-          );
-        }
-      }),
-    );
+      }
+    });
   program
     .command('ca')
     .description('show the root CA certificate of the cluster')
     .examples('swarm ca > ca.pem', 'swarm ca --fingerprint')
     .option('--fingerprint', 'print only the SHA-256 fingerprint')
-    .action(
-      action<{ fingerprint?: boolean }>(async ({ connection, options }) => {
-        const { ca } = await connection.client.call('getCluster', {});
-        printRaw(options.fingerprint === true ? `${fingerprintOf(ca.certificatePem)}\n` : ca.certificatePem);
-      }),
-    );
+    .handle<{ fingerprint?: boolean }>(async ({ connection, options }) => {
+      const { ca } = await connection.client.call('getCluster', {});
+      printRaw(options.fingerprint === true ? `${fingerprintOf(ca.certificatePem)}\n` : ca.certificatePem);
+    });
   program
     .command('info')
     .description('show the node, role and cluster state of this host')
     .examples('swarm info')
     .option('--format <format>', "output format: text, json, or a Go template such as '{{.State}}'", 'text')
-    .action(
-      action<{ format: string }>(async ({ connection, options }) => {
-        const info = await hostInfoWithCluster(connection);
-        if (options.format === 'text') {
-          print(renderInfo(info));
-        } else {
-          printObject(info, options.format);
-        }
-      }),
-    );
+    .handle<{ format: string }>(async ({ connection, options }) => {
+      const info = await hostInfoWithCluster(connection);
+      if (options.format === 'text') {
+        print(renderInfo(info));
+      } else {
+        printObject(info, options.format);
+      }
+    });
 }
 
 /** Renders one line per field and omits empty fields. */

@@ -3,7 +3,7 @@ import { HostPermission } from '@skep/model';
 
 import { parseHostPermissions } from '../../flags/host-permissions.ts';
 import { print } from '../../terminal/output.ts';
-import { action, type Command } from '../command.ts';
+import type { Command } from '../command.ts';
 import { printUnlockKey } from './recovery.ts';
 
 interface SettingsOptions {
@@ -53,15 +53,13 @@ export function registerSettings(program: Command): void {
       '--volume-failover <true|false>',
       "when a volume's node is unavailable, start its tasks on another node without the data (true), or wait (false)",
     )
-    .action(
-      action<SettingsOptions>(async ({ connection, options }) => {
-        await connection.client.call('patchCluster', { body: unwrap(settingsPatch(options)) });
-        print('Swarm updated.');
-        if (options.autolock === 'true') {
-          await printUnlockKey(connection);
-        }
-      }),
-    );
+    .handle<SettingsOptions>(async ({ connection, options }) => {
+      await connection.client.call('patchCluster', { body: unwrap(settingsPatch(options)) });
+      print('Swarm updated.');
+      if (options.autolock === 'true') {
+        await printUnlockKey(connection);
+      }
+    });
 }
 
 /** Converts flags to a merge patch of the cluster spec. */

@@ -1,7 +1,7 @@
 import { SwarmError, formatBytes } from '@skep/kernel';
 
-import { ago, note, print, printList, printObjects, type ListOptions } from '../../terminal/output.ts';
-import { action, addFormatOption, addListOptions, collect, type Command } from '../command.ts';
+import { ago, note, print, printList } from '../../terminal/output.ts';
+import { collect, type Command } from '../command.ts';
 import { selectsNodes, printHostList, type ResourceKind, type NodeOptions } from './cluster-lists.ts';
 import { shortDigest } from './image-names.ts';
 import { registerImagePush } from './image-push.ts';
@@ -89,49 +89,36 @@ export function registerEngine(program: Command): void {
 
 function registerResource(program: Command, resource: EngineResource): Command {
   const command = program.command(resource.kind).description(resource.description);
-  addListOptions(
-    command
-      .command(resource.isFoundByName === true ? 'ls [name...]' : 'ls')
-      .description(
-        `list the ${resource.kind}s on this host or on other nodes` +
-          (resource.isFoundByName === true ? '; with a name, show which nodes have the image' : ''),
-      )
-      .examples(...resource.examples.ls)
-      .option('--all-nodes', `list the ${resource.kind}s on all nodes`)
-      .option('--node <name>', `list the ${resource.kind}s on this node (repeatable)`, collect),
-  ).action(
-    action<NodeOptions>(async ({ connection, options, args }) => {
+  command
+    .command(resource.isFoundByName === true ? 'ls [name...]' : 'ls')
+    .description(
+      `list the ${resource.kind}s on this host or on other nodes` +
+        (resource.isFoundByName === true ? '; with a name, show which nodes have the image' : ''),
+    )
+    .examples(...resource.examples.ls)
+    .option('--all-nodes', `list the ${resource.kind}s on all nodes`)
+    .option('--node <name>', `list the ${resource.kind}s on this node (repeatable)`, collect)
+    .listOptions()
+    .handle<NodeOptions>(async ({ connection, options, args }) => {
       if (selectsNodes(options) || args.length > 0) {
         await printHostList(connection.client, resource.kind, { options, names: args });
         return;
       }
       const items = (await connection.engine('GET', resource.listPath)) as Record<string, unknown>[];
       printList({ items, header: resource.header, row: resource.row, id: resource.id }, options);
-    }),
-  );
-  addFormatOption(
-    command
-      .command('inspect <name...>')
-      .description(`show detailed information on ${resource.kind}s`)
-      .examples(resource.examples.inspect),
-  ).action(
-    action<ListOptions>(async ({ connection, options, args }) => {
-      const found = args.map((name) => connection.engine('GET', resource.inspectPath(name)));
-      printObjects(await Promise.all(found), options);
-    }),
-  );
+    });
+  command
+    .command('inspect <name...>')
+    .description(`show detailed information on ${resource.kind}s`)
+    .examples(resource.examples.inspect)
+    .handleInspect((connection, name) => connection.engine('GET', resource.inspectPath(name)));
   command
     .command('rm <name...>')
     .description(`remove ${resource.kind}s`)
     .examples(resource.examples.rm)
     .option('-f, --force', `remove the ${resource.kind} even if it is in use`)
-    .action(
-      action<{ force?: boolean }>(async ({ connection, options, args }) => {
-        for (const name of args) {
-          await connection.engine('DELETE', resource.removePath(name, options.force === true));
-          print(name);
-        }
-      }),
+    .handleRemove((connection, name, { force }) =>
+      connection.engine('DELETE', resource.removePath(name, force === true)),
     );
   return command;
 }
@@ -151,26 +138,24 @@ function registerImagePull(image: Command): void {
     .examples('swarm image pull nginx:1.28')
     .option('--platform <platform>', 'platform to pull, such as linux/amd64')
     .option('-q, --quiet', 'suppress progress output')
-    .action(
-      action<{ platform?: string; quiet?: boolean }>(async ({ connection, options, args }) => {
-        const [name = ''] = args;
-        const { platform } = options;
-        const query = new URLSearchParams({
-          ...imageQuery(name),
-          ...(platform === undefined ? {} : { platform }),
-        });
-        const lines = await connection.engineStream(`/images/create?${query.toString()}`, undefined);
-        for await (const { status, id, progressDetail, errorDetail } of lines as AsyncIterable<PullLine>) {
-          if (errorDetail !== undefined) {
-            throw new SwarmError('failed_precondition', `${name}: ${errorDetail.message}`);
-          }
-          if (options.quiet !== true && status !== undefined && progressDetail?.current === undefined) {
-            note(`${id === undefined ? '' : `${id}: `}${status}`);
-          }
+    .handle<{ platform?: string; quiet?: boolean }>(async ({ connection, options, args }) => {
+      const [name = ''] = args;
+      const { platform } = options;
+      const query = new URLSearchParams({
+        ...imageQuery(name),
+        ...(platform === undefined ? {} : { platform }),
+      });
+      const lines = await connection.engineStream(`/images/create?${query.toString()}`, undefined);
+      for await (const { status, id, progressDetail, errorDetail } of lines as AsyncIterable<PullLine>) {
+        if (errorDetail !== undefined) {
+          throw new SwarmError('failed_precondition', `${name}: ${errorDetail.message}`);
         }
-        print(name);
-      }),
-    );
+        if (options.quiet !== true && status !== undefined && progressDetail?.current === undefined) {
+          note(`${id === undefined ? '' : `${id}: `}${status}`);
+        }
+      }
+      print(name);
+    });
 }
 
 /** Splits `registry:5000/web:1.2` into Docker API parameters. The default tag is `latest`. */

@@ -3,7 +3,7 @@ import { SwarmError } from '@skep/kernel';
 
 import { note, print } from '../../terminal/output.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
-import { action, collect, type Command } from '../command.ts';
+import { collect, type Command } from '../command.ts';
 
 interface PushOptions {
   readonly node?: readonly string[];
@@ -30,24 +30,22 @@ export function registerImagePush(image: Command): void {
       'source node; required if the name refers to different images on different nodes',
     )
     .option('-q, --quiet', 'suppress progress output')
-    .action(
-      action<PushOptions>(async ({ connection, options, args }) => {
-        const [name = ''] = args;
-        if ((options.node === undefined) === (options.allNodes !== true)) {
-          throw new SwarmError(
-            'invalid_argument',
-            `specify the target nodes for ${name} with either --node or --all-nodes. To push to a registry: docker push ${name}`,
-          );
-        }
-        const failed = await pushToNodes(connection.client, name, options);
-        if (failed.length > 0) {
-          failed.forEach(({ node, error }) => note(`${node}: failed: ${error?.message ?? ''}`));
-          process.exitCode = 1;
-          return;
-        }
-        print(name);
-      }),
-    );
+    .handle<PushOptions>(async ({ connection, options, args }) => {
+      const [name = ''] = args;
+      if ((options.node === undefined) === (options.allNodes !== true)) {
+        throw new SwarmError(
+          'invalid_argument',
+          `specify the target nodes for ${name} with either --node or --all-nodes. To push to a registry: docker push ${name}`,
+        );
+      }
+      const failed = await pushToNodes(connection.client, name, options);
+      if (failed.length > 0) {
+        failed.forEach(({ node, error }) => note(`${node}: failed: ${error?.message ?? ''}`));
+        process.exitCode = 1;
+        return;
+      }
+      print(name);
+    });
 }
 
 /** Polls until every node has the image or has failed. Returns the failures. */

@@ -30,7 +30,7 @@ import {
 import { superviseMachine } from '../../machine/supervisor.ts';
 import { note, print, printRaw, printList, type ListOptions } from '../../terminal/output.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
-import { addListOptions, type Command } from '../command.ts';
+import type { Command } from '../command.ts';
 import { registerMachineCreate, startAndUse } from './create.ts';
 
 /** Registers `swarm machine`, which manages local Linux VMs that run Skep. */
@@ -162,37 +162,39 @@ interface Row {
 }
 
 function registerLs(machine: Command): void {
-  addListOptions(
-    machine.command('ls').description('list machines and their published ports').examples('swarm machine ls'),
-    'names',
-  ).action((options: ListOptions) => {
-    const items = machineNames().map(rowOf);
-    printList(
-      {
-        items,
-        header: ['NAME', 'STATE', 'CPUS', 'MEMORY', 'DISK', 'VERSION', 'PORTS'],
-        row: ({ name, state, record, status }) => [
-          name,
-          state,
-          record === undefined ? '' : String(record.cpus),
-          record === undefined ? '' : formatBytes(record.memoryBytes),
-          record === undefined ? '' : `${usedDisk(name)} of ${formatBytes(record.diskBytes)}`,
-          record?.version ?? '',
-          portsOf(status, 'not forwarded'),
-        ],
-        id: ({ name }) => name,
-        // Templates keep the text of 0.2.0.
-        fields: ({ status }) => ({ Ports: portsOf(status, 'not here') }),
-      },
-      options,
-    );
-    if (options.format === 'table') {
-      // Explain the published ports that are not forwarded.
-      items
-        .flatMap(({ status }) => status?.published ?? [])
-        .forEach(({ problem }) => problem !== undefined && note(problem));
-    }
-  });
+  machine
+    .command('ls')
+    .description('list machines and their published ports')
+    .examples('swarm machine ls')
+    .listOptions('names')
+    .action((options: ListOptions) => {
+      const items = machineNames().map(rowOf);
+      printList(
+        {
+          items,
+          header: ['NAME', 'STATE', 'CPUS', 'MEMORY', 'DISK', 'VERSION', 'PORTS'],
+          row: ({ name, state, record, status }) => [
+            name,
+            state,
+            record === undefined ? '' : String(record.cpus),
+            record === undefined ? '' : formatBytes(record.memoryBytes),
+            record === undefined ? '' : `${usedDisk(name)} of ${formatBytes(record.diskBytes)}`,
+            record?.version ?? '',
+            portsOf(status, 'not forwarded'),
+          ],
+          id: ({ name }) => name,
+          // Templates keep the text of 0.2.0.
+          fields: ({ status }) => ({ Ports: portsOf(status, 'not here') }),
+        },
+        options,
+      );
+      if (options.format === 'table') {
+        // Explain the published ports that are not forwarded.
+        items
+          .flatMap(({ status }) => status?.published ?? [])
+          .forEach(({ problem }) => problem !== undefined && note(problem));
+      }
+    });
 }
 
 function portsOf(status: MachineStatus | undefined, problemNote: string): string {

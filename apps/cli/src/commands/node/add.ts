@@ -12,7 +12,7 @@ import { parseSshAddress, renderSshAddress, type SshAddress } from '../../hosts/
 import type { SshHost } from '../../hosts/ssh.ts';
 import { note, printRaw, type ListOptions } from '../../terminal/output.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
-import { action, addListOptions, collect, type Command } from '../command.ts';
+import { collect, type Command } from '../command.ts';
 import { printNodes, warnOnEvenManagers } from './list.ts';
 
 interface AddOptions extends ListOptions {
@@ -27,23 +27,22 @@ interface AddOptions extends ListOptions {
 
 /** Registers `swarm node add`, and the hidden command that it runs on the host to join. */
 export function registerNodeAdd(node: Command): void {
-  addListOptions(
-    node
-      .command('add <ssh://user@host...>')
-      .description('install Skep on hosts over SSH and join them to the cluster')
-      .examples(
-        'swarm node add ssh://root@10.0.0.2',
-        'swarm node add --manager --label zone=east ssh://ada@10.0.0.3 ssh://ada@10.0.0.4:2222',
-      )
-      .option('--manager', 'join as managers')
-      .option('--label <key=value>', 'set a node label (repeatable)', collect)
-      .option('--availability <active|pause|drain>', 'availability of the nodes (default: active)')
-      .option('--advertise-addr <ip-or-interface>', 'address to advertise to other nodes')
-      .option('-i, --identity <file>', 'SSH private key (default: from your SSH configuration)')
-      .option('--package <file>', '.deb or tarball to install (default: a copy of the local installation)')
-      .option('--start-command <command>', 'command that starts swarmd on hosts without systemd'),
-  ).action(
-    action<AddOptions>(async ({ connection, options, args }) => {
+  node
+    .command('add <ssh://user@host...>')
+    .description('install Skep on hosts over SSH and join them to the cluster')
+    .examples(
+      'swarm node add ssh://root@10.0.0.2',
+      'swarm node add --manager --label zone=east ssh://ada@10.0.0.3 ssh://ada@10.0.0.4:2222',
+    )
+    .option('--manager', 'join as managers')
+    .option('--label <key=value>', 'set a node label (repeatable)', collect)
+    .option('--availability <active|pause|drain>', 'availability of the nodes (default: active)')
+    .option('--advertise-addr <ip-or-interface>', 'address to advertise to other nodes')
+    .option('-i, --identity <file>', 'SSH private key (default: from your SSH configuration)')
+    .option('--package <file>', '.deb or tarball to install (default: a copy of the local installation)')
+    .option('--start-command <command>', 'command that starts swarmd on hosts without systemd')
+    .listOptions()
+    .handle<AddOptions>(async ({ connection, options, args }) => {
       const addresses = args.map(parseSshAddress);
       const { advertiseAddr } = options;
       if (addresses.length > 1 && advertiseAddr !== undefined && /^[\d.]+$|:/.test(advertiseAddr)) {
@@ -64,19 +63,16 @@ export function registerNodeAdd(node: Command): void {
       if (error !== undefined) {
         throw error;
       }
-    }),
-  );
+    });
   node
     .command('join-by-request', { hidden: true })
     .description('join a cluster with the request on stdin (used by "node add")')
-    .action(
-      action(async ({ connection }) => {
-        // The request arrives on stdin to keep the token out of the process list.
-        const body = JSON.parse(await promptSecret('Request')) as unknown;
-        const info = await connection.local('POST', '/local/v1/join', body);
-        printRaw(`${JSON.stringify(info)}\n`);
-      }),
-    );
+    .handle(async ({ connection }) => {
+      // The request arrives on stdin to keep the token out of the process list.
+      const body = JSON.parse(await promptSecret('Request')) as unknown;
+      const info = await connection.local('POST', '/local/v1/join', body);
+      printRaw(`${JSON.stringify(info)}\n`);
+    });
 }
 
 interface Outcome {

@@ -3,12 +3,12 @@ import { SwarmError, defined } from '@skep/kernel';
 import type { Connection } from '../../connection/connection.ts';
 import { splitPair } from '../../flags/parse.ts';
 import { terminalReader } from '../../terminal/locale.ts';
-import { note, noteWarnings, print, printObjects, type ListOptions } from '../../terminal/output.ts';
-import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
+import { note, noteWarnings, print, type ListOptions } from '../../terminal/output.ts';
+import type { WaitFlags } from '../../wait/flags.ts';
 import { findFirstProblem, formatProblem } from '../../wait/slot-problems.ts';
 import { waitForTasksToStop } from '../../wait/task-stop.ts';
-import { action, addFormatOption, addListOptions, collect, type Command } from '../command.ts';
-import { addFilterOption, toQuery } from '../filters.ts';
+import { collect, type Command } from '../command.ts';
+import { toQuery } from '../filters.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
 import { followTransfers } from '../volume/follow.ts';
 import { confirmNodeData } from '../volume/node-data.ts';
@@ -41,26 +41,18 @@ export function registerNode(program: Command): void {
   registerLs(node);
   registerUpdate(node);
   registerDrain(node);
-  addFormatOption(
-    node
-      .command('inspect <node...>')
-      .description('show detailed information on nodes ("self" is the connected manager)')
-      .examples('swarm node inspect worker-2'),
-  ).action(
-    action<ListOptions>(async ({ connection, options, args }) => {
-      const found = args.map((name) => connection.client.call('getNode', { params: { node: name } }));
-      printObjects(await Promise.all(found), options);
-    }),
-  );
+  node
+    .command('inspect <node...>')
+    .description('show detailed information on nodes ("self" is the connected manager)')
+    .examples('swarm node inspect worker-2')
+    .handleInspect(({ client }, name) => client.call('getNode', { params: { node: name } }));
   addTaskListOptions(
     node
       .command('ps [node...]')
       .description('list the tasks on nodes (default: self)')
       .examples('swarm node ps worker-2'),
-  ).action(
-    action<TaskListOptions>(({ connection, options, args }) =>
-      printTasks(connection, { node: args.length === 0 ? ['self'] : [...args] }, options),
-    ),
+  ).handle<TaskListOptions>(({ connection, options, args }) =>
+    printTasks(connection, { node: args.length === 0 ? ['self'] : [...args] }, options),
   );
   for (const [verb, operation, description, example] of [
     ['promote', 'promoteNode', 'promote workers to managers', 'worker-2'],
@@ -70,28 +62,26 @@ export function registerNode(program: Command): void {
       .command(`${verb} <node...>`)
       .description(description)
       .examples(`swarm node ${verb} ${example}`)
-      .action(
-        action(async ({ connection, args }) => {
-          for (const name of args) {
-            await connection.client.call(operation, { params: { node: name } });
-            print(`${name} ${verb}d`);
-          }
-          await warnOnEvenManagers(connection);
-        }),
-      );
+      .handle(async ({ connection, args }) => {
+        for (const name of args) {
+          await connection.client.call(operation, { params: { node: name } });
+          print(`${name} ${verb}d`);
+        }
+        await warnOnEvenManagers(connection);
+      });
   }
   registerNodeAdd(node);
   registerNodeRm(node);
 }
 
 function registerLs(node: Command): void {
-  addListOptions(
-    addFilterOption(
-      node.command('ls').description('list nodes').examples('swarm node ls', 'swarm node ls --format json'),
-      FILTERS,
-    ),
-  ).action(
-    action<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
+  node
+    .command('ls')
+    .description('list nodes')
+    .examples('swarm node ls', 'swarm node ls --format json')
+    .filterOption(FILTERS)
+    .listOptions()
+    .handle<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
       const { role, 'node.label': nodeLabel, ...query } = toQuery(options.filter, FILTERS);
       const { items } = await connection.client.call('listNodes', {
         query: { ...query, ...(nodeLabel === undefined ? {} : { nodeLabel }) },
@@ -101,8 +91,7 @@ function registerLs(node: Command): void {
         items.filter(({ spec }) => role === undefined || role.includes(spec.role)),
         options,
       );
-    }),
-  );
+    });
 }
 
 function registerUpdate(node: Command): void {
@@ -121,35 +110,33 @@ function registerUpdate(node: Command): void {
     .option('--label-add <key=value>', 'add or update a label (repeatable)', collect)
     .option('--label-rm <key>', 'remove a label (repeatable)', collect)
     .option('-y, --yes', YES_HELP)
-    .action(
-      action<UpdateOptions>(async ({ connection, options, args }) => {
-        const [name = ''] = args;
-        const labels: Record<string, string | null> = {};
-        for (const item of options.labelAdd ?? []) {
-          const [key, value = ''] = splitPair(item);
-          labels[key] = value;
-        }
-        for (const key of options.labelRm ?? []) {
-          labels[key] = null;
-        }
-        if (options.availability === 'drain') {
-          await confirmNodeData(connection, [name], { question: `Drain ${name} anyway?`, yes: options.yes });
-        }
-        await connection.client.call('patchNode', {
-          params: { node: name },
-          body: defined({
-            availability: options.availability,
-            role: options.role,
-            ...(Object.keys(labels).length === 0 ? {} : { labels }),
-          }),
-        });
-        print(name);
-      }),
-    );
+    .handle<UpdateOptions>(async ({ connection, options, args }) => {
+      const [name = ''] = args;
+      const labels: Record<string, string | null> = {};
+      for (const item of options.labelAdd ?? []) {
+        const [key, value = ''] = splitPair(item);
+        labels[key] = value;
+      }
+      for (const key of options.labelRm ?? []) {
+        labels[key] = null;
+      }
+      if (options.availability === 'drain') {
+        await confirmNodeData(connection, [name], { question: `Drain ${name} anyway?`, yes: options.yes });
+      }
+      await connection.client.call('patchNode', {
+        params: { node: name },
+        body: defined({
+          availability: options.availability,
+          role: options.role,
+          ...(Object.keys(labels).length === 0 ? {} : { labels }),
+        }),
+      });
+      print(name);
+    });
 }
 
 function registerDrain(node: Command): void {
-  const drain = node
+  node
     .command('drain <node...>')
     .description('move tasks off nodes and stop scheduling new tasks on them')
     .examples(
@@ -160,32 +147,29 @@ function registerDrain(node: Command): void {
     .option('--move-volumes', 'move the volumes of their services first')
     .option('--to <node>', 'with --move-volumes: target node (default: chosen by the scheduler)')
     .option('--replace', 'with --move-volumes: overwrite unused copies on the target node')
-    .option('-y, --yes', YES_HELP);
-  addWaitFlags(drain, 'for the tasks to stop').action(
-    action<DrainOptions>(async ({ connection, options, args }) => {
+    .option('-y, --yes', YES_HELP)
+    .waitOptions('for the tasks to stop')
+    .handle<DrainOptions>(async ({ connection, options, args }) => {
       await (options.moveVolumes === true ? drainWithVolumes : drainTasks)(connection, args, options);
       const tasks = async () =>
         (await connection.client.call('listTasks', { query: { node: [...args], limit: 10_000 } })).items;
       await waitForTasksToStop(connection, { subject: args.join(', '), tasks }, options);
       args.forEach((name) => print(`${name} ${options.detach === true ? 'draining' : 'drained'}`));
       await warnOnUnschedulable(connection);
-    }),
-  );
+    });
   node
     .command('activate <node...>')
     .description('resume scheduling on drained or paused nodes')
     .examples('swarm node activate worker-2')
-    .action(
-      action(async ({ connection, args }) => {
-        for (const name of args) {
-          await connection.client.call('patchNode', {
-            params: { node: name },
-            body: { availability: 'active' },
-          });
-          print(`${name} active`);
-        }
-      }),
-    );
+    .handle(async ({ connection, args }) => {
+      for (const name of args) {
+        await connection.client.call('patchNode', {
+          params: { node: name },
+          body: { availability: 'active' },
+        });
+        print(`${name} active`);
+      }
+    });
 }
 
 async function drainTasks(

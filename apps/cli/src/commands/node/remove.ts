@@ -6,7 +6,7 @@ import { summarizeFailures, type HostFailure } from '../../hosts/host-failures.t
 import { removeHost, type RemoveTarget } from '../../hosts/remove-host.ts';
 import { isSshAddress, parseSshAddress, renderSshAddress } from '../../hosts/ssh-address.ts';
 import { note, print } from '../../terminal/output.ts';
-import { action, type Command } from '../command.ts';
+import type { Command } from '../command.ts';
 import { confirmNodeData } from '../volume/node-data.ts';
 
 interface RemoveOptions {
@@ -34,31 +34,29 @@ export function registerNodeRm(node: Command): void {
     .option('--purge', 'with --uninstall: also delete all Skep data on the host, including volumes')
     .option('-i, --identity <file>', 'with --uninstall: SSH private key')
     .option('-y, --yes', 'do not prompt when services have data on the node')
-    .action(
-      action<RemoveOptions>(async ({ connection, options, args }) => {
-        if (options.uninstall === true) {
-          await uninstall(connection, parseTargets(args), options);
-          return;
-        }
-        const flag =
-          options.purge === true ? '--purge' : options.identity === undefined ? undefined : '--identity';
-        const arg = flag ?? args.find(isSshAddress);
-        if (arg !== undefined) {
-          throw new SwarmError(
-            'invalid_argument',
-            `${arg} requires --uninstall, which removes Skep from the host`,
-          );
-        }
-        for (const name of args) {
-          await confirmNodeData(connection, [name], { question: `Remove ${name} anyway?`, yes: options.yes });
-          await connection.client.call('removeNode', {
-            params: { node: name },
-            query: { force: options.force === true },
-          });
-          print(name);
-        }
-      }),
-    );
+    .handle<RemoveOptions>(async ({ connection, options, args }) => {
+      if (options.uninstall === true) {
+        await uninstall(connection, parseTargets(args), options);
+        return;
+      }
+      const flag =
+        options.purge === true ? '--purge' : options.identity === undefined ? undefined : '--identity';
+      const arg = flag ?? args.find(isSshAddress);
+      if (arg !== undefined) {
+        throw new SwarmError(
+          'invalid_argument',
+          `${arg} requires --uninstall, which removes Skep from the host`,
+        );
+      }
+      for (const name of args) {
+        await confirmNodeData(connection, [name], { question: `Remove ${name} anyway?`, yes: options.yes });
+        await connection.client.call('removeNode', {
+          params: { node: name },
+          query: { force: options.force === true },
+        });
+        print(name);
+      }
+    });
 }
 
 /** Pairs each SSH address with the preceding node. For an address on its own, the host reports its node ID later. */

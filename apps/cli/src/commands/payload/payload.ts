@@ -2,9 +2,9 @@ import type { BodyOf } from '@skep/contract';
 import { defined, SwarmError } from '@skep/kernel';
 
 import { keyValues } from '../../flags/parse.ts';
-import { ago, print, printList, printObjects, shortId, type ListOptions } from '../../terminal/output.ts';
-import { action, addFormatOption, addListOptions, collect, type Command } from '../command.ts';
-import { addFilterOption, toQuery } from '../filters.ts';
+import { ago, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
+import { collect, type Command } from '../command.ts';
+import { toQuery } from '../filters.ts';
 import { readBytes } from '../read-bytes.ts';
 import { registerRotate } from './rotate.ts';
 
@@ -34,27 +34,28 @@ export function registerPayload(program: Command, kind: 'secret' | 'config'): vo
     .examples(...CREATE_EXAMPLES[kind])
     .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
     .option('--template-driver <golang|none>', 'render the content as a Go template for each task')
-    .action(
-      action<{ label?: string[]; templateDriver?: 'golang' | 'none' }>(
-        async ({ connection, options, args }) => {
-          const [name = '', file = '-'] = args;
-          const body = defined<BodyOf<'createConfig'>>({
-            name,
-            data: readBytes(file).toString('base64'),
-            labels: options.label && keyValues(options.label),
-            templating: options.templateDriver === 'golang' ? 'golang' : undefined,
-          });
-          const { item } = await connection.client.call(kind === 'secret' ? 'createSecret' : 'createConfig', {
-            body,
-          });
-          print(item.id);
-        },
-      ),
+    .handle<{ label?: string[]; templateDriver?: 'golang' | 'none' }>(
+      async ({ connection, options, args }) => {
+        const [name = '', file = '-'] = args;
+        const body = defined<BodyOf<'createConfig'>>({
+          name,
+          data: readBytes(file).toString('base64'),
+          labels: options.label && keyValues(options.label),
+          templating: options.templateDriver === 'golang' ? 'golang' : undefined,
+        });
+        const { item } = await connection.client.call(kind === 'secret' ? 'createSecret' : 'createConfig', {
+          body,
+        });
+        print(item.id);
+      },
     );
-  addListOptions(
-    addFilterOption(group.command('ls').description(`list ${kind}s`).examples(`swarm ${kind} ls`), FILTERS),
-  ).action(
-    action<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
+  group
+    .command('ls')
+    .description(`list ${kind}s`)
+    .examples(`swarm ${kind} ls`)
+    .filterOption(FILTERS)
+    .listOptions()
+    .handle<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
       const query = toQuery(options.filter, FILTERS);
       const { items } = await connection.client.call(kind === 'secret' ? 'listSecrets' : 'listConfigs', {
         query,
@@ -74,8 +75,7 @@ export function registerPayload(program: Command, kind: 'secret' | 'config'): vo
         },
         options,
       );
-    }),
-  );
+    });
   registerInspectAndRm(group, kind);
   registerRotate(group, kind);
   if (kind === 'secret') {
@@ -84,41 +84,27 @@ export function registerPayload(program: Command, kind: 'secret' | 'config'): vo
 }
 
 function registerInspectAndRm(group: Command, kind: 'secret' | 'config'): void {
-  const inspect = group
+  group
     .command('inspect <name...>')
     .description(
       kind === 'secret'
         ? 'show detailed information on secrets, without their values'
         : 'show detailed information on configs, with their data in base64',
     )
-    .examples(`swarm ${kind} inspect ${EXAMPLE_NAMES[kind]}`);
-  addFormatOption(inspect).action(
-    action<ListOptions>(async ({ connection: { client }, options, args }) => {
-      printObjects(
-        await Promise.all(
-          args.map((name) =>
-            kind === 'secret'
-              ? client.call('getSecret', { params: { secret: name } })
-              : client.call('getConfig', { params: { config: name } }),
-          ),
-        ),
-        options,
-      );
-    }),
-  );
+    .examples(`swarm ${kind} inspect ${EXAMPLE_NAMES[kind]}`)
+    .handleInspect(({ client }, name) =>
+      kind === 'secret'
+        ? client.call('getSecret', { params: { secret: name } })
+        : client.call('getConfig', { params: { config: name } }),
+    );
   group
     .command('rm <name...>')
     .description(`remove ${kind}s that are not in use`)
     .examples(`swarm ${kind} rm ${EXAMPLE_NAMES[kind]}`)
-    .action(
-      action(async ({ connection: { client }, args }) => {
-        for (const name of args) {
-          await (kind === 'secret'
-            ? client.call('removeSecret', { params: { secret: name } })
-            : client.call('removeConfig', { params: { config: name } }));
-          print(name);
-        }
-      }),
+    .handleRemove(({ client }, name) =>
+      kind === 'secret'
+        ? client.call('removeSecret', { params: { secret: name } })
+        : client.call('removeConfig', { params: { config: name } }),
     );
 }
 
@@ -132,19 +118,17 @@ function registerCompare(group: Command): void {
       'swarm secret compare --with db_password.1 db_password',
     )
     .option('--with <name>', 'compare with another secret, or with a previous value such as db_password.1')
-    .action(
-      action<{ readonly with?: string }>(async ({ connection, options, args }) => {
-        const [name = '', file] = args;
-        const { with: other } = options;
-        if (other !== undefined && file !== undefined) {
-          throw new SwarmError('invalid_argument', 'a file and --with cannot be used together');
-        }
-        const { isEqual } = await connection.client.call('compareSecret', {
-          params: { secret: name },
-          body: other === undefined ? { data: readBytes(file ?? '-').toString('base64') } : { secret: other },
-        });
-        print(isEqual ? 'values match' : 'values differ');
-        process.exitCode = isEqual ? 0 : 1;
-      }),
-    );
+    .handle<{ readonly with?: string }>(async ({ connection, options, args }) => {
+      const [name = '', file] = args;
+      const { with: other } = options;
+      if (other !== undefined && file !== undefined) {
+        throw new SwarmError('invalid_argument', 'a file and --with cannot be used together');
+      }
+      const { isEqual } = await connection.client.call('compareSecret', {
+        params: { secret: name },
+        body: other === undefined ? { data: readBytes(file ?? '-').toString('base64') } : { secret: other },
+      });
+      print(isEqual ? 'values match' : 'values differ');
+      process.exitCode = isEqual ? 0 : 1;
+    });
 }

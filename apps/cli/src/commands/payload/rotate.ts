@@ -3,8 +3,8 @@ import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { note, print } from '../../terminal/output.ts';
-import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
-import { action, collect, type Command } from '../command.ts';
+import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { collect, type Command } from '../command.ts';
 import { readBytes } from '../read-bytes.ts';
 
 interface RotateFlags extends WaitFlags {
@@ -25,14 +25,14 @@ const EXAMPLES = {
 
 /** Registers `swarm secret rotate` or `swarm config rotate`. */
 export function registerRotate(group: Command, kind: 'secret' | 'config'): void {
-  const command = group
+  group
     .command('rotate <name> [file]')
     .description(`replace the value of a ${kind} from a file or stdin, and update its services one at a time`)
     .examples(...EXAMPLES[kind])
     .option('--service <name>', 'update only this service (repeatable)', collect)
-    .option('--continue', 'resume a rotation: update the services that still use a previous value');
-  addWaitFlags(command, 'for each service before updating the next').action(
-    action<RotateFlags>(async ({ connection, options, args }) => {
+    .option('--continue', 'resume a rotation: update the services that still use a previous value')
+    .waitOptions('for each service before updating the next')
+    .handle<RotateFlags>(async ({ connection, options, args }) => {
       const [name = '', file] = args;
       if (options.continue === true && file !== undefined) {
         throw new SwarmError(
@@ -53,8 +53,7 @@ export function registerRotate(group: Command, kind: 'secret' | 'config'): void 
         const { services: updated } = await rotate({ services: [service] });
         await waitForConvergence(connection, updated, options);
       });
-    }),
-  );
+    });
 }
 
 /** Stops at the first service that fails with the new value, so that the others keep the old one. */

@@ -4,8 +4,8 @@ import type { ServiceSpec } from '@skep/model';
 
 import { parseEnvironment, parseMode } from '../../flags/parse.ts';
 import { noteWarnings, print } from '../../terminal/output.ts';
-import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
-import { action, collect, type Command } from '../command.ts';
+import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { collect, type Command } from '../command.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
@@ -42,18 +42,16 @@ export function registerServiceCreate(service: Command): void {
       collect,
     );
   }
-  addWaitFlags(addSpecFlags(command), 'for the service to converge');
-  command.action(
-    action<CreateFlags>(async ({ connection, options, args }) => {
-      const [image = '', ...containerArgs] = args;
-      const { item, warnings } = await connection.client.call('createService', {
-        body: toSpec(image, containerArgs, options),
-      });
-      noteWarnings(warnings);
-      print(item.id);
-      await waitForConvergence(connection, [item], options);
-    }),
-  );
+  addSpecFlags(command).waitOptions('for the service to converge');
+  command.handle<CreateFlags>(async ({ connection, options, args }) => {
+    const [image = '', ...containerArgs] = args;
+    const { item, warnings } = await connection.client.call('createService', {
+      body: toSpec(image, containerArgs, options),
+    });
+    noteWarnings(warnings);
+    print(item.id);
+    await waitForConvergence(connection, [item], options);
+  });
 }
 
 export function toSpec(image: string, args: readonly string[], flags: CreateFlags): ServiceSpec {

@@ -4,8 +4,8 @@ import { SwarmError } from '@skep/kernel';
 import type { Connection } from '../../connection/connection.ts';
 import { parseCount } from '../../flags/parse.ts';
 import { ago, noteWarnings, print, printList, type ListOptions } from '../../terminal/output.ts';
-import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
-import { action, addListOptions, type Command } from '../command.ts';
+import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import type { Command } from '../command.ts';
 
 interface RollbackOptions extends WaitFlags {
   readonly revision?: string;
@@ -13,12 +13,12 @@ interface RollbackOptions extends WaitFlags {
 
 /** Registers `swarm service history` and `rollback`. */
 export function registerRevisions(service: Command): void {
-  const history = service
+  service
     .command('history <service>')
     .description('list the revisions of a service, newest first (requires the history database)')
-    .examples('swarm service history web');
-  addListOptions(history, 'revision IDs').action(
-    action<ListOptions>(async ({ connection, options, args }) => {
+    .examples('swarm service history web')
+    .listOptions('revision IDs')
+    .handle<ListOptions>(async ({ connection, options, args }) => {
       const { items } = await connection.client.call('listServiceRevisions', {
         params: { service: args[0] ?? '' },
       });
@@ -41,18 +41,17 @@ export function registerRevisions(service: Command): void {
         },
         options,
       );
-    }),
-  );
-  const rollback = service
+    });
+  service
     .command('rollback <service>')
     .description('roll back a service to the previous or a specified revision')
     .examples('swarm service rollback web', 'swarm service rollback --revision 4 web')
     .option(
       '--revision <number>',
       'revision number or ID, as listed by "swarm service history" (default: the previous revision)',
-    );
-  addWaitFlags(rollback, 'for the rollback to complete').action(
-    action<RollbackOptions>(async ({ connection, options, args }) => {
+    )
+    .waitOptions('for the rollback to complete')
+    .handle<RollbackOptions>(async ({ connection, options, args }) => {
       const [name = ''] = args;
       const requested = parseCount('--revision', options.revision);
       const revision = requested === undefined ? undefined : await findRevision(connection, name, requested);
@@ -63,8 +62,7 @@ export function registerRevisions(service: Command): void {
       noteWarnings(warnings);
       print(name);
       await waitForConvergence(connection, [item], options);
-    }),
-  );
+    });
 }
 
 async function findRevision({ client }: Connection, service: string, requested: number): Promise<number> {

@@ -10,15 +10,14 @@ import {
   print,
   printRaw,
   printList,
-  printObjects,
   shortId,
   type ListOptions,
 } from '../../terminal/output.ts';
-import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { findCrashLoops, formatProblem } from '../../wait/slot-problems.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
-import { action, addFormatOption, addListOptions, type Command } from '../command.ts';
-import { addFilterOption, toQuery } from '../filters.ts';
+import type { Command } from '../command.ts';
+import { toQuery } from '../filters.ts';
 import { imageTitle } from '../task/image-title.ts';
 import { registerLogs } from '../task/logs.ts';
 import { addTaskListOptions, printServiceTasks, type TaskListOptions } from '../task/task.ts';
@@ -45,16 +44,13 @@ export function registerService(program: Command): void {
 }
 
 function registerLs(service: Command): void {
-  addListOptions(
-    addFilterOption(
-      service
-        .command('ls')
-        .description('list services')
-        .examples('swarm service ls', "swarm service ls --format '{{.Name}} {{.Replicas}}'"),
-      FILTERS,
-    ),
-  ).action(
-    action<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
+  service
+    .command('ls')
+    .description('list services')
+    .examples('swarm service ls', "swarm service ls --format '{{.Name}} {{.Replicas}}'")
+    .filterOption(FILTERS)
+    .listOptions()
+    .handle<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
       const filters = toQuery(options.filter, FILTERS);
       const items = await allPages((paging) =>
         connection.client.call('listServices', { query: { ...filters, ...paging } }),
@@ -62,8 +58,7 @@ function registerLs(service: Command): void {
       const notes =
         options.quiet === true ? new Map<string, string>() : await serviceNotes(connection, items);
       printServices(items, notes, options);
-    }),
-  );
+    });
 }
 
 /** Services per task query, limited because their IDs are part of the URL. */
@@ -144,48 +139,38 @@ function formatPort({
 }
 
 function registerInspectAndPs(service: Command): void {
-  addFormatOption(
-    service
-      .command('inspect <service...>')
-      .description('show detailed information on services')
-      .examples("swarm service inspect --format '{{.Spec.Task.Container.Image}}' web"),
-  ).action(
-    action<ListOptions>(async ({ connection, options, args }) => {
-      const found = args.map((name) => connection.client.call('getService', { params: { service: name } }));
-      printObjects(await Promise.all(found), options);
-    }),
-  );
+  service
+    .command('inspect <service...>')
+    .description('show detailed information on services')
+    .examples("swarm service inspect --format '{{.Spec.Task.Container.Image}}' web")
+    .handleInspect(({ client }, name) => client.call('getService', { params: { service: name } }));
   service
     .command('export <service>')
     .description(
       'print a service as a Compose file; deploying that file to the original stack removes the other services of the stack',
     )
     .examples('swarm service export web > compose.yaml')
-    .action(
-      action(async ({ connection, args }) => {
-        const { source } = await connection.client.call('exportService', {
-          params: { service: args[0] ?? '' },
-        });
-        printRaw(source);
-      }),
-    );
+    .handle(async ({ connection, args }) => {
+      const { source } = await connection.client.call('exportService', {
+        params: { service: args[0] ?? '' },
+      });
+      printRaw(source);
+    });
   addTaskListOptions(
     service
       .command('ps <service...>')
       .description('list the tasks of services')
       .examples('swarm service ps web'),
-  ).action(
-    action<TaskListOptions>(({ connection, options, args }) => printServiceTasks(connection, args, options)),
-  );
+  ).handle<TaskListOptions>(({ connection, options, args }) => printServiceTasks(connection, args, options));
 }
 
 function registerScale(service: Command): void {
-  const command = service
+  service
     .command('scale <service=replicas...>')
     .description('scale replicated services')
-    .examples('swarm service scale web=6 api=2');
-  addWaitFlags(command, 'for the services to converge').action(
-    action<WaitFlags>(async ({ connection, options, args }) => {
+    .examples('swarm service scale web=6 api=2')
+    .waitOptions('for the services to converge')
+    .handle<WaitFlags>(async ({ connection, options, args }) => {
       const targets = args.map((text) => {
         const [name = '', count = ''] = text.split(/=(?=[^=]*$)/);
         if (name === '' || count === '') {
@@ -208,31 +193,29 @@ function registerScale(service: Command): void {
         print(`${name} scaled to ${String(replicas)}`);
       }
       await waitForConvergence(connection, scaled, options);
-    }),
-  );
+    });
 }
 
 function registerRestartAndRm(service: Command): void {
-  const restart = service
+  service
     .command('restart <service...>')
     .description('replace all tasks of services with a rolling update')
-    .examples('swarm service restart web');
-  addWaitFlags(restart, 'for the restart to complete').action(
-    action<WaitFlags>(async ({ connection, options, args }) => {
+    .examples('swarm service restart web')
+    .waitOptions('for the restart to complete')
+    .handle<WaitFlags>(async ({ connection, options, args }) => {
       const restarted: ServiceView[] = [];
       for (const name of args) {
         restarted.push((await connection.client.call('restartService', { params: { service: name } })).item);
         print(name);
       }
       await waitForConvergence(connection, restarted, options);
-    }),
-  );
-  const rm = service
+    });
+  service
     .command('rm <service...>')
     .description('remove services')
-    .examples('swarm service rm web api');
-  addWaitFlags(rm, 'for the tasks to stop').action(
-    action<WaitFlags>(async ({ connection, options, args }) => {
+    .examples('swarm service rm web api')
+    .waitOptions('for the tasks to stop')
+    .handle<WaitFlags>(async ({ connection, options, args }) => {
       const removed: ServiceView[] = [];
       for (const name of args) {
         const params = { service: name };
@@ -244,6 +227,5 @@ function registerRestartAndRm(service: Command): void {
       const tasks = tasksOfRemoved(connection, removed);
       await waitForTasksToStop(connection, { subject: what, tasks, isRemoval: true }, options);
       await noteRemainingVolumes(connection.client, removed);
-    }),
-  );
+    });
 }

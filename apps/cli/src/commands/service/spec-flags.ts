@@ -1,5 +1,3 @@
-import type { Command } from 'commander';
-
 import type { TaskSpec, UpdateConfig } from '@skep/model';
 
 import {
@@ -11,7 +9,7 @@ import {
   parseNumber,
   splitWords,
 } from '../../flags/parse.ts';
-import { collect } from '../command.ts';
+import { collect, type Command } from '../command.ts';
 
 /** The spec flags that `create` and `update` share, named as in Docker. */
 export interface SpecFlags {

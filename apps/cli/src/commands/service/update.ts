@@ -5,8 +5,8 @@ import { nextCount, type ServiceMode, type ServiceSpec } from '@skep/model';
 import type { Connection } from '../../connection/connection.ts';
 import { parseCount, splitWords } from '../../flags/parse.ts';
 import { noteWarnings, print } from '../../terminal/output.ts';
-import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
-import { action, collect, type Command } from '../command.ts';
+import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { collect, type Command } from '../command.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
@@ -37,16 +37,14 @@ export function registerServiceUpdate(service: Command): void {
     command.option(`--${name}-add <${value}>`, listHelp('add or update', what, syntax), collect);
     command.option(`--${name}-rm <${key}>`, listHelp('remove', what), collect);
   }
-  addWaitFlags(addSpecFlags(command), 'for the update to complete');
-  command.action(
-    action<UpdateFlags>(async ({ connection, options, args }) => {
-      const [name = ''] = args;
-      const { item, warnings } = await updateService(connection, name, options);
-      noteWarnings(warnings);
-      print(name);
-      await waitForConvergence(connection, [item], options);
-    }),
-  );
+  addSpecFlags(command).waitOptions('for the update to complete');
+  command.handle<UpdateFlags>(async ({ connection, options, args }) => {
+    const [name = ''] = args;
+    const { item, warnings } = await updateService(connection, name, options);
+    noteWarnings(warnings);
+    print(name);
+    await waitForConvergence(connection, [item], options);
+  });
 }
 
 async function updateService(

@@ -4,7 +4,7 @@ import { SwarmError, defined, formatDurationMs, parseDurationMs } from '@skep/ke
 
 import type { Connection } from '../../connection/connection.ts';
 import { ago, note, print, printJson } from '../../terminal/output.ts';
-import { action, collect, type Command } from '../command.ts';
+import { collect, type Command } from '../command.ts';
 import { variablesFromFlags, readText, type FileOptions } from './input.ts';
 import { renderPlan } from './plan.ts';
 
@@ -155,32 +155,30 @@ export function registerGit(stack: Command): void {
     .option('--forget-host-key', 'discard the stored SSH host key and trust the current key of the server')
     .option('--stop', 'stop syncing; the stack keeps running')
     .option('--json', 'print the Git sync status as JSON')
-    .action(
-      action<ChangeOptions>(async ({ connection: { client }, options, args }) => {
-        const params = { stack: args[0] ?? '' };
-        const changes = parseGitChanges(options);
-        if (options.stop === true) {
-          await client.call('removeStackGit', { params });
-          print(`Git sync stopped for ${params.stack}. The stack is unchanged.`);
-          return;
+    .handle<ChangeOptions>(async ({ connection: { client }, options, args }) => {
+      const params = { stack: args[0] ?? '' };
+      const changes = parseGitChanges(options);
+      if (options.stop === true) {
+        await client.call('removeStackGit', { params });
+        print(`Git sync stopped for ${params.stack}. The stack is unchanged.`);
+        return;
+      }
+      if (Object.keys(changes).length > 0) {
+        printDeployed(await client.call('updateStackGit', { params, body: changes }));
+      }
+      const { sync, reset } = options;
+      if (sync === true || reset === true) {
+        // Not syncStackGit: managers of 0.2.0 do not have it.
+        printDeployed(await client.call('lookAtStackGit', { params, body: defined({ reset }) }));
+      } else if (Object.keys(changes).length === 0) {
+        const { git } = await client.call('getStackGit', { params });
+        if (options.json === true) {
+          printJson(git);
+        } else {
+          print(git === null ? noSyncMessage(params.stack) : describeGit(git, Date.now()));
         }
-        if (Object.keys(changes).length > 0) {
-          printDeployed(await client.call('updateStackGit', { params, body: changes }));
-        }
-        const { sync, reset } = options;
-        if (sync === true || reset === true) {
-          // Not syncStackGit: managers of 0.2.0 do not have it.
-          printDeployed(await client.call('lookAtStackGit', { params, body: defined({ reset }) }));
-        } else if (Object.keys(changes).length === 0) {
-          const { git } = await client.call('getStackGit', { params });
-          if (options.json === true) {
-            printJson(git);
-          } else {
-            print(git === null ? noSyncMessage(params.stack) : describeGit(git, Date.now()));
-          }
-        }
-      }),
-    );
+      }
+    });
 }
 
 function noSyncMessage(stack: string): string {

@@ -2,9 +2,9 @@ import type { Plan, ServiceView, StackRevisionView, StackView } from '@skep/cont
 import { SwarmError, defined } from '@skep/kernel';
 
 import { ago, print, printRaw, printJson, printList, type ListOptions } from '../../terminal/output.ts';
-import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
-import { action, addListOptions, collect, type Command } from '../command.ts';
+import { collect, type Command } from '../command.ts';
 import { serviceNotes, printServices } from '../service/service.ts';
 import { registerLogs } from '../task/logs.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
@@ -47,12 +47,12 @@ export function registerStack(program: Command): void {
   registerRevisions(stack);
   registerGit(stack);
   registerLogs(stack, 'stack');
-  const rm = stack
+  stack
     .command('rm <stack...>')
     .description('remove stacks and keep their volumes')
-    .examples('swarm stack rm shop');
-  addWaitFlags(rm, 'for the tasks to stop').action(
-    action<WaitFlags>(async ({ connection, options, args }) => {
+    .examples('swarm stack rm shop')
+    .waitOptions('for the tasks to stop')
+    .handle<WaitFlags>(async ({ connection, options, args }) => {
       const removed: ServiceView[] = [];
       const names: string[] = [];
       try {
@@ -75,8 +75,7 @@ export function registerStack(program: Command): void {
           await noteRemainingVolumes(connection.client, removed);
         }
       }
-    }),
-  );
+    });
 }
 
 const RESET_HELP = 'revert drift: undo changes made outside the Compose file since the last deploy';
@@ -130,52 +129,43 @@ function inputOf(name: string, options: PlanOptions, template: TemplateInput | u
 
 function registerDeployAndPlan(stack: Command): void {
   for (const verb of ['plan', 'diff']) {
-    addGitOptions(
-      addFileOptions(
-        stack
-          .command(`${verb} <stack>`)
-          .description(
-            verb === 'plan'
-              ? 'preview the changes of a deploy'
-              : 'preview the changes of a deploy (same as "stack plan")',
-          )
-          .examples(`swarm stack ${verb} -c compose.yaml shop`),
-      ),
-    ).action(
-      action<PlanOptions>(async ({ connection, options, args }) => {
-        const [name = ''] = args;
-        const params = { stack: name };
-        const template = await readTemplate(connection, name, options);
-        const gitSource = parseGitSource(options);
-        if (gitSource !== undefined) {
-          const body = { ...gitSource, ...planOptions(options) };
-          printPlan(await connection.client.call('planStackGit', { params, body }));
-          return;
-        }
-        const input = inputOf(name, options, template);
-        printPlannedBuilds(input);
-        const text = await withExistingImages({ connection, stack: name, input });
-        const body = { ...text, ...planOptions(options) };
-        printPlan(await connection.client.call('planStack', { params, body }), input);
-      }),
-    );
+    const plan = stack
+      .command(`${verb} <stack>`)
+      .description(
+        verb === 'plan'
+          ? 'preview the changes of a deploy'
+          : 'preview the changes of a deploy (same as "stack plan")',
+      )
+      .examples(`swarm stack ${verb} -c compose.yaml shop`);
+    addGitOptions(addFileOptions(plan)).handle<PlanOptions>(async ({ connection, options, args }) => {
+      const [name = ''] = args;
+      const params = { stack: name };
+      const template = await readTemplate(connection, name, options);
+      const gitSource = parseGitSource(options);
+      if (gitSource !== undefined) {
+        const body = { ...gitSource, ...planOptions(options) };
+        printPlan(await connection.client.call('planStackGit', { params, body }));
+        return;
+      }
+      const input = inputOf(name, options, template);
+      printPlannedBuilds(input);
+      const text = await withExistingImages({ connection, stack: name, input });
+      const body = { ...text, ...planOptions(options) };
+      printPlan(await connection.client.call('planStack', { params, body }), input);
+    });
   }
-  const deploy = addSyncOptions(
-    addGitOptions(
-      addFileOptions(
-        stack
-          .command('deploy <stack>')
-          .description('create or update a stack from Compose files, a Git repository or a template')
-          .examples(
-            'swarm stack deploy -c compose.yaml shop',
-            'swarm stack deploy --template gitea -e DOMAIN=git.example.com code',
-            'swarm stack deploy --git https://git.example/team/shop.git --ref main --poll-interval 5m shop',
-          ),
-      ),
-    ),
-  ).option('-m, --message <text>', 'deploy message for the stack history');
-  addWaitFlags(deploy, 'for the services to converge').action(
-    action<DeployOptions>(async ({ connection, options, args }) => {
+  const deploy = stack
+    .command('deploy <stack>')
+    .description('create or update a stack from Compose files, a Git repository or a template')
+    .examples(
+      'swarm stack deploy -c compose.yaml shop',
+      'swarm stack deploy --template gitea -e DOMAIN=git.example.com code',
+      'swarm stack deploy --git https://git.example/team/shop.git --ref main --poll-interval 5m shop',
+    );
+  addSyncOptions(addGitOptions(addFileOptions(deploy)))
+    .option('-m, --message <text>', 'deploy message for the stack history')
+    .waitOptions('for the services to converge')
+    .handle<DeployOptions>(async ({ connection, options, args }) => {
       const [name = ''] = args;
       const template = await readTemplate(connection, name, options);
       const gitSource = parseGitSource(options);
@@ -205,8 +195,7 @@ function registerDeployAndPlan(stack: Command): void {
       }
       const { items } = await connection.client.call('listServices', { query: { stack: name } });
       await waitForConvergence(connection, items, options);
-    }),
-  );
+    });
 }
 
 interface RollbackOptions extends WaitFlags {
@@ -217,7 +206,7 @@ interface RollbackOptions extends WaitFlags {
 }
 
 function registerRollback(stack: Command): void {
-  const rollback = stack
+  stack
     .command('rollback <stack>')
     .description('roll back a stack to an earlier revision')
     .examples('swarm stack rollback --dry-run shop', 'swarm stack rollback --revision 3 shop')
@@ -227,9 +216,9 @@ function registerRollback(stack: Command): void {
     )
     .option('--dry-run', 'show the plan without applying it')
     .option('-m, --message <text>', 'deploy message for the stack history')
-    .option('--reset', RESET_HELP);
-  addWaitFlags(rollback, 'for the services to converge').action(
-    action<RollbackOptions>(async ({ connection, options, args }) => {
+    .option('--reset', RESET_HELP)
+    .waitOptions('for the services to converge')
+    .handle<RollbackOptions>(async ({ connection, options, args }) => {
       const [name = ''] = args;
       const { client } = connection;
       const params = { stack: name };
@@ -247,8 +236,7 @@ function registerRollback(stack: Command): void {
       print(renderPlan(plan));
       const { items } = await client.call('listServices', { query: { stack: name } });
       await waitForConvergence(connection, items, options);
-    }),
-  );
+    });
 }
 
 function revisionBefore({ name, revision }: StackView): number {
@@ -274,8 +262,12 @@ function printPlan(plan: Plan, { warnings: warnings = [], texts }: Partial<Stack
 }
 
 function registerLists(stack: Command): void {
-  addListOptions(stack.command('ls').description('list stacks').examples('swarm stack ls'), 'names').action(
-    action<ListOptions>(async ({ connection, options }) => {
+  stack
+    .command('ls')
+    .description('list stacks')
+    .examples('swarm stack ls')
+    .listOptions('names')
+    .handle<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listStacks', {});
       const nowMs = Date.now();
       printList<StackView>(
@@ -294,37 +286,30 @@ function registerLists(stack: Command): void {
         },
         options,
       );
-    }),
-  );
-  addListOptions(
-    stack
-      .command('services <stack>')
-      .description('list the services of a stack')
-      .examples('swarm stack services shop'),
-  ).action(
-    action<ListOptions>(async ({ connection, options, args }) => {
+    });
+  stack
+    .command('services <stack>')
+    .description('list the services of a stack')
+    .examples('swarm stack services shop')
+    .listOptions()
+    .handle<ListOptions>(async ({ connection, options, args }) => {
       const { items } = await connection.client.call('listServices', { query: { stack: args[0] ?? '' } });
       printServices(items, await serviceNotes(connection, items), options);
-    }),
-  );
+    });
   addTaskListOptions(
     stack.command('ps <stack>').description('list the tasks of a stack').examples('swarm stack ps shop'),
-  ).action(
-    action<TaskListOptions>(({ connection, options, args }) =>
-      printTasks(connection, { stack: args[0] ?? '' }, options),
-    ),
+  ).handle<TaskListOptions>(({ connection, options, args }) =>
+    printTasks(connection, { stack: args[0] ?? '' }, options),
   );
 }
 
 function registerRevisions(stack: Command): void {
-  addListOptions(
-    stack
-      .command('history <stack>')
-      .description('list the revisions of a stack')
-      .examples('swarm stack history shop'),
-    'revision numbers',
-  ).action(
-    action<ListOptions>(async ({ connection, options, args }) => {
+  stack
+    .command('history <stack>')
+    .description('list the revisions of a stack')
+    .examples('swarm stack history shop')
+    .listOptions('revision numbers')
+    .handle<ListOptions>(async ({ connection, options, args }) => {
       const { items } = await connection.client.call('listStackRevisions', {
         params: { stack: args[0] ?? '' },
         query: { limit: REVISIONS_MAX },
@@ -344,35 +329,30 @@ function registerRevisions(stack: Command): void {
         },
         options,
       );
-    }),
-  );
+    });
   stack
     .command('export <stack>')
     .description('print the current state of a stack as a Compose file')
     .examples('swarm stack export shop > compose.yaml')
-    .action(
-      action(async ({ connection, args }) => {
-        const { source } = await connection.client.call('exportStack', { params: { stack: args[0] ?? '' } });
-        printRaw(source);
-      }),
-    );
+    .handle(async ({ connection, args }) => {
+      const { source } = await connection.client.call('exportStack', { params: { stack: args[0] ?? '' } });
+      printRaw(source);
+    });
   stack
     .command('config <stack>')
     .description('print the Compose file that a stack was deployed from')
     .examples('swarm stack config --revision 3 shop')
     .option('--revision <number>', 'revision to print (default: the current revision)')
     .option('--json', 'print the file and its deploy data as JSON')
-    .action(
-      action<{ revision?: string; json?: boolean }>(async ({ connection, options, args }) => {
-        const view = await connection.client.call('getStackSource', {
-          params: { stack: args[0] ?? '' },
-          query: options.revision === undefined ? {} : { revision: parseRevision(options.revision) },
-        });
-        if (options.json === true) {
-          printJson(view);
-        } else {
-          printRaw(view.source);
-        }
-      }),
-    );
+    .handle<{ revision?: string; json?: boolean }>(async ({ connection, options, args }) => {
+      const view = await connection.client.call('getStackSource', {
+        params: { stack: args[0] ?? '' },
+        query: options.revision === undefined ? {} : { revision: parseRevision(options.revision) },
+      });
+      if (options.json === true) {
+        printJson(view);
+      } else {
+        printRaw(view.source);
+      }
+    });
 }

@@ -14,7 +14,7 @@ import {
 
 import type { Connection } from '../../connection/connection.ts';
 import { note, printRaw, printList, type ListOptions } from '../../terminal/output.ts';
-import { addListOptions, type Command } from '../command.ts';
+import type { Command } from '../command.ts';
 import { variablesFromFlags, type FileOptions } from './input.ts';
 
 export interface TemplateOptions {
@@ -27,22 +27,24 @@ export function registerTemplate(program: Command): void {
   const template = program
     .command('template')
     .description('browse application templates for "swarm stack deploy --template"');
-  addListOptions(
-    template.command('ls').description('list templates').examples('swarm template ls'),
-    'names',
-  ).action((options: ListOptions) => {
-    printList<Template>(
-      {
-        items: TEMPLATES,
-        header: ['NAME', 'APPLICATION', 'DESCRIPTION'],
-        row: ({ name, title, about }) => [name, title, about.en],
-        id: ({ name }) => name,
-        // Template field of 0.2.0.
-        fields: ({ title }) => ({ Program: title }),
-      },
-      options,
-    );
-  });
+  template
+    .command('ls')
+    .description('list templates')
+    .examples('swarm template ls')
+    .listOptions('names')
+    .action((options: ListOptions) => {
+      printList<Template>(
+        {
+          items: TEMPLATES,
+          header: ['NAME', 'APPLICATION', 'DESCRIPTION'],
+          row: ({ name, title, about }) => [name, title, about.en],
+          id: ({ name }) => name,
+          // Template field of 0.2.0.
+          fields: ({ title }) => ({ Program: title }),
+        },
+        options,
+      );
+    });
   template
     .command('show <template>')
     .description('print the Compose file and the parameters of a template')

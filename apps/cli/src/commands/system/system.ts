@@ -10,7 +10,7 @@ import { terminalReader } from '../../terminal/locale.ts';
 import { print, printJson, printObject, type ListOptions } from '../../terminal/output.ts';
 import { sanitizeLine } from '../../terminal/sanitize.ts';
 import { VERSION } from '../../version.ts';
-import { action, type Command } from '../command.ts';
+import type { Command } from '../command.ts';
 import { runDoctor } from '../doctor/doctor.ts';
 import { registerTop } from './top.ts';
 
@@ -22,29 +22,30 @@ interface EventsOptions {
 
 /** Registers `swarm events`, `top`, `version` and `doctor`. */
 export function registerSystem(program: Command): void {
-  addFormatFlag(
-    program
-      .command('events')
-      .description('show cluster events, oldest first')
-      .examples('swarm events --follow')
-      .option('-f, --follow', 'follow new events')
-      .option('-n, --limit <count>', 'number of most recent events to show', '50'),
-    'table, json (one object per line), or a Go template',
-  ).action(action<EventsOptions>(({ connection, options }) => printEvents(connection, options)));
+  program
+    .command('events')
+    .description('show cluster events, oldest first')
+    .examples('swarm events --follow')
+    .option('-f, --follow', 'follow new events')
+    .option('-n, --limit <count>', 'number of most recent events to show', '50')
+    .option(
+      '--format <format>',
+      'output format: table, json (one object per line), or a Go template',
+      'table',
+    )
+    .handle<EventsOptions>(({ connection, options }) => printEvents(connection, options));
   registerTop(program);
-  addFormatFlag(
-    program.command('version').description('show the client and server versions').examples('swarm version'),
-    'table, json, or a Go template',
-  ).action(action<ListOptions>(({ connection, options }) => printVersions(connection, options)));
+  program
+    .command('version')
+    .description('show the client and server versions')
+    .examples('swarm version')
+    .option('--format <format>', 'output format: table, json, or a Go template', 'table')
+    .handle<ListOptions>(({ connection, options }) => printVersions(connection, options));
   program
     .command('doctor')
     .description('check the health of this host and the cluster; exit with code 1 if a check fails')
     .examples('swarm doctor')
-    .action(action(({ connection }) => runDoctor(connection)));
-}
-
-function addFormatFlag(command: Command, formats: string): Command {
-  return command.option('--format <format>', `output format: ${formats}`, 'table');
+    .handle(({ connection }) => runDoctor(connection));
 }
 
 async function printVersions(connection: Connection, { format = 'table' }: ListOptions): Promise<void> {

@@ -11,7 +11,7 @@ import {
   type ListOptions,
   type Listing,
 } from '../../terminal/output.ts';
-import { action, addListOptions, type Command } from '../command.ts';
+import type { Command } from '../command.ts';
 import {
   NODE_COLUMNS,
   SERVICE_COLUMNS,
@@ -38,32 +38,29 @@ interface TopOptions extends ListOptions {
 }
 
 export function registerTop(program: Command): void {
-  addListOptions(
-    program
-      .command('top [nodes|services|tasks] [name...]')
-      .description('show live resource usage of nodes (default), services or tasks')
-      .examples(
-        'swarm top',
-        'swarm top tasks --sort memory',
-        'swarm top tasks web',
-        'swarm top services --no-stream',
-        'swarm top services --since 24h',
-      )
-      .option('--sort <column>', 'sort by a column, such as cpu or memory')
-      .option(
-        '--since <duration>',
-        'show the usage history for a period such as 24h, with recommended reservations',
-      )
-      .option('--no-stream', 'print once instead of refreshing'),
-    'names',
-  ).action(
-    action<TopOptions>(({ connection: { client }, options, args: [kind = 'nodes', ...names] }) => {
+  program
+    .command('top [nodes|services|tasks] [name...]')
+    .description('show live resource usage of nodes (default), services or tasks')
+    .examples(
+      'swarm top',
+      'swarm top tasks --sort memory',
+      'swarm top tasks web',
+      'swarm top services --no-stream',
+      'swarm top services --since 24h',
+    )
+    .option('--sort <column>', 'sort by a column, such as cpu or memory')
+    .option(
+      '--since <duration>',
+      'show the usage history for a period such as 24h, with recommended reservations',
+    )
+    .option('--no-stream', 'print once instead of refreshing')
+    .listOptions('names')
+    .handle<TopOptions>(({ connection: { client }, options, args: [kind = 'nodes', ...names] }) => {
       const { sort, since } = options;
       return since === undefined
         ? showTop(() => loadUsage(client, kind, { names, sort }), options)
         : showHistory(client, kind, { names, sort, since }, options);
-    }),
-  );
+    });
 }
 
 async function showTop(read: () => Promise<UsageTable>, options: TopOptions): Promise<void> {

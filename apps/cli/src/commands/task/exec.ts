@@ -3,7 +3,7 @@ import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { controlOutputFlow } from '../../connection/output-flow.ts';
-import { action, collect, type Command } from '../command.ts';
+import { collect, type Command } from '../command.ts';
 import { findTask } from './find-task.ts';
 
 interface ExecOptions {
@@ -26,23 +26,21 @@ export function registerExec(program: Command): void {
     .option('-u, --user <name>', 'user name or UID, with an optional :group')
     .option('-w, --workdir <path>', 'working directory in the container')
     .option('-e, --env <name=value>', 'set an environment variable (repeatable)', collect)
-    .action(
-      action<ExecOptions>(async ({ connection, options, args }) => {
-        const [name = '', ...command] = args;
-        const isShell = command.length === 0;
-        const effective: ExecOptions = isShell
-          ? { ...options, tty: process.stdin.isTTY, interactive: true }
-          : options;
-        process.exitCode = await execute(
-          connection,
-          (await findTask(connection, name, { isRunning: true })).id,
-          {
-            ...effective,
-            command,
-          },
-        );
-      }),
-    );
+    .handle<ExecOptions>(async ({ connection, options, args }) => {
+      const [name = '', ...command] = args;
+      const isShell = command.length === 0;
+      const effective: ExecOptions = isShell
+        ? { ...options, tty: process.stdin.isTTY, interactive: true }
+        : options;
+      process.exitCode = await execute(
+        connection,
+        (await findTask(connection, name, { isRunning: true })).id,
+        {
+          ...effective,
+          command,
+        },
+      );
+    });
 }
 
 interface Execution extends ExecOptions {

@@ -12,7 +12,7 @@ import { controlOutputFlow } from '../../connection/output-flow.ts';
 import { parseCount } from '../../flags/parse.ts';
 import { note } from '../../terminal/output.ts';
 import { sanitizeLine } from '../../terminal/sanitize.ts';
-import { action, type Command } from '../command.ts';
+import type { Command } from '../command.ts';
 import { findTask } from './find-task.ts';
 
 interface LogsOptions {
@@ -40,13 +40,11 @@ export function registerLogs(parent: Command, kind: 'service' | 'stack' | 'any')
     .option('--since <time>', 'show logs since a timestamp (2026-01-31T10:00:00Z) or for a duration (10m)')
     .option('-t, --timestamps', 'show timestamps')
     .option('--raw', 'do not prefix lines with the task name')
-    .action(
-      action<LogsOptions>(async ({ connection, options, args }) => {
-        const [name = ''] = args;
-        const select = kind === 'any' ? await selectAny(connection, name) : { [`${kind}s`]: [name] };
-        await streamLogs(connection, { ...startFrame(options), select }, options);
-      }),
-    );
+    .handle<LogsOptions>(async ({ connection, options, args }) => {
+      const [name = ''] = args;
+      const select = kind === 'any' ? await selectAny(connection, name) : { [`${kind}s`]: [name] };
+      await streamLogs(connection, { ...startFrame(options), select }, options);
+    });
 }
 
 /** Selects the service with this name, or else a task, which may have terminated. */

@@ -4,7 +4,7 @@ import { explainFinding, taskFacts, taskProblem, type NodeLookup, type Reader } 
 
 import type { Connection } from '../../connection/connection.ts';
 import { terminalReader } from '../../terminal/locale.ts';
-import { ago, print, printList, printObjects, shortId, type ListOptions } from '../../terminal/output.ts';
+import { ago, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
 import {
   findCrashLoops,
@@ -13,8 +13,8 @@ import {
   type MessageContext,
   type SlotProblem,
 } from '../../wait/slot-problems.ts';
-import { action, addFormatOption, addListOptions, type Command } from '../command.ts';
-import { addFilterOption, toQuery } from '../filters.ts';
+import type { Command } from '../command.ts';
+import { toQuery } from '../filters.ts';
 import { imageTitle } from './image-title.ts';
 
 const FILTERS = ['desired-state', 'name', 'id', 'label', 'node', 'service'];
@@ -27,9 +27,7 @@ export interface TaskListOptions extends ListOptions {
 }
 
 export function addTaskListOptions(command: Command): Command {
-  return addListOptions(
-    addFilterOption(command, FILTERS).option('--no-trunc', 'show full IDs and raw errors'),
-  );
+  return command.filterOption(FILTERS).option('--no-trunc', 'show full IDs and raw errors').listOptions();
 }
 
 interface TaskQuery {
@@ -157,33 +155,25 @@ export function registerTask(program: Command): void {
       .command('ls')
       .description('list the tasks of the cluster')
       .examples('swarm task ls', 'swarm task ls --format json'),
-  ).action(action<TaskListOptions>(({ connection, options }) => printTasks(connection, {}, options)));
-  addFormatOption(
-    task
-      .command('inspect <task...>')
-      .description('show detailed information on tasks')
-      .examples('swarm task inspect 2hq5xk0v4m1n'),
-  ).action(
-    action<ListOptions>(async ({ connection, options, args }) => {
-      const tasks = args.map((id) => connection.client.call('getTask', { params: { task: id } }));
-      printObjects(await Promise.all(tasks), options);
-    }),
-  );
+  ).handle<TaskListOptions>(({ connection, options }) => printTasks(connection, {}, options));
+  task
+    .command('inspect <task...>')
+    .description('show detailed information on tasks')
+    .examples('swarm task inspect 2hq5xk0v4m1n')
+    .handleInspect(({ client }, name) => client.call('getTask', { params: { task: name } }));
   addTaskListOptions(
     program
       .command('ps [service...]')
       .description('list the tasks of services (default: all tasks whose desired state is running)')
       .examples('swarm ps', 'swarm ps web'),
-  ).action(
-    action<TaskListOptions>(async ({ connection, options, args }) => {
-      if (args.length > 0) {
-        await printServiceTasks(connection, args, options);
-        return;
-      }
-      const filter = options.filter ?? ['desired-state=running'];
-      await printTasks(connection, {}, { ...options, filter });
-    }),
-  );
+  ).handle<TaskListOptions>(async ({ connection, options, args }) => {
+    if (args.length > 0) {
+      await printServiceTasks(connection, args, options);
+      return;
+    }
+    const filter = options.filter ?? ['desired-state=running'];
+    await printTasks(connection, {}, { ...options, filter });
+  });
 }
 
 /** @throws SwarmError `not_found` for an unknown service, which the task list would ignore. */

@@ -3,7 +3,7 @@ import { SwarmError, defined, parseDurationMs } from '@skep/kernel';
 
 import { ago, note, print, printList, type ListOptions } from '../../terminal/output.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
-import { action, addListOptions, type Command } from '../command.ts';
+import type { Command } from '../command.ts';
 import { LEGACY_STEPS, renderPlan, stepOf, describeFailure } from './describe.ts';
 import { followUpgrade } from './follow.ts';
 import { sendPackage } from './send-package.ts';
@@ -33,45 +33,37 @@ export function registerUpgrade(program: Command): void {
     .option('--skip-missing', 'skip nodes that are down or cannot be upgraded')
     .option('--dry-run', 'show the upgrade order and any blockers without upgrading')
     .option('-d, --detach', 'do not wait for the upgrade to complete')
-    .action(
-      action<UpgradeFlags>(({ connection, options, args }) => upgrade(connection.client, args, options)),
-    );
-  addListOptions(
-    group
-      .command('status')
-      .description('show the progress of the last upgrade on each node')
-      .examples('swarm upgrade status'),
-  ).action(
-    action<ListOptions>(async ({ connection, options }) => {
+    .handle<UpgradeFlags>(({ connection, options, args }) => upgrade(connection.client, args, options));
+  group
+    .command('status')
+    .description('show the progress of the last upgrade on each node')
+    .examples('swarm upgrade status')
+    .listOptions()
+    .handle<ListOptions>(async ({ connection, options }) => {
       const { item } = await connection.client.call('getUpgrade');
       if (item === undefined) {
         throw new SwarmError('not_found', 'no upgrade found; start one with "swarm upgrade FILE"');
       }
       printStatus(item, options);
-    }),
-  );
+    });
   group
     .command('resume')
     .description('resume a stopped upgrade and retry the failed step')
     .examples('swarm upgrade resume')
     .option('-d, --detach', 'do not wait for the upgrade to complete')
-    .action(
-      action<UpgradeFlags>(async ({ connection: { client }, options }) => {
-        await client.call('resumeUpgrade');
-        await followUnlessDetached(client, options);
-      }),
-    );
+    .handle<UpgradeFlags>(async ({ connection: { client }, options }) => {
+      await client.call('resumeUpgrade');
+      await followUnlessDetached(client, options);
+    });
   group
     .command('cancel')
     .description('cancel an upgrade; nodes keep their current versions')
     .examples('swarm upgrade cancel')
-    .action(
-      action(async ({ connection }) => {
-        const { item } = await connection.client.call('cancelUpgrade');
-        const done = item.nodes.filter(({ step }) => step === 'done').length;
-        print(`Cancelled: ${String(done)} of ${String(item.nodes.length)} nodes were upgraded`);
-      }),
-    );
+    .handle(async ({ connection }) => {
+      const { item } = await connection.client.call('cancelUpgrade');
+      const done = item.nodes.filter(({ step }) => step === 'done').length;
+      print(`Cancelled: ${String(done)} of ${String(item.nodes.length)} nodes were upgraded`);
+    });
 }
 
 async function upgrade(client: Client, files: readonly string[], options: UpgradeFlags): Promise<void> {

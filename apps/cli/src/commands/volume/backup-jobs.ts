@@ -1,7 +1,5 @@
 import { readFileSync } from 'node:fs';
 
-import type { Command } from 'commander';
-
 import type { BackupJobView, BodyOf, Client, ResponseOf } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError, errorMessage, isSwarmError, type ErrorCode } from '@skep/kernel';
 
@@ -9,6 +7,7 @@ import { print } from '../../terminal/output.ts';
 import { ByteProgress } from '../../wait/byte-progress.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import { pollUntilDone } from '../../wait/poll.ts';
+import type { Command } from '../command.ts';
 import { isMissingEndpoint, requirePlacements } from './placements.ts';
 
 type Backup = ResponseOf<'listBackups'>['items'][number];

@@ -10,7 +10,7 @@ import {
   printObjects,
   type ListOptions,
 } from '../../terminal/output.ts';
-import { action, addFormatOption, addListOptions, collect, type Command } from '../command.ts';
+import { collect, type Command } from '../command.ts';
 import { selectsNodes, type NodeOptions } from '../engine/cluster-lists.ts';
 import {
   enginePath,
@@ -27,15 +27,15 @@ const HEADER = ['NAME', 'NODE', 'DRIVER', 'SIZE', 'STATE', 'USED BY', 'LAST BACK
 
 /** Registers `swarm volume ls` and `inspect`. */
 export function registerVolumeList(volume: Command): void {
-  const ls = volume
+  volume
     .command('ls')
     .description('list the volumes and data directories of the cluster (on a worker, only the local volumes)')
     .examples('swarm volume ls', 'swarm volume ls --size --node worker-2')
     .option('--all-nodes', 'fail if the cluster cannot be listed, instead of listing this host')
     .option('--node <name>', 'list only this node; "self" is this host (repeatable)', collect)
-    .option('-s, --size', 'measure current sizes, which reads every directory');
-  addListOptions(ls, 'names').action(
-    action<NodeOptions & { size?: boolean }>(async ({ connection, options }) => {
+    .option('-s, --size', 'measure current sizes, which reads every directory')
+    .listOptions('names')
+    .handle<NodeOptions & { size?: boolean }>(async ({ connection, options }) => {
       const query = { nodes: options.node, measure: options.size };
       const inventory = await readInventory(connection, query, selectsNodes(options));
       if (inventory === undefined) {
@@ -44,15 +44,14 @@ export function registerVolumeList(volume: Command): void {
       }
       await printCopies(connection, inventory, options);
       inventory.missing.forEach(({ node, reason }) => note(`warning: node ${node} is not listed: ${reason}`));
-    }),
-  );
-  const inspect = volume
+    });
+  volume
     .command('inspect <name...>')
     .description('show detailed information on volumes and their copies')
     .examples('swarm volume inspect shop_pgdata')
-    .option('--node <name>', 'show only the copy on this node');
-  addFormatOption(inspect).action(
-    action<ListOptions & { node?: string }>(async ({ connection, options, args }) => {
+    .option('--node <name>', 'show only the copy on this node')
+    .formatOption()
+    .handle<ListOptions & { node?: string }>(async ({ connection, options, args }) => {
       const nodes = options.node === undefined ? undefined : [options.node];
       const inventory = await readInventory(connection, { names: args, nodes });
       const found = args.map((name) =>
@@ -61,8 +60,7 @@ export function registerVolumeList(volume: Command): void {
           : inspectVolume(connection, inventory, name),
       );
       printObjects(await Promise.all(found), options);
-    }),
-  );
+    });
 }
 
 function printHostVolumes(items: readonly EngineVolume[], options: ListOptions): void {

@@ -13,8 +13,8 @@ import type { Connection } from '../../connection/connection.ts';
 import { retryWhileNoLeader } from '../../connection/retry.ts';
 import { ago, noteWarnings, print, renderTable } from '../../terminal/output.ts';
 import { confirmOnTerminal } from '../../terminal/prompts.ts';
-import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
-import { action, type Command } from '../command.ts';
+import type { WaitFlags } from '../../wait/flags.ts';
+import type { Command } from '../command.ts';
 import {
   addPassphraseOption,
   readPassphraseFile,
@@ -49,11 +49,9 @@ export function registerRecover(program: Command): void {
       ).conflicts(['to', 'dryRun']),
     )
     .option('-y, --yes', 'do not prompt for confirmation');
-  addWaitFlags(
-    addPassphraseOption(command),
-    'for the volumes to be restored and their services to start',
-  ).action(
-    action<RecoverOptions>(async ({ connection, options, args }) => {
+  addPassphraseOption(command)
+    .waitOptions('for the volumes to be restored and their services to start')
+    .handle<RecoverOptions>(async ({ connection, options, args }) => {
       const [node] = args;
       if (options.finish === true && node !== undefined) {
         throw new SwarmError('invalid_argument', '--finish applies to the whole cluster; do not name a node');
@@ -62,8 +60,7 @@ export function registerRecover(program: Command): void {
       await (options.finish === true
         ? finish(connection.client, placements, options)
         : recover(connection, placements, node, options));
-    }),
-  );
+    });
 }
 
 async function finish(

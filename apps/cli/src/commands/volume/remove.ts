@@ -4,7 +4,7 @@ import { isNodeLocal } from '@skep/model';
 import type { Connection } from '../../connection/connection.ts';
 import { note, noteWarnings, print } from '../../terminal/output.ts';
 import { confirmOnTerminal, isInteractive } from '../../terminal/prompts.ts';
-import { action, type Command } from '../command.ts';
+import type { Command } from '../command.ts';
 import { enginePath, readInventory, type Copy, type Inventory } from './copies.ts';
 import { copyTitle, isNodeLost, readPlacements } from './placements.ts';
 
@@ -21,18 +21,16 @@ export function registerVolumeRemove(volume: Command): void {
     .examples('swarm volume rm data', 'swarm volume rm --node worker-2 shop_pgdata')
     .option('--node <name>', 'remove the copy on this node; required when there are several')
     .option('-f, --force', 'do not prompt for confirmation, and ignore a volume that does not exist')
-    .action(
-      action<RemoveOptions>(async ({ connection, options, args }) => {
-        const nodes = options.node === undefined ? undefined : [options.node];
-        const inventory = await readInventory(connection, { names: args, nodes });
-        for (const name of args) {
-          await (inventory === undefined
-            ? removeFromEngine(connection, name, options)
-            : removeFromCluster(connection, inventory, name, options));
-          print(name);
-        }
-      }),
-    );
+    .handle<RemoveOptions>(async ({ connection, options, args }) => {
+      const nodes = options.node === undefined ? undefined : [options.node];
+      const inventory = await readInventory(connection, { names: args, nodes });
+      for (const name of args) {
+        await (inventory === undefined
+          ? removeFromEngine(connection, name, options)
+          : removeFromCluster(connection, inventory, name, options));
+        print(name);
+      }
+    });
 }
 
 async function removeFromEngine(

@@ -2,8 +2,8 @@ import type { BodyOf, Client } from '@skep/contract';
 import { defined, formatBytes } from '@skep/kernel';
 
 import { note, noteWarnings, print } from '../../terminal/output.ts';
-import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
-import { action, type Command } from '../command.ts';
+import type { WaitFlags } from '../../wait/flags.ts';
+import type { Command } from '../command.ts';
 import { addPassphraseOption, readPassphraseFile, type PassphraseFlag } from './backup-jobs.ts';
 import { followTransfers } from './follow.ts';
 import { isMissingEndpoint, requirePlacements } from './placements.ts';
@@ -27,11 +27,9 @@ export function registerVolumeRestore(parent: Command, verb: string, examples: r
     .option('--to <node>', 'target node (default: the original node, or another node if it is lost)')
     .option('--as <name>', 'restore under another name, without affecting services')
     .option('--replace', 'overwrite a volume that has data; its services stop for the switch');
-  addWaitFlags(
-    addPassphraseOption(command),
-    'for the volume to be restored and its services to start',
-  ).action(
-    action<RestoreOptions>(async ({ connection, options, args }) => {
+  addPassphraseOption(command)
+    .waitOptions('for the volume to be restored and its services to start')
+    .handle<RestoreOptions>(async ({ connection, options, args }) => {
       const { client } = connection;
       const [name = ''] = args;
       const [volume = '', node] = name.startsWith('/') ? [name] : name.split('/').reverse();
@@ -62,8 +60,7 @@ export function registerVolumeRestore(parent: Command, verb: string, examples: r
       }
       noteWarnings(started.warnings);
       await followTransfers(connection, [started.item], options);
-    }),
-  );
+    });
 }
 
 /** Uses the endpoint of 0.2.0. A newer manager reports a missing volume or backup through it in the same way. */

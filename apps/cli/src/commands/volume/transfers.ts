@@ -3,8 +3,8 @@ import { SwarmError, defined, formatBytes } from '@skep/kernel';
 import { isTransferActive } from '@skep/model';
 
 import { ago, noteWarnings, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
-import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
-import { action, addListOptions, type Command } from '../command.ts';
+import type { WaitFlags } from '../../wait/flags.ts';
+import type { Command } from '../command.ts';
 import { followTransfers, transferTitle, waitForTransfers, waitForServices } from './follow.ts';
 import { boundServices, copyTitle, requirePlacements } from './placements.ts';
 
@@ -23,24 +23,23 @@ interface UseOptions extends WaitFlags {
 
 /** Registers `swarm volume move` and `use`. */
 export function registerVolumeMove(volume: Command): void {
-  const move = volume
+  volume
     .command('move <volume>')
     .description('move a volume and its services to another node')
     .examples('swarm volume move shop_pgdata --to worker-3', 'swarm volume move --detach shop_pgdata')
     .option('--to <node>', 'target node (default: chosen by the scheduler)')
     .option('--from <node>', 'source node; required when several nodes have a current copy')
-    .option('--replace', 'overwrite an unused copy on the target node');
-  addWaitFlags(move, 'for the volume to move and its services to start').action(
-    action<MoveOptions>(async ({ connection, options, args }) => {
+    .option('--replace', 'overwrite an unused copy on the target node')
+    .waitOptions('for the volume to move and its services to start')
+    .handle<MoveOptions>(async ({ connection, options, args }) => {
       const { to, from, replace } = options;
       await requirePlacements(connection.client);
       const body = defined<BodyOf<'moveVolume'>>({ volume: args[0] ?? '', to, from, replace });
       const { item, warnings } = await connection.client.call('moveVolume', { body });
       noteWarnings(warnings);
       await followTransfers(connection, [item], options);
-    }),
-  );
-  const use = volume
+    });
+  volume
     .command('use <volume>')
     .description('bind services to the copy of a volume or data directory on a node; no data is copied')
     .examples(
@@ -50,9 +49,9 @@ export function registerVolumeMove(volume: Command): void {
     .requiredOption('--node <name>', 'node that has the copy')
     .option('--service <name>', 'bind only this service (default: all that mount it)')
     .option('--slot <number>', 'bind only this replica')
-    .option('--empty', 'start with an empty volume if the node has no copy');
-  addWaitFlags(use, 'for the services to start').action(
-    action<UseOptions>(async ({ connection, options, args }) => {
+    .option('--empty', 'start with an empty volume if the node has no copy')
+    .waitOptions('for the services to start')
+    .handle<UseOptions>(async ({ connection, options, args }) => {
       const { node, service, slot, empty } = options;
       await requirePlacements(connection.client);
       const body = defined<BodyOf<'useVolume'>>({
@@ -67,30 +66,27 @@ export function registerVolumeMove(volume: Command): void {
       const services = boundServices(item);
       print(`Using ${copyTitle(item)}${services.length === 0 ? '' : ` for ${services.join(', ')}`}.`);
       await waitForServices(connection, services, options);
-    }),
-  );
+    });
 }
 
 /** Registers `swarm volume transfers` and `cancel`. */
 export function registerVolumeTransfers(volume: Command): void {
-  addListOptions(
-    volume
-      .command('transfers')
-      .description('list active volume moves and restores, and those of the last 24 hours')
-      .examples('swarm volume transfers'),
-  ).action(
-    action<ListOptions>(async ({ connection, options }) => {
+  volume
+    .command('transfers')
+    .description('list active volume moves and restores, and those of the last 24 hours')
+    .examples('swarm volume transfers')
+    .listOptions()
+    .handle<ListOptions>(async ({ connection, options }) => {
       const header = ['ID', 'TYPE', 'VOLUMES', 'FROM', 'TO', 'PHASE', 'COPIED', 'STARTED', 'ERROR'];
       const items = await listTransfers(connection.client);
       printList({ items, header, row: transferRow, id: ({ id }) => shortId(id) }, options);
-    }),
-  );
-  const cancel = volume
+    });
+  volume
     .command('cancel <volume-or-id...>')
     .description('cancel volume moves or restores; services stay on their original nodes')
-    .examples('swarm volume cancel shop_pgdata');
-  addWaitFlags(cancel, 'for the transfers to stop').action(
-    action<WaitFlags>(async ({ connection, options, args }) => {
+    .examples('swarm volume cancel shop_pgdata')
+    .waitOptions('for the transfers to stop')
+    .handle<WaitFlags>(async ({ connection, options, args }) => {
       const { client } = connection;
       const all = await listTransfers(client);
       const named = new Set(args.map((ref) => findTransfer(all, ref)));
@@ -108,8 +104,7 @@ export function registerVolumeTransfers(volume: Command): void {
         const lines = late.map((each) => `the ${transferTitle(each)} completed before it could be cancelled`);
         throw new SwarmError('failed_precondition', lines.join('\n'));
       }
-    }),
-  );
+    });
 }
 
 async function listTransfers(client: Client): Promise<readonly VolumeTransferView[]> {

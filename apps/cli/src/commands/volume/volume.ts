@@ -2,7 +2,7 @@ import { defined } from '@skep/kernel';
 
 import { keyValues } from '../../flags/parse.ts';
 import { print } from '../../terminal/output.ts';
-import { action, collect, type Command } from '../command.ts';
+import { collect, type Command } from '../command.ts';
 import { registerVolumeList } from './list.ts';
 import { registerRecover } from './recover.ts';
 import { registerVolumeRemove } from './remove.ts';
@@ -39,19 +39,17 @@ function registerVolumeCreate(volume: Command): void {
     .option('-d, --driver <name>', 'volume driver', 'local')
     .option('-o, --opt <key=value>', 'set a driver option (repeatable)', collect)
     .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
-    .action(
-      action<VolumeOptions>(async ({ connection, options, args }) => {
-        const created = (await connection.engine(
-          'POST',
-          '/volumes/create',
-          defined({
-            Name: args[0],
-            Driver: options.driver,
-            DriverOpts: keyValues(options.opt),
-            Labels: keyValues(options.label),
-          }),
-        )) as { Name?: string };
-        print(created.Name ?? args[0] ?? '');
-      }),
-    );
+    .handle<VolumeOptions>(async ({ connection, options, args }) => {
+      const created = (await connection.engine(
+        'POST',
+        '/volumes/create',
+        defined({
+          Name: args[0],
+          Driver: options.driver,
+          DriverOpts: keyValues(options.opt),
+          Labels: keyValues(options.label),
+        }),
+      )) as { Name?: string };
+      print(created.Name ?? args[0] ?? '');
+    });
 }

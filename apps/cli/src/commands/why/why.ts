@@ -23,7 +23,7 @@ import { terminalLanguage, terminalReader } from '../../terminal/locale.ts';
 import { print, printObject } from '../../terminal/output.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
 import { slotName } from '../../wait/slot-problems.ts';
-import { action, type Command } from '../command.ts';
+import type { Command } from '../command.ts';
 import { formatNodeNames } from '../doctor/network.ts';
 import { findTask } from '../task/find-task.ts';
 import { renderReport, type Report } from './report.ts';
@@ -59,20 +59,18 @@ export function registerWhy(program: Command): void {
       "output format: text, json, or a Go template such as '{{.why.headline}}'",
       'text',
     )
-    .action(
-      action<{ readonly format: string }>(async ({ connection, options, args }) => {
-        const nowMs = Date.now();
-        const reader = terminalReader(nowMs);
-        const nodes = (await connection.client.call('listNodes', {})).items;
-        const diagnosis = withDataPath(await diagnose(connection, args[0] ?? '', { nodes, nowMs }), nodes);
-        const report = await buildReport(connection, { ...diagnosis, nodes }, reader);
-        if (options.format === 'text') {
-          print(renderReport(report, reader, nowMs));
-        } else {
-          printObject(report, options.format);
-        }
-      }),
-    );
+    .handle<{ readonly format: string }>(async ({ connection, options, args }) => {
+      const nowMs = Date.now();
+      const reader = terminalReader(nowMs);
+      const nodes = (await connection.client.call('listNodes', {})).items;
+      const diagnosis = withDataPath(await diagnose(connection, args[0] ?? '', { nodes, nowMs }), nodes);
+      const report = await buildReport(connection, { ...diagnosis, nodes }, reader);
+      if (options.format === 'text') {
+        print(renderReport(report, reader, nowMs));
+      } else {
+        printObject(report, options.format);
+      }
+    });
 }
 
 /** Diagnoses the service, task or node with this name, in that order. */
