@@ -83,61 +83,24 @@ export function connect(target: Target): Connection {
     'x-requested-with': 'swarm-cli',
     ...(target.token === undefined ? {} : { authorization: `Bearer ${target.token}` }),
   };
-  const pool = poolFor(target);
-  const origin = target.kind === 'socket' ? 'http://localhost' : target.url;
+  const send = senderFor(target);
   const staleWarning = new StaleReadWarning(note);
   const transport: Transport = async ({ method, path, headers: requestHeaders, body, signal }) => {
-    const response = await pool
-      .request(
-        `${origin}${path}`,
-        defined({
-          method,
-          headers: requestHeaders,
-          body,
-          signal,
-        }),
-      )
-      .catch((error: unknown) => {
-        throw unreachable(target, error);
-      });
+    const response = await send(path, defined({ method, headers: requestHeaders, body, signal }));
     staleWarning.check(response.headers['x-skep-known-until']);
     return { status: response.statusCode, body: await response.body.text() };
   };
-  const jsonClient: JsonClientFactory = (httpPool, endpoint) => async (method, path, body) => {
-    const response = await httpPool
-      .request(
-        `http://localhost${path}`,
-        defined({
-          method,
-          ...(body === undefined
-            ? {}
-            : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }),
-        }),
-      )
-      .catch((error: unknown) => {
-        throw unreachable(endpoint, error);
-      });
-    return parseHostResponse(response.statusCode, await response.body.text());
-  };
   const sendFile: Connection['localFile'] = async (path, file, requestHeaders) => {
-    const response = await pool
-      .request(`http://localhost${path}`, {
-        method: 'POST',
-        body: file,
-        headers: requestHeaders,
-      })
-      .catch((error: unknown) => {
-        throw unreachable(target, error);
-      });
+    const response = await send(path, { method: 'POST', body: file, headers: requestHeaders });
     return parseHostResponse(response.statusCode, await response.body.text());
   };
   return withTokenCheck<Connection>({
     target,
     client: createClient(transport, headers),
     openSocket: (path) => openSocket(target, `${API_PREFIX}${path}`, headers),
-    local: target.kind === 'socket' ? jsonClient(pool, target) : requireLocalSocket,
+    local: target.kind === 'socket' ? jsonClient(send) : requireLocalSocket,
     localFile: target.kind === 'socket' ? sendFile : requireLocalSocket,
-    ...engineClients(target, jsonClient),
+    ...engineClients(target),
   });
 }
 
@@ -148,13 +111,28 @@ function requireLocalSocket(): never {
   );
 }
 
-type JsonClientFactory = (httpPool: HttpPool, endpoint: Target) => Connection['engine'];
+/** Returns a function that requests a path of the target. It throws `unavailable` with a remedy if there is no response. */
+function senderFor(target: Target, pool = poolFor(target)) {
+  const origin = target.kind === 'socket' ? 'http://localhost' : target.url;
+  return (path: string, options: Parameters<HttpPool['request']>[1]) =>
+    pool.request(`${origin}${path}`, options).catch((error: unknown) => {
+      throw unreachable(target, error);
+    });
+}
+
+function jsonClient(send: ReturnType<typeof senderFor>): Connection['engine'] {
+  return async (method, path, body) => {
+    const content =
+      body === undefined
+        ? {}
+        : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
+    const response = await send(path, { method, ...content });
+    return parseHostResponse(response.statusCode, await response.body.text());
+  };
+}
 
 /** Creates the clients for the Docker socket, which is in the same directory as Skep's socket. */
-function engineClients(
-  target: Target,
-  jsonClient: JsonClientFactory,
-): Pick<Connection, 'engine' | 'engineStream' | 'engineUpgrade'> {
+function engineClients(target: Target): Pick<Connection, 'engine' | 'engineStream' | 'engineUpgrade'> {
   if (target.kind !== 'socket') {
     return {
       engine: requireLocalSocket,
@@ -165,8 +143,8 @@ function engineClients(
   const socketPath = join(dirname(target.socketPath), 'docker.sock');
   const endpoint: Target = { kind: 'socket', socketPath };
   return {
-    engine: jsonClient(poolFor(endpoint), endpoint),
-    engineStream: (path, archive) => openEngineStream(endpoint, path, archive),
+    engine: jsonClient(senderFor(endpoint)),
+    engineStream: (path, archive) => openEngineStream(socketPath, path, archive),
     engineUpgrade: (path, headers) => upgradeEngine(endpoint, path, headers),
   };
 }
@@ -189,23 +167,14 @@ async function upgradeEngine(
 }
 
 async function openEngineStream(
-  endpoint: Target,
+  socketPath: string,
   path: string,
   archive: Readable | undefined,
 ): Promise<AsyncIterable<unknown>> {
-  const pool = HttpPool.direct({
-    ...(endpoint.kind === 'socket' ? { socketPath: endpoint.socketPath } : {}),
-    bodyTimeout: 0,
-    headersTimeout: 0,
-  });
-  const response = await pool
-    .request(`http://localhost${path}`, {
-      method: 'POST',
-      ...(archive === undefined ? {} : { body: archive, headers: { 'content-type': 'application/x-tar' } }),
-    })
-    .catch((error: unknown) => {
-      throw unreachable(endpoint, error);
-    });
+  const pool = HttpPool.direct({ socketPath, bodyTimeout: 0, headersTimeout: 0 });
+  const send = senderFor({ kind: 'socket', socketPath }, pool);
+  const content = archive && { body: archive, headers: { 'content-type': 'application/x-tar' } };
+  const response = await send(path, { method: 'POST', ...content });
   if (response.statusCode >= 400) {
     parseHostResponse(response.statusCode, await response.body.text());
   }

@@ -15,10 +15,8 @@ export function parseHost(text: string): Target {
   if (text.startsWith('unix://')) {
     return { kind: 'socket', socketPath: text.slice('unix://'.length) };
   }
-  let url: URL;
-  try {
-    url = new URL(text);
-  } catch {
+  const url = URL.parse(text);
+  if (url === null) {
     throw new SwarmError(
       'invalid_argument',
       `invalid --host "${text}"; use unix:///run/skep/skep.sock or https://manager:8377`,

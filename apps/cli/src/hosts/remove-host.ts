@@ -1,9 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import type { NodeView } from '@skep/contract';
-import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
+import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
+import { ignoreNotFound } from '../connection/errors.ts';
 import { retryWhileNoLeader } from '../connection/retry.ts';
 import { waitForTasksToStop } from '../wait/task-stop.ts';
 import { isMember, parseHostFacts, type HostFacts } from './host-facts.ts';
@@ -94,14 +95,7 @@ async function removeConnected(host: RemoteHost, resolved: ResolvedTarget, plan:
 }
 
 async function findNode({ connection }: RemovePlan, name: string): Promise<NodeView | undefined> {
-  try {
-    return await connection.client.call('getNode', { params: { node: name } });
-  } catch (error) {
-    if (isSwarmError(error) && error.code === 'not_found') {
-      return undefined;
-    }
-    throw error;
-  }
+  return connection.client.call('getNode', { params: { node: name } }).catch(ignoreNotFound);
 }
 
 /**
@@ -182,14 +176,8 @@ async function waitForDemotion(nodeId: string, { client }: Connection): Promise<
 }
 
 async function removeNode(node: NodeView, { connection }: RemovePlan): Promise<void> {
-  try {
-    const request = { params: { node: node.id }, query: { force: true } };
-    await retryWhileNoLeader(() => connection.client.call('removeNode', request));
-  } catch (error) {
-    if (!isSwarmError(error) || error.code !== 'not_found') {
-      throw error;
-    }
-  }
+  const request = { params: { node: node.id }, query: { force: true } };
+  await retryWhileNoLeader(() => connection.client.call('removeNode', request)).catch(ignoreNotFound);
 }
 
 interface ConnectFailure {

@@ -1,8 +1,9 @@
 import type { ResponseOf } from '@skep/contract';
-import { errorMessage, isSwarmError } from '@skep/kernel';
+import { errorMessage } from '@skep/kernel';
 import { supports } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
+import { ignoreNotFound } from '../../connection/errors.ts';
 import { hostInfo } from '../../connection/host-info.ts';
 import { terminalReader } from '../../terminal/locale.ts';
 import { ago, print } from '../../terminal/output.ts';
@@ -59,14 +60,8 @@ const CHECKS: Readonly<Record<string, Check>> = {
       ...(older.length > 0 ? [{ isOk: true, isHint: true, text }] : []),
     ];
   },
-  backups: (connection) =>
-    checkBackups(connection).catch((error: unknown) => {
-      // A 0.1.0 manager has no backup schedule endpoint.
-      if (isSwarmError(error, 'not_found')) {
-        return [];
-      }
-      throw error;
-    }),
+  // A 0.1.0 manager has no backup schedule endpoint.
+  backups: async (connection) => (await checkBackups(connection).catch(ignoreNotFound)) ?? [],
   access: checkMasking,
   loopback: checkLoopback,
   history: async ({ client }) => {

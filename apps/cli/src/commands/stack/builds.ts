@@ -9,6 +9,7 @@ import type { BodyOf } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
+import { ignoreNotFound } from '../../connection/errors.ts';
 import { note } from '../../terminal/output.ts';
 import { sanitizeKeepingColors } from '../../terminal/sanitize.ts';
 import { BuildSteps } from '../build/steps.ts';
@@ -150,16 +151,9 @@ interface InspectedImage {
 
 function localImageFinder(connection: Connection): FindImage {
   return async (reference) => {
-    try {
-      const path = `/images/${reference}/json?manifests=1`;
-      const { Id, RepoDigests, Descriptor } = (await connection.engine('GET', path)) as InspectedImage;
-      return { id: Id, manifest: Descriptor?.digest, digests: RepoDigests };
-    } catch (error) {
-      if (isSwarmError(error, 'not_found')) {
-        return undefined;
-      }
-      throw error;
-    }
+    const path = `/images/${reference}/json?manifests=1`;
+    const image = (await connection.engine('GET', path).catch(ignoreNotFound)) as InspectedImage | undefined;
+    return image && { id: image.Id, manifest: image.Descriptor?.digest, digests: image.RepoDigests };
   };
 }
 

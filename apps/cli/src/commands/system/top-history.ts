@@ -1,6 +1,7 @@
 import type { Client, QueryOf, ResourceProposal, UsageHistoryView } from '@skep/contract';
-import { SwarmError, formatBytes, isSwarmError, parseDurationMs } from '@skep/kernel';
+import { SwarmError, formatBytes, parseDurationMs } from '@skep/kernel';
 
+import { ignoreMissingEndpoint } from '../../connection/errors.ts';
 import { note, print, printList, renderTable, type ListOptions } from '../../terminal/output.ts';
 import { cellOf, sortByColumn, type Column } from './top-columns.ts';
 
@@ -81,6 +82,7 @@ async function targetsOf(client: Client, kind: string, names: readonly string[])
   }
 }
 
+/** Skips the objects that were removed in the meantime. */
 async function fetchHistories(
   client: Client,
   targets: readonly Target[],
@@ -90,7 +92,11 @@ async function fetchHistories(
   for (let first = 0; first < targets.length; first += REQUEST_BATCH_SIZE) {
     const responses = targets
       .slice(first, first + REQUEST_BATCH_SIZE)
-      .map((target) => fetchHistory(client, { ...target, range, points: POINTS }));
+      .map((target) =>
+        client
+          .call('getUsageHistory', { query: { ...target, range, points: POINTS } })
+          .catch(ignoreMissingEndpoint),
+      );
     found.push(...(await Promise.all(responses)).filter((response) => response !== undefined));
   }
   if (found.length === 0 && targets.length > 0) {
@@ -100,21 +106,6 @@ async function fetchHistories(
     );
   }
   return found;
-}
-
-/** Returns undefined if the object was removed or the managers are too old. */
-async function fetchHistory(
-  client: Client,
-  query: QueryOf<'getUsageHistory'>,
-): Promise<UsageHistoryView | undefined> {
-  try {
-    return await client.call('getUsageHistory', { query });
-  } catch (error: unknown) {
-    if (isSwarmError(error, 'not_found') || isSwarmError(error, 'unimplemented')) {
-      return undefined;
-    }
-    throw error;
-  }
 }
 
 const TITLES = { nodes: 'NODE', services: 'SERVICE', tasks: 'TASK' } as const;

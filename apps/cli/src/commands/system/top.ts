@@ -1,8 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import type { Client, NodeUsage } from '@skep/contract';
-import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
+import { SwarmError, errorMessage } from '@skep/kernel';
 
+import { isMissingEndpoint } from '../../connection/errors.ts';
 import {
   note,
   print,
@@ -163,7 +164,7 @@ async function readNodes(client: Client, query: { readonly name?: string[] }): P
   try {
     return (await client.call('listNodeUsage', { query })).items;
   } catch (error: unknown) {
-    if (!isSwarmError(error, 'not_found') && !isSwarmError(error, 'unimplemented')) {
+    if (!isMissingEndpoint(error)) {
       throw error;
     }
     note(`node usage is unavailable until all managers are upgraded: ${errorMessage(error)}`);

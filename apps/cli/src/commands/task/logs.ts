@@ -8,6 +8,7 @@ import {
 import { SwarmError, defined, isSwarmError, parseDurationMs } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
+import { ignoreNotFound } from '../../connection/errors.ts';
 import { controlOutputFlow } from '../../connection/output-flow.ts';
 import { parseCount } from '../../flags/parse.ts';
 import { note } from '../../terminal/output.ts';
@@ -49,15 +50,12 @@ export function registerLogs(parent: Command, kind: 'service' | 'stack' | 'any')
 
 /** Selects the service with this name, or else a task, which may have terminated. */
 async function selectAny(connection: Connection, name: string): Promise<StartFrame['select']> {
-  try {
-    await connection.client.call('getService', { params: { service: name } });
-    return { services: [name] };
-  } catch (error) {
-    if (!isSwarmError(error) || error.code !== 'not_found') {
-      throw error;
-    }
-    return { tasks: [(await findTask(connection, name, { isRunning: false })).id], previous: true };
-  }
+  const service = await connection.client
+    .call('getService', { params: { service: name } })
+    .catch(ignoreNotFound);
+  return service === undefined
+    ? { tasks: [(await findTask(connection, name, { isRunning: false })).id], previous: true }
+    : { services: [name] };
 }
 
 type StartFrame = Extract<LogsClientFrame, { t: 'start' }>;

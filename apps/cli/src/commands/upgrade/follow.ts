@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { LINEARIZABLE, type Client, type UpgradeView } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError, isSwarmError } from '@skep/kernel';
 
+import { isMissingEndpoint } from '../../connection/errors.ts';
 import type { ProgressLine } from '../../terminal/progress-line.ts';
 import {
   describeStart,
@@ -85,7 +86,7 @@ async function pollUpgrade(client: Client, canRetry: boolean): Promise<UpgradeVi
     const { item } = await client.call('getUpgrade', { headers: LINEARIZABLE });
     return item ?? 'gone';
   } catch (error) {
-    if (isSwarmError(error) && (error.code === 'not_found' || error.code === 'unimplemented')) {
+    if (isMissingEndpoint(error)) {
       return 'gone';
     }
     if (isSwarmError(error) && ERROR_MAPPINGS[error.code].isRetryable && canRetry) {

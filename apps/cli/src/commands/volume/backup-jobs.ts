@@ -3,12 +3,13 @@ import { readFileSync } from 'node:fs';
 import type { BackupJobView, BodyOf, Client, ResponseOf } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError, errorMessage, isSwarmError, type ErrorCode } from '@skep/kernel';
 
+import { isMissingEndpoint } from '../../connection/errors.ts';
 import { print } from '../../terminal/output.ts';
 import { ByteProgress } from '../../wait/byte-progress.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import { pollUntilDone } from '../../wait/poll.ts';
 import type { Command } from '../command.ts';
-import { isMissingEndpoint, requirePlacements } from './placements.ts';
+import { requirePlacements } from './placements.ts';
 
 type Backup = ResponseOf<'listBackups'>['items'][number];
 type JobRequest = BodyOf<'startBackupJob'>;

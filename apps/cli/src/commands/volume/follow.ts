@@ -1,8 +1,9 @@
 import { LINEARIZABLE, type ServiceView, type VolumeTransferView } from '@skep/contract';
-import { SwarmError, formatBytes, formatDurationMs, isSwarmError } from '@skep/kernel';
+import { SwarmError, formatBytes, formatDurationMs } from '@skep/kernel';
 import { isTransferActive } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
+import { ignoreNotFound } from '../../connection/errors.ts';
 import { retryWhileNoLeader } from '../../connection/retry.ts';
 import { note, print, shortId } from '../../terminal/output.ts';
 import { ByteProgress } from '../../wait/byte-progress.ts';
@@ -111,14 +112,11 @@ export async function waitForServices(
 ): Promise<void> {
   const services: ServiceView[] = [];
   for (const service of flags.detach === true ? [] : new Set(names)) {
-    try {
-      const request = { params: { service }, headers: LINEARIZABLE };
-      services.push(await retryWhileNoLeader(() => connection.client.call('getService', request)));
-    } catch (error) {
-      if (!isSwarmError(error, 'not_found')) {
-        throw error;
-      }
-    }
+    const request = { params: { service }, headers: LINEARIZABLE };
+    await retryWhileNoLeader(() => connection.client.call('getService', request)).then(
+      (found) => services.push(found),
+      ignoreNotFound,
+    );
   }
   await waitForConvergence(connection, services, flags);
 }

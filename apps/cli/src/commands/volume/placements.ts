@@ -1,6 +1,7 @@
 import type { Client, ResponseOf, ServiceView, VolumePlacementView } from '@skep/contract';
-import { SwarmError, isSwarmError } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 
+import { ignoreMissingEndpoint } from '../../connection/errors.ts';
 import { note } from '../../terminal/output.ts';
 
 export type Placements = ResponseOf<'listVolumePlacements'>;
@@ -8,21 +9,9 @@ export type Placements = ResponseOf<'listVolumePlacements'>;
 /** Bounds the delay that a warning adds to its command. */
 export const WARNING_TIMEOUT_MS = 5000;
 
-/** Whether an error can mean that the manager is older than the endpoint. */
-export function isMissingEndpoint(error: unknown): boolean {
-  return isSwarmError(error, 'not_found') || isSwarmError(error, 'unimplemented');
-}
-
 /** Returns all volume records, or undefined if the manager is too old to have them. */
 export async function readPlacements(client: Client, signal?: AbortSignal): Promise<Placements | undefined> {
-  try {
-    return await client.call('listVolumePlacements', signal === undefined ? {} : { signal });
-  } catch (error) {
-    if (isMissingEndpoint(error)) {
-      return undefined;
-    }
-    throw error;
-  }
+  return client.call('listVolumePlacements', defined({ signal })).catch(ignoreMissingEndpoint);
 }
 
 /** @throws SwarmError `unimplemented` when the manager is too old to have volume records. */

@@ -1,12 +1,13 @@
 import type { BodyOf, Client } from '@skep/contract';
 import { defined, formatBytes } from '@skep/kernel';
 
+import { isMissingEndpoint } from '../../connection/errors.ts';
 import { note, noteWarnings, print } from '../../terminal/output.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import type { Command } from '../command.ts';
 import { addPassphraseOption, readPassphraseFile, type PassphraseFlag } from './backup-jobs.ts';
 import { followTransfers } from './follow.ts';
-import { isMissingEndpoint, requirePlacements } from './placements.ts';
+import { requirePlacements } from './placements.ts';
 
 interface RestoreOptions extends WaitFlags, PassphraseFlag {
   readonly from?: string;

@@ -1,5 +1,5 @@
 import type { Client } from '@skep/contract';
-import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 import type { Node, Service, Task } from '@skep/model';
 import {
   conditionFindings,
@@ -19,6 +19,7 @@ import {
 } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
+import { ignoreNotFound } from '../../connection/errors.ts';
 import { terminalLanguage, terminalReader } from '../../terminal/locale.ts';
 import { print, printObject } from '../../terminal/output.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
@@ -64,7 +65,7 @@ export function registerWhy(program: Command): void {
       const reader = terminalReader(nowMs);
       const nodes = (await connection.client.call('listNodes', {})).items;
       const diagnosis = withDataPath(await diagnose(connection, args[0] ?? '', { nodes, nowMs }), nodes);
-      const report = await buildReport(connection, { ...diagnosis, nodes }, reader);
+      const report = await buildReport(connection, diagnosis, nodes, reader);
       if (options.format === 'text') {
         print(renderReport(report, reader, nowMs));
       } else {
@@ -79,22 +80,20 @@ async function diagnose(
   name: string,
   { nodes, nowMs }: { readonly nodes: readonly Node[]; readonly nowMs: number },
 ): Promise<Diagnosis> {
-  const service = await ignoreNotFound(connection.client.call('getService', { params: { service: name } }));
+  const service = await connection.client
+    .call('getService', { params: { service: name } })
+    .catch(ignoreNotFound);
   if (service !== undefined) {
     return diagnoseService(connection, service, { nodes, nowMs });
   }
-  const task = await ignoreNotFound(findTask(connection, name, { isRunning: false }));
+  const task = await findTask(connection, name, { isRunning: false }).catch(ignoreNotFound);
   if (task !== undefined) {
-    const finding = taskProblem(taskFacts(task), (id) => nodes.find((node) => node.id === id), nowMs);
-    const state = stateOf(
-      taskState(
-        taskFacts(task),
-        nodes.find(({ id }) => id === task.nodeId),
-      ),
-    );
+    const nodeOf = (id?: string): Node | undefined => nodes.find((node) => node.id === id);
+    const finding = taskProblem(taskFacts(task), nodeOf, nowMs);
+    const state = stateOf(taskState(taskFacts(task), nodeOf(task.nodeId)));
     return { name: slotName(task), finding, task, state, overlayIds: overlayNodeIds([task]) };
   }
-  const node = await ignoreNotFound(connection.client.call('getNode', { params: { node: name } }));
+  const node = await connection.client.call('getNode', { params: { node: name } }).catch(ignoreNotFound);
   if (node === undefined) {
     throw new SwarmError(
       'not_found',
@@ -146,49 +145,29 @@ function withDataPath(diagnosis: Diagnosis, nodes: readonly Node[]): Diagnosis {
   };
 }
 
-async function ignoreNotFound<T>(request: Promise<T>): Promise<T | undefined> {
-  try {
-    return await request;
-  } catch (error) {
-    if (isSwarmError(error, 'not_found')) {
-      return undefined;
-    }
-    throw error;
-  }
-}
-
 async function buildReport(
   connection: Connection,
-  {
-    name,
-    finding,
-    task,
-    others = [],
-    state,
-    overlayIds,
-    nodes,
-  }: Diagnosis & { readonly nodes: readonly Node[] },
+  { name, finding, task, others = [], state, overlayIds }: Diagnosis,
+  nodes: readonly Node[],
   reader: Reader,
 ): Promise<Report> {
   if (finding === undefined) {
     const unchecked = await uncheckedOf(connection.client, { ids: overlayIds, nodes }, reader);
     return defined({ name, state, unchecked: unchecked.length === 0 ? undefined : unchecked });
   }
-  const why = explainFinding(finding, reader);
+  const report = defined<Report>({
+    name,
+    why: explainFinding(finding, reader),
+    others: others.length === 0 ? undefined : others.map((each) => explainFinding(each, reader)),
+  });
   if (task === undefined) {
-    return {
-      name,
-      why,
-      ...(others.length === 0 ? {} : { others: others.map((each) => explainFinding(each, reader)) }),
-    };
+    return report;
   }
   const { container, err } = task.status;
   // A task that never had a container has no logs.
   const hasRun = container?.containerId !== undefined || task.loop !== undefined;
   return defined({
-    name,
-    why,
-    others: others.length === 0 ? undefined : others.map((each) => explainFinding(each, reader)),
+    ...report,
     task: task.id,
     exitCode: container?.exitCode,
     error: err,
@@ -200,7 +179,9 @@ async function buildReport(
 /** Returns the per-node reasons of a pending task, or undefined on older managers. */
 async function placementOf({ client }: Connection, task: Task): Promise<Report['placement']> {
   const headers = { 'accept-language': terminalLanguage() };
-  const explained = await ignoreNotFound(client.call('explainTask', { params: { task: task.id }, headers }));
+  const explained = await client
+    .call('explainTask', { params: { task: task.id }, headers })
+    .catch(ignoreNotFound);
   return explained?.placement;
 }
 
