@@ -2,6 +2,8 @@ import { existsSync, statSync } from 'node:fs';
 
 import { SwarmError } from '@skep/kernel';
 
+import { splitPair } from './parse.ts';
+
 export type SecretSource = { readonly path: string } | { readonly text: string };
 
 /** The destination of `--output`. For a tar, the path `-` is stdout. */
@@ -62,10 +64,7 @@ export function parseSecrets(
 export function parseAgents(flags: readonly string[], environment: Environment): ReadonlyMap<string, string> {
   return new Map(
     flags.map((flag): [string, string] => {
-      const equals = flag.indexOf('=');
-      const [id, socketPath] =
-        equals < 0 ? [flag, undefined] : [flag.slice(0, equals), flag.slice(equals + 1)];
-      const path = socketPath ?? environment['SSH_AUTH_SOCK'];
+      const [id, path = environment['SSH_AUTH_SOCK']] = splitPair(flag);
       if (path === undefined || path === '') {
         throw invalidFlag(
           '--ssh',
@@ -109,15 +108,14 @@ export function isRemoteSource(source: string): boolean {
 export function parseContexts(flags: readonly string[]): ReadonlyMap<string, string> {
   return new Map(
     flags.map((flag): [string, string] => {
-      const equals = flag.indexOf('=');
-      const source = flag.slice(equals + 1);
-      if (equals < 1 || source === '') {
+      const [name, source = ''] = splitPair(flag);
+      if (name === '' || source === '') {
         throw invalidFlag('--build-context', flag, 'expected NAME=DIRECTORY');
       }
       if (!isRemoteSource(source) && statSync(source, { throwIfNoEntry: false })?.isDirectory() !== true) {
         throw invalidFlag('--build-context', flag, `${source} is not a directory`);
       }
-      return [flag.slice(0, equals), source];
+      return [name, source];
     }),
   );
 }

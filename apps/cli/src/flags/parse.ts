@@ -27,6 +27,9 @@ export const parseBytesFlag = (flag: string, text: string | undefined): number |
 export const parseDurationNs = (flag: string, text: string | undefined): number | undefined =>
   text === undefined ? undefined : Math.round(unwrapFlag(flag, parseDurationMs(text)) * 1e6);
 
+export const parseMilliseconds = (flag: string, text: string | undefined): number | undefined =>
+  text === undefined ? undefined : unwrapFlag(flag, parseDurationMs(text));
+
 /** Parses a non-negative number. */
 export function parseNumber(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) {

@@ -1,7 +1,8 @@
-import { parseDurationMs, isSwarmError } from '@skep/kernel';
+import { isSwarmError } from '@skep/kernel';
 import { portConflictFindings, explainFinding } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
+import { parseMilliseconds } from '../flags/parse.ts';
 import { terminalReader } from '../terminal/locale.ts';
 import { noteWarnings } from '../terminal/output.ts';
 import { converge } from './converge.ts';
@@ -16,8 +17,7 @@ export interface WaitFlags {
 
 /** Returns `--timeout` in milliseconds. The option parser has validated it. */
 export function timeoutMs({ timeout }: WaitFlags): number | undefined {
-  const parsed = timeout === undefined ? undefined : parseDurationMs(timeout);
-  return parsed?.ok === true ? parsed.value : undefined;
+  return parseMilliseconds('--timeout', timeout);
 }
 
 /** Waits for the changed services to converge, unless `--detach` is set. */

@@ -1,14 +1,5 @@
-import { readFileSync } from 'node:fs';
-
 import type { BackupScheduleView, BodyOf, ResponseOf } from '@skep/contract';
-import {
-  SwarmError,
-  defined,
-  errorMessage,
-  formatBytes,
-  formatDurationMs,
-  parseDurationMs,
-} from '@skep/kernel';
+import { SwarmError, defined, formatBytes, formatDurationMs, parseDurationMs, unwrap } from '@skep/kernel';
 
 import {
   ago,
@@ -21,6 +12,7 @@ import {
 } from '../../terminal/output.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
 import type { Command } from '../command.ts';
+import { readFlagFile, readSecretFile } from '../read-bytes.ts';
 import {
   addPassphraseOption,
   readPassphraseFile,
@@ -120,12 +112,7 @@ function registerRun(backup: Command): void {
       const outcome =
         missingParts(item).length === 0 ? 'Created and verified backup' : 'Created incomplete backup';
       print(`${outcome} ${item.name} in ${item.destination} (${formatBytes(item.sizeBytes ?? 0)}).`);
-      (item.volumes ?? []).forEach((each) => print(`  ${each.node}/${each.name}: ${describeSaved(each)}`));
-      (item.images ?? []).forEach((each) => print(`  image ${each.name}: ${describeSaved(each)}`));
-      if (item.history !== undefined) {
-        print(`  history: ${describeHistory(item.history)}`);
-      }
-      warnIfIncomplete(item);
+      printContents(item, '');
     });
 }
 
@@ -234,14 +221,7 @@ function registerCheck(backup: Command): void {
         }
         print(`${item.name} can be restored. Contents at Raft index ${String(item.rev)}:`);
         Object.entries(item.contents ?? {}).forEach(([kind, count]) => print(`  ${kind}: ${String(count)}`));
-        (item.volumes ?? []).forEach((each) =>
-          print(`  volume ${each.node}/${each.name}: ${describeSaved(each)}`),
-        );
-        (item.images ?? []).forEach((each) => print(`  image ${each.name}: ${describeSaved(each)}`));
-        if (item.history !== undefined) {
-          print(`  history: ${describeHistory(item.history)}`);
-        }
-        warnIfIncomplete(item);
+        printContents(item, 'volume ');
       },
     );
 }
@@ -311,7 +291,15 @@ function missingParts({ volumes = [], images = [], history }: Backup): string[] 
   ];
 }
 
-function warnIfIncomplete(backup: Backup): void {
+/** Prints the volumes, images and history of a backup, and warns about those that are missing. */
+function printContents(backup: Backup, volumePrefix: string): void {
+  backup.volumes?.forEach((each) =>
+    print(`  ${volumePrefix}${each.node}/${each.name}: ${describeSaved(each)}`),
+  );
+  backup.images?.forEach((each) => print(`  image ${each.name}: ${describeSaved(each)}`));
+  if (backup.history !== undefined) {
+    print(`  history: ${describeHistory(backup.history)}`);
+  }
   const missing = missingParts(backup);
   noteWarnings(missing.length === 0 ? [] : [`the backup is incomplete: missing ${missing.join(', ')}`]);
 }
@@ -338,9 +326,7 @@ export function describeHistory({
   return `${String(records)} records${since}${isTruncated === true ? '; older records were omitted' : ''}`;
 }
 
-type PlainSchedule = Pick<Schedule, 'frequency' | 'retention' | 'volumes' | 'images'> & {
-  readonly destination: Schedule['destination'];
-};
+type PlainSchedule = Pick<Schedule, 'frequency' | 'retention' | 'volumes' | 'images' | 'destination'>;
 
 /** Converts flags to a schedule, without secrets. @throws SwarmError `invalid_argument` that names the flag. */
 export function toSchedule(options: ScheduleOptions): PlainSchedule {
@@ -365,11 +351,7 @@ function toFrequency({ interval, at, timeZone }: ScheduleOptions): Schedule['fre
     const zone = timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
     return { type: 'daily', at, timeZone: zone };
   }
-  const duration = parseDurationMs(interval ?? '');
-  if (!duration.ok) {
-    throw duration.error;
-  }
-  return { type: 'interval', intervalMs: Math.round(duration.value) };
+  return { type: 'interval', intervalMs: Math.round(unwrap(parseDurationMs(interval ?? ''))) };
 }
 
 function toDestination(options: ScheduleOptions): Schedule['destination'] {
@@ -429,10 +411,10 @@ async function readSecrets(
   }
   const secretKey = needsKey
     ? await promptSecret('Secret key: ')
-    : secretKeyFile && readLine('--secret-key-file', secretKeyFile);
+    : secretKeyFile && readSecretFile('--secret-key-file', secretKeyFile);
   const passphrase = needsPassphrase
     ? await promptSecret('Backup passphrase: ')
-    : passphraseFile && readLine('--passphrase-file', passphraseFile);
+    : passphraseFile && readSecretFile('--passphrase-file', passphraseFile);
   return { secretKey, passphrase };
 }
 
@@ -457,16 +439,4 @@ export function describeSchedule(
     `Retention:   ${rules.join(', ')}`,
     `Next backup: ${new Date(nextAtMs).toISOString()} (in ${formatDurationMs(Math.max(0, nextAtMs - nowMs))})`,
   ].join('\n');
-}
-
-function readLine(flag: string, path: string): string {
-  return readFlagFile(flag, path).replace(/\r?\n$/, '');
-}
-
-function readFlagFile(flag: string, path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (error) {
-    throw new SwarmError('invalid_argument', `${flag}: ${errorMessage(error)}`);
-  }
 }

@@ -64,21 +64,19 @@ export function registerSettings(program: Command): void {
 
 /** Converts flags to a merge patch of the cluster spec. */
 export function settingsPatch(options: SettingsOptions): Result<Record<string, unknown>> {
-  const { autolock, certExpiry, deployerPermissions, dispatcherHeartbeat, taskHistoryLimit, volumeFailover } =
-    options;
+  const { certExpiry, deployerPermissions, dispatcherHeartbeat, taskHistoryLimit } = options;
   const patch: Record<string, unknown> = defined({
-    autoLockManagers: autolock === undefined ? undefined : autolock === 'true',
+    autoLockManagers: parseBoolean(options.autolock),
     ca: certExpiry === undefined ? undefined : { nodeCertExpiryNs: nanoseconds(certExpiry) },
     deployerPermissions:
       deployerPermissions === undefined ? undefined : parseHostPermissions(deployerPermissions),
     dispatcher:
       dispatcherHeartbeat === undefined ? undefined : { heartbeatPeriodNs: nanoseconds(dispatcherHeartbeat) },
-    maskSensitiveValues:
-      options.maskSensitiveValues === undefined ? undefined : options.maskSensitiveValues === 'true',
+    maskSensitiveValues: parseBoolean(options.maskSensitiveValues),
     orchestration:
       taskHistoryLimit === undefined ? undefined : { taskHistoryRetentionLimit: Number(taskHistoryLimit) },
     restrictLoopback: parseBoolean(options.restrictLoopback),
-    volumeFailover: volumeFailover === undefined ? undefined : volumeFailover === 'true',
+    volumeFailover: parseBoolean(options.volumeFailover),
   });
   return Object.keys(patch).length > 0
     ? ok(patch)

@@ -3,7 +3,7 @@ import { Mutex } from '@skep/io/concurrency';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { splitPair } from '../../flags/parse.ts';
+import { keyValues } from '../../flags/parse.ts';
 import { addHost, stepError, type AddPlan } from '../../hosts/add-host.ts';
 import { hostConnector } from '../../hosts/connect-host.ts';
 import { summarizeFailures, type HostFailure } from '../../hosts/host-failures.ts';
@@ -134,12 +134,7 @@ async function planFor(connection: Connection, options: AddOptions): Promise<Add
     nodeIds: new Set(nodes.items.map(({ id }) => id)),
     token: tokens[role],
     role,
-    labels: Object.fromEntries(
-      (options.label ?? []).map((item) => {
-        const [key, value = ''] = splitPair(item);
-        return [key, value];
-      }),
-    ),
+    labels: keyValues(options.label),
     availability: options.availability,
     advertiseAddr: options.advertiseAddr,
     start: options.startCommand,

@@ -1,7 +1,7 @@
 import { SwarmError, defined } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { splitPair } from '../../flags/parse.ts';
+import { keyValues } from '../../flags/parse.ts';
 import { terminalReader } from '../../terminal/locale.ts';
 import { note, noteWarnings, print, type ListOptions } from '../../terminal/output.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
@@ -112,11 +112,7 @@ function registerUpdate(node: Command): void {
     .option('-y, --yes', YES_HELP)
     .handle<UpdateOptions>(async ({ connection, options, args }) => {
       const [name = ''] = args;
-      const labels: Record<string, string | null> = {};
-      for (const item of options.labelAdd ?? []) {
-        const [key, value = ''] = splitPair(item);
-        labels[key] = value;
-      }
+      const labels: Record<string, string | null> = keyValues(options.labelAdd);
       for (const key of options.labelRm ?? []) {
         labels[key] = null;
       }

@@ -75,7 +75,7 @@ export function toSpec(image: string, args: readonly string[], flags: CreateFlag
   const all = flags as Readonly<Record<string, unknown>>;
   const hosts = [...((all['host'] as readonly string[] | undefined) ?? []), ...(flags.addHost ?? [])];
   const withLists = applyListFlags(base, { ...all, host: hosts }, { add: '' });
-  const spec = changeCapabilities(withLists, { add: flags.capAdd, drop: flags.capDrop });
+  const spec = changeCapabilities(withLists, flags);
   return { ...spec, task: applyTaskFlags(spec.task, flags) };
 }
 

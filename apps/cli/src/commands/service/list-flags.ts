@@ -14,6 +14,7 @@ import {
   parsePublishFlag,
   parseUlimit,
 } from '../../flags/parse.ts';
+import type { SpecFlags } from './spec-flags.ts';
 
 /** The flag values to add to and remove from one list. */
 interface ListChange {
@@ -82,11 +83,6 @@ const inContainer = (changer: Changer<ContainerSpec>): ListFlag['change'] =>
   inTask((task, change) => ({
     container: defined<ContainerSpec>({ ...task.container, ...changer(task.container, change) }),
   }));
-
-const payload = (prefix: '' | '/') => (text: string) => {
-  const { name, file } = parseFileFlag(text, prefix);
-  return { name, file };
-};
 
 const dns = (field: 'nameservers' | 'search' | 'options'): ListFlag['change'] =>
   inContainer(({ dns: before }, change) => ({
@@ -170,7 +166,9 @@ export const LIST_FLAGS: readonly ListFlag[] = [
     change: inContainer(({ secrets }, { add, remove }) => ({
       secrets: edit(
         secrets,
-        add.map(payload('')).map(({ name, file }) => ({ secretId: '', secretName: name, file })),
+        add
+          .map((text) => parseFileFlag(text, ''))
+          .map(({ name, file }) => ({ secretId: '', secretName: name, file })),
         { keyOf: ({ file }) => file.name, isRemoved: ({ secretName }) => remove.includes(secretName) },
       ),
     })),
@@ -184,7 +182,9 @@ export const LIST_FLAGS: readonly ListFlag[] = [
     change: inContainer(({ configs }, { add, remove }) => ({
       configs: edit(
         configs,
-        add.map(payload('/')).map(({ name, file }) => ({ configId: '', configName: name, file })),
+        add
+          .map((text) => parseFileFlag(text, '/'))
+          .map(({ name, file }) => ({ configId: '', configName: name, file })),
         { keyOf: ({ file }) => file.name, isRemoved: ({ configName }) => remove.includes(configName) },
       ),
     })),
@@ -302,10 +302,7 @@ export const LIST_FLAGS: readonly ListFlag[] = [
 /** Applies `--cap-add` and `--cap-drop`. A capability moves from one list to the other. */
 export function changeCapabilities(
   spec: ServiceSpec,
-  {
-    add = [],
-    drop = [],
-  }: { readonly add?: readonly string[] | undefined; readonly drop?: readonly string[] | undefined },
+  { capAdd: add = [], capDrop: drop = [] }: SpecFlags,
 ): ServiceSpec {
   const change = inContainer(({ capabilityAdd, capabilityDrop }) => ({
     capabilityAdd: editStrings(capabilityAdd, { add, remove: drop }),

@@ -1,3 +1,4 @@
+import { defined } from '@skep/kernel';
 import type { TaskSpec, UpdateConfig } from '@skep/model';
 
 import {
@@ -11,8 +12,11 @@ import {
 } from '../../flags/parse.ts';
 import { collect, type Command } from '../command.ts';
 
+type UpdateSetting = 'Parallelism' | 'Delay' | 'Monitor' | 'FailureAction' | 'MaxFailureRatio' | 'Order';
+type UpdateConfigFlags = { readonly [Name in `${'update' | 'rollback'}${UpdateSetting}`]?: string };
+
 /** The spec flags that `create` and `update` share, named as in Docker. */
-export interface SpecFlags {
+export interface SpecFlags extends UpdateConfigFlags {
   readonly user?: string;
   readonly workdir?: string;
   readonly hostname?: string;
@@ -38,24 +42,13 @@ export interface SpecFlags {
   readonly healthRetries?: string;
   readonly healthStartPeriod?: string;
   readonly healthStartInterval?: string;
-  readonly noHealthcheck?: boolean;
+  /** False for `--no-healthcheck`. */
+  readonly healthcheck?: boolean;
   readonly endpointMode?: string;
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
   readonly logDriver?: string;
   readonly logOpt?: readonly string[];
-  readonly updateParallelism?: string;
-  readonly updateDelay?: string;
-  readonly updateMonitor?: string;
-  readonly updateFailureAction?: string;
-  readonly updateMaxFailureRatio?: string;
-  readonly updateOrder?: string;
-  readonly rollbackParallelism?: string;
-  readonly rollbackDelay?: string;
-  readonly rollbackMonitor?: string;
-  readonly rollbackFailureAction?: string;
-  readonly rollbackMaxFailureRatio?: string;
-  readonly rollbackOrder?: string;
 }
 
 export function addSpecFlags(command: Command): Command {
@@ -133,78 +126,69 @@ export function addSpecFlags(command: Command): Command {
   return command;
 }
 
+/** Returns `current` with the defined fields of `changes`, or undefined if the result is empty. */
+function override<T extends object>(current: T | undefined, changes: NoInfer<T>): T | undefined {
+  return compact({ ...current, ...compact(changes) } as T);
+}
+
 /** Applies flags to a task spec. Fields without a flag keep their values. */
 export function applyTaskFlags(task: TaskSpec, flags: SpecFlags): TaskSpec {
   const nanos = (flag: string, text: string | undefined): number | undefined => {
     const cpus = parseNumber(flag, text);
     return cpus === undefined ? undefined : Math.round(cpus * 1e9);
   };
-  const limits = compact({
-    ...task.resources?.limits,
-    ...compact({
-      memoryBytes: parseBytesFlag('--limit-memory', flags.limitMemory),
-      nanoCpus: nanos('--limit-cpu', flags.limitCpu),
-      pids: parseCount('--limit-pids', flags.limitPids),
-    }),
+  const limits = override(task.resources?.limits, {
+    memoryBytes: parseBytesFlag('--limit-memory', flags.limitMemory),
+    nanoCpus: nanos('--limit-cpu', flags.limitCpu),
+    pids: parseCount('--limit-pids', flags.limitPids),
   });
-  const reservations = compact({
-    ...task.resources?.reservations,
-    ...compact({
-      memoryBytes: parseBytesFlag('--reserve-memory', flags.reserveMemory),
-      nanoCpus: nanos('--reserve-cpu', flags.reserveCpu),
-    }),
+  const reservations = override(task.resources?.reservations, {
+    memoryBytes: parseBytesFlag('--reserve-memory', flags.reserveMemory),
+    nanoCpus: nanos('--reserve-cpu', flags.reserveCpu),
   });
   return {
     ...task,
     container: { ...task.container, ...containerPart(task, flags) },
-    ...compact({ resources: compact({ limits, reservations }) }),
-    ...compact({ restart: compact({ ...task.restart, ...restartPart(flags) }) }),
     ...compact({
-      placement: compact({
-        ...task.placement,
-        ...compact({ maxReplicasPerNode: parseCount('--replicas-max-per-node', flags.replicasMaxPerNode) }),
+      resources: compact({ limits, reservations }),
+      restart: compact({ ...task.restart, ...restartPart(flags) }),
+      placement: override(task.placement, {
+        maxReplicasPerNode: parseCount('--replicas-max-per-node', flags.replicasMaxPerNode),
       }),
-    }),
-    ...compact({
       logDriver:
         flags.logDriver === undefined
-          ? task.logDriver
+          ? undefined
           : { name: flags.logDriver, options: keyValues(flags.logOpt) },
     }),
   };
 }
 
 function containerPart(task: TaskSpec, flags: SpecFlags): Partial<TaskSpec['container']> {
-  return {
-    ...compact({
-      user: flags.user,
-      dir: flags.workdir,
-      hostname: flags.hostname,
-      command: flags.entrypoint === undefined ? undefined : splitWords(flags.entrypoint),
-      stopSignal: flags.stopSignal,
-      stopGracePeriodNs: parseDurationNs('--stop-grace-period', flags.stopGracePeriod),
-      readOnly: flags.readOnly,
-      init: flags.init,
-      tty: flags.tty,
-    }),
-    ...compact({ healthcheck: healthPart(task, flags) }),
-  };
+  return defined({
+    user: flags.user,
+    dir: flags.workdir,
+    hostname: flags.hostname,
+    command: flags.entrypoint === undefined ? undefined : splitWords(flags.entrypoint),
+    stopSignal: flags.stopSignal,
+    stopGracePeriodNs: parseDurationNs('--stop-grace-period', flags.stopGracePeriod),
+    readOnly: flags.readOnly,
+    init: flags.init,
+    tty: flags.tty,
+    healthcheck: healthPart(task, flags),
+  });
 }
 
 function healthPart(task: TaskSpec, flags: SpecFlags): TaskSpec['container']['healthcheck'] {
-  if ((flags as { healthcheck?: boolean }).healthcheck === false) {
+  if (flags.healthcheck === false) {
     return { test: ['NONE'] };
   }
-  return compact({
-    ...task.container.healthcheck,
-    ...compact({
-      test: flags.healthCmd === undefined ? undefined : ['CMD-SHELL', flags.healthCmd],
-      intervalNs: parseDurationNs('--health-interval', flags.healthInterval),
-      timeoutNs: parseDurationNs('--health-timeout', flags.healthTimeout),
-      retries: parseCount('--health-retries', flags.healthRetries),
-      startPeriodNs: parseDurationNs('--health-start-period', flags.healthStartPeriod),
-      startIntervalNs: parseDurationNs('--health-start-interval', flags.healthStartInterval),
-    }),
+  return override(task.container.healthcheck, {
+    test: flags.healthCmd === undefined ? undefined : ['CMD-SHELL', flags.healthCmd],
+    intervalNs: parseDurationNs('--health-interval', flags.healthInterval),
+    timeoutNs: parseDurationNs('--health-timeout', flags.healthTimeout),
+    retries: parseCount('--health-retries', flags.healthRetries),
+    startPeriodNs: parseDurationNs('--health-start-period', flags.healthStartPeriod),
+    startIntervalNs: parseDurationNs('--health-start-interval', flags.healthStartInterval),
   });
 }
 
@@ -222,18 +206,14 @@ export function updateConfigOf(
   flags: SpecFlags,
   before: UpdateConfig | undefined,
 ): UpdateConfig | undefined {
-  const all = flags as unknown as Record<string, string | undefined>;
-  const flag = (name: string): string | undefined => all[`${phase}${name}`];
+  const flag = (name: UpdateSetting): string | undefined => flags[`${phase}${name}`];
   const ratio = parseNumber(`--${phase}-max-failure-ratio`, flag('MaxFailureRatio'));
-  return compact({
-    ...before,
-    ...compact({
-      parallelism: parseCount(`--${phase}-parallelism`, flag('Parallelism')),
-      delayNs: parseDurationNs(`--${phase}-delay`, flag('Delay')),
-      monitorNs: parseDurationNs(`--${phase}-monitor`, flag('Monitor')),
-      failureAction: flag('FailureAction') as 'pause' | undefined,
-      maxFailurePerMille: ratio === undefined ? undefined : Math.round(ratio * 1000),
-      order: flag('Order') as 'stop-first' | undefined,
-    }),
+  return override(before, {
+    parallelism: parseCount(`--${phase}-parallelism`, flag('Parallelism')),
+    delayNs: parseDurationNs(`--${phase}-delay`, flag('Delay')),
+    monitorNs: parseDurationNs(`--${phase}-monitor`, flag('Monitor')),
+    failureAction: flag('FailureAction') as 'pause' | undefined,
+    maxFailurePerMille: ratio === undefined ? undefined : Math.round(ratio * 1000),
+    order: flag('Order') as 'stop-first' | undefined,
   });
 }

@@ -78,7 +78,7 @@ export function applyUpdateFlags(
     networkIds.get(name) ?? name,
   ]);
   const withLists = applyListFlags(spec, { ...all, networkRm: removed }, { add: '-add', remove: '-rm' });
-  const next = changeCapabilities(withLists, { add: flags.capAdd, drop: flags.capDrop });
+  const next = changeCapabilities(withLists, flags);
   const { task } = next;
   const container = {
     ...task.container,

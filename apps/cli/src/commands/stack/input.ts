@@ -16,6 +16,7 @@ import {
 } from '@skep/compose';
 import { SwarmError, unwrap } from '@skep/kernel';
 
+import { keyValues } from '../../flags/parse.ts';
 import { note } from '../../terminal/output.ts';
 import { readBytes } from '../read-bytes.ts';
 import { listMounted } from './mounted-files.ts';
@@ -187,15 +188,8 @@ export function readText(file: string): string {
 }
 
 /** Returns the variables that `--env` and `--profile` set. */
-export function variablesFromFlags({ env = [], profile }: FileOptions): Record<string, string> {
-  const entries = env.map((item) => {
-    const [key = '', ...value] = item.split('=');
-    return [key, value.join('=')] as const;
-  });
-  return {
-    ...Object.fromEntries(entries),
-    ...(profile === undefined ? {} : { COMPOSE_PROFILES: profile.join() }),
-  };
+export function variablesFromFlags({ env, profile }: FileOptions): Record<string, string> {
+  return { ...keyValues(env), ...(profile === undefined ? {} : { COMPOSE_PROFILES: profile.join() }) };
 }
 
 /**

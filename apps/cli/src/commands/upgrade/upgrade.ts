@@ -1,6 +1,7 @@
 import type { BodyOf, Client, UpgradeView } from '@skep/contract';
-import { SwarmError, defined, parseDurationMs } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 
+import { parseMilliseconds } from '../../flags/parse.ts';
 import { ago, note, print, printList, type ListOptions } from '../../terminal/output.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
 import type { Command } from '../command.ts';
@@ -81,8 +82,8 @@ async function upgrade(client: Client, files: readonly string[], options: Upgrad
   const body = defined<BodyOf<'beginUpgrade'>>({
     packages,
     parallel: options.parallel === undefined ? undefined : Number(options.parallel),
-    monitorMs: durationOf(options.monitor),
-    timeoutMs: durationOf(options.timeout),
+    monitorMs: parseMilliseconds('--monitor', options.monitor),
+    timeoutMs: parseMilliseconds('--timeout', options.timeout),
     skipMissing: options.skipMissing,
   });
   const { item } = await client.call('beginUpgrade', { body });
@@ -90,12 +91,6 @@ async function upgrade(client: Client, files: readonly string[], options: Upgrad
     note(`Skipping ${name}: ${reason}`);
   });
   await followUnlessDetached(client, options);
-}
-
-/** The option parser has validated the text. */
-function durationOf(text: string | undefined): number | undefined {
-  const parsed = text === undefined ? undefined : parseDurationMs(text);
-  return parsed?.ok === true ? parsed.value : undefined;
 }
 
 async function followUnlessDetached(client: Client, { detach }: UpgradeFlags): Promise<void> {

@@ -1,7 +1,5 @@
-import { readFileSync } from 'node:fs';
-
 import type { BackupJobView, BodyOf, Client, ResponseOf } from '@skep/contract';
-import { ERROR_MAPPINGS, SwarmError, errorMessage, isSwarmError, type ErrorCode } from '@skep/kernel';
+import { ERROR_MAPPINGS, SwarmError, isSwarmError, type ErrorCode } from '@skep/kernel';
 
 import { isMissingEndpoint } from '../../connection/errors.ts';
 import { print } from '../../terminal/output.ts';
@@ -9,6 +7,7 @@ import { ByteProgress } from '../../wait/byte-progress.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import { pollUntilDone } from '../../wait/poll.ts';
 import type { Command } from '../command.ts';
+import { readSecretFile } from '../read-bytes.ts';
 import { requirePlacements } from './placements.ts';
 
 type Backup = ResponseOf<'listBackups'>['items'][number];
@@ -33,13 +32,7 @@ export function addPassphraseOption(command: Command): Command {
 }
 
 export function readPassphraseFile({ passphraseFile }: PassphraseFlag): string | undefined {
-  try {
-    return passphraseFile === undefined
-      ? undefined
-      : readFileSync(passphraseFile, 'utf8').replace(/\r?\n$/, '');
-  } catch (error) {
-    throw new SwarmError('invalid_argument', `--passphrase-file: ${errorMessage(error)}`);
-  }
+  return passphraseFile === undefined ? undefined : readSecretFile('--passphrase-file', passphraseFile);
 }
 
 /**
