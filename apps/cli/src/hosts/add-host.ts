@@ -145,7 +145,8 @@ async function join(host: RemoteHost, plan: AddPlan, facts: HostFacts): Promise<
  */
 async function applyNodeSpec(nodeId: string, plan: AddPlan): Promise<void> {
   const { client } = plan.connection;
-  const node = await waitForRegistered(nodeId, plan);
+  // The managers can briefly lack a leader when one of them joins.
+  const node = await waitForNode(nodeId, plan, () => true);
   const params = { node: nodeId };
   if (plan.role === 'manager' && node.spec.role === 'worker') {
     await retryWhileNoLeader(() => client.call('promoteNode', { params }));
@@ -156,11 +157,6 @@ async function applyNodeSpec(nodeId: string, plan: AddPlan): Promise<void> {
     const body = defined({ availability: plan.availability, labels: { ...plan.labels } });
     await retryWhileNoLeader(() => client.call('patchNode', { params, body }));
   }
-}
-
-/** Waits for the node to appear. The managers can briefly lack a leader when one of them joins. */
-function waitForRegistered(nodeId: string, plan: AddPlan): Promise<NodeView> {
-  return waitForNode(nodeId, plan, () => true);
 }
 
 function waitForReady(nodeId: string, plan: AddPlan): Promise<NodeView> {

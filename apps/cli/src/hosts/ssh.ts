@@ -49,13 +49,10 @@ export class SshHost implements RemoteHost {
   #privilege: Privilege = 'none';
   #password: string | undefined;
 
-  private constructor(
-    address: SshAddress,
-    parts: { readonly argv: readonly string[]; readonly cleanUp: () => void },
-  ) {
+  private constructor(address: SshAddress, argv: readonly string[], cleanUp: () => void) {
     this.name = renderSshAddress(address);
-    this.#argv = parts.argv;
-    this.#cleanUp = parts.cleanUp;
+    this.#argv = argv;
+    this.#cleanUp = cleanUp;
   }
 
   /** @throws SwarmError `unavailable` with the error from ssh. */
@@ -100,10 +97,11 @@ export class SshHost implements RemoteHost {
       }
       await delay(50);
     }
-    return new SshHost(address, {
-      argv: [...options, ...batch, '-o', 'ControlMaster=no', '--', address.host],
+    return new SshHost(
+      address,
+      [...options, ...batch, '-o', 'ControlMaster=no', '--', address.host],
       cleanUp,
-    });
+    );
   }
 
   /**

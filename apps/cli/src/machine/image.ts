@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, statSync, truncateSync } from 'node:fs';
-import { open, statfs } from 'node:fs/promises';
+import { open, statfs, type FileHandle } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -114,7 +114,8 @@ export async function unpackImage(options: {
   const file = await open(disk, 'w', 0o600);
   try {
     if (process.platform === 'win32') {
-      await makeSparse(disk);
+      // Other systems create sparse files by default.
+      await run('fsutil', ['sparse', 'setflag', disk]);
     }
     const member = readMember(image.path, DISK);
     let offset = 0;
@@ -134,17 +135,8 @@ export async function unpackImage(options: {
   truncateSync(disk, diskBytes);
 }
 
-async function writeUnlessZero(
-  file: { write(buffer: Buffer, offset: number, length: number, position: number): Promise<unknown> },
-  chunk: Buffer,
-  offset: number,
-): Promise<void> {
+async function writeUnlessZero(file: FileHandle, chunk: Buffer, offset: number): Promise<void> {
   if (!chunk.equals(ZEROS.subarray(0, chunk.length))) {
     await file.write(chunk, 0, chunk.length, offset);
   }
-}
-
-/** Windows needs this flag. Other systems create sparse files by default. */
-async function makeSparse(path: string): Promise<void> {
-  await run('fsutil', ['sparse', 'setflag', path]);
 }

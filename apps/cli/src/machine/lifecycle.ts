@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { runSync, spawn } from '@skep/io/process';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 
+import type { ProgressLine } from '../terminal/progress-line.ts';
 import { ACCELERATOR_NAMES, chooseAccelerator, type AcceleratorChoice } from './accelerator.ts';
 import { readSecret } from './guest-config.ts';
 import type { Accelerator, MachineStatus } from './record.ts';
@@ -28,12 +29,7 @@ const STOP_TIMEOUT_MS: Readonly<Record<Accelerator, number>> = {
 };
 const LOG_LINES = 15;
 
-export interface Progress {
-  /** Replaces the current progress line. */
-  show(text: string): void;
-  /** Prints a permanent line. */
-  end(text: string): void;
-}
+type Progress = Pick<ProgressLine, 'show' | 'end'>;
 
 const PHASES: Readonly<Record<MachineStatus['phase'], string>> = {
   booting: 'booting Linux',

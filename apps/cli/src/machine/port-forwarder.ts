@@ -5,18 +5,18 @@ import type { Monitor } from './monitor.ts';
 import { keyOf, planForwards, portProblem } from './published-ports.ts';
 import { MACHINE_ADDRESS, NETWORK_ID } from './qemu-arguments.ts';
 import type { PublishedPort } from './record.ts';
-import { splice, type Destination } from './tunnel.ts';
+import { splice, type Dial } from './tunnel.ts';
 
 /** Forwards host ports to the ports that are published in the machine. */
 export class PortForwarder {
   readonly #listen: string;
   readonly #monitor: Monitor;
-  readonly #dial: (destination: Destination) => Promise<Duplex>;
+  readonly #dial: Dial;
   readonly #servers = new Map<string, Server>();
   #ports: readonly PublishedPort[] = [];
 
   /** @param listen the host address to listen on */
-  constructor(listen: string, monitor: Monitor, dial: (destination: Destination) => Promise<Duplex>) {
+  constructor(listen: string, monitor: Monitor, dial: Dial) {
     this.#listen = listen;
     this.#monitor = monitor;
     this.#dial = dial;

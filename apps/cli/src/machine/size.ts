@@ -1,16 +1,14 @@
 import { SwarmError, formatBytes, parseBytes, unwrap } from '@skep/kernel';
 
+import type { MachineRecord } from './record.ts';
+
 const GIB = 1024 ** 3;
 /** Enough for Skep, its manager and PostgreSQL, with little left for containers. */
 const MEMORY_MIN = GIB;
 const DISK_MIN = 4 * GIB;
 const DISK_DEFAULT = 60 * GIB;
 
-export interface MachineSize {
-  readonly cpus: number;
-  readonly memoryBytes: number;
-  readonly diskBytes: number;
-}
+type MachineSize = Pick<MachineRecord, 'cpus' | 'memoryBytes' | 'diskBytes'>;
 
 export interface SizeFlags {
   readonly cpus?: string;

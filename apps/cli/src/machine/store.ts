@@ -74,7 +74,7 @@ const statusFile = (name: string): string => join(machineFolder(name), 'status.j
 
 /** Returns the status that the supervisor last wrote, or undefined if the machine is off. */
 export function readStatus(name: string): MachineStatus | undefined {
-  const status = readJson(statusFile(name)) as MachineStatus | undefined;
+  const status = readLastStatus(name);
   return status === undefined || status.phase === 'failed' || isAlive(status.keeperPid) ? status : undefined;
 }
 

@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { Mutex } from '@skep/io/concurrency';
 import { HttpPool } from '@skep/io/http-pool';
-import { spawn, type ChildProcess } from '@skep/io/process';
+import { spawn, waitForExit, type ChildProcess } from '@skep/io/process';
 import { errorMessage } from '@skep/kernel';
 
 import { qemuVersionFor } from './accelerator.ts';
@@ -26,7 +26,7 @@ import {
   writeStatus,
   type MachineSockets,
 } from './store.ts';
-import { splice, dialTunnel, type Destination } from './tunnel.ts';
+import { dialTunnel, splice, type Dial } from './tunnel.ts';
 
 const RETRY_MS = 500;
 /** Events report port changes immediately. The periodic resync catches missed ones. */
@@ -52,7 +52,7 @@ export async function superviseMachine(name: string, accelerator: Accelerator): 
   };
   updateStatus({});
   const secret = readSecret(name);
-  const dial = (destination: Destination): Promise<Duplex> => dialTunnel({ port: gate, secret }, destination);
+  const dial: Dial = (destination) => dialTunnel({ port: gate, secret }, destination);
   await openDockerPort(name, dial);
   const qemu = spawn(
     qemuProgram(record.architecture),
@@ -104,7 +104,7 @@ export async function superviseMachine(name: string, accelerator: Accelerator): 
       () => qemu.kill(),
     );
   });
-  const { code, words: stderr } = await exited;
+  const { code, stderr } = await exited;
   controller.abort();
   forwards.close();
   servers.forEach((server) => server.close());
@@ -118,29 +118,17 @@ export async function superviseMachine(name: string, accelerator: Accelerator): 
 }
 
 /** Resolves when QEMU exits, with the end of its stderr. */
-function waitForQemu(qemu: ChildProcess): Promise<{ readonly code: number; readonly words: string }> {
-  return new Promise((resolve) => {
-    let stderr = '';
-    qemu.stderr?.on('data', (chunk: Buffer) => {
-      stderr = (stderr + chunk.toString()).slice(-STDERR_CHARS_MAX);
-    });
-    qemu.on('error', ({ message }) => {
-      resolve({ code: 1, words: message });
-    });
-    qemu.on('close', (code, signal) => {
-      resolve({
-        code: code ?? 1,
-        words: stderr.trim() || `QEMU exited with ${signal ?? `code ${String(code)}`}`,
-      });
-    });
-  });
+async function waitForQemu(qemu: ChildProcess): Promise<{ readonly code: number; readonly stderr: string }> {
+  const { exitCode, stderr } = await waitForExit(qemu).catch((error: unknown) => ({
+    exitCode: 1,
+    stderr: errorMessage(error),
+  }));
+  const status = `QEMU exited with ${qemu.signalCode ?? `code ${String(exitCode)}`}`;
+  return { code: exitCode ?? 1, stderr: stderr.slice(-STDERR_CHARS_MAX).trim() || status };
 }
 
 /** Access to the sockets is root in the machine, so only the owner can open them. */
-function openSockets(
-  sockets: MachineSockets,
-  dial: (destination: Destination) => Promise<Duplex>,
-): readonly Server[] {
+function openSockets(sockets: MachineSockets, dial: Dial): readonly Server[] {
   const previousUmask = process.umask(0o177);
   const servers = (['docker', 'skep'] as const).map((name) => {
     if (process.platform !== 'win32') {
@@ -157,10 +145,7 @@ function openSockets(
 }
 
 /** On Windows, serves the Docker API over TCP as well, until this process exits. */
-async function openDockerPort(
-  name: string,
-  dial: (destination: Destination) => Promise<Duplex>,
-): Promise<void> {
+async function openDockerPort(name: string, dial: Dial): Promise<void> {
   if (process.platform === 'win32') {
     await listenForDocker(name, (client) => {
       relay(client, dial('docker'));
@@ -191,16 +176,13 @@ async function retryUntilSuccess(isStopped: () => boolean, attempt: () => Promis
 }
 
 /** Sets the guest clock, which stops while the host sleeps. */
-async function setClock(dial: (destination: Destination) => Promise<Duplex>): Promise<void> {
+async function setClock(dial: Dial): Promise<void> {
   const tunnel = await dial(`clock ${Date.now()}`);
   tunnel.resume();
   tunnel.end();
 }
 
-async function syncClockPeriodically(
-  isStopped: () => boolean,
-  dial: (destination: Destination) => Promise<Duplex>,
-): Promise<void> {
+async function syncClockPeriodically(isStopped: () => boolean, dial: Dial): Promise<void> {
   while (!isStopped()) {
     await delay(CLOCK_SYNC_MS);
     await setClock(dial).catch(() => undefined);

@@ -13,6 +13,9 @@ import { SwarmError } from '@skep/kernel';
 /** A socket in the machine, a port on its loopback address, or a command for it. */
 export type Destination = 'docker' | 'skep' | 'off' | `tcp ${number}` | `clock ${number}`;
 
+/** Opens a connection through the tunnel of one machine. */
+export type Dial = (destination: Destination) => Promise<Duplex>;
+
 const IDENTITY = 'laptop';
 /** TLS 1.2 needs an explicit PSK cipher suite. */
 const TLS_OPTIONS = {

@@ -12,15 +12,14 @@ export class ProgressLine {
 
   /** `topic` separates concurrent operations, so that a log gets a line only when that operation changes. */
   show(text: string, topic = ''): void {
-    const { isTTY: isTerminal } = process.stderr;
-    const key = isTerminal ? text : logKey(text);
-    const subject = isTerminal ? '' : topic;
+    const { isTTY, columns } = process.stderr;
+    const key = isTTY ? text : logKey(text);
+    const subject = isTTY ? '' : topic;
     if (!this.#isEnabled || key === this.#last.get(subject)) {
       return;
     }
     this.#last.set(subject, key);
     const line = sanitizeLine(text);
-    const { isTTY, columns } = process.stderr;
     process.stderr.write(isTTY ? `\r\u001b[K${line.slice(0, Math.max(20, columns || 80) - 1)}` : `${line}\n`);
   }
 

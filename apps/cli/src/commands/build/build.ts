@@ -30,7 +30,7 @@ interface BuildFlags {
   readonly iidfile?: string;
 }
 
-/** One message of a build's JSON stream, in Docker's format. */
+/** One message of the JSON stream of a build or pull, in Docker's format. */
 export interface BuildLine {
   readonly stream?: string;
   readonly status?: string;

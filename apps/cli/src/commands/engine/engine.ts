@@ -1,6 +1,7 @@
 import { SwarmError, formatBytes } from '@skep/kernel';
 
 import { ago, note, print, printList } from '../../terminal/output.ts';
+import type { BuildLine } from '../build/build.ts';
 import { collect, type Command } from '../command.ts';
 import { selectsNodes, printHostList, type ResourceKind, type NodeOptions } from './cluster-lists.ts';
 import { shortDigest } from './image-names.ts';
@@ -14,11 +15,6 @@ interface EngineResource {
   readonly listPath: string;
   readonly header: readonly string[];
   readonly row: (item: Record<string, unknown>) => readonly string[];
-  readonly id: (item: Record<string, unknown>) => string;
-  readonly inspectPath: (name: string) => string;
-  readonly removePath: (name: string, isForced: boolean) => string;
-  /** Adds the subcommands that are specific to this resource. */
-  readonly registerMore?: (command: Command) => void;
   /** Whether `ls` accepts names and shows which nodes have them. */
   readonly isFoundByName?: true;
 }
@@ -30,65 +26,55 @@ const all = (value: unknown): string => (Array.isArray(value) ? value.map(text).
 const hexId = (value: unknown): string => shortDigest(text(value));
 const when = (value: unknown): string => (typeof value === 'number' ? ago(value * 1000, Date.now()) : '');
 
-const RESOURCES: readonly EngineResource[] = [
-  {
-    kind: 'container',
-    description: 'manage the containers on this host, including those of tasks',
-    examples: {
-      ls: ['swarm container ls', 'swarm container ls --all-nodes'],
-      inspect: 'swarm container inspect scratch',
-      rm: 'swarm container rm --force scratch',
-    },
-    listPath: '/containers/json?all=1',
-    header: ['ID', 'NAME', 'IMAGE', 'STATUS', 'CREATED'],
-    row: (item) => [
-      hexId(item['Id']),
-      first(item['Names']).replace(/^\//, ''),
-      text(item['Image']),
-      text(item['Status']),
-      when(item['Created']),
-    ],
-    id: (item) => hexId(item['Id']),
-    inspectPath: (name) => `/containers/${encodeURIComponent(name)}/json`,
-    removePath: (name, isForced) => `/containers/${encodeURIComponent(name)}?force=${String(isForced)}`,
+const CONTAINERS: EngineResource = {
+  kind: 'container',
+  description: 'manage the containers on this host, including those of tasks',
+  examples: {
+    ls: ['swarm container ls', 'swarm container ls --all-nodes'],
+    inspect: 'swarm container inspect scratch',
+    rm: 'swarm container rm --force scratch',
   },
-  {
-    kind: 'image',
-    description: 'manage the images on this host',
-    examples: {
-      ls: ['swarm image ls', 'swarm image ls --all-nodes', 'swarm image ls shop:2'],
-      inspect: 'swarm image inspect shop:2',
-      rm: 'swarm image rm shop:2',
-    },
-    listPath: '/images/json',
-    header: ['ID', 'REFERENCE', 'SIZE', 'CREATED'],
-    row: (item) => [
-      hexId(item['Id']),
-      all(item['RepoTags']),
-      formatBytes(Number(item['Size'])),
-      when(item['Created']),
-    ],
-    id: (item) => hexId(item['Id']),
-    inspectPath: (name) => `/images/${encodeURIComponent(name)}/json`,
-    removePath: (name, isForced) => `/images/${encodeURIComponent(name)}?force=${String(isForced)}`,
-    isFoundByName: true,
-    registerMore: (image) => {
-      registerImagePull(image);
-      registerImagePush(image);
-    },
+  listPath: '/containers/json?all=1',
+  header: ['ID', 'NAME', 'IMAGE', 'STATUS', 'CREATED'],
+  row: (item) => [
+    hexId(item['Id']),
+    first(item['Names']).replace(/^\//, ''),
+    text(item['Image']),
+    text(item['Status']),
+    when(item['Created']),
+  ],
+};
+
+const IMAGES: EngineResource = {
+  kind: 'image',
+  description: 'manage the images on this host',
+  examples: {
+    ls: ['swarm image ls', 'swarm image ls --all-nodes', 'swarm image ls shop:2'],
+    inspect: 'swarm image inspect shop:2',
+    rm: 'swarm image rm shop:2',
   },
-];
+  listPath: '/images/json',
+  header: ['ID', 'REFERENCE', 'SIZE', 'CREATED'],
+  row: (item) => [
+    hexId(item['Id']),
+    all(item['RepoTags']),
+    formatBytes(Number(item['Size'])),
+    when(item['Created']),
+  ],
+  isFoundByName: true,
+};
 
 /** Registers `swarm container` and `swarm image`. The Docker CLI covers the other engine commands. */
 export function registerEngine(program: Command): void {
-  for (const resource of RESOURCES) {
-    const command = registerResource(program, resource);
-    resource.registerMore?.(command);
-  }
+  registerResource(program, CONTAINERS);
+  const image = registerResource(program, IMAGES);
+  registerImagePull(image);
+  registerImagePush(image);
 }
 
 function registerResource(program: Command, resource: EngineResource): Command {
   const command = program.command(resource.kind).description(resource.description);
+  const pathOf = (name: string): string => `/${resource.kind}s/${encodeURIComponent(name)}`;
   command
     .command(resource.isFoundByName === true ? 'ls [name...]' : 'ls')
     .description(
@@ -105,30 +91,25 @@ function registerResource(program: Command, resource: EngineResource): Command {
         return;
       }
       const items = (await connection.engine('GET', resource.listPath)) as Record<string, unknown>[];
-      printList({ items, header: resource.header, row: resource.row, id: resource.id }, options);
+      printList(
+        { items, header: resource.header, row: resource.row, id: (item) => hexId(item['Id']) },
+        options,
+      );
     });
   command
     .command('inspect <name...>')
     .description(`show detailed information on ${resource.kind}s`)
     .examples(resource.examples.inspect)
-    .handleInspect((connection, name) => connection.engine('GET', resource.inspectPath(name)));
+    .handleInspect((connection, name) => connection.engine('GET', `${pathOf(name)}/json`));
   command
     .command('rm <name...>')
     .description(`remove ${resource.kind}s`)
     .examples(resource.examples.rm)
     .option('-f, --force', `remove the ${resource.kind} even if it is in use`)
     .handleRemove((connection, name, { force }) =>
-      connection.engine('DELETE', resource.removePath(name, force === true)),
+      connection.engine('DELETE', `${pathOf(name)}?force=${String(force === true)}`),
     );
   return command;
-}
-
-/** One message of a pull's JSON stream, in Docker's format. */
-interface PullLine {
-  readonly status?: string;
-  readonly id?: string;
-  readonly progressDetail?: { readonly current?: number };
-  readonly errorDetail?: { readonly message: string };
 }
 
 function registerImagePull(image: Command): void {
@@ -146,7 +127,7 @@ function registerImagePull(image: Command): void {
         ...(platform === undefined ? {} : { platform }),
       });
       const lines = await connection.engineStream(`/images/create?${query.toString()}`, undefined);
-      for await (const { status, id, progressDetail, errorDetail } of lines as AsyncIterable<PullLine>) {
+      for await (const { status, id, progressDetail, errorDetail } of lines as AsyncIterable<BuildLine>) {
         if (errorDetail !== undefined) {
           throw new SwarmError('failed_precondition', `${name}: ${errorDetail.message}`);
         }

@@ -115,13 +115,19 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
   } catch (error) {
     progress.clear();
     // Clean up a machine that never started.
-    await stopMachine(name, { isForced: true, progress: new ProgressLine(false) });
-    removeContexts(name);
-    deleteMachine(name);
+    await removeMachine(name);
     throw interruption.signal.aborted && !isSwarmError(error) ? interruption.signal.reason : error;
   } finally {
     process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
   }
+}
+
+/** Removes a machine with its files and contexts. */
+export async function removeMachine(name: string): Promise<void> {
+  // The disk is deleted, so a clean shutdown is unnecessary.
+  await stopMachine(name, { isForced: true, progress: new ProgressLine(false) });
+  removeContexts(name);
+  deleteMachine(name);
 }
 
 /** Runs `work` and reports the elapsed time every second. */

@@ -6,11 +6,11 @@ import { confirm, isCancel } from '@clack/prompts';
 import { spawn, waitForExit } from '@skep/io/process';
 import { defined, errorMessage, formatBytes, SwarmError } from '@skep/kernel';
 
-import { leaveContexts, removeContexts } from '../../machine/contexts.ts';
+import { leaveContexts } from '../../machine/contexts.ts';
 import { dockerEndpointOf } from '../../machine/docker-tls.ts';
 import { SHELLS, environmentLines, detectShell, type Shell } from '../../machine/environment.ts';
 import { sshFiles } from '../../machine/guest-config.ts';
-import { deleteMachine, stopMachine } from '../../machine/lifecycle.ts';
+import { stopMachine } from '../../machine/lifecycle.ts';
 import { keyOf } from '../../machine/published-ports.ts';
 import {
   DEFAULT_MACHINE,
@@ -31,7 +31,7 @@ import { superviseMachine } from '../../machine/supervisor.ts';
 import { note, print, printRaw, printList, type ListOptions } from '../../terminal/output.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
 import type { Command } from '../command.ts';
-import { registerMachineCreate, startAndUse } from './create.ts';
+import { registerMachineCreate, removeMachine, startAndUse } from './create.ts';
 
 /** Registers `swarm machine`, which manages local Linux VMs that run Skep. */
 export function registerMachine(program: Command): void {
@@ -43,8 +43,7 @@ export function registerMachine(program: Command): void {
     .examples('swarm machine start')
     .option('--no-use', 'do not change the current context of docker and swarm')
     .action(async (nameArg: string | undefined, { use }: { use: boolean }) => {
-      const name = resolveName(nameArg);
-      requireRecord(name);
+      const name = requireMachine(nameArg);
       if (readStatus(name)?.phase === 'running') {
         note(`Machine "${name}" is already running.`);
         return;
@@ -57,8 +56,7 @@ export function registerMachine(program: Command): void {
     .examples('swarm machine stop work')
     .option('-f, --force', 'power off immediately, without a clean shutdown')
     .action(async (nameArg: string | undefined, { force = false }: { force?: boolean }) => {
-      const name = resolveName(nameArg);
-      requireRecord(name);
+      const name = requireMachine(nameArg);
       const progress = new ProgressLine(true);
       const wasRunning = await stopMachine(name, { isForced: force, progress });
       progress.clear();
@@ -79,15 +77,16 @@ export function registerMachine(program: Command): void {
     .action((name: string, accelerator: string) => superviseMachine(name, accelerator as Accelerator));
 }
 
-/** The name is optional when there is exactly one machine. */
-function resolveName(nameArg: string | undefined): string {
+/** Returns the name of an existing machine. The argument is optional when there is exactly one machine. */
+function requireMachine(nameArg: string | undefined): string {
   const [only, ...others] = machineNames();
-  return nameArg ?? (only !== undefined && others.length === 0 ? only : DEFAULT_MACHINE);
+  const name = nameArg ?? (only !== undefined && others.length === 0 ? only : DEFAULT_MACHINE);
+  requireRecord(name);
+  return name;
 }
 
 /** @throws SwarmError `failed_precondition` if the machine is not running. */
 function requireRunning(name: string): MachineStatus {
-  requireRecord(name);
   const status = readStatus(name);
   if (status?.phase !== 'running') {
     throw new SwarmError(
@@ -106,7 +105,7 @@ function registerSsh(machine: Command): void {
     .passThroughOptions()
     .action(async (first: string | undefined, rest: readonly string[]) => {
       const isNamed = first !== undefined && readRecord(first) !== undefined;
-      const name = resolveName(isNamed ? first : undefined);
+      const name = requireMachine(isNamed ? first : undefined);
       const words = isNamed || first === undefined ? rest : [first, ...rest];
       const { ports } = requireRunning(name);
       const folder = folderInMachine(process.cwd(), requireRecord(name).folders);
@@ -130,8 +129,7 @@ function registerEnv(machine: Command): void {
     .option(`--shell <${SHELLS.join('|')}>`, 'shell syntax (default: detected)')
     .option('-u, --unset', 'print the commands that unset the variables')
     .action((nameArg: string | undefined, options: { shell?: Shell; unset?: boolean }) => {
-      const name = resolveName(nameArg);
-      requireRecord(name);
+      const name = requireMachine(nameArg);
       const sockets = machineSockets(name);
       const isUnset = options.unset === true;
       const { host, certFolder } = dockerEndpointOf(name);
@@ -234,14 +232,6 @@ function registerRm(machine: Command): void {
         print(name);
       }
     });
-}
-
-/** Removes a machine with its files and contexts. */
-export async function removeMachine(name: string): Promise<void> {
-  // The disk is deleted, so a clean shutdown is unnecessary.
-  await stopMachine(name, { isForced: true, progress: new ProgressLine(false) });
-  removeContexts(name);
-  deleteMachine(name);
 }
 
 async function confirmRemoval(name: string): Promise<void> {

@@ -41,7 +41,9 @@ export function registerRotate(group: Command, kind: 'secret' | 'config'): void 
         );
       }
       const rotate = (body: BodyOf<'rotateSecret'>): Promise<Rotated> =>
-        requestRotation(connection, { kind, name, body });
+        kind === 'secret'
+          ? connection.client.call('rotateSecret', { params: { secret: name }, body })
+          : connection.client.call('rotateConfig', { params: { config: name }, body });
       const data = options.continue === true ? undefined : readBytes(file ?? '-').toString('base64');
       const outdated =
         data === undefined ? undefined : (await rotate({ data })).outdatedServices.map((each) => each.name);
@@ -74,19 +76,6 @@ async function updateSequentially(
       throw error;
     }
   }
-}
-
-function requestRotation(
-  { client }: Connection,
-  {
-    kind,
-    name,
-    body,
-  }: { readonly kind: 'secret' | 'config'; readonly name: string; readonly body: BodyOf<'rotateSecret'> },
-): Promise<Rotated> {
-  return kind === 'secret'
-    ? client.call('rotateSecret', { params: { secret: name }, body })
-    : client.call('rotateConfig', { params: { config: name }, body });
 }
 
 /** Returns the services that use a previous value. */

@@ -34,22 +34,18 @@ function stackBuildQuery(
     buildContext: [...resources.contexts].map(([name, source]) => `${name}=${source}`),
   });
   const query = new URLSearchParams(buildQuery(flags, context));
-  for (const [name, value] of limits(recipe)) {
-    query.set(name, value);
+  if (recipe.shmBytes !== undefined) {
+    query.set('shmsize', String(recipe.shmBytes));
+  }
+  if (recipe.ulimits.length > 0) {
+    const ulimits = recipe.ulimits.map(({ name, soft, hard }) => ({ Name: name, Soft: soft, Hard: hard }));
+    query.set('ulimits', JSON.stringify(ulimits));
   }
   return query.toString();
 }
 
 const pairs = (values: Readonly<Record<string, string>>): string[] =>
   Object.entries(values).map(([name, value]) => `${name}=${value}`);
-
-function limits({ shmBytes, ulimits }: BuildRecipe): [string, string][] {
-  const entries = ulimits.map(({ name, soft, hard }) => ({ Name: name, Soft: soft, Hard: hard }));
-  return [
-    ...(shmBytes === undefined ? [] : [['shmsize', String(shmBytes)] satisfies [string, string]]),
-    ...(entries.length === 0 ? [] : [['ulimits', JSON.stringify(entries)] satisfies [string, string]]),
-  ];
-}
 
 /** Runs one build of a Compose file on the local engine, and yields its output. */
 export async function* sendBuild(

@@ -2,7 +2,6 @@ import { describeUnset, parseEnvFile } from '@skep/compose';
 import type { BodyOf, StackGitDeployed, StackGitView } from '@skep/contract';
 import { SwarmError, defined, formatDurationMs, parseDurationMs } from '@skep/kernel';
 
-import type { Connection } from '../../connection/connection.ts';
 import { ago, note, print, printJson } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
 import { variablesFromFlags, readText, type FileOptions } from './input.ts';
@@ -115,16 +114,7 @@ export function parseSyncOptions({
   });
 }
 
-/** Deploys a stack from a repository and sets up its Git sync. */
-export async function deployFromGit(
-  { client }: Connection,
-  stack: string,
-  body: BodyOf<'deployStackGit'>,
-): Promise<void> {
-  printDeployed(await client.call('deployStackGit', { params: { stack }, body }));
-}
-
-function printDeployed({ item, plan, webhook }: StackGitDeployed): void {
+export function printDeployed({ item, plan, webhook }: StackGitDeployed): void {
   if (plan !== undefined) {
     print(renderPlan(plan));
   }

@@ -1,7 +1,7 @@
 import type { Plan, ServiceView, StackRevisionView, StackView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 
-import { ago, print, printRaw, printJson, printList, type ListOptions } from '../../terminal/output.ts';
+import { ago, note, print, printJson, printList, printRaw, type ListOptions } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { collect, type Command } from '../command.ts';
@@ -11,22 +11,17 @@ import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/ta
 import { noteRemainingVolumes } from '../volume/placements.ts';
 import { printPlannedBuilds, withBuiltImages, withExistingImages } from './builds.ts';
 import {
-  deployFromGit,
-  parseSyncOptions,
-  parseGitSource,
-  registerGit,
-  addSyncOptions,
   addGitOptions,
+  addSyncOptions,
+  parseGitSource,
+  parseSyncOptions,
+  printDeployed,
+  registerGit,
   type GitOptions,
 } from './git.ts';
 import { readInput, type FileOptions, type StackInput } from './input.ts';
 import { printDeferred, renderPlan } from './plan.ts';
-import {
-  readTemplate,
-  printGeneratedPasswords,
-  type TemplateInput,
-  type TemplateOptions,
-} from './template.ts';
+import { readTemplate, type TemplateInput, type TemplateOptions } from './template.ts';
 
 interface PlanOptions extends FileOptions, GitOptions, TemplateOptions {
   readonly prune?: boolean;
@@ -175,23 +170,15 @@ function registerDeployAndPlan(stack: Command): void {
         const text = await withBuiltImages(deploy, planOptions(options), options.quiet === true);
         const { plan } = await connection.client.call('deployStack', {
           params: { stack: name },
-          body: {
-            ...text,
-            ...planOptions(options),
-            ...(options.message === undefined ? {} : { message: options.message }),
-          },
+          body: defined({ ...text, ...planOptions(options), message: options.message }),
         });
         print(renderPlan(plan, input.warnings));
         printDeferred(input.warnings);
-        if (template !== undefined) {
-          printGeneratedPasswords(template);
-        }
+        // This is the only time that they are shown, because a secret cannot be read back.
+        template?.generatedPasswords.forEach(note);
       } else {
-        await deployFromGit(connection, name, {
-          ...gitSource,
-          ...planOptions(options),
-          ...parseSyncOptions(options),
-        });
+        const body = { ...gitSource, ...planOptions(options), ...parseSyncOptions(options) };
+        printDeployed(await connection.client.call('deployStackGit', { params: { stack: name }, body }));
       }
       const { items } = await connection.client.call('listServices', { query: { stack: name } });
       await waitForConvergence(connection, items, options);
@@ -255,7 +242,7 @@ function parseRevision(text: string): number {
   return revision;
 }
 
-function printPlan(plan: Plan, { warnings: warnings = [], texts }: Partial<StackInput> = {}): void {
+function printPlan(plan: Plan, { warnings = [], texts }: Partial<StackInput> = {}): void {
   print(renderPlan(plan, warnings, texts));
   printDeferred(warnings);
   process.exitCode = plan.blockers.length === 0 ? 0 : 2;

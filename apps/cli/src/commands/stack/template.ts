@@ -13,7 +13,7 @@ import {
 } from '@skep/templates';
 
 import type { Connection } from '../../connection/connection.ts';
-import { note, printRaw, printList, type ListOptions } from '../../terminal/output.ts';
+import { printRaw, printList, type ListOptions } from '../../terminal/output.ts';
 import type { Command } from '../command.ts';
 import { variablesFromFlags, type FileOptions } from './input.ts';
 
@@ -152,11 +152,4 @@ async function promptParameters(parameters: readonly TemplateParameter[]): Promi
     entries.push([name, response.trim()]);
   }
   return Object.fromEntries(entries);
-}
-
-/** Prints generated passwords once, because a secret cannot be read back. */
-export function printGeneratedPasswords({ generatedPasswords }: TemplateInput): void {
-  generatedPasswords.forEach((line) => {
-    note(line);
-  });
 }

@@ -80,15 +80,10 @@ async function printEvents(
   for (;;) {
     const count = lastId === '' ? Math.min(1000, Math.max(1, Number(limit))) : 1000;
     const { items } = await connection.client.call('listEvents', { query: { limit: count } });
-    const fresh: typeof items = [];
-    for (const item of items) {
-      if (item.id === lastId) {
-        break;
-      }
-      fresh.push(item);
-    }
+    const printed = items.findIndex(({ id }) => id === lastId);
+    const fresh = printed === -1 ? items : items.slice(0, printed);
     lastId = items[0]?.id ?? lastId;
-    for (const event of fresh.reverse()) {
+    for (const event of fresh.toReversed()) {
       printEvent(event, format);
     }
     if (follow !== true) {

@@ -2,7 +2,7 @@ import type { Client, QueryOf, ResourceProposal, UsageHistoryView } from '@skep/
 import { SwarmError, formatBytes, parseDurationMs } from '@skep/kernel';
 
 import { ignoreMissingEndpoint } from '../../connection/errors.ts';
-import { note, print, printList, renderTable, type ListOptions } from '../../terminal/output.ts';
+import { note, print, printList, type ListOptions } from '../../terminal/output.ts';
 import { cellOf, sortByColumn, type Column } from './top-columns.ts';
 
 const MINUTE_MS = 60_000;
@@ -45,14 +45,10 @@ export async function showHistory(
   const header = columns.map(({ title }) => title);
   const row = (item: UsageHistoryView): string[] => columns.map((column) => cellOf(column, item));
   const { format = 'table', quiet } = options;
-  if (format !== 'table' || quiet === true) {
-    printList({ items, header, row, id: ({ target }) => target.name }, options);
-    return;
+  printList({ items, header, row, id: ({ target }) => target.name }, options);
+  if (format === 'table' && quiet !== true) {
+    items.flatMap(formatRecommendation).forEach(print);
   }
-  print(renderTable(header, items.map(row)));
-  items.flatMap(formatRecommendation).forEach((line) => {
-    print(line);
-  });
 }
 
 /** Converts a duration to the API's range, in minutes. */

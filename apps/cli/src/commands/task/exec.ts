@@ -32,22 +32,17 @@ export function registerExec(program: Command): void {
       const effective: ExecOptions = isShell
         ? { ...options, tty: process.stdin.isTTY, interactive: true }
         : options;
-      process.exitCode = await execute(
-        connection,
-        (await findTask(connection, name, { isRunning: true })).id,
-        {
-          ...effective,
-          command,
-        },
-      );
+      const task = await findTask(connection, name, { isRunning: true });
+      process.exitCode = await execute(connection, task.id, command, effective);
     });
 }
 
-interface Execution extends ExecOptions {
-  readonly command: readonly string[];
-}
-
-function execute(connection: Connection, taskId: string, options: Execution): Promise<number> {
+function execute(
+  connection: Connection,
+  taskId: string,
+  command: string[],
+  options: ExecOptions,
+): Promise<number> {
   const socket = connection.openSocket(execPath(taskId));
   const acknowledge = controlOutputFlow(socket);
   const isTty = options.tty === true;
@@ -62,7 +57,7 @@ function execute(connection: Connection, taskId: string, options: Execution): Pr
     socket.on('open', () => {
       send({
         t: 'start',
-        cmd: [...options.command],
+        cmd: command,
         tty: isTty,
         ...(isTty ? size() : {}),
         ...(options.user === undefined ? {} : { user: options.user }),
