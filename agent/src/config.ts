@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 
-import { proxiesOf, type ProxySettings } from '@skep/io/proxy';
+import { proxiesOf } from '@skep/io/proxy';
 import { SwarmError, VERSION, defined } from '@skep/kernel';
 import { DEFAULT_DOMAIN } from '@skep/oci';
 
@@ -14,46 +14,7 @@ import { describeSettings, mergeSettings, type FlagValues } from './config/setti
 export const PRODUCT_VERSION = process.env['SKEP_BUILD'] ?? VERSION;
 
 /** The settings of one swarmd. All paths derive from the two roots. */
-export interface AgentConfig {
-  readonly dataRoot: string;
-  readonly runRoot: string;
-  readonly hostname: string;
-  readonly advertiseAddr: string | undefined;
-  readonly dataPathAddr: string | undefined;
-  readonly listenAddr: string;
-  readonly apiAddr: string;
-  readonly cgroupParent: string;
-  /** Undefined selects the manager installed with swarmd. With `none`, this host can only be a worker. */
-  readonly managerBin: string | undefined;
-  readonly managerUser: string | undefined;
-  /** Undefined selects the console installed with swarmd. `none` disables it. */
-  readonly consoleDir: string | undefined;
-  readonly databaseUrl: string | undefined;
-  readonly hasDatabase: boolean;
-  readonly socketGroup: string | undefined;
-  /** Additional path for the Docker API socket. `auto` selects Docker's default path unless Docker is installed. */
-  readonly dockerSocketLink: string | undefined;
-  readonly insecureRegistries: readonly string[];
-  /** Mirror URLs by registry domain, in the order in which they are tried. */
-  readonly registryMirrors: Readonly<Record<string, readonly string[]>>;
-  readonly registryCertificates: string;
-  /** Proxies for registry requests. */
-  readonly proxies: ProxySettings;
-  readonly dns: readonly string[];
-  readonly labels: Readonly<Record<string, string>>;
-  readonly parallelStarts: number;
-  /** Disk usage of the data root, in percent, at which image garbage collection starts and stops. 0 disables it. */
-  readonly imageGc: { readonly highPercent: number; readonly lowPercent: number };
-  /** Port that serves images to other nodes. 0 disables it. */
-  readonly imagePort: number;
-  /** Total bandwidth for serving images. 0 is unlimited. */
-  readonly imageBytesPerSecond: number;
-  /** User whose subordinate IDs containers use. Undefined disables user namespaces. */
-  readonly usernsRemap: string | undefined;
-  /** Program that installs packages during a cluster upgrade, instead of apt or install.sh. */
-  readonly upgradeCommand: string | undefined;
-  readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
-}
+export type AgentConfig = Readonly<ReturnType<typeof configOf>>;
 
 export type CommandLine =
   | { readonly kind: 'run'; readonly config: AgentConfig }
@@ -122,7 +83,7 @@ export function readCommandLine(
   return { kind: 'run', config: configOf(values, environment) };
 }
 
-function configOf(flags: FlagValues, environment: Readonly<Record<string, string | undefined>>): AgentConfig {
+function configOf(flags: FlagValues, environment: Readonly<Record<string, string | undefined>>) {
   return {
     dataRoot: flags['data-root'],
     runRoot: flags['run-root'],
@@ -132,16 +93,21 @@ function configOf(flags: FlagValues, environment: Readonly<Record<string, string
     listenAddr: flags['listen-addr'],
     apiAddr: flags['api-addr'],
     cgroupParent: flags['cgroup-parent'],
+    /** Undefined selects the manager installed with swarmd. With `none`, this host can only be a worker. */
     managerBin: flags['manager-bin'],
     managerUser: flags['manager-user'],
+    /** Undefined selects the console installed with swarmd. `none` disables it. */
     consoleDir: flags['console-dir'],
     databaseUrl: flags['database-url'],
     hasDatabase: flags['no-database'] !== true,
     socketGroup: flags['socket-group'],
+    /** Additional path for the Docker API socket. `auto` selects Docker's default path unless Docker is installed. */
     dockerSocketLink: flags['docker-socket'],
     insecureRegistries: flags['insecure-registry'],
+    /** Mirror URLs by registry domain, in the order in which they are tried. */
     registryMirrors: parseMirrors(flags['registry-mirror']),
     registryCertificates: flags['registry-certs'],
+    /** Proxies for registry requests. */
     proxies: proxiesOf(
       environment,
       defined({ http: flags['http-proxy'], https: flags['https-proxy'], none: flags['no-proxy'] }),
@@ -149,30 +115,22 @@ function configOf(flags: FlagValues, environment: Readonly<Record<string, string
     dns: flags.dns,
     labels: parseLabels(flags.label),
     parallelStarts: flags['parallel-starts'],
+    /** Disk usage of the data root, in percent, at which image garbage collection starts and stops. 0 disables it. */
     imageGc: parseWatermarks(flags['image-gc']),
+    /** Port that serves images to other nodes. 0 disables it. */
     imagePort: flags['image-port'],
+    /** Total bandwidth for serving images. 0 is unlimited. */
     imageBytesPerSecond: bytesOf(flags['image-rate']),
+    /** User whose subordinate IDs containers use. Undefined disables user namespaces. */
     usernsRemap: flags['userns-remap'],
+    /** Program that installs packages during a cluster upgrade, instead of apt or install.sh. */
     upgradeCommand: flags['upgrade-command'],
     logLevel: flags['log-level'],
   };
 }
 
 /** Files and directories of one swarmd. */
-export interface AgentPaths {
-  readonly nodeDir: string;
-  readonly raftDir: string;
-  readonly workerDatabase: string;
-  readonly logDir: string;
-  readonly pidFile: string;
-  readonly apiSocket: string;
-  readonly dockerSocket: string;
-  readonly managerRunDir: string;
-  readonly managerSocket: string;
-  readonly upgradeDir: string;
-}
-
-export function agentPaths(config: Pick<AgentConfig, 'dataRoot' | 'runRoot'>): AgentPaths {
+export function agentPaths(config: Pick<AgentConfig, 'dataRoot' | 'runRoot'>) {
   const { dataRoot, runRoot } = config;
   return {
     nodeDir: join(dataRoot, 'node'),

@@ -82,11 +82,10 @@ export class Swarmd {
 
   async start(): Promise<void> {
     const socket = { gid: this.#socketGroup(), mode: SOCKET_MODE };
-    const { dataRoot, runRoot } = this.#config;
+    const { dataRoot, runRoot, usernsRemap } = this.#config;
     const paths = agentPaths(this.#config);
     createRootDirectories(this.#config);
     await this.#disk.start();
-    const { usernsRemap } = this.#config;
     const idMap = usernsRemap === undefined ? undefined : readUserRemapping(usernsRemap);
     const { service } = this.#host;
     service.status('Starting: networks');

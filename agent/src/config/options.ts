@@ -1,46 +1,10 @@
+import type { ParseArgsOptionDescriptor } from 'node:util';
+
 import { z } from 'zod';
 
 import { parseProxy } from '@skep/io/proxy';
 import { parseBytes, parseListenAddress } from '@skep/kernel';
 import { IMAGE_PORT_DEFAULT } from '@skep/wire';
-
-/** All flags. The configuration file uses the same names as keys. */
-export const OPTIONS = {
-  config: { type: 'string' },
-  'check-config': { type: 'boolean' },
-  'data-root': { type: 'string' },
-  'run-root': { type: 'string' },
-  hostname: { type: 'string' },
-  'advertise-addr': { type: 'string' },
-  'data-path-addr': { type: 'string' },
-  'listen-addr': { type: 'string' },
-  'api-addr': { type: 'string' },
-  'cgroup-parent': { type: 'string' },
-  'manager-bin': { type: 'string' },
-  'manager-user': { type: 'string' },
-  'console-dir': { type: 'string' },
-  'database-url': { type: 'string' },
-  'no-database': { type: 'boolean' },
-  'socket-group': { type: 'string' },
-  'docker-socket': { type: 'string' },
-  'insecure-registry': { type: 'string', multiple: true },
-  'registry-mirror': { type: 'string', multiple: true },
-  'registry-certs': { type: 'string' },
-  'http-proxy': { type: 'string' },
-  'https-proxy': { type: 'string' },
-  'no-proxy': { type: 'string' },
-  dns: { type: 'string', multiple: true },
-  label: { type: 'string', multiple: true },
-  'parallel-starts': { type: 'string' },
-  'image-gc': { type: 'string' },
-  'image-port': { type: 'string' },
-  'image-rate': { type: 'string' },
-  'userns-remap': { type: 'string' },
-  'upgrade-command': { type: 'string' },
-  'log-level': { type: 'string' },
-  help: { type: 'boolean' },
-  version: { type: 'boolean' },
-} as const;
 
 const ListenAddress = z
   .string()
@@ -56,7 +20,9 @@ const ProxyAddress = z
     'must be http://[USER:PASSWORD@]HOST:PORT, or empty for none',
   );
 const AbsolutePath = z.string().regex(/^\//, 'must be an absolute path');
+const PathOrNone = z.string().regex(/^(\/|none$)/, 'must be an absolute path, or none');
 
+/** All flags, in the order of the help. The configuration file uses the same names as keys. */
 export const Flags = z.strictObject({
   config: z.string().min(1, 'must name a file').optional(),
   'check-config': z.boolean().optional(),
@@ -73,15 +39,9 @@ export const Flags = z.strictObject({
   'listen-addr': ListenAddress.default('0.0.0.0:2377'),
   'api-addr': ListenAddress.default('0.0.0.0:8377'),
   'cgroup-parent': AbsolutePath.default('/skep'),
-  'manager-bin': z
-    .string()
-    .regex(/^(\/|none$)/, 'must be an absolute path, or none')
-    .optional(),
+  'manager-bin': PathOrNone.optional(),
   'manager-user': z.string().optional(),
-  'console-dir': z
-    .string()
-    .regex(/^(\/|none$)/, 'must be an absolute path, or none')
-    .optional(),
+  'console-dir': PathOrNone.optional(),
   'database-url': z.string().optional(),
   'no-database': z.boolean().optional(),
   'socket-group': z.string().optional(),
@@ -129,6 +89,17 @@ export const Flags = z.strictObject({
   help: z.boolean().optional(),
   version: z.boolean().optional(),
 });
+
+/** The syntax of each flag, for `parseArgs`. */
+export const OPTIONS = Object.fromEntries(
+  Object.entries(Flags.shape).map(([name, schema]) => {
+    const { type } = schema.unwrap().def;
+    return [
+      name,
+      type === 'boolean' ? { type } : { type: 'string', ...(type === 'array' && { multiple: true }) },
+    ];
+  }),
+) as Readonly<Record<keyof typeof Flags.shape, ParseArgsOptionDescriptor>>;
 
 function areWatermarks(text: string): boolean {
   const { highPercent, lowPercent } = parseWatermarks(text);
