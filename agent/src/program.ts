@@ -1,13 +1,4 @@
-import {
-  existsSync,
-  fstatSync,
-  mkdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-  writeSync,
-} from 'node:fs';
+import { existsSync, fstatSync, mkdirSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -31,7 +22,7 @@ import { hidePasswordsInCommandLine } from './config/hide-passwords.ts';
 import { findMissingOnHost, withInstalledPaths } from './config/installed.ts';
 import { enterPrivateMountNamespace } from './engine/runtime/cgroup-host.ts';
 import { releaseMemoryWhenIdle, processMemory } from './supervise/heap/idle-memory.ts';
-import { formatRecord, isProcessAlive, parseRecord, recordProcess } from './supervise/host/process-record.ts';
+import { readPidFile, recordProcess, writePidFile } from './supervise/host/process-record.ts';
 import { takeHostService } from './supervise/systemd/host-service.ts';
 import { isHostShuttingDown } from './supervise/systemd/host-shutdown.ts';
 import { rejectPendingConnections } from './supervise/systemd/reject-pending.ts';
@@ -63,16 +54,15 @@ function createLogger(config: AgentConfig): Logger {
 
 /** Ensures that only one swarmd uses a run root. @throws SwarmError `failed_precondition` if another one is running. */
 function claimPidFile(path: string): void {
-  const other = existsSync(path) ? parseRecord(readFileSync(path, 'utf8')) : undefined;
-  if (other !== undefined && other.pid !== process.pid && isProcessAlive(other)) {
+  const other = readPidFile(path);
+  if (other !== undefined && other.pid !== process.pid) {
     throw new SwarmError(
       'failed_precondition',
       `another swarmd (pid ${String(other.pid)}) is using this run root; stop it or choose another --run-root`,
     );
   }
   mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
-  writeFileSync(`${path}.new`, formatRecord(recordProcess(process.pid)));
-  renameSync(`${path}.new`, path);
+  writePidFile(path, recordProcess(process.pid));
 }
 
 function assertRoot(): void {

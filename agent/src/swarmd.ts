@@ -7,6 +7,7 @@ import type { Logger } from 'pino';
 import { allPages } from '@skep/contract';
 import { processTimers } from '@skep/io/timers';
 import { defined, errorMessage } from '@skep/kernel';
+import { UPGRADE_LABEL } from '@skep/model';
 
 import { IdentityStore } from './cluster/identity-store.ts';
 import { managerClient } from './cluster/manager-client.ts';
@@ -39,7 +40,9 @@ import type { HostService } from './supervise/systemd/host-service.ts';
 import { stopForShutdown, listStopTargets, type StopTarget } from './supervise/systemd/host-shutdown.ts';
 import { ServiceCgroup } from './supervise/systemd/service-cgroup.ts';
 import { Watchdog, probeSocket } from './supervise/systemd/watchdog.ts';
-import { HostUpgrade } from './upgrade/host-upgrade.ts';
+import { detectInstallMethod } from './upgrade/install-method.ts';
+import { Installer } from './upgrade/installer.ts';
+import { UpgradeFollower } from './upgrade/upgrade-follower.ts';
 import { NodeConditions } from './worker/report/node-conditions.ts';
 import { describeNode } from './worker/report/node-description.ts';
 import { WorkerStore } from './worker/state/worker-store.ts';
@@ -48,6 +51,12 @@ import { Worker } from './worker/worker.ts';
 const DEFAULT_MANAGER_USER = 'skep';
 const SOCKET_MODE = 0o660;
 const MANAGER_START_MS = 60_000;
+
+interface WorkerParts {
+  readonly engine: Engine;
+  readonly networks: NetworkManager;
+  readonly store: WorkerStore;
+}
 
 /** Wires up the components of the agent, and starts and stops them in dependency order. */
 export class Swarmd {
@@ -69,7 +78,7 @@ export class Swarmd {
   #worker: Worker | undefined;
   #cgroup: ServiceCgroup | undefined;
   #upgrade: ManagerUpgrade | undefined;
-  #hostUpgrade: HostUpgrade | undefined;
+  #hostUpgrade: UpgradeFollower | undefined;
   #watchdog: Watchdog | undefined;
   #socketLink: string | undefined;
 
@@ -235,17 +244,13 @@ export class Swarmd {
           self: nodeId,
           isLocked: cluster.spec.autoLockManagers,
           isOrdered: isOrdered(upgrade, nodeId),
-          managers: nodes.flatMap(({ id, description, manager: status }) =>
-            status === undefined
-              ? []
-              : [
-                  {
-                    nodeId: id,
-                    hostname: description?.hostname ?? id,
-                    isReachable: status.reachability === 'reachable',
-                  },
-                ],
-          ),
+          managers: nodes
+            .filter((node) => node.manager !== undefined)
+            .map((node) => ({
+              nodeId: node.id,
+              hostname: node.description?.hostname ?? node.id,
+              isReachable: node.manager?.reachability === 'reachable',
+            })),
         };
       },
       replace: async () => {
@@ -299,7 +304,7 @@ export class Swarmd {
     this.#hostUpgrade?.stop();
     this.#attachments?.close();
     this.#stopEvents?.();
-    const steps: readonly (readonly [string, (() => Promise<void> | undefined) | undefined])[] = [
+    const steps: readonly (readonly [string, () => Promise<void> | undefined])[] = [
       ['local API', () => this.#local?.close()],
       ['Docker API', () => this.#docker?.close()],
       ['Docker API socket', () => this.#releaseSocket()],
@@ -321,7 +326,7 @@ export class Swarmd {
     ];
     for (const [part, stop] of steps) {
       try {
-        await stop?.();
+        await stop();
       } catch (error) {
         this.#log.warn({ part, err: errorMessage(error) }, 'a swarmd component did not stop cleanly');
       }
@@ -366,11 +371,7 @@ export class Swarmd {
     }
   }
 
-  #newMembership(parts: {
-    readonly engine: Engine;
-    readonly networks: NetworkManager;
-    readonly store: WorkerStore;
-  }): SwarmMembership {
+  #newMembership(parts: WorkerParts): SwarmMembership {
     const config = this.#config;
     const paths = agentPaths(config);
     const user = this.#managerUser();
@@ -403,41 +404,37 @@ export class Swarmd {
     return config.managerBin === undefined
       ? undefined
       : new ManagerProcess({
-          dataRoot: config.dataRoot,
-          runRoot: config.runRoot,
-          hostname: config.hostname,
+          ...config,
           program: config.managerBin,
           version: PRODUCT_VERSION,
           launcher:
             managerUnit === undefined
               ? new DetachedLauncher({ runDir: managerRunDir, logFile: join(logDir, 'manager.log') }, log)
               : new UnitLauncher(managerUnit),
-          consoleDir: config.consoleDir,
-          apiAddr: config.apiAddr,
-          databaseUrl: config.databaseUrl,
-          hasDatabase: config.hasDatabase,
-          logLevel: config.logLevel,
           user,
           log,
         });
   }
 
-  #newWorker(
-    parts: { readonly engine: Engine; readonly networks: NetworkManager; readonly store: WorkerStore },
-    identity: IdentityStore,
-    callbacks: WorkerCallbacks,
-  ): Worker {
+  #newWorker(parts: WorkerParts, identity: IdentityStore, callbacks: WorkerCallbacks): Worker {
     const { hostname, labels, parallelStarts, upgradeCommand } = this.#config;
     this.#hostUpgrade?.stop();
     const client = managerClient(callbacks.state, () => identity.readTls());
-    const upgrade = new HostUpgrade({
-      folder: agentPaths(this.#config).upgradeDir,
-      command: upgradeCommand,
-      program: process.argv[1] ?? '',
-      isService: this.#host.service.isEnabled,
-      client,
-      log: this.#log.child({ component: 'upgrade' }),
-    });
+    const method = detectInstallMethod(
+      { command: upgradeCommand, program: process.argv[1] ?? '' },
+      existsSync,
+    );
+    const folder = agentPaths(this.#config).upgradeDir;
+    const isService = this.#host.service.isEnabled;
+    // A host without a supported installation method takes no part in cluster upgrades.
+    const upgrade =
+      method &&
+      new UpgradeFollower({
+        folder,
+        installer: new Installer({ folder, means: method, command: upgradeCommand, isService }),
+        connect: () => client.connect(),
+        log: this.#log.child({ component: 'upgrade' }),
+      });
     this.#hostUpgrade = upgrade;
     this.#attachments?.joined(client, () => callbacks.state().nodeId);
     this.#worker = new Worker({
@@ -454,7 +451,7 @@ export class Swarmd {
         describeNode(parts.engine, {
           hostname,
           version: this.#version(),
-          labels: { ...labels, ...upgrade.labels },
+          labels: method === undefined ? labels : { ...labels, [UPGRADE_LABEL]: method },
           networks: parts.networks.hostNetworks(),
         }),
       identity: () => identity.readTls(),
@@ -467,9 +464,7 @@ export class Swarmd {
         identity: () => identity.readTls(),
         log: this.#log,
       }),
-      upgradeRequested: () => {
-        upgrade.trigger();
-      },
+      upgradeRequested: () => upgrade?.trigger(),
     });
     return this.#worker;
   }

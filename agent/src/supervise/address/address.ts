@@ -1,15 +1,7 @@
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 
-import {
-  SwarmError,
-  defined,
-  formatHostPort,
-  formatIp,
-  parseHostPort,
-  parseIp,
-  type HostPort,
-} from '@skep/kernel';
+import { SwarmError, defined, formatHostPort, formatIp, parseHostPort, parseIp, unwrap } from '@skep/kernel';
 
 const MANAGER_PORT = 2377;
 
@@ -42,14 +34,6 @@ function preferIpv4(addresses: readonly HostAddress[]): readonly HostAddress[] {
   return ipv4.length > 0 ? ipv4 : addresses;
 }
 
-function mustParseHostPort(text: string): HostPort {
-  const result = parseHostPort(text);
-  if (!result.ok) {
-    throw result.error;
-  }
-  return result.value;
-}
-
 /** Normalizes an IP address, because addresses are compared as strings. */
 function canonicalIp(host: string): string {
   const address = parseIp(host);
@@ -72,7 +56,7 @@ export function resolveAddress(
   }
   // Interface names can contain characters that are invalid in an address (`eth0@if3`, `eth0.100`).
   const matching = preferIpv4(addresses.filter(({ iface }) => iface === input));
-  const host = matching.length > 0 ? input : mustParseHostPort(input).host;
+  const host = matching.length > 0 ? input : unwrap(parseHostPort(input)).host;
   if (isIP(host) !== 0) {
     const ip = canonicalIp(host);
     if (ip === '0.0.0.0' || ip === '::') {
@@ -125,13 +109,13 @@ function addressOfInterface(name: string, addresses: readonly HostAddress[], fla
 
 /** Returns `host:port` of a manager. The port defaults to 2377. @throws SwarmError `invalid_argument`. */
 export function managerAddress(text: string): string {
-  const { host, port = MANAGER_PORT } = mustParseHostPort(text);
+  const { host, port = MANAGER_PORT } = unwrap(parseHostPort(text));
   return formatHostPort(host, port);
 }
 
 /** Returns a listen address that covers `advertised`: for IPv6, the IPv4 wildcard becomes the dual-stack one. */
 export function listenFor(advertised: string, listen: string): string {
-  const { host, port } = mustParseHostPort(listen);
+  const { host, port } = unwrap(parseHostPort(listen));
   return isIP(advertised) === 6 && host === '0.0.0.0' && port !== undefined
     ? formatHostPort('::', port)
     : listen;
@@ -206,7 +190,7 @@ export function dataPathFor(
 
 /** Accepts an interface name, an IP address or a hostname, with an optional port. */
 function listenAddress(text: string): string {
-  const { host, port = MANAGER_PORT } = mustParseHostPort(text);
+  const { host, port = MANAGER_PORT } = unwrap(parseHostPort(text));
   const isInterface = isIP(host) === 0 && hostAddresses().some(({ iface }) => iface === host);
   return formatHostPort(
     isInterface ? addressOfInterface(host, hostAddresses(), '--listen-addr') : host,

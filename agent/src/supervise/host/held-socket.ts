@@ -1,10 +1,11 @@
 import { once } from 'node:events';
-import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:net';
 
 import { close } from '@skep/io/libc/file';
 import { pidfdGetfd, pidfdOpen } from '@skep/io/libc/process';
 
+import { readFileOrEmpty } from '../../process/optional-files.ts';
 import { reapLater, startProgram } from '../../process/posix-spawn.ts';
 import {
   formatRecord,
@@ -71,9 +72,7 @@ export class HeldSocket {
 
   /** Returns the holder's process record and the inode of its socket. */
   #readRecord(): readonly [string, string] {
-    const [process = '', inode = ''] = existsSync(this.#recordPath)
-      ? readFileSync(this.#recordPath, 'utf8').split('\n')
-      : [];
+    const [process = '', inode = ''] = readFileOrEmpty(this.#recordPath).split('\n');
     return [process, inode];
   }
 

@@ -1,6 +1,8 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 
 import { parseProcStat } from '@skep/kernel';
+
+import { readFileOrEmpty } from '../../process/optional-files.ts';
 
 /** Identifies a process by PID and start time, which guards against PID reuse. */
 export interface ProcessRecord {
@@ -33,4 +35,15 @@ export function formatRecord({ pid, startTicks }: ProcessRecord): string {
 export function parseRecord(text: string): ProcessRecord | undefined {
   const match = /^(\d+) (\d+)\s*$/.exec(text);
   return match === null ? undefined : { pid: Number(match[1]), startTicks: match[2] ?? '' };
+}
+
+/** Returns the process in a PID file, or undefined if there is no such file or the process has exited. */
+export function readPidFile(path: string): ProcessRecord | undefined {
+  const record = parseRecord(readFileOrEmpty(path));
+  return record !== undefined && isProcessAlive(record) ? record : undefined;
+}
+
+export function writePidFile(path: string, record: ProcessRecord): void {
+  writeFileSync(`${path}.new`, formatRecord(record));
+  renameSync(`${path}.new`, path);
 }

@@ -28,22 +28,19 @@ export function ensureServiceUser(name: string, purpose: string): ServiceUser {
     '/usr/sbin/nologin',
     name,
   ]);
+  // Several swarmds may start at once, so the user can exist even if useradd failed.
+  const created = findUser(name);
+  if (created !== undefined) {
+    return created;
+  }
   if (error !== undefined) {
-    const raced = findUser(name); // Several swarmds may start at once.
-    if (raced !== undefined) {
-      return raced;
-    }
     throw new SwarmError(
       'failed_precondition',
       `failed to create user ${name} ${purpose}: ${errorMessage(error)}`,
       { cause: error },
     );
   }
-  const created = findUser(name);
-  if (created === undefined) {
-    throw new SwarmError('failed_precondition', `user ${name} was created, but is not in /etc/passwd`);
-  }
-  return created;
+  throw new SwarmError('failed_precondition', `user ${name} was created, but is not in /etc/passwd`);
 }
 
 function findUser(name: string): ServiceUser | undefined {

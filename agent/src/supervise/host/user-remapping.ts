@@ -1,5 +1,5 @@
 import { runSync } from '@skep/io/process';
-import { SwarmError, errorMessage } from '@skep/kernel';
+import { SwarmError, errorMessage, unwrap } from '@skep/kernel';
 import type { IdMap } from '@skep/oci';
 
 import {
@@ -20,11 +20,7 @@ export function readUserRemapping(flag: string): IdMap {
   if (flag === 'default') {
     ensureDefaultUser();
   }
-  const resolved = resolveIdMap(flag, readAccountFiles());
-  if (!resolved.ok) {
-    throw resolved.error;
-  }
-  return resolved.value;
+  return unwrap(resolveIdMap(flag, readAccountFiles()));
 }
 
 function readAccountFiles(): AccountFiles {

@@ -1,16 +1,8 @@
-import { statSync } from 'node:fs';
+import { statSync, type Stats } from 'node:fs';
 import { dirname } from 'node:path';
 
-export interface DirectoryPermissions {
-  readonly uid: number;
-  readonly gid: number;
-  readonly mode: number;
-}
-
-export interface UserIds {
-  readonly uid: number;
-  readonly gid: number;
-}
+export type DirectoryPermissions = Pick<Stats, 'uid' | 'gid' | 'mode'>;
+type UserIds = Pick<Stats, 'uid' | 'gid'>;
 
 /** Returns the first directory along `path` that `user` cannot traverse, if any. */
 export function findInaccessibleDirectory(

@@ -11,15 +11,15 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import type { Logger } from 'pino';
 
 import { isDiskFull } from '@skep/io/fs';
 import { runChecked, spawn } from '@skep/io/process';
-import { SwarmError, defined, shellQuote } from '@skep/kernel';
+import { SwarmError, shellQuote } from '@skep/kernel';
 
 import { readFileOrEmpty } from '../../process/optional-files.ts';
+import { pollUntil } from '../../process/poll.ts';
 import { SEMI_SPACE_FLAG } from '../heap/heap-flags.ts';
 import { recordProcess, type ProcessRecord } from '../host/process-record.ts';
 import type { ServiceUser } from '../host/service-user.ts';
@@ -116,22 +116,16 @@ function programRoot(program: string): string {
   return dirname(dirname(dirname(dirname(program))));
 }
 
-type Inherited = 'TZ' | 'LANG' | 'SSL_CERT_FILE' | 'SSL_CERT_DIR' | 'NODE_EXTRA_CA_CERTS';
+const INHERITED_VARIABLES = ['TZ', 'LANG', 'SSL_CERT_FILE', 'SSL_CERT_DIR', 'NODE_EXTRA_CA_CERTS'];
 
 /** Returns the minimal environment of the manager. */
 function managerEnvironment(): Record<string, string> {
-  const { PATH, TZ, LANG, SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS } = process.env;
+  const inherited = Object.entries(process.env).filter(([name]) => INHERITED_VARIABLES.includes(name));
   return {
-    PATH: PATH ?? '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+    PATH: process.env['PATH'] ?? '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
     NODE_ENV: 'production',
     NODE_OPTIONS: SEMI_SPACE_FLAG,
-    ...defined<Partial<Record<Inherited, string>>>({
-      TZ,
-      LANG,
-      SSL_CERT_FILE,
-      SSL_CERT_DIR,
-      NODE_EXTRA_CA_CERTS,
-    }),
+    ...Object.fromEntries(inherited),
   };
 }
 
@@ -169,7 +163,8 @@ export class UnitLauncher implements ManagerLauncher {
       // Restart, because a manager that swarmd has no record of may be running with other flags.
       await run('systemctl', ['restart', this.#unit]);
       const pid = Number(await this.#property('MainPID'));
-      await waitForProgram(pid);
+      // Wait until the shell has read its script and executed the program.
+      await pollUntil(() => processName(pid) !== 'sh', { timeoutMs: SCRIPT_TIMEOUT_MS, intervalMs: 2 });
       return recordProcess(pid);
     } catch (error) {
       this.#failure = reasonOf(error);
@@ -202,14 +197,6 @@ export class UnitLauncher implements ManagerLauncher {
     } catch (error) {
       return `cannot read its journal: ${reasonOf(error)}`;
     }
-  }
-}
-
-/** Waits until the shell has read its script and executed the program. */
-async function waitForProgram(pid: number): Promise<void> {
-  const deadlineMs = performance.now() + SCRIPT_TIMEOUT_MS;
-  while (processName(pid) === 'sh' && performance.now() < deadlineMs) {
-    await delay(2);
   }
 }
 

@@ -1,4 +1,4 @@
-import { chownSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chownSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -7,8 +7,9 @@ import type { Logger } from 'pino';
 
 import { SwarmError, backoffMs } from '@skep/kernel';
 
+import type { AgentConfig } from '../../config.ts';
 import { listenFor } from '../address/address.ts';
-import { formatRecord, isProcessAlive, parseRecord, type ProcessRecord } from '../host/process-record.ts';
+import { isProcessAlive, readPidFile, writePidFile, type ProcessRecord } from '../host/process-record.ts';
 import type { ServiceUser } from '../host/service-user.ts';
 import { findInaccessibleDirectory } from './directory-access.ts';
 import { installedBuild, readBuild, writeBuild, type ManagerBuild } from './manager-build.ts';
@@ -24,19 +25,16 @@ export type ManagerOrigin =
   | { readonly kind: 'join'; readonly managers: readonly string[] }
   | { readonly kind: 'run' };
 
-export interface ManagerProcessOptions {
-  readonly dataRoot: string;
-  readonly runRoot: string;
-  readonly hostname: string;
+type ManagerSettings = Pick<
+  AgentConfig,
+  'dataRoot' | 'runRoot' | 'hostname' | 'consoleDir' | 'apiAddr' | 'databaseUrl' | 'hasDatabase' | 'logLevel'
+>;
+
+export interface ManagerProcessOptions extends ManagerSettings {
   readonly program: string;
   /** The installed version. */
   readonly version: string;
   readonly launcher: ManagerLauncher;
-  readonly consoleDir: string | undefined;
-  readonly apiAddr: string;
-  readonly databaseUrl: string | undefined;
-  readonly hasDatabase: boolean;
-  readonly logLevel: string;
   readonly user: ServiceUser;
   readonly log: Logger;
 }
@@ -206,7 +204,7 @@ export class ManagerProcess {
 
   async stop(): Promise<void> {
     this.#desired = undefined;
-    const record = (await this.#launching) ?? this.#record ?? this.#adopt();
+    const record = (await this.#launching) ?? this.#record ?? readPidFile(this.#pidFile);
     if (record !== undefined) {
       await this.#terminate(record);
     }
@@ -242,15 +240,10 @@ export class ManagerProcess {
     }
   }
 
-  #adopt(): ProcessRecord | undefined {
-    const record = existsSync(this.#pidFile) ? parseRecord(readFileSync(this.#pidFile, 'utf8')) : undefined;
-    return record !== undefined && isProcessAlive(record) ? record : undefined;
-  }
-
   async #supervise(): Promise<void> {
     let delayMs = RESTART_DELAY_MIN_MS;
     while (this.#desired !== undefined) {
-      const adopted = this.#adopt();
+      const adopted = readPidFile(this.#pidFile);
       const startedMs = performance.now();
       this.#record = adopted ?? (await this.#launch(this.#desired));
       const { pid } = this.#record;
@@ -304,8 +297,7 @@ export class ManagerProcess {
       environment: databaseUrl === undefined ? {} : { DATABASE_URL: databaseUrl },
       flags: (within) => this.#flags(addresses, origin, within),
     });
-    writeFileSync(`${this.#pidFile}.new`, formatRecord(record));
-    renameSync(`${this.#pidFile}.new`, this.#pidFile);
+    writePidFile(this.#pidFile, record);
     // An upgrade may have replaced the program since swarmd started.
     this.#installed = installedBuild(program, version);
     writeBuild(this.#buildFile, this.#installed, record);

@@ -15,6 +15,13 @@ export const MEMBERSHIP_ERRORS = {
     ),
   notLocked: () => dockerError('swarm is not locked', 409),
   locked: () => dockerError(SWARM_MESSAGES.locked, 503),
+  joinTimeout: () =>
+    new SwarmError(
+      'deadline_exceeded',
+      'Timeout was reached before node joined. The attempt to join the swarm will continue in the background. ' +
+        'Use the "docker info" command to see the current swarm status of your node.',
+    ),
+  managerLeaving: (managers: number) => dockerError(leaveWarning(managers), 503),
 };
 
 /** Returns Swarm's error message for a manager that tries to leave without `--force`. */

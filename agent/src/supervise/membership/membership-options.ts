@@ -1,10 +1,9 @@
 import type { Logger } from 'pino';
 
-import type { NodeRole } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 
-import type { IdentityStore, MembershipState } from '../../cluster/identity-store.ts';
-import type { Welcome } from '../../worker/session/session-client.ts';
+import type { IdentityStore } from '../../cluster/identity-store.ts';
+import type { WorkerOptions } from '../../worker/worker-options.ts';
 import type { Worker } from '../../worker/worker.ts';
 import type { AnnouncementTargets } from '../address/address-announcer.ts';
 import type { ManagerProcess } from '../manager/manager-process.ts';
@@ -28,12 +27,10 @@ export interface MembershipOptions {
   readonly log: Logger;
 }
 
-export interface WorkerCallbacks {
-  readonly state: () => MembershipState;
-  readonly welcomed: (welcome: Welcome) => void;
-  readonly managersChanged: (managers: readonly ManagerAddress[]) => void;
+export interface WorkerCallbacks extends Pick<
+  WorkerOptions,
+  'state' | 'welcomed' | 'managersChanged' | 'roleRequested' | 'removed'
+> {
   /** A manager has announced a new address. Returns whether it is used. */
   readonly managerMoved: (manager: ManagerAddress) => boolean;
-  readonly roleRequested: (role: NodeRole) => void;
-  readonly removed: () => void;
 }

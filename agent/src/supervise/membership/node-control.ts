@@ -1,5 +1,7 @@
 import type { Readable } from 'node:stream';
 
+import type { AddressOptions } from '../address/address.ts';
+
 /** Docker's `LocalNodeState`. */
 export type LocalNodeState = 'inactive' | 'pending' | 'active' | 'error' | 'locked';
 
@@ -19,10 +21,7 @@ export interface NodeControlInfo {
   readonly managers: readonly { readonly nodeId: string; readonly addr: string }[];
 }
 
-export interface SwarmInitOptions {
-  readonly listenAddr?: string;
-  readonly advertiseAddr?: string;
-  readonly dataPathAddr?: string;
+export interface SwarmInitOptions extends AddressOptions {
   readonly dataPathPort?: number;
   readonly forceNewCluster?: boolean;
   readonly availability?: 'active' | 'pause' | 'drain';
@@ -36,10 +35,7 @@ export interface BackupSource {
   readonly passphrase: string;
 }
 
-export interface SwarmJoinOptions {
-  readonly listenAddr?: string;
-  readonly advertiseAddr?: string;
-  readonly dataPathAddr?: string;
+export interface SwarmJoinOptions extends AddressOptions {
   /** host:port of managers; at least one. */
   readonly remoteAddrs: readonly string[];
   readonly joinToken: string;

@@ -7,14 +7,10 @@ import type { Logger } from 'pino';
 
 import { joinWithToken } from '../../cluster/certificate-client.ts';
 import { generateKeyAndCsr } from '../../cluster/certificate-request.ts';
-import type { IdentityStore, MembershipState } from '../../cluster/identity-store.ts';
+import type { MembershipState } from '../../cluster/identity-store.ts';
+import { pollUntil } from '../../process/poll.ts';
 import type { Worker } from '../../worker/worker.ts';
-import {
-  chooseAddresses,
-  managerAddress,
-  type NodeAddresses,
-  type AddressOptions,
-} from '../address/address.ts';
+import { chooseAddresses, managerAddress } from '../address/address.ts';
 import type { ManagerProcess } from '../manager/manager-process.ts';
 import { postToManager } from '../manager/manager-socket.ts';
 import { AddressChange, withAnnounced, withOwnManager } from './address-change.ts';
@@ -22,7 +18,7 @@ import { bootstrapSettings } from './bootstrap-settings.ts';
 import { CertificateRenewer } from './certificate-renewer.ts';
 import { readIssuedIdentity, waitForIssuedIdentity } from './issued-identity.ts';
 import { formerManagerState, originOf, ownManagerAddress, soleManagerState } from './manager-state.ts';
-import { leaveWarning, MEMBERSHIP_ERRORS } from './membership-errors.ts';
+import { MEMBERSHIP_ERRORS } from './membership-errors.ts';
 import type { MembershipOptions } from './membership-options.ts';
 import type {
   BackupSource,
@@ -33,9 +29,10 @@ import type {
 } from './node-control.ts';
 import { retireRaftLog } from './retire-raft-log.ts';
 import { RoleFollower } from './role-follower.ts';
-import { waitForSession } from './wait-for-session.ts';
 
 const MANAGER_READY_TIMEOUT_MS = 60_000;
+/** Docker's timeout for a join, which continues in the background afterwards. */
+const JOIN_TIMEOUT_MS = 20_000;
 const LEAVE_TIMEOUT_MS = 3_000;
 
 /** Manages the cluster membership of this host: init, join, leave, promotion and demotion, and certificate renewal. */
@@ -143,7 +140,7 @@ export class SwarmMembership implements NodeControl {
   /** Creates a cluster, or restores one from a backup, with this host as its first manager. */
   async #createCluster(options: SwarmInitOptions, backup: BackupSource | undefined): Promise<string> {
     this.#requireManager();
-    const addresses = this.#addresses(options);
+    const addresses = chooseAddresses(options, this.#options);
     const { dataPathAddr } = addresses;
     const state: MembershipState = {
       v: 1,
@@ -187,7 +184,10 @@ export class SwarmMembership implements NodeControl {
   async #forceNewCluster(options: SwarmInitOptions, state: MembershipState): Promise<string> {
     const manager = this.#requireManager();
     const { identity } = this.#options;
-    const next = soleManagerState(state, options.advertiseAddr === undefined ? {} : this.#addresses(options));
+    const next = soleManagerState(
+      state,
+      options.advertiseAddr === undefined ? {} : chooseAddresses(options, this.#options),
+    );
     this.#assertUnlocked();
     await identity.writeState(next);
     this.#state = next;
@@ -195,7 +195,7 @@ export class SwarmMembership implements NodeControl {
     this.#startManager(next);
     await manager.waitReady(MANAGER_READY_TIMEOUT_MS);
     this.#assertUnlocked();
-    await this.#markManagerInitialized(identity);
+    await this.#markManagerInitialized();
     this.#worker?.reconnect();
     await this.#waitConnected();
     this.#log.warn({ nodeId: next.nodeId }, 'this node is now the only manager');
@@ -205,7 +205,7 @@ export class SwarmMembership implements NodeControl {
   async join(options: SwarmJoinOptions): Promise<void> {
     await this.#enterCluster(async () => {
       const addrs = options.remoteAddrs.map(managerAddress);
-      const addresses = this.#addresses(options);
+      const addresses = chooseAddresses(options, this.#options);
       const { hostname, identity } = this.#options;
       await this.#deleteClusterState();
       const { keyPem, csrPem } = generateKeyAndCsr();
@@ -240,14 +240,9 @@ export class SwarmMembership implements NodeControl {
   }
 
   async leave({ force }: { readonly force: boolean }): Promise<void> {
-    const state = this.#state;
-    if (state === undefined) {
-      throw MEMBERSHIP_ERRORS.outside();
-    }
+    const state = this.#current();
     if (state.role === 'manager' && !force) {
-      throw new SwarmError('failed_precondition', leaveWarning(state.managers.length), {
-        details: { dockerStatus: 503 },
-      });
+      throw MEMBERSHIP_ERRORS.managerLeaving(state.managers.length);
     }
     await this.#exclusively(async () => {
       await this.#worker?.leave(LEAVE_TIMEOUT_MS);
@@ -266,7 +261,7 @@ export class SwarmMembership implements NodeControl {
     }
     await postToManager(manager.socketPath, '/unlock', { body: JSON.stringify({ key }) });
     await manager.waitReady(MANAGER_READY_TIMEOUT_MS);
-    await this.#markManagerInitialized(this.#options.identity);
+    await this.#markManagerInitialized();
   }
 
   get #isLocked(): boolean {
@@ -314,11 +309,6 @@ export class SwarmMembership implements NodeControl {
     return manager;
   }
 
-  #addresses(options: AddressOptions): NodeAddresses {
-    const { defaultAdvertiseAddr, defaultDataPathAddr, listenAddr } = this.#options;
-    return chooseAddresses(options, { defaultAdvertiseAddr, defaultDataPathAddr, listenAddr });
-  }
-
   #startManager(state: MembershipState): void {
     this.#requireManager().start(state, originOf(state));
   }
@@ -347,30 +337,32 @@ export class SwarmMembership implements NodeControl {
   }
 
   async #finishJoin(state: MembershipState): Promise<void> {
-    const { identity } = this.#options;
     if (state.role === 'manager') {
       this.#startManager(state);
     }
     await this.#startWorker();
     if (state.role === 'manager') {
       await this.#requireManager().waitReady(MANAGER_READY_TIMEOUT_MS);
-      await this.#markManagerInitialized(identity);
+      await this.#markManagerInitialized();
     }
     await this.#waitConnected();
   }
 
   /** Makes later manager restarts resume from the state on disk. */
-  async #markManagerInitialized(identity: IdentityStore): Promise<void> {
+  async #markManagerInitialized(): Promise<void> {
     this.#options.manager?.markInitialized();
     if (this.#state?.managerOrigin !== undefined) {
       const { managerOrigin: _done, ...rest } = this.#state;
       this.#state = rest;
-      await identity.writeState(rest);
+      await this.#options.identity.writeState(rest);
     }
   }
 
   async #waitConnected(): Promise<void> {
-    await waitForSession(() => this.#worker?.isConnected === true);
+    const isConnected = (): boolean => this.#worker?.isConnected === true;
+    if (!(await pollUntil(isConnected, { timeoutMs: JOIN_TIMEOUT_MS, intervalMs: 10 }))) {
+      throw MEMBERSHIP_ERRORS.joinTimeout();
+    }
   }
 
   async #startWorker(): Promise<void> {
@@ -448,7 +440,7 @@ export class SwarmMembership implements NodeControl {
     await this.#options.identity.writeState(next);
     this.#startManager(next);
     await manager.waitReady(MANAGER_READY_TIMEOUT_MS);
-    await this.#markManagerInitialized(this.#options.identity);
+    await this.#markManagerInitialized();
     this.#log.info({}, 'this node is now a manager');
   }
 

@@ -27,19 +27,8 @@ const SYSTEMD_VARIABLES: readonly string[] = [
 
 /** Reads the systemd variables and removes them from the environment. */
 export function takeHostService(environment: Record<string, string | undefined>, pid: number): HostService {
-  const host = findHostService({ ...environment }, pid);
-  for (const name of SYSTEMD_VARIABLES) {
-    Reflect.deleteProperty(environment, name);
-  }
-  return host;
-}
-
-function findHostService(
-  environment: Readonly<Record<string, string | undefined>>,
-  pid: number,
-): HostService {
   const isService = isMainProcess(environment, pid);
-  return {
+  const host: HostService = {
     service: SystemdNotifier.of(environment, pid),
     sockets: getActivatedSockets(environment, pid),
     managerUnit: isService ? environment['SKEP_MANAGER_UNIT'] : undefined,
@@ -48,4 +37,8 @@ function findHostService(
         ? planCgroupMoves(observeCgroups(), readFileSync('/proc/self/cgroup', 'utf8'), cgroupParent)
         : [],
   };
+  for (const name of SYSTEMD_VARIABLES) {
+    Reflect.deleteProperty(environment, name);
+  }
+  return host;
 }

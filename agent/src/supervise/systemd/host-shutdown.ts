@@ -1,11 +1,12 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { runChecked } from '@skep/io/process';
+import { parseProcStat } from '@skep/kernel';
 
 import type { ContainerApi } from '../../engine/api/container-api.ts';
 import { parseSignal } from '../../engine/state/signals.ts';
+import { pollUntil } from '../../process/poll.ts';
 import { isProcessAlive, recordProcess, type ProcessRecord } from '../host/process-record.ts';
 import type { SystemdNotifier } from './notifier.ts';
 
@@ -77,8 +78,7 @@ export async function listStopTargets(
 }
 
 function parentOf(pid: number): number {
-  const status = readFileSync(`/proc/${String(pid)}/status`, 'utf8');
-  return Number(/^PPid:\s*(\d+)$/m.exec(status)?.[1]);
+  return parseProcStat(readFileSync(`/proc/${String(pid)}/stat`, 'utf8')).parent;
 }
 
 /**
@@ -125,15 +125,8 @@ async function stopContainer(container: StopTarget): Promise<void> {
   rmSync(exitFile, { force: true });
 }
 
-async function exitsWithin(record: ProcessRecord, ms: number): Promise<boolean> {
-  const deadlineMs = performance.now() + ms;
-  while (isProcessAlive(record)) {
-    if (performance.now() >= deadlineMs) {
-      return false;
-    }
-    await delay(POLL_MS);
-  }
-  return true;
+function exitsWithin(record: ProcessRecord, timeoutMs: number): Promise<boolean> {
+  return pollUntil(() => !isProcessAlive(record), { timeoutMs, intervalMs: POLL_MS });
 }
 
 function sendSignal(record: ProcessRecord, signal: number): void {

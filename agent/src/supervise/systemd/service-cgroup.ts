@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 
 import { Mutex } from '@skep/io/concurrency';
-import { errorMessage } from '@skep/kernel';
+import { errorMessage, parseProcStat } from '@skep/kernel';
 
 import { parseMemberships, type CgroupHost } from '../../engine/runtime/cgroup-host.ts';
 
@@ -158,11 +158,8 @@ function ignoreExited(error: NodeJS.ErrnoException): void {
 function readProcessInfo(pid: number): ProcessInfo | undefined {
   try {
     const text = readFileSync(`/proc/${String(pid)}/stat`, 'utf8');
-    const end = text.lastIndexOf(')');
-    return {
-      name: text.slice(text.indexOf('(') + 1, end),
-      parent: Number(text.slice(end + 2).split(' ')[1]),
-    };
+    const name = text.slice(text.indexOf('(') + 1, text.lastIndexOf(')'));
+    return { name, parent: parseProcStat(text).parent };
   } catch {
     return undefined;
   }
