@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { chmod, chown, mkdir, open, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { SecureContextOptions } from 'node:tls';
 
 import { Mutex } from '@skep/io/concurrency';
 import { isDiskFull, isErrno } from '@skep/io/fs';
@@ -34,15 +35,16 @@ export const MembershipState = z.strictObject({
 export type MembershipState = z.infer<typeof MembershipState>;
 
 /** The node certificate, its key and the root CA, in PEM format. */
-export interface NodeTls {
-  readonly certificatePem: string;
-  readonly keyPem: string;
-  readonly caPem: string;
+const TlsFiles = z.strictObject({ certificatePem: z.string(), keyPem: z.string(), caPem: z.string() });
+export type NodeTls = Readonly<z.infer<typeof TlsFiles>>;
+
+/** Returns the options for mutual TLS 1.3 with this identity, as a client or as a server. */
+export function tlsOptionsOf({ certificatePem, keyPem, caPem }: NodeTls): SecureContextOptions {
+  return { ca: caPem, cert: certificatePem, key: keyPem, minVersion: 'TLSv1.3' };
 }
 
 /** Journal that holds all files of a new identity while they are replaced one by one. */
 const NEXT_TLS = 'next-tls.json';
-const NextTls = z.strictObject({ certificatePem: z.string(), keyPem: z.string(), caPem: z.string() });
 
 async function readOptional(path: string): Promise<string | undefined> {
   try {
@@ -191,7 +193,7 @@ export class IdentityStore {
   async finishTls(): Promise<void> {
     const next = await readOptional(join(this.#dir, NEXT_TLS));
     if (next !== undefined) {
-      await this.writeTls(NextTls.parse(JSON.parse(next)));
+      await this.writeTls(TlsFiles.parse(JSON.parse(next)));
     }
   }
 

@@ -7,7 +7,7 @@ import { processTimers } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 import { FRAME_BYTES_MAX, RpcClient, type RpcEndpoint, type RpcSocket } from '@skep/wire';
 
-import type { NodeTls } from './identity-store.ts';
+import { tlsOptionsOf, type NodeTls } from './identity-store.ts';
 
 /** Starts to connect with this node's certificate. The simulator replaces it. */
 export type DialManager = (addr: string, tls: NodeTls, endpoint: RpcEndpoint) => RpcSocket;
@@ -43,10 +43,7 @@ export function managerClient(
 export function managerTlsOptions(tls: NodeTls): ConnectionOptions {
   const own = new X509Certificate(tls.certificatePem).toLegacyObject();
   return {
-    ca: tls.caPem,
-    cert: tls.certificatePem,
-    key: tls.keyPem,
-    minVersion: 'TLSv1.3',
+    ...tlsOptionsOf(tls),
     servername: '',
     checkServerIdentity: (_host, certificate) =>
       certificate.subject.OU === 'swarm-manager' && certificate.subject.O === own.subject.O

@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
-import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 
 import { SwarmError } from '@skep/kernel';
 import type { ImagePeer } from '@skep/oci';
 
-import type { NodeTls } from '../cluster/identity-store.ts';
+import { tlsOptionsOf, type NodeTls } from '../cluster/identity-store.ts';
 
 const NODE_UNITS: readonly unknown[] = ['swarm-manager', 'swarm-worker'];
 
@@ -45,16 +45,10 @@ export function sourceNode(
   own: NodeTls,
   nowMs: () => number,
 ): ImagePeer {
-  const tls: ConnectionOptions = {
-    ca: own.caPem,
-    cert: own.certificatePem,
-    key: own.keyPem,
-    minVersion: 'TLSv1.3',
-  };
   return {
     id: nodeId,
     addr,
-    tls,
+    tls: tlsOptionsOf(own),
     verify: (socket) => verifyPeer(socket, { nodeId, own, nowMs: nowMs() }),
   };
 }

@@ -38,6 +38,12 @@ export type ObtainImage = (
 
 type Options = Pick<PullOptions, 'onProgress' | 'signal'>;
 
+interface LocatedImage {
+  readonly image: string;
+  readonly manifest: string;
+  readonly sources: readonly ImageSource[];
+}
+
 export interface NodeImagesOptions {
   readonly engine: { readonly shared: SharedImages; readonly events: Pick<EventApi, 'subscribe'> };
   /** 0 disables serving images to peers. */
@@ -126,13 +132,13 @@ export class NodeImages implements ClusterImages {
   }
 
   /** Pulls from the source that the leader chooses. */
-  readonly obtain: ObtainImage = (image, pull, options = {}) => this.#obtain(image, { pull, options });
+  readonly obtain: ObtainImage = (image, pull, options = {}) => this.#obtain(image, pull, options);
 
   async pullFromPeers(image: string, options: Options, cause: unknown): Promise<PullResult> {
     const pull = (): Promise<never> =>
       Promise.reject(cause instanceof Error ? cause : new Error(String(cause)));
     try {
-      return await this.#obtain(image, { pull, options, refusal: { cause } });
+      return await this.#obtain(image, pull, options, { cause });
     } catch (error) {
       // Callers of a pull expect the registry's error.
       throw isSwarmError(error, 'not_found') ? cause : error;
@@ -175,13 +181,10 @@ export class NodeImages implements ClusterImages {
 
   async #obtain(
     image: string,
-    how: {
-      readonly pull: () => Promise<PullResult>;
-      readonly options: Options;
-      readonly refusal?: { readonly cause: unknown };
-    },
+    pull: () => Promise<PullResult>,
+    options: Options,
+    registryFailure?: { readonly cause: unknown },
   ): Promise<PullResult> {
-    const { pull, options, refusal: registryFailure } = how;
     const locator = this.#newLocator();
     let hasReportedWait = false;
     try {
@@ -212,7 +215,7 @@ export class NodeImages implements ClusterImages {
       );
     } finally {
       // Report the image before closing the connection releases the pull lease, so that waiting nodes find it.
-      void (this.#reporter?.flushed() ?? Promise.resolve()).then(() => {
+      void this.flushed().then(() => {
         locator.close();
       });
     }
@@ -240,7 +243,7 @@ export class NodeImages implements ClusterImages {
   }
 
   async #fetch(
-    image: { readonly image: string; readonly manifest: string; readonly sources: readonly ImageSource[] },
+    image: LocatedImage,
     options: Options & { readonly failed?: (nodeId: string) => void },
   ): Promise<PullResult> {
     const { engine, log, nowMs } = this.#options;
@@ -253,15 +256,7 @@ export class NodeImages implements ClusterImages {
     return fetched;
   }
 
-  async #withSourceNodes({
-    image,
-    manifest,
-    sources,
-  }: {
-    readonly image: string;
-    readonly manifest: string;
-    readonly sources: readonly ImageSource[];
-  }): Promise<ImageAtNodes> {
+  async #withSourceNodes({ image, manifest, sources }: LocatedImage): Promise<ImageAtNodes> {
     const { identity, nowMs } = this.#options;
     const tls = await identity();
     return { reference: image, manifest, nodes: sources.map((source) => sourceNode(source, tls, nowMs)) };

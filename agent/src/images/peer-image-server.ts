@@ -9,7 +9,7 @@ import type { Logger } from 'pino';
 import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
 import { REGISTRY_NAMES_HEADER } from '@skep/oci';
 
-import type { NodeTls } from '../cluster/identity-store.ts';
+import { tlsOptionsOf, type NodeTls } from '../cluster/identity-store.ts';
 import type { LocalBlob, SharedImages } from '../engine/api/shared-images.ts';
 import { BandwidthLimiter } from './bandwidth-limiter.ts';
 import { parseBlobRequest, parseRange, type BlobRequest, type ByteRange } from './blob-request.ts';
@@ -57,7 +57,6 @@ export class PeerImageServer {
     this.#limiter = new BandwidthLimiter(options.bytesPerSecond, options.timers, options.nowMs);
     this.#server = createServer({
       ...tlsOptionsOf(tls),
-      minVersion: 'TLSv1.3',
       requestCert: true,
       rejectUnauthorized: true,
       handshakeTimeout: REQUEST_MAX_MS,
@@ -89,16 +88,12 @@ export class PeerImageServer {
   setCertificate(tls: NodeTls): void {
     if (tls.certificatePem !== this.#tls.certificatePem || tls.caPem !== this.#tls.caPem) {
       this.#tls = tls;
-      this.#server.setSecureContext({ ...tlsOptionsOf(tls), minVersion: 'TLSv1.3' });
+      this.#server.setSecureContext(tlsOptionsOf(tls));
     }
   }
 
   async close(): Promise<void> {
-    const closed = new Promise<void>((resolve) => {
-      this.#server.close(() => {
-        resolve();
-      });
-    });
+    const closed = new Promise((resolve) => this.#server.close(resolve));
     this.#server.closeAllConnections();
     await closed;
   }
@@ -220,14 +215,6 @@ function writeAndFlush(response: ServerResponse, bytes: Buffer): Promise<void> {
       }
     });
   });
-}
-
-function tlsOptionsOf({ certificatePem: cert, keyPem: key, caPem: ca }: NodeTls): {
-  readonly cert: string;
-  readonly key: string;
-  readonly ca: string;
-} {
-  return { cert, key, ca };
 }
 
 function headersOf(digest: string, { mediaType, registryNames = [] }: LocalBlob): Record<string, string> {

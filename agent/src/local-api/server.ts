@@ -112,7 +112,12 @@ export class LocalApiServer {
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const path = (request.url ?? '').split('?')[0] ?? '';
     if (path.startsWith('/local/v1/')) {
-      await this.#handleLocal(`${request.method ?? ''} ${path.slice('/local/v1'.length)}`, request, response);
+      const body = await this.#handleLocal(
+        `${request.method ?? ''} ${path.slice('/local/v1'.length)}`,
+        request,
+      );
+      response.writeHead(200, { 'content-type': 'application/json' });
+      response.end(JSON.stringify(body));
       return;
     }
     const { isManager } = await this.#options.node.info();
@@ -132,48 +137,42 @@ export class LocalApiServer {
     }
   }
 
-  async #handleLocal(route: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  /** Returns the body of the response. */
+  async #handleLocal(route: string, request: IncomingMessage): Promise<unknown> {
     await assertTokenMayUseHost(route, request.headers.authorization, this.#options.managerSocket);
     const { node, log } = this.#options;
     switch (route) {
       case 'GET /info':
-        sendJson(response, await this.#info());
-        return;
+        return this.#info();
       case 'POST /init': {
         const nodeId = await node.init(await readBody(request, InitRequest));
         log.info({ nodeId }, 'cluster created');
-        sendJson(response, { nodeId });
-        return;
+        return { nodeId };
       }
       case 'POST /restore': {
         const { options, passphrase } = parseRestoreRequest(request);
         const nodeId = await node.restore(options, { file: request, passphrase });
         log.info({ nodeId }, 'cluster restored');
-        sendJson(response, { nodeId });
-        return;
+        return { nodeId };
       }
       case 'POST /join': {
         const { token, ...join } = await readBody(request, JoinRequest);
         await node.join({ ...join, joinToken: token });
-        sendJson(response, await this.#info());
-        return;
+        return this.#info();
       }
       case 'POST /leave': {
         const { force = false } = await readBody(request, LeaveRequest);
         await node.leave({ force });
-        sendJson(response, await this.#info());
-        return;
+        return this.#info();
       }
       case 'POST /unlock': {
         const { key = '' } = await readBody(request, UnlockRequest);
         await node.unlock(key);
-        sendJson(response, await this.#info());
-        return;
+        return this.#info();
       }
       case 'POST /purge':
         await this.#purge();
-        sendJson(response, {});
-        return;
+        return {};
       default:
         throw new SwarmError('not_found', `unknown API route: ${route}`);
     }
@@ -209,9 +208,4 @@ export class LocalApiServer {
       networkProblems: this.#options.networkProblems?.(),
     };
   }
-}
-
-function sendJson(response: ServerResponse, body: unknown): void {
-  response.writeHead(200, { 'content-type': 'application/json' });
-  response.end(JSON.stringify(body));
 }
