@@ -28,7 +28,7 @@ export class ImageReporter {
   #hasChanged = false;
   #intervalMs = INTERVAL_MS.min;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
-  #waiters: (() => void)[] = [];
+  readonly #waiters: (() => void)[] = [];
 
   constructor(ports: ImageReporterPorts) {
     this.#ports = ports;
@@ -80,10 +80,7 @@ export class ImageReporter {
 
   #settle(): void {
     this.#hasChanged = false;
-    this.#waiters.forEach((resolve) => {
-      resolve();
-    });
-    this.#waiters = [];
+    this.#waiters.splice(0).forEach((resolve) => resolve());
   }
 
   #report(): void {

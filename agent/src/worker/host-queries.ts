@@ -25,6 +25,8 @@ import { tryCredentials } from './pull/try-credentials.ts';
 
 type Engine = Pick<EngineApi, 'containers' | 'images' | 'volumes'>;
 
+type RequestOf<Name> = Extract<HostRequest, { readonly ask: Name }>;
+
 /** Slightly below the manager's timeout for a query. */
 const MEASURE_MS = 15_000;
 
@@ -159,17 +161,13 @@ export class HostQueryHandler {
     return id;
   }
 
-  #pull({
-    image,
-    logins,
-    tag,
-  }: Extract<HostRequest, { readonly ask: 'pullImage' }>): Promise<HostResponse<'pullImage'>> {
+  #pull({ image, logins, tag }: RequestOf<'pullImage'>): Promise<HostResponse<'pullImage'>> {
     const { images } = this.#engine;
-    const naming: Tagging | undefined =
+    const tagging: Tagging | undefined =
       tag === undefined
         ? undefined
         : { tag, ensure: (fetch) => ensureTaggedImage(images, { image, tag, fetch }) };
-    return this.#pulls.follow(image, logins.map(defined), naming);
+    return this.#pulls.follow(image, logins.map(defined), tagging);
   }
 
   async #probes(container: string): Promise<HostResponse<'probes'>> {
@@ -181,7 +179,7 @@ export class HostQueryHandler {
     image,
     logins,
     isLocalOnly,
-  }: Extract<HostRequest, { readonly ask: 'imageVolumes' }>): Promise<HostResponse<'imageVolumes'>> {
+  }: RequestOf<'imageVolumes'>): Promise<HostResponse<'imageVolumes'>> {
     const { images } = this.#engine;
     const paths =
       isLocalOnly === true || (await images.has(image))
@@ -216,7 +214,7 @@ export class HostQueryHandler {
       });
       await resolvesWithin(this.#measuring, MEASURE_MS);
     }
-    return found.map((volume) => toHostVolume(volume, { users, measured: this.#sizes.get(volume.name) }));
+    return found.map((volume) => toHostVolume(volume, users, this.#sizes.get(volume.name)));
   }
 
   async #measureAll(volumes: readonly VolumeDetails[]): Promise<void> {
@@ -312,10 +310,8 @@ function toHostImage(
 
 function toHostVolume(
   volume: VolumeDetails,
-  {
-    users,
-    measured,
-  }: { readonly users: ReadonlyMap<string, ContainerReference>; readonly measured?: Measured | undefined },
+  users: ReadonlyMap<string, ContainerReference>,
+  measured: Measured | undefined,
 ): HostVolume {
   const { name, driver, createdAtMs, labels, options, isAnonymous } = volume;
   return defined({

@@ -4,7 +4,12 @@ import { limitConcurrency } from '@skep/io/concurrency';
 import { processTimers } from '@skep/io/timers';
 import { defined, errorMessage, hostOf } from '@skep/kernel';
 import { compareTaskStates, isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
-import { SESSION_PROTOCOL_VERSION, type Assignments, type ManagerMessage } from '@skep/wire';
+import {
+  SESSION_PROTOCOL_VERSION,
+  type AgentMessage,
+  type Assignments,
+  type ManagerMessage,
+} from '@skep/wire';
 
 import { dialManager, managerClient } from '../cluster/manager-client.ts';
 import { TASK_ID_LABEL } from '../cluster/task-label.ts';
@@ -59,13 +64,14 @@ export class Worker {
   #description: NodeDescription | undefined;
   #unsubscribe: () => void = () => undefined;
   #onLeft: (() => void) | undefined;
+  readonly #send = (message: AgentMessage): boolean => this.#session.send(message);
 
   constructor(options: WorkerOptions) {
     this.#options = options;
     this.#log = options.log;
     this.#runtime = options.runtime ?? processRuntime;
     const { timers } = this.#runtime;
-    this.#reporter = new StatusReporter(options.store, (message) => this.#session.send(message), timers);
+    this.#reporter = new StatusReporter(options.store, this.#send, timers);
     this.#network = new NetworkFollower(options.networks, options.log, timers, options.dataPath);
     options.networks.watchPortConflicts?.((held) => {
       options.conditions?.set('portConflict', portConflictParams(held));
@@ -74,9 +80,7 @@ export class Worker {
       engine: options.engine,
       log: options.log,
       containerOf: (taskId) => this.#runners.get(taskId)?.containerId,
-      send: (message) => {
-        this.#session.send(message);
-      },
+      send: this.#send,
       isConnected: () => this.#session.isOpen,
       timers,
       store: options.store,
@@ -94,9 +98,7 @@ export class Worker {
       engine: options.engine,
       log: options.log,
       containers: () => [...this.#runners].map(([taskId, { containerId }]) => ({ taskId, containerId })),
-      send: (message) => {
-        this.#session.send(message);
-      },
+      send: this.#send,
       random: () => this.#runtime.random(),
       timers,
     });
@@ -146,12 +148,8 @@ export class Worker {
     this.#runners.forEach((runner) => {
       runner.reconcile();
     });
-    this.#options.volumes?.start((message) => {
-      this.#session.send(message);
-    });
-    this.#options.images?.start((message) => {
-      this.#session.send(message);
-    });
+    this.#options.volumes?.start(this.#send);
+    this.#options.images?.start(this.#send);
     this.#session.start();
   }
 
@@ -313,10 +311,10 @@ export class Worker {
       opened: (welcome) => {
         this.#options.welcomed(welcome);
         this.#options.conditions?.set('cloned', undefined);
-        this.#options.conditions?.connected(welcome.level ?? 0, (report) => this.#session.send(report));
+        this.#options.conditions?.connected(welcome.level ?? 0, this.#send);
         // Before the task statuses: the leader must know where data is before it replaces a task.
         this.#options.volumes?.connected(welcome.level ?? 0);
-        this.#options.dataPath?.connected(welcome.level ?? 0, (report) => this.#session.send(report));
+        this.#options.dataPath?.connected(welcome.level ?? 0, this.#send);
         this.#reporter.connected();
         this.#streams.connected(welcome.level ?? 0);
         this.#options.images?.connected(welcome.level ?? 0);

@@ -199,19 +199,14 @@ export function defaultRouteLines(change: {
   readonly networks: readonly JoinableNetwork[];
 }): readonly (readonly [family: IpFamily, lines: readonly string[]])[] {
   const { before, gateways, attachments, networks } = change;
-  const lines: Record<IpFamily, string[]> = { 4: [], 6: [] };
-  for (const family of [4, 6] as const) {
+  return ([4, 6] as const).flatMap((family) => {
     const key = `ipv${family}` as const;
     const next = attachments.find(({ networkId }) => networkId === gateways[key]);
-    if (next !== undefined && before[key] !== gateways[key]) {
-      const gateway = gatewayFor(
-        findNetwork(networks, next.networkId),
-        family === 4 ? next.address : next.ipv6?.address,
-      );
-      lines[family].push(...(gateway === undefined ? [] : [defaultRouteLine(gateway, next.interfaceName)]));
+    if (next === undefined || before[key] === gateways[key]) {
+      return [];
     }
-  }
-  return ([4, 6] as const).flatMap((family) =>
-    lines[family].length === 0 ? [] : [[family, lines[family]] as const],
-  );
+    const address = family === 4 ? next.address : next.ipv6?.address;
+    const gateway = gatewayFor(findNetwork(networks, next.networkId), address);
+    return gateway === undefined ? [] : [[family, [defaultRouteLine(gateway, next.interfaceName)]] as const];
+  });
 }

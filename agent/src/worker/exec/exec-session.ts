@@ -37,7 +37,7 @@ export class ExecSession implements ExecSessionInfo {
   #attached: OpenStream | undefined;
   #exitCode: number | undefined;
   #endReason: ExecEnded['why'] = 'exit';
-  #waiters: (() => void)[] = [];
+  readonly #waiters: (() => void)[] = [];
 
   constructor(options: ExecSessionOptions) {
     this.#options = options;
@@ -170,10 +170,6 @@ export class ExecSession implements ExecSessionInfo {
   }
 
   #notify(): void {
-    const waiters = this.#waiters;
-    this.#waiters = [];
-    waiters.forEach((wake) => {
-      wake();
-    });
+    this.#waiters.splice(0).forEach((wake) => wake());
   }
 }

@@ -1,8 +1,9 @@
-import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
+import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import { imageRepositoryOf } from '@skep/model';
 import type { PullCredentials, RpcRequest } from '@skep/wire';
 
 import type { ImageApi, PullResult } from '../../engine/api/image-api.ts';
+import { isAuthError } from './try-credentials.ts';
 
 /** Returns the next credentials for a pull, or undefined if none are left. */
 export type GetPullCredentials = (
@@ -72,18 +73,14 @@ export async function pullAuthenticated(
   if (pulled !== undefined) {
     return pulled;
   }
-  throw toAuthError(denial, image, { hasRefused: refused.length > 0, asked: result });
-}
-
-function isAuthError(error: unknown): error is SwarmError {
-  return isSwarmError(error, 'unauthenticated') || isSwarmError(error, 'permission_denied');
+  throw toAuthError(denial, image, { hasRefused: refused.length > 0, result });
 }
 
 /** Registries do not distinguish a missing image from a private one, so the message covers both. */
 function toAuthError(
   cause: unknown,
   { reference, serviceName }: NeededImage,
-  { hasRefused, asked: result }: { readonly hasRefused: boolean; readonly asked: CredentialsResult },
+  { hasRefused, result }: { readonly hasRefused: boolean; readonly result: CredentialsResult },
 ): SwarmError {
   const { registry } = imageRepositoryOf(reference);
   if ('failure' in result) {

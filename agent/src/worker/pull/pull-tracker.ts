@@ -63,7 +63,7 @@ export class PullTracker {
   ): Promise<PullStatus> {
     this.#evictExpired();
     const key = tagging === undefined ? image : `${image} ${tagging.tag}`;
-    const pull = this.#pulls.get(key) ?? this.#start(key, { image, logins, naming: tagging });
+    const pull = this.#pulls.get(key) ?? this.#start(key, image, logins, tagging);
     const hasEnded = await resolvesWithin(Promise.allSettled([pull.done]), this.#pollTimeoutMs);
     if (!hasEnded) {
       return { isDone: false, status: pull.status, ...bytesOf(pull.layers.values()) };
@@ -73,18 +73,7 @@ export class PullTracker {
     return { isDone: true, status: pull.status };
   }
 
-  #start(
-    key: string,
-    {
-      image,
-      logins,
-      naming: tagging,
-    }: {
-      readonly image: string;
-      readonly logins: readonly RegistryCredentials[];
-      readonly naming: Tagging | undefined;
-    },
-  ): Pull {
+  #start(key: string, image: string, logins: readonly RegistryCredentials[], tagging?: Tagging): Pull {
     if (this.#pulls.size >= PULLS_MAX) {
       throw new SwarmError(
         'resource_exhausted',

@@ -1,4 +1,4 @@
-import { isSwarmError } from '@skep/kernel';
+import { isSwarmError, type SwarmError } from '@skep/kernel';
 
 import type { RegistryCredentials } from '../../engine/api/image-api.ts';
 
@@ -11,10 +11,14 @@ export async function tryCredentials<T>(
     try {
       return await request({ credentials });
     } catch (error) {
-      if (!isSwarmError(error, 'unauthenticated') && !isSwarmError(error, 'permission_denied')) {
+      if (!isAuthError(error)) {
         throw error;
       }
     }
   }
   return request({});
+}
+
+export function isAuthError(error: unknown): error is SwarmError {
+  return isSwarmError(error, 'unauthenticated') || isSwarmError(error, 'permission_denied');
 }

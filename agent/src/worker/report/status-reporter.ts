@@ -3,6 +3,8 @@ import type { Timers } from '@skep/kernel';
 import type { TaskStatus } from '@skep/model';
 import type { AgentMessage } from '@skep/wire';
 
+import type { WorkerStore } from '../state/worker-store.ts';
+
 /** States that are sent immediately, because the orchestrator waits for them. */
 const URGENT: ReadonlySet<string> = new Set(['running', 'complete', 'shutdown', 'failed', 'rejected']);
 /**
@@ -15,10 +17,7 @@ const UPDATES_MAX = 2_000;
 type StatusMessage = Extract<AgentMessage, { t: 'status' }>;
 
 /** Persists statuses until they are acknowledged. */
-export interface StatusStore {
-  saveStatuses(updates: readonly { readonly taskId: string; readonly status: TaskStatus }[]): void;
-  markAcked(taskIds: readonly string[]): void;
-}
+export type StatusStore = Pick<WorkerStore, 'saveStatuses' | 'markAcked'>;
 
 /**
  * Reports the latest status of each task to the leader, with one batch in flight at a time. Statuses stay on disk until

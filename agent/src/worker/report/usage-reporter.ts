@@ -91,7 +91,7 @@ export class UsageReporter {
     const figures: TaskMetrics[] = [];
     for (const [index, { taskId, containerId }] of this.#ports.containers().slice(0, TASKS_MAX).entries()) {
       if (index > 0 && index % CHUNK_SIZE === 0) {
-        await this.#yield();
+        await sleep(0, { timers: this.#ports.timers });
       }
       const read = containerId === undefined ? undefined : engine.containers.usage(containerId);
       if (read !== undefined) {
@@ -107,9 +107,5 @@ export class UsageReporter {
         tasks: packMetrics(TASK_METRICS, figures),
       });
     }
-  }
-
-  #yield(): Promise<void> {
-    return sleep(0, { timers: this.#ports.timers });
   }
 }

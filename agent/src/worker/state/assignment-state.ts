@@ -40,7 +40,7 @@ export function emptyAssignmentState(): AssignmentState {
   };
 }
 
-function tableOf(state: AssignmentState, kind: AssignmentChange['kind']): Map<string, unknown> {
+export function tableOf(state: AssignmentState, kind: AssignmentChange['kind']): Map<string, unknown> {
   switch (kind) {
     case 'task':
       return state.tasks;

@@ -6,7 +6,7 @@ import { TaskStatus, isTerminalState } from '@skep/model';
 import { AssignmentChange, ExecEnded } from '@skep/wire';
 
 import { StateDatabase, type StateDatabaseOptions, type StateWrite } from '../../process/state-database.ts';
-import { emptyAssignmentState, type AssignmentState } from './assignment-state.ts';
+import { emptyAssignmentState, tableOf, type AssignmentState } from './assignment-state.ts';
 
 const SCHEMA = `
 CREATE TABLE IF NOT EXISTS assignment (kind TEXT NOT NULL, id TEXT NOT NULL, value BLOB NOT NULL, PRIMARY KEY (kind, id)) WITHOUT ROWID;
@@ -32,18 +32,11 @@ export class WorkerStore {
   /** Returns the stored assignments, without rows that fail validation. */
   load(): AssignmentState {
     const state = emptyAssignmentState();
-    const tables: Record<string, Map<string, unknown>> = {
-      task: state.tasks,
-      network: state.networks,
-      peer: state.peers,
-      service: state.services,
-      endpoint: state.endpoints,
-    };
     for (const row of this.#database.read('SELECT kind, id, value FROM assignment')) {
       const { kind, id, value } = row as { kind: string; id: string; value: Uint8Array };
       const change = AssignmentChange.safeParse({ op: 'put', kind, id, value: decodeCbor(value) });
-      if (change.success && change.data.op === 'put') {
-        tables[kind]?.set(id, change.data.value);
+      if (change.success && change.data.op === 'put' && PERSISTED_KINDS.has(kind)) {
+        tableOf(state, change.data.kind).set(id, change.data.value);
       }
     }
     return state;

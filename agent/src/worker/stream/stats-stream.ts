@@ -20,10 +20,8 @@ export async function serveStats(
     const samples = await Promise.all(
       open.taskIds.map(async (taskId) => {
         const containerId = containerOf(taskId);
-        if (containerId === undefined) {
-          return undefined;
-        }
-        const sample = await containers.stats(containerId).catch(() => undefined);
+        const sample =
+          containerId === undefined ? undefined : await containers.stats(containerId).catch(() => undefined);
         if (sample === undefined) {
           return undefined;
         }

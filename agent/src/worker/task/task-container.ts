@@ -23,24 +23,15 @@ import { injectedFilesOf, templateContextOf, type TaskNode, type Payloads } from
 const NS_PER_MS = 1_000_000;
 const NS_PER_SECOND = 1_000_000_000;
 
-function propagationOf(
-  mount: Mount,
-): 'rprivate' | 'private' | 'shared' | 'rshared' | 'slave' | 'rslave' | undefined {
-  const propagation = mount.bind?.propagation;
-  switch (propagation) {
-    case 'private':
-    case 'rprivate':
-    case 'shared':
-    case 'rshared':
-    case 'slave':
-    case 'rslave':
-      return propagation;
-    case undefined:
-    case '':
-      return undefined;
-    default:
-      throw new SwarmError('invalid_argument', `mount ${mount.target}: unknown propagation "${propagation}"`);
+const PROPAGATIONS = ['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'] as const;
+
+function propagationOf({ bind, target }: Mount): (typeof PROPAGATIONS)[number] | undefined {
+  const name = bind?.propagation ?? '';
+  const propagation = PROPAGATIONS.find((each) => each === name);
+  if (propagation === undefined && name !== '') {
+    throw new SwarmError('invalid_argument', `mount ${target}: unknown propagation "${name}"`);
   }
+  return propagation;
 }
 
 function toBindMount(mount: Mount, target: string, source: string | undefined): MountConfig {

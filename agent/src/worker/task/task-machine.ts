@@ -5,7 +5,6 @@ import {
   isTerminalState,
   type ContainerStatus,
   type Task,
-  type TaskReason,
   type TaskState,
   type TaskStatus,
 } from '@skep/model';
@@ -21,6 +20,8 @@ import {
   type TaskFailure,
 } from './task-reason.ts';
 
+export type Health = 'none' | 'starting' | 'healthy' | 'unhealthy';
+
 /** The state of a task's container in the engine. */
 export type ObservedContainer =
   | { readonly kind: 'none' }
@@ -29,7 +30,7 @@ export type ObservedContainer =
       readonly kind: 'running';
       readonly id: string;
       readonly pid: number;
-      readonly health: 'none' | 'starting' | 'healthy' | 'unhealthy';
+      readonly health: Health;
     }
   | {
       readonly kind: 'exited';
@@ -100,14 +101,10 @@ function containerStatusOf(container: ObservedContainer): ContainerStatus | unde
   }
 }
 
-interface StatusParts {
-  readonly state: TaskState;
-  readonly message: string;
-  readonly err?: string;
-  readonly reason?: TaskReason;
-}
-
-function report(snapshot: TaskSnapshot, parts: StatusParts): TaskStep {
+function report(
+  snapshot: TaskSnapshot,
+  parts: Pick<TaskStatus, 'state' | 'message' | 'err' | 'reason'>,
+): TaskStep {
   const container = containerStatusOf(snapshot.container) ?? snapshot.status.container;
   const { hostPorts } = snapshot.status;
   return {
@@ -173,10 +170,7 @@ function stepStarting(snapshot: TaskSnapshot): TaskStep {
  * A task becomes running only after its post_start hooks succeed, regardless of its health. Returns undefined when the
  * hooks no longer determine the step.
  */
-function stepPostStart(
-  snapshot: TaskSnapshot,
-  health: 'none' | 'starting' | 'healthy' | 'unhealthy',
-): TaskStep | undefined {
+function stepPostStart(snapshot: TaskSnapshot, health: Health): TaskStep | undefined {
   const { postStart, isStopping, status } = snapshot;
   switch (postStart) {
     case 'due':
@@ -194,10 +188,7 @@ function stepPostStart(
 
 const hasPostStart = ({ spec }: Task): boolean => (spec.container.hooks?.postStart ?? []).length > 0;
 
-function runningStep(
-  snapshot: TaskSnapshot,
-  health: 'none' | 'starting' | 'healthy' | 'unhealthy',
-): TaskStep {
+function runningStep(snapshot: TaskSnapshot, health: Health): TaskStep {
   if (health === 'unhealthy') {
     return snapshot.isStopping ? WAIT : { kind: 'stop' };
   }

@@ -26,6 +26,7 @@ import { TaskHooks, type HookPorts } from './task-hooks.ts';
 import {
   failedStatus,
   nextStep,
+  type Health,
   type ObservedContainer,
   type TaskSnapshot,
   type TaskStep,
@@ -182,7 +183,7 @@ export class TaskRunner {
     this.reconcile();
   }
 
-  healthChanged(health: 'none' | 'starting' | 'healthy' | 'unhealthy'): void {
+  healthChanged(health: Health): void {
     if (this.#container.kind === 'running' && this.#container.health !== health) {
       this.#container = { ...this.#container, health };
       this.reconcile();
