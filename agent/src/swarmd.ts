@@ -309,7 +309,7 @@ export class Swarmd {
       ['Docker API', () => this.#docker?.close()],
       ['Docker API socket', () => this.#releaseSocket()],
       ['manager connection', () => this.#swarm?.close()],
-      ['membership', () => this.#membership?.stop({ isBack: !withContainers })],
+      ['membership', () => this.#membership?.stop({ isRestart: !withContainers })],
       ['service cgroup', () => this.#cgroup?.close()],
       [
         'containers',
@@ -424,14 +424,14 @@ export class Swarmd {
       { command: upgradeCommand, program: process.argv[1] ?? '' },
       existsSync,
     );
-    const folder = agentPaths(this.#config).upgradeDir;
+    const directory = agentPaths(this.#config).upgradeDir;
     const isService = this.#host.service.isEnabled;
     // A host without a supported installation method takes no part in cluster upgrades.
     const upgrade =
       method &&
       new UpgradeFollower({
-        folder,
-        installer: new Installer({ folder, means: method, command: upgradeCommand, isService }),
+        directory,
+        installer: new Installer({ directory, method, command: upgradeCommand, isService }),
         connect: () => client.connect(),
         log: this.#log.child({ component: 'upgrade' }),
       });

@@ -7,7 +7,7 @@ const FAILURES_MAX = 20;
 /** The operations by which an image is located and downloaded. */
 export interface ImageSources<T> {
   /** Queries the leader. Returns undefined if it is unavailable. */
-  locate(question: RpcRequest<'findImage'>): Promise<RpcResponse<'findImage'> | undefined>;
+  locate(request: RpcRequest<'findImage'>): Promise<RpcResponse<'findImage'> | undefined>;
   /** Pulls from peers, and calls `failed` for each one that fails. */
   fetch(manifest: string, sources: readonly ImageSource[], failed: (nodeId: string) => void): Promise<T>;
   pull(): Promise<T>;

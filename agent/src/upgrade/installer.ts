@@ -34,8 +34,8 @@ type Order = z.infer<typeof Order>;
 
 export interface InstallerOptions {
   /** A persistent directory that only root can access. */
-  readonly folder: string;
-  readonly means: UpgradeMethod;
+  readonly directory: string;
+  readonly method: UpgradeMethod;
   /** The program for the `command` method. It receives the path of the package. */
   readonly command: string | undefined;
   /** Whether swarmd runs under systemd, which kills its children when the service restarts. */
@@ -50,8 +50,8 @@ export class Installer {
     this.#options = options;
   }
 
-  get #resultFolder(): string {
-    return join(this.#options.folder, 'installation');
+  get #resultDirectory(): string {
+    return join(this.#options.directory, 'installation');
   }
 
   /**
@@ -59,16 +59,16 @@ export class Installer {
    * @throws SwarmError with the reason.
    */
   async check(file: string, { sizeBytes }: Pick<UpgradePackage, 'sizeBytes'>): Promise<void> {
-    const { means } = this.#options;
-    if (means === 'command') {
+    const { method } = this.#options;
+    if (method === 'command') {
       return;
     }
     assertFreeSpace('/usr', sizeBytes * SPACE_FACTOR);
-    if (means === 'deb') {
+    if (method === 'deb') {
       await runOrThrow(['sh', '-c', CHECK_DEB, 'skep-upgrade', file], 'the package cannot be installed');
       return;
     }
-    const unpacked = unpackedFolder(file);
+    const unpacked = unpackedDirectory(file);
     rmSync(unpacked, { recursive: true, force: true });
     mkdirSync(unpacked, { recursive: true });
     await runOrThrow(
@@ -84,26 +84,26 @@ export class Installer {
     if (last?.run === order.run && last.attempt === order.attempt) {
       return;
     }
-    const folder = this.#resultFolder;
-    rmSync(folder, { recursive: true, force: true });
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    const directory = this.#resultDirectory;
+    rmSync(directory, { recursive: true, force: true });
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
     // Record the order first, so that it runs at most once even after a crash.
-    writeFileSync(join(folder, 'order.json'), JSON.stringify({ run: order.run, attempt: order.attempt }));
-    const command = ['/bin/sh', '-c', RECORD_RESULT, 'skep-upgrade', folder, ...this.#command(file)];
+    writeFileSync(join(directory, 'order.json'), JSON.stringify({ run: order.run, attempt: order.attempt }));
+    const command = ['/bin/sh', '-c', RECORD_RESULT, 'skep-upgrade', directory, ...this.#command(file)];
     const [program = '', ...args] = this.#options.isService
       ? ['systemd-run', '--quiet', '--collect', '--description=Skep upgrade', '--', ...command]
       : command;
     const child = spawn(program, args, { cwd: '/', detached: true, stdio: 'ignore' });
     child.on('error', (error) => {
-      writeFileSync(join(folder, 'log'), `${program}: ${error.message}\n`);
-      writeFileSync(join(folder, 'result'), '127\n');
+      writeFileSync(join(directory, 'log'), `${program}: ${error.message}\n`);
+      writeFileSync(join(directory, 'result'), '127\n');
     });
     child.unref();
   }
 
   /** Returns the most recent installation, which an earlier swarmd may have started. */
   last(): Installation | undefined {
-    const read = (name: string): string => readFileOrEmpty(join(this.#resultFolder, name));
+    const read = (name: string): string => readFileOrEmpty(join(this.#resultDirectory, name));
     const order = read('order.json');
     if (order === '') {
       return undefined;
@@ -117,18 +117,18 @@ export class Installer {
   }
 
   #command(file: string): readonly string[] {
-    switch (this.#options.means) {
+    switch (this.#options.method) {
       case 'command':
         return [this.#options.command ?? '', file];
       case 'deb':
         return ['/bin/sh', '-c', INSTALL_DEB, 'skep-upgrade', file];
       case 'tar':
-        return ['/bin/sh', join(unpackedFolder(file), 'install.sh')];
+        return ['/bin/sh', join(unpackedDirectory(file), 'install.sh')];
     }
   }
 }
 
-const unpackedFolder = (file: string): string => `${file}.unpacked`;
+const unpackedDirectory = (file: string): string => `${file}.unpacked`;
 
 /** Returns the tail of a log. Of a progress line with carriage returns, only the final state is kept. */
 function lastLines(log: string): string {
@@ -139,13 +139,13 @@ function lastLines(log: string): string {
   return lines.slice(-OUTPUT_LINES).join('\n').slice(-OUTPUT_LENGTH_MAX);
 }
 
-export function assertFreeSpace(folder: string, bytes: number): void {
-  const { bavail, bsize } = statfsSync(folder);
+export function assertFreeSpace(directory: string, bytes: number): void {
+  const { bavail, bsize } = statfsSync(directory);
   if (bavail * bsize < bytes) {
     const free = formatBytes(bavail * bsize);
     throw new SwarmError(
       'resource_exhausted',
-      `not enough disk space for the package: ${formatBytes(bytes)} needed in ${folder}, ${free} available`,
+      `not enough disk space for the package: ${formatBytes(bytes)} needed in ${directory}, ${free} available`,
     );
   }
 }

@@ -31,7 +31,7 @@ const DEB: UpgradePackage = {
   version: '0.2.0',
 };
 
-let folder = '';
+let directory = '';
 let order: UpgradeOrder;
 let reports: UpgradeReport[];
 let sent: Buffer;
@@ -39,7 +39,7 @@ let sent: Buffer;
 let chunksLeft: number;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'skep-follower-'));
+  directory = mkdtempSync(join(tmpdir(), 'skep-follower-'));
   order = { do: 'fetch', package: DEB };
   reports = [];
   sent = FILE;
@@ -47,15 +47,15 @@ beforeEach(() => {
 });
 
 afterEach(() => {
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 /** Creates an installer that runs a custom upgrade command. */
 function anInstaller(script: string): Installer {
-  const command = join(folder, 'command');
+  const command = join(directory, 'command');
   writeFileSync(command, `#!/bin/sh\n${script}\n`);
   chmodSync(command, 0o755);
-  return new Installer({ folder, means: 'command', command, isService: false });
+  return new Installer({ directory, method: 'command', command, isService: false });
 }
 
 function aFollower(installer: Pick<Installer, 'check' | 'start' | 'last'>): UpgradeFollower {
@@ -70,7 +70,7 @@ function aFollower(installer: Pick<Installer, 'check' | 'start' | 'last'>): Upgr
       : Promise.resolve(sent.subarray(offset, offset + 10));
   };
   return new UpgradeFollower({
-    folder,
+    directory,
     installer,
     pollMs: 5,
     log: pino({ level: 'silent' }),
@@ -89,7 +89,7 @@ const last = (): UpgradeReport | undefined => reports.at(-1);
 describe('UpgradeFollower', () => {
   test('resumes a download, installs once, reports the result and cleans up', async () => {
     const installer = anInstaller(
-      `cp "$1" ${folder}/installed; echo again >>${folder}/count; echo "all is well"`,
+      `cp "$1" ${directory}/installed; echo again >>${directory}/count; echo "all is well"`,
     );
     const follower = aFollower(installer);
     chunksLeft = 2;
@@ -110,10 +110,10 @@ describe('UpgradeFollower', () => {
     next.trigger();
     await until(() => reports.length > 2);
     expect(last()?.installation).toEqual({ run: 'r1', attempt: 1, exitCode: 0, words: 'all is well' });
-    expect(readFileSync(join(folder, 'installed')).equals(FILE)).toBe(true);
-    expect(readFileSync(join(folder, 'count'), 'utf8')).toBe('again\n');
+    expect(readFileSync(join(directory, 'installed')).equals(FILE)).toBe(true);
+    expect(readFileSync(join(directory, 'count'), 'utf8')).toBe('again\n');
     order = { do: 'end' };
-    await until(() => !existsSync(join(folder, 'packages')));
+    await until(() => !existsSync(join(directory, 'packages')));
   });
 
   test('reports why a package cannot be installed, and retries on a new order', async () => {
@@ -143,7 +143,7 @@ describe('UpgradeFollower', () => {
     follower.trigger();
     await until(() => last()?.problem !== undefined);
     expect(last()?.problem?.message).toContain('the downloaded package is corrupt');
-    expect(readdirSync(join(folder, 'packages'))).toEqual([]);
+    expect(readdirSync(join(directory, 'packages'))).toEqual([]);
     follower.stop();
   });
 
@@ -152,7 +152,7 @@ describe('UpgradeFollower', () => {
     failing.start('/nowhere', { run: 'r1', attempt: 1 });
     await until(() => failing.last()?.exitCode !== undefined);
     expect(failing.last()).toEqual({ run: 'r1', attempt: 1, exitCode: 3, words: 'first\ndpkg: error' });
-    const absent = new Installer({ folder, means: 'command', command: '/no/such', isService: false });
+    const absent = new Installer({ directory, method: 'command', command: '/no/such', isService: false });
     absent.start('/nowhere', { run: 'r1', attempt: 2 });
     await until(() => absent.last()?.exitCode !== undefined);
     expect(absent.last()).toMatchObject({
@@ -180,6 +180,6 @@ test.each([
     ['/var/lib/dpkg/info/skep.list'],
     undefined,
   ],
-])('detects the installation method of %s', (_what, program, command, files: readonly string[], means) => {
-  expect(detectInstallMethod({ program, command }, (path) => files.includes(path))).toBe(means);
+])('detects the installation method of %s', (_what, program, command, files: readonly string[], method) => {
+  expect(detectInstallMethod({ program, command }, (path) => files.includes(path))).toBe(method);
 });

@@ -21,7 +21,7 @@ type LeaderConnection = Pick<RpcConnection, 'call' | 'close'>;
 
 export interface UpgradeFollowerPorts {
   /** A directory that only root can access. */
-  readonly folder: string;
+  readonly directory: string;
   readonly installer: Pick<Installer, 'check' | 'start' | 'last'>;
   readonly connect: () => LeaderConnection;
   readonly log: Pick<Logger, 'info' | 'warn' | 'debug'>;
@@ -91,7 +91,7 @@ export class UpgradeFollower {
   }
 
   get #packages(): string {
-    return join(this.#ports.folder, 'packages');
+    return join(this.#ports.directory, 'packages');
   }
 
   #pathOf({ digest, kind }: UpgradePackage): string {

@@ -15,9 +15,9 @@ export async function loadImage(images: Images, archive: Readable): Promise<void
   const before = new Map((await images.list()).flatMap(({ id, tags }) => tags.map((tag) => [tag, id])));
   for (const { imageId, tags } of await images.load(archive)) {
     for (const tag of tags) {
-      const formerId = before.get(tag);
-      if (formerId !== undefined && formerId !== imageId) {
-        await images.tag(formerId, tag);
+      const previousId = before.get(tag);
+      if (previousId !== undefined && previousId !== imageId) {
+        await images.tag(previousId, tag);
       }
     }
   }

@@ -163,7 +163,7 @@ function aHostWithAProgram() {
     state.typed += data.toString();
   });
   let begin: () => void = () => undefined;
-  const hasBegun = new Promise<void>((resolve) => {
+  const started = new Promise<void>((resolve) => {
     begin = resolve;
   });
   let exit: (code: number) => void = () => undefined;
@@ -171,7 +171,7 @@ function aHostWithAProgram() {
     exit = resolve;
   });
   const execs = {
-    create: () => hasBegun.then(() => 'e1'),
+    create: () => started.then(() => 'e1'),
     start: () =>
       Promise.resolve({
         stdin,

@@ -154,7 +154,7 @@ export class Worker {
   }
 
   /** Stops the worker. Containers keep running. */
-  async stop(options: { readonly isBack?: boolean } = {}): Promise<void> {
+  async stop(options: { readonly isRestart?: boolean } = {}): Promise<void> {
     this.#unsubscribe();
     this.#runners.forEach((runner) => {
       runner.close();

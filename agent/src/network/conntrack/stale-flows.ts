@@ -31,10 +31,10 @@ export function staleBetween(before: FlowTargets, after: FlowTargets): Stale {
   const left = new Set<string>();
   const gone = new Set<string>();
   for (const [address, state] of before) {
-    const now = after.get(address);
-    if (now === undefined) {
+    const current = after.get(address);
+    if (current === undefined) {
       gone.add(address);
-    } else if (state === 'serving' && now === 'ending') {
+    } else if (state === 'serving' && current === 'ending') {
       left.add(address);
     }
   }

@@ -26,24 +26,24 @@ function fakeResolvers(behaviour: Record<string, number | 'silent'>) {
     expect(response.readUInt16BE(0)).toBe(7);
     return response.readUInt16BE(2) & 0x0f;
   };
-  return { asked: queried, time, behaviour, query };
+  return { queried, time, behaviour, query };
 }
 
 test.each([2, 4, 5])('tries the next resolver after RCODE %i', async (code) => {
-  const { asked: queried, query } = fakeResolvers({ first: code, second: 0 });
+  const { queried, query } = fakeResolvers({ first: code, second: 0 });
   expect(await query('first', 'second')).toBe(0);
   expect(queried).toEqual(['first', 'second']);
   expect(await query('first')).toBe(code);
 });
 
 test('treats NXDOMAIN as final', async () => {
-  const { asked: queried, query } = fakeResolvers({ first: 3, second: 0 });
+  const { queried, query } = fakeResolvers({ first: 3, second: 0 });
   expect(await query('first', 'second')).toBe(3);
   expect(queried).toEqual(['first']);
 });
 
 test('tries a resolver last after a timeout, and first again later', async () => {
-  const { asked: queried, time, behaviour, query } = fakeResolvers({ second: 0 });
+  const { queried, time, behaviour, query } = fakeResolvers({ second: 0 });
   await query('first', 'second');
   await query('first', 'second');
   expect(time.nowMs).toBe(2000);

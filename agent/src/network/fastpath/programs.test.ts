@@ -12,11 +12,11 @@ test.each([
   ['strange', false, false, false],
 ])(
   'kernel %s has a coarse clock: %s, counts packets redirected to a peer: %s, has tcx: %s',
-  (release, hasCheapClock, hasCountedPeers, hasProgramPlaces) => {
+  (release, hasCheapClock, hasCountedPeers, hasTcx) => {
     expect(kernelFeatures(release)).toEqual({
       hasCoarseClock: hasCheapClock,
       hasPeerStats: hasCountedPeers,
-      hasTcx: hasProgramPlaces,
+      hasTcx,
     });
   },
 );

@@ -107,14 +107,14 @@ export class AddressAnnouncer {
     const { identity, port } = this.#ports;
     const target = sourceNode({ nodeId: id, addr: status.addr }, await identity(), () => Date.now());
     const signal = AbortSignal.timeout(TIMEOUT_MS);
-    // The certificate of a worker is not valid for a TLS server, so `refuse` verifies it instead.
+    // The certificate of a worker is not valid for a TLS server, so `verify` verifies it instead.
     const socket = connect({ ...target.tls, host: hostOf(status.addr), port, rejectUnauthorized: false });
     socket.on('error', () => undefined);
     try {
       await once(socket, 'secureConnect', { signal });
-      const refusal = target.verify(socket);
-      if (refusal !== undefined) {
-        throw refusal;
+      const verifyError = target.verify(socket);
+      if (verifyError !== undefined) {
+        throw verifyError;
       }
       const path = `${PATH}${encodeURIComponent(manager.addr)}`;
       return (await sendRequest({ socket, path }, { method: 'PUT', signal })).statusCode;

@@ -43,9 +43,9 @@ export function processMemory(timers: Timers): MemoryPorts {
   return {
     timers,
     utilization: () => {
-      const now = performance.eventLoopUtilization();
-      const { utilization } = performance.eventLoopUtilization(now, last);
-      last = now;
+      const current = performance.eventLoopUtilization();
+      const { utilization } = performance.eventLoopUtilization(current, last);
+      last = current;
       return utilization;
     },
     usedBytes: anonymousMemoryBytes,

@@ -74,27 +74,27 @@ export class DiskMonitor {
   async check(): Promise<void> {
     const { conditions, log } = this.#options;
     const before = this.#reported;
-    const now = await this.#find();
+    const current = await this.#find();
     // Each report is a Raft entry, so usage that moves by one point is not reported.
     const isSame =
-      now?.path === before?.path &&
-      now?.resource === before?.resource &&
-      Math.abs((now?.percent ?? 0) - (before?.percent ?? 0)) < 2;
+      current?.path === before?.path &&
+      current?.resource === before?.resource &&
+      Math.abs((current?.percent ?? 0) - (before?.percent ?? 0)) < 2;
     if (isSame) {
       return;
     }
-    this.#reported = now;
-    if (now === undefined) {
+    this.#reported = current;
+    if (current === undefined) {
       log.info({ path: before?.path }, 'disk pressure ended');
       conditions.set('diskPressure', undefined);
       return;
     }
     log.warn(
-      now,
+      current,
       'disk pressure: no new tasks are scheduled on this node; remove unused data or enlarge the disk',
     );
-    const name = now.resource === 'space' ? 'percent' : 'inodePercent';
-    conditions.set('diskPressure', { path: now.path, [name]: String(now.percent) });
+    const name = current.resource === 'space' ? 'percent' : 'inodePercent';
+    conditions.set('diskPressure', { path: current.path, [name]: String(current.percent) });
   }
 
   async #find(): Promise<(Pressure & { readonly path: string }) | undefined> {

@@ -95,9 +95,9 @@ export class SwarmMembership implements NodeControl {
   }
 
   /**
-   * Stops, leaving containers and the manager running. `isBack` notifies the leader that the agent is only restarting.
+   * Stops, leaving containers and the manager running. `isRestart` notifies the leader that the agent is only restarting.
    */
-  async stop(options: { readonly isBack?: boolean } = {}): Promise<void> {
+  async stop(options: { readonly isRestart?: boolean } = {}): Promise<void> {
     this.#certificate.stop();
     this.#addressChange?.stop();
     await this.#options.manager?.detach();

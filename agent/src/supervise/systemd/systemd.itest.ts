@@ -8,7 +8,7 @@ import {
   ADDRESS,
   LIBRARY,
   SETTINGS,
-  UNIT_FOLDER,
+  UNIT_DIRECTORY,
   docker,
   install,
   journalOf,
@@ -116,8 +116,8 @@ describe.skipIf(skipReason !== undefined)('under systemd', () => {
   });
 
   test('restarts a hung swarmd through the watchdog', async () => {
-    mkdirSync(`${UNIT_FOLDER}/skep.service.d`, { recursive: true });
-    writeFileSync(`${UNIT_FOLDER}/skep.service.d/test.conf`, '[Service]\nWatchdogSec=15\n');
+    mkdirSync(`${UNIT_DIRECTORY}/skep.service.d`, { recursive: true });
+    writeFileSync(`${UNIT_DIRECTORY}/skep.service.d/test.conf`, '[Service]\nWatchdogSec=15\n');
     await systemctl('daemon-reload');
     await systemctl('restart', 'skep.service');
     const hung = await property('skep', 'MainPID');

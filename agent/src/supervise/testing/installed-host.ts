@@ -22,12 +22,12 @@ const ARCHIVE = '/run/busybox.tar';
 const TIMEOUT_MS = 90_000;
 
 export const LIBRARY = '/usr/lib/skep';
-export const UNIT_FOLDER = '/etc/systemd/system';
+export const UNIT_DIRECTORY = '/etc/systemd/system';
 export const SETTINGS = '/etc/skep/swarmd.yaml';
 /** The host's address, on a dummy interface that is created at every boot. */
 export const ADDRESS = '10.99.0.1';
 
-const LINK_UNIT = `${UNIT_FOLDER}/skep-test-link.service`;
+const LINK_UNIT = `${UNIT_DIRECTORY}/skep-test-link.service`;
 /** Ordered before network.target, like a real network service. */
 const LINK = `[Unit]
 DefaultDependencies=no
@@ -104,7 +104,7 @@ export async function install(settings: string): Promise<void> {
   }
   symlinkSync(join(ROOT, 'node_modules'), join(LIBRARY, 'node_modules'));
   for (const unit of readdirSync(UNITS)) {
-    cpSync(join(UNITS, unit), join(UNIT_FOLDER, unit));
+    cpSync(join(UNITS, unit), join(UNIT_DIRECTORY, unit));
   }
   writeFileSync(LINK_UNIT, LINK);
   mkdirSync('/etc/skep', { recursive: true });
@@ -127,8 +127,15 @@ export async function uninstall(): Promise<void> {
   await systemctl('disable', '--now', 'skep.socket', 'skep.service').catch(() => '');
   await systemctl('stop', 'skep-manager.service').catch(() => '');
   await systemctl('disable', '--now', 'skep-test-link.service').catch(() => '');
-  const units = readdirSync(UNITS).map((unit) => join(UNIT_FOLDER, unit));
-  for (const path of [...units, `${UNIT_FOLDER}/skep.service.d`, LINK_UNIT, LIBRARY, '/etc/skep', ARCHIVE]) {
+  const units = readdirSync(UNITS).map((unit) => join(UNIT_DIRECTORY, unit));
+  for (const path of [
+    ...units,
+    `${UNIT_DIRECTORY}/skep.service.d`,
+    LINK_UNIT,
+    LIBRARY,
+    '/etc/skep',
+    ARCHIVE,
+  ]) {
     rmSync(path, { recursive: true, force: true });
   }
   await systemctl('daemon-reload');

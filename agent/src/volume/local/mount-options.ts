@@ -104,7 +104,7 @@ export function serverName(options: VolumeOptions): string | undefined {
   if (!REMOTE_TYPES.includes(options['type'] ?? '')) {
     return undefined;
   }
-  const server = givenAddress(options) ?? serverOfDevice(options);
+  const server = addressOption(options) ?? serverOfDevice(options);
   return server === undefined || server === '' || isIP(server) !== 0 ? undefined : server;
 }
 
@@ -162,7 +162,7 @@ function parseOptions(given: readonly string[]): { readonly flags: number; reado
   return { flags, data: data.join(',') };
 }
 
-function givenAddress(options: VolumeOptions): string | undefined {
+function addressOption(options: VolumeOptions): string | undefined {
   return optionList(options)
     .find((word) => word.startsWith('addr='))
     ?.slice('addr='.length);
@@ -182,7 +182,7 @@ function withAddress(options: VolumeOptions, address: string | undefined): reado
   if (!REMOTE_TYPES.includes(options['type'] ?? '')) {
     return given;
   }
-  if (givenAddress(options) !== undefined) {
+  if (addressOption(options) !== undefined) {
     return address === undefined
       ? given
       : given.map((word) => (word.startsWith('addr=') ? `addr=${address}` : word));
@@ -194,7 +194,7 @@ function withAddress(options: VolumeOptions, address: string | undefined): reado
 /** CIFS takes the server's address from its device, NFS from its options. */
 function deviceOf(options: VolumeOptions, address: string | undefined): string {
   const device = options['device'] ?? '';
-  const isNamed = options['type'] === 'cifs' && givenAddress(options) === undefined;
+  const isNamed = options['type'] === 'cifs' && addressOption(options) === undefined;
   const server = isNamed && address !== undefined ? serverOfDevice(options) : undefined;
   return server === undefined ? device : device.replace(server, address ?? server);
 }

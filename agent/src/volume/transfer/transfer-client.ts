@@ -67,9 +67,9 @@ export class TransferClient {
     });
     try {
       await once(socket, 'secureConnect', { signal: this.#signal });
-      const refusal = this.#node.verify(socket);
-      if (refusal !== undefined) {
-        throw refusal;
+      const verifyError = this.#node.verify(socket);
+      if (verifyError !== undefined) {
+        throw verifyError;
       }
     } catch (error) {
       socket.destroy();

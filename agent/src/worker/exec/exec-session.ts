@@ -16,7 +16,7 @@ export interface TerminalSize {
 interface ExecSessionOptions {
   readonly execs: ExecApi;
   readonly log: Logger;
-  readonly placement: ExecTarget;
+  readonly target: ExecTarget;
   readonly request: ResumableExecOptions;
   readonly execId: string;
   readonly started: StartedExec;
@@ -25,7 +25,7 @@ interface ExecSessionOptions {
 /** A resumable exec session: a terminal that keeps running while detached. Only the most recent stream is attached. */
 export class ExecSession implements ExecSessionInfo {
   readonly id: string;
-  readonly placement: ExecTarget;
+  readonly target: ExecTarget;
   readonly owner: string;
   readonly ownerName: string;
   detachOrder: number | undefined;
@@ -42,7 +42,7 @@ export class ExecSession implements ExecSessionInfo {
   constructor(options: ExecSessionOptions) {
     this.#options = options;
     this.id = options.execId;
-    this.placement = options.placement;
+    this.target = options.target;
     this.owner = options.request.owner;
     this.ownerName = options.request.ownerName;
     this.ended = this.#run();

@@ -63,7 +63,7 @@ function aNode(disk: { ends: readonly ExecEnded[] } = { ends: [] }) {
     },
   });
   let nextId = 1;
-  const open = (request: ResumableExecOptions, place: ExecTarget = { taskId: 't1' }) => {
+  const open = (request: ResumableExecOptions, target: ExecTarget = { taskId: 't1' }) => {
     const sent: AgentMessage[] = [];
     const stream = new OpenStream(nextId, (message) => sent.push(message));
     nextId += 1;
@@ -77,14 +77,14 @@ function aNode(disk: { ends: readonly ExecEnded[] } = { ends: [] }) {
         return 'c1';
       },
       open:
-        place.taskId === undefined
-          ? { kind: 'containerExec', container: place.container, ...program }
-          : { kind: 'exec', taskId: place.taskId, ...program },
+        target.taskId === undefined
+          ? { kind: 'containerExec', container: target.container, ...program }
+          : { kind: 'exec', taskId: target.taskId, ...program },
       options: request,
     });
     return {
       over,
-      place: () => parts().find(({ shell }) => shell !== undefined)?.shell,
+      position: () => parts().find(({ shell }) => shell !== undefined)?.shell,
       text: () => Buffer.concat(parts().flatMap(({ data }) => data ?? [])).toString(),
       exitCode: () => parts().find((part) => part.exitCode !== undefined)?.exitCode,
       type: (text: string) =>
@@ -115,7 +115,7 @@ test("resumes at the client's offset, including output from while it was detache
   node.stdout.write('two');
   const second = node.open({ ...ADA, resume: { id: 'e1', seen: 4 } });
   await expect.poll(second.text).toBe('two');
-  expect(second.place()).toMatchObject({ id: 'e1', from: 4, typed: 2 });
+  expect(second.position()).toMatchObject({ id: 'e1', from: 4, typed: 2 });
   expect(node.timers.size).toBe(0);
   const reloaded = node.open({ ...ADA, resume: { id: 'e1', seen: 0 } });
   await expect.poll(reloaded.text).toBe('one two');
@@ -126,7 +126,7 @@ test("resumes at the client's offset, including output from while it was detache
 test('detaches the previous stream without an exit code when another one attaches', async () => {
   const node = aNode();
   const first = node.open(ADA);
-  await expect.poll(first.place).toBeDefined();
+  await expect.poll(first.position).toBeDefined();
   const second = node.open({ ...ADA, resume: { id: 'e1', seen: 0 } });
   await first.over;
   expect(first.exitCode()).toBeUndefined();
@@ -138,7 +138,7 @@ test('detaches the previous stream without an exit code when another one attache
 test('rejects a resume by another user or through another task', async () => {
   const node = aNode();
   const first = node.open(ADA);
-  await expect.poll(first.place).toBeDefined();
+  await expect.poll(first.position).toBeDefined();
   const resume = { id: 'e1', seen: 0 };
   await expect(node.open({ owner: 'u2', ownerName: 'user:bob', resume }).over).rejects.toMatchObject({
     code: 'not_found',
@@ -151,7 +151,7 @@ test('rejects a resume by another user or through another task', async () => {
 test('terminates an abandoned session, and reports that once a manager is connected', async () => {
   const node = aNode();
   const first = node.open(ADA);
-  await expect.poll(first.place).toBeDefined();
+  await expect.poll(first.position).toBeDefined();
   first.lose();
   await first.over;
   node.state.isConnected = false;
@@ -172,7 +172,7 @@ test('terminates an abandoned session, and reports that once a manager is connec
 test('delivers the final output and exit code of a process that exited while detached', async () => {
   const node = aNode();
   const first = node.open(ADA);
-  await expect.poll(first.place).toBeDefined();
+  await expect.poll(first.position).toBeDefined();
   first.lose();
   await first.over;
   node.stdout.write('bye');
@@ -187,7 +187,7 @@ test('delivers the final output and exit code of a process that exited while det
 test('terminates the process when the client closes the session', async () => {
   const node = aNode();
   const first = node.open(ADA);
-  await expect.poll(first.place).toBeDefined();
+  await expect.poll(first.position).toBeDefined();
   first.hangUp();
   await first.over;
   expect(first.exitCode()).toBe(129);
@@ -200,7 +200,7 @@ test('terminates the process when the client closes the session', async () => {
 test('resumes a session in a standalone container, and names the container in the report', async () => {
   const node = aNode();
   const first = node.open(ADA, { container: 'db' });
-  await expect.poll(first.place).toBeDefined();
+  await expect.poll(first.position).toBeDefined();
   first.lose();
   await first.over;
   const resume = { id: 'e1', seen: 0 };
@@ -224,7 +224,7 @@ test('counts starting sessions toward the limit', async () => {
 test('reports sessions once on shutdown, while still connected', async () => {
   const node = aNode();
   const first = node.open(ADA);
-  await expect.poll(first.place).toBeDefined();
+  await expect.poll(first.position).toBeDefined();
   node.shells.stop();
   const expected = [{ t: 'shellEnded', taskId: 't1', ownerName: 'user:ada', why: 'stopped' }];
   expect(node.reports).toEqual(expected);
@@ -236,7 +236,7 @@ test('reports the sessions of a killed swarmd once after the restart', async () 
   const disk: { ends: readonly ExecEnded[] } = { ends: [] };
   const killed = aNode(disk);
   const first = killed.open(ADA);
-  await expect.poll(first.place).toBeDefined();
+  await expect.poll(first.position).toBeDefined();
   const next = aNode({ ...disk });
   next.state.isConnected = false;
   next.shells.connected();
@@ -255,7 +255,7 @@ test('persists unsent reports for the next swarmd', async () => {
   const disk: { ends: readonly ExecEnded[] } = { ends: [] };
   const node = aNode(disk);
   const first = node.open(ADA);
-  await expect.poll(first.place).toBeDefined();
+  await expect.poll(first.position).toBeDefined();
   node.state.isConnected = false;
   node.shells.stop();
   await first.over;

@@ -105,7 +105,7 @@ export class ExecSessions {
 
   #find({ open, options: { owner, resume } }: SessionRequest): ExecSession {
     const session = this.#sessions.get(resume?.id ?? '');
-    if (session === undefined || !mayAttach(session, { owner, placement: placementOf(open) })) {
+    if (session === undefined || !mayAttach(session, { owner, target: targetOf(open) })) {
       throw new SwarmError('not_found', 'this exec session has ended');
     }
     return session;
@@ -123,7 +123,7 @@ export class ExecSessions {
     }
     const pending = {
       id: '',
-      placement: placementOf(request.open),
+      target: targetOf(request.open),
       owner: options.owner,
       detachOrder: undefined,
     };
@@ -141,7 +141,7 @@ export class ExecSessions {
     const session = new ExecSession({
       execs,
       log,
-      placement: placementOf(open),
+      target: targetOf(open),
       request: options,
       execId,
       started,
@@ -211,10 +211,10 @@ export class ExecSessions {
   }
 }
 
-function endOf({ placement, ownerName }: ExecSession, why: ExecEnded['why'], exitCode?: number): ExecEnded {
-  return defined({ t: 'shellEnded', ...placement, ownerName, why, exitCode });
+function endOf({ target, ownerName }: ExecSession, why: ExecEnded['why'], exitCode?: number): ExecEnded {
+  return defined({ t: 'shellEnded', ...target, ownerName, why, exitCode });
 }
 
-function placementOf(open: SessionRequest['open']): ExecTarget {
+function targetOf(open: SessionRequest['open']): ExecTarget {
   return open.kind === 'exec' ? { taskId: open.taskId } : { container: open.container };
 }

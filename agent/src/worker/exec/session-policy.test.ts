@@ -12,7 +12,7 @@ const shell = (id: string, owner: string, detachOrder?: number): ExecSessionInfo
   id,
   owner,
   detachOrder,
-  placement: { taskId: 't1' },
+  target: { taskId: 't1' },
 });
 const many = (count: number, owner: (index: number) => string): ExecSessionInfo[] =>
   Array.from({ length: count }, (_each, index) => shell(String(index), owner(index)));
@@ -43,8 +43,8 @@ test('limits the sessions of a node across users', () => {
 
 test('lets only the owner resume a session, and only through the same target', () => {
   const own = shell('s', 'ada', 1);
-  expect(mayAttach(own, { owner: 'ada', placement: { taskId: 't1' } })).toBe(true);
-  expect(mayAttach(own, { owner: 'bob', placement: { taskId: 't1' } })).toBe(false);
-  expect(mayAttach(own, { owner: 'ada', placement: { taskId: 't2' } })).toBe(false);
-  expect(mayAttach(own, { owner: 'ada', placement: { container: 't1' } })).toBe(false);
+  expect(mayAttach(own, { owner: 'ada', target: { taskId: 't1' } })).toBe(true);
+  expect(mayAttach(own, { owner: 'bob', target: { taskId: 't1' } })).toBe(false);
+  expect(mayAttach(own, { owner: 'ada', target: { taskId: 't2' } })).toBe(false);
+  expect(mayAttach(own, { owner: 'ada', target: { container: 't1' } })).toBe(false);
 });

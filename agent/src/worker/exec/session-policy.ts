@@ -9,7 +9,7 @@ export type ExecTarget =
 
 export interface ExecSessionInfo {
   readonly id: string;
-  readonly placement: ExecTarget;
+  readonly target: ExecTarget;
   readonly owner: string;
   /** Sequence number of the detach. Undefined while a client is attached. */
   readonly detachOrder: number | undefined;
@@ -48,12 +48,12 @@ export function admitSession(sessions: readonly ExecSessionInfo[], owner: string
  * separate permissions.
  */
 export function mayAttach(
-  session: Pick<ExecSessionInfo, 'owner' | 'placement'>,
-  { owner, placement }: Pick<ExecSessionInfo, 'owner' | 'placement'>,
+  session: Pick<ExecSessionInfo, 'owner' | 'target'>,
+  { owner, target }: Pick<ExecSessionInfo, 'owner' | 'target'>,
 ): boolean {
   return (
     session.owner === owner &&
-    session.placement.taskId === placement.taskId &&
-    session.placement.container === placement.container
+    session.target.taskId === target.taskId &&
+    session.target.container === target.container
   );
 }

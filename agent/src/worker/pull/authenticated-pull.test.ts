@@ -14,7 +14,7 @@ function aPull(setting: {
   readonly failure?: Error;
 }) {
   const pulledAs: (string | undefined)[] = [];
-  let asked = 0;
+  let requests = 0;
   const result = pullAuthenticated(
     {
       pull: (_reference: string, options: PullOptions = {}) => {
@@ -25,7 +25,7 @@ function aPull(setting: {
           : Promise.reject(new SwarmError('unauthenticated', 'authentication required'));
       },
       getCredentials: ({ refused }) => {
-        asked += 1;
+        requests += 1;
         const next = (setting.logins ?? []).find((name) => !refused.includes(name));
         return setting.failure === undefined
           ? Promise.resolve(next === undefined ? undefined : { id: next, credentials: { username: next } })
@@ -35,7 +35,7 @@ function aPull(setting: {
     IMAGE,
     setting.isHere ?? false,
   );
-  return { result, pulledAs, asked: () => asked };
+  return { result, pulledAs, requests: () => requests };
 }
 
 test('tries each set of credentials until the registry accepts one', async () => {
@@ -47,7 +47,7 @@ test('tries each set of credentials until the registry accepts one', async () =>
 test('checks a local image anonymously first', async () => {
   const open = aPull({ accepts: [undefined], logins: ['a'], isHere: true });
   await open.result;
-  expect([open.pulledAs, open.asked()]).toEqual([[undefined], 0]);
+  expect([open.pulledAs, open.requests()]).toEqual([[undefined], 0]);
   const closed = aPull({ accepts: ['a'], logins: ['a'], isHere: true });
   await closed.result;
   expect(closed.pulledAs).toEqual([undefined, 'a']);

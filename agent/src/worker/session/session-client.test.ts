@@ -145,14 +145,14 @@ describe('SessionClient', () => {
   test.each([
     [true, 1012],
     [false, undefined],
-  ])('signals a restart in the close code: %j', async (isBack, code) => {
+  ])('signals a restart in the close code: %j', async (isRestart, code) => {
     const timers = new TestTimers();
     const managers = new TestManagers();
     const client = newClient(managers, timers);
     client.start();
     await timers.advance(1_000);
     managers.closeCodes.length = 0;
-    await client.stop({ isBack });
+    await client.stop({ isRestart });
     expect(managers.closeCodes).toEqual([code]);
   });
 

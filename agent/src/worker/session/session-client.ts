@@ -101,11 +101,11 @@ export class SessionClient {
     }
   }
 
-  /** `isBack` signals a restart, for which the leader waits longer than for a lost node. */
-  async stop({ isBack = false }: { readonly isBack?: boolean } = {}): Promise<void> {
+  /** `isRestart` signals a restart, for which the leader waits longer than for a lost node. */
+  async stop({ isRestart = false }: { readonly isRestart?: boolean } = {}): Promise<void> {
     this.#isRunning = false;
     this.#abortSearch();
-    if (isBack && this.#isOpen) {
+    if (isRestart && this.#isOpen) {
       this.#socket?.close(CLOSE_RESTART);
       await resolvesWithin(this.#done, CLOSE_TIMEOUT_MS, this.#timers);
     }

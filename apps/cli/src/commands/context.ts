@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { buffer } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
 
-import { password as askPassword, confirm, isCancel } from '@clack/prompts';
+import { password as promptPassword, confirm, isCancel } from '@clack/prompts';
 
 import { HttpPool } from '@skep/io/http-pool';
 import { SwarmError, defined } from '@skep/kernel';
@@ -214,7 +214,7 @@ async function readPassword(isStdin: boolean): Promise<string> {
   if (isStdin) {
     return (await buffer(process.stdin)).toString().replace(/\r?\n$/, '');
   }
-  const response = await askPassword({ message: 'Password' });
+  const response = await promptPassword({ message: 'Password' });
   if (isCancel(response)) {
     throw new SwarmError('cancelled', 'cancelled at the password prompt');
   }

@@ -15,7 +15,7 @@ import { lastLine, type RemoteHost } from './ssh.ts';
 /** For each step of adding a host: its description, and the state of the host if it fails. */
 const STEPS = {
   connect: ['connecting', 'the host was not changed'],
-  look: ['checking the host', 'the host was not changed'],
+  inspect: ['checking the host', 'the host was not changed'],
   install: ['installing Skep', 'Skep is not installed, but some of its dependencies may be'],
   start: ['starting swarmd', 'Skep is installed, but the host has not joined'],
   join: ['joining', 'Skep is installed and running, but the host has not joined'],
@@ -61,7 +61,7 @@ export interface AddPlan {
  * @throws SwarmError that names the failed step and the state of the host.
  */
 export async function addHost(host: RemoteHost, plan: AddPlan): Promise<NodeView> {
-  let step: AddStep = 'look';
+  let step: AddStep = 'inspect';
   try {
     const facts = await inspectHost(host, plan);
     if (needsPackage(facts, { ...plan, source: plan.source?.metadata })) {

@@ -9,7 +9,7 @@ import { removeHost, type RemovePlan } from './remove-host.ts';
 import type { RemoteHost } from './ssh.ts';
 
 const NAMES = new Map([
-  [INSPECT, 'look'],
+  [INSPECT, 'inspect'],
   [INSTALL, 'install'],
   [START, 'start'],
   [JOIN, 'join'],
@@ -110,18 +110,18 @@ describe('adding', () => {
 
   test('joins a host that has Skep, and sets its labels', async () => {
     expect(await addHost(host, plan())).toMatchObject({ id: 'n2' });
-    expect(log).toEqual(['look', 'start', 'join', 'patchNode {"labels":{"zone":"east"}}']);
+    expect(log).toEqual(['inspect', 'start', 'join', 'patchNode {"labels":{"zone":"east"}}']);
   });
 
   test('skips the steps that an earlier attempt completed', async () => {
     nodes.set('n2', aNode('n2'));
     extraFacts = ['info={"state":"active","nodeId":"n2"}'];
     expect(await addHost(host, plan())).toMatchObject({ id: 'n2' });
-    expect(log).toEqual(['look', 'start', 'patchNode {"labels":{"zone":"east"}}']);
+    expect(log).toEqual(['inspect', 'start', 'patchNode {"labels":{"zone":"east"}}']);
   });
 
   test.each([
-    ['look', /^checking the host failed: no luck\n\(the host was not changed; run the same command again/],
+    ['inspect', /^checking the host failed: no luck\n\(the host was not changed; run the same command again/],
     ['start', /^starting swarmd failed.*\n\(Skep is installed, but the host has not joined/],
     ['join', /^joining failed/],
   ])('a failure in step %s reports the state of the host', async (step, message) => {
@@ -134,7 +134,7 @@ describe('adding', () => {
     await expect(addHost(host, plan())).rejects.toThrow(
       / {2}- the host is node theirs.*\n {2}- Docker Swarm is active/,
     );
-    expect(log).toEqual(['look']);
+    expect(log).toEqual(['inspect']);
   });
 });
 
@@ -154,7 +154,7 @@ describe('removing', () => {
   });
 
   const ALL_STEPS = [
-    'look',
+    'inspect',
     'patchNode {"availability":"drain"}',
     'leave',
     'removeNode',
@@ -176,7 +176,7 @@ describe('removing', () => {
     extraFacts = ['info={"state":"inactive"}'];
     await expect(removeHost({ node: 'n2' }, plan)).rejects.toThrow(/ssh:\/\/user@host/);
     await removeHost({ node: 'n2', address }, plan);
-    expect(log).toEqual(['look', 'uninstall', 'close']);
+    expect(log).toEqual(['inspect', 'uninstall', 'close']);
   });
 
   test.each([
@@ -186,13 +186,13 @@ describe('removing', () => {
     nodes.set('n3', aNode('n3'));
     extraFacts = [`info={"state":"active","nodeId":"${id}"}`];
     await expect(removeHost({ node: 'n2', address }, plan)).rejects.toThrow(message);
-    expect(log).toEqual(['look', 'close']);
+    expect(log).toEqual(['inspect', 'close']);
   });
 
   test('does not remove the last manager', async () => {
     extraFacts = ['info={"state":"active","nodeId":"m1"}'];
     await expect(removeHost({ node: 'm1' }, plan)).rejects.toThrow(/only manager/);
-    expect(log).toEqual(['look', 'close']);
+    expect(log).toEqual(['inspect', 'close']);
   });
 
   test('prints the manual steps when SSH is unreachable', async () => {

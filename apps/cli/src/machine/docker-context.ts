@@ -9,13 +9,13 @@ const TIMEOUT_MS = 20_000;
 /** Marks the contexts that Skep created. */
 const DESCRIPTION = 'Skep machine';
 
-function docker(...args: readonly string[]): { readonly ok: boolean; readonly said: string } {
+function docker(...args: readonly string[]): { readonly ok: boolean; readonly output: string } {
   const { error, stdout, stderr } = runSync('docker', ['context', ...args], {
     timeoutMs: TIMEOUT_MS,
     // These variables would override the current context.
     env: { ...process.env, DOCKER_HOST: undefined, DOCKER_CONTEXT: undefined },
   });
-  return { ok: error === undefined, said: `${stdout}${stderr}`.trim() };
+  return { ok: error === undefined, output: `${stdout}${stderr}`.trim() };
 }
 
 /**
@@ -23,7 +23,7 @@ function docker(...args: readonly string[]): { readonly ok: boolean; readonly sa
  * versions.
  */
 function descriptionOf(name: string): string | undefined {
-  const { ok, said: output } = docker('inspect', name);
+  const { ok, output } = docker('inspect', name);
   return ok ? (/"Description":\s*"((?:[^"\\]|\\.)*)"/.exec(output)?.[1] ?? '') : undefined;
 }
 
@@ -35,14 +35,14 @@ export function dockerHostOf(socketPath: string, os: NodeJS.Platform): string {
 export interface DockerEndpoint {
   readonly host: string;
   /** For mutual TLS: the directory with `ca.pem`, `cert.pem` and `key.pem`. */
-  readonly certFolder?: string;
+  readonly certDirectory?: string;
 }
 
-function contextOptions({ host, certFolder }: DockerEndpoint): readonly string[] {
+function contextOptions({ host, certDirectory }: DockerEndpoint): readonly string[] {
   const files =
-    certFolder === undefined
+    certDirectory === undefined
       ? []
-      : ['ca', 'cert', 'key'].map((kind) => `${kind}=${join(certFolder, `${kind}.pem`)}`);
+      : ['ca', 'cert', 'key'].map((kind) => `${kind}=${join(certDirectory, `${kind}.pem`)}`);
   // The value is one CSV record, and a path may contain commas.
   const fields = [`host=${host}`, ...files].map((field) =>
     /[",]/.test(field) ? `"${field.replaceAll('"', '""')}"` : field,
@@ -83,7 +83,7 @@ export function useDockerContext(name: string, endpoint: DockerEndpoint): boolea
 
 /** Switches to the default context if the machine's context is current. */
 export function leaveDockerContext(name: string): void {
-  const { said: output } = docker('ls', '--format', '{{if .Current}}{{.Name}}{{end}}');
+  const { output } = docker('ls', '--format', '{{if .Current}}{{.Name}}{{end}}');
   if (output.split('\n').includes(name)) {
     docker('use', 'default');
   }

@@ -57,8 +57,8 @@ test.each([
   ['no certificate', {}],
   ['another certificate', createSelfSigned('clientAuth')],
 ])('a client with %s is rejected', async (_title, credentials) => {
-  const { host, certFolder = '' } = dockerEndpointOf('work');
-  const ca = readFileSync(join(certFolder, 'ca.pem'));
+  const { host, certDirectory = '' } = dockerEndpointOf('work');
+  const ca = readFileSync(join(certDirectory, 'ca.pem'));
   const before = connections;
   const client = connect({ host: '127.0.0.1', port: Number(new URL(host).port), ca, ...credentials });
   await once(client, 'secureConnect');
@@ -69,8 +69,8 @@ test.each([
 
 test('the endpoint and its keys survive a restart', async () => {
   const state = () => {
-    const { host, certFolder = '' } = dockerEndpointOf('work');
-    return [host, readFileSync(join(certFolder, 'key.pem'), 'utf8')];
+    const { host, certDirectory = '' } = dockerEndpointOf('work');
+    return [host, readFileSync(join(certDirectory, 'key.pem'), 'utf8')];
   };
   const before = state();
   await once(server.close(), 'close');

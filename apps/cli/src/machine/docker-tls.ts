@@ -7,17 +7,17 @@ import { createServer, type Server } from 'node:tls';
 import { dockerHostOf, type DockerEndpoint } from './docker-context.ts';
 import { freePort } from './port-forwarder.ts';
 import { createSelfSigned } from './self-signed.ts';
-import { machineFolder, machineSockets } from './store.ts';
+import { machineDirectory, machineSockets } from './store.ts';
 
 /*
  * The Docker endpoint for Windows. Node serves named pipes in byte mode, where the docker CLI cannot signal the end of its
  * input, so `docker exec -i` would never end. Any local user can reach a TCP port, so each side trusts exactly one certificate.
  */
 
-const tlsFolder = (name: string): string => join(machineFolder(name), 'docker-tls');
+const tlsDirectory = (name: string): string => join(machineDirectory(name), 'docker-tls');
 
 /** Written last, so it also marks the keys as complete. */
-const portFile = (name: string): string => join(tlsFolder(name), 'port');
+const portFile = (name: string): string => join(tlsDirectory(name), 'port');
 
 function savedPort(name: string): number | undefined {
   return existsSync(portFile(name)) ? Number(readFileSync(portFile(name), 'utf8')) : undefined;
@@ -27,17 +27,17 @@ export function dockerEndpointOf(name: string): DockerEndpoint {
   const port = savedPort(name);
   return port === undefined
     ? { host: dockerHostOf(machineSockets(name).docker, process.platform) }
-    : { host: `tcp://127.0.0.1:${String(port)}`, certFolder: tlsFolder(name) };
+    : { host: `tcp://127.0.0.1:${String(port)}`, certDirectory: tlsDirectory(name) };
 }
 
 /** Listens on 127.0.0.1 with mutual TLS. The keys stay the same across restarts, and so does the port while it is free. */
 export async function listenForDocker(name: string, serve: (client: Duplex) => void): Promise<Server> {
-  const folder = tlsFolder(name);
+  const directory = tlsDirectory(name);
   const saved = savedPort(name);
   if (saved === undefined) {
-    writeKeys(folder);
+    writeKeys(directory);
   }
-  const read = (file: string): Buffer => readFileSync(join(folder, file));
+  const read = (file: string): Buffer => readFileSync(join(directory, file));
   const server = createServer(
     {
       cert: read('ca.pem'),
@@ -57,7 +57,7 @@ export async function listenForDocker(name: string, serve: (client: Duplex) => v
 }
 
 /** The file names are those that `DOCKER_CERT_PATH` requires. */
-function writeKeys(folder: string): void {
+function writeKeys(directory: string): void {
   const server = createSelfSigned('serverAuth');
   const client = createSelfSigned('clientAuth');
   const files = {
@@ -66,8 +66,8 @@ function writeKeys(folder: string): void {
     'cert.pem': client.cert,
     'key.pem': client.key,
   };
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
   for (const [file, pem] of Object.entries(files)) {
-    writeFileSync(join(folder, file), pem, { mode: 0o600 });
+    writeFileSync(join(directory, file), pem, { mode: 0o600 });
   }
 }

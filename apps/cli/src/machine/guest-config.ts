@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { runSync } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
-import { folderLines } from './qemu-arguments.ts';
+import { directoryLines } from './qemu-arguments.ts';
 import type { MachineRecord } from './record.ts';
-import { machineFolder } from './store.ts';
+import { machineDirectory } from './store.ts';
 
 /** The files that QEMU passes to the guest through fw_cfg at each boot. The guest's setup reads them by these names. */
 const CONFIG_FILES = ['name', 'secret', 'authorized_keys', 'host_key', 'folders'] as const;
@@ -16,8 +16,8 @@ const SECRET_BYTES = 32;
 
 /** Returns the path of each fw_cfg file, by name. */
 export function guestConfigFiles(name: string): Readonly<Record<(typeof CONFIG_FILES)[number], string>> {
-  const folder = join(machineFolder(name), 'given');
-  return Object.fromEntries(CONFIG_FILES.map((file) => [file, join(folder, file)])) as Record<
+  const directory = join(machineDirectory(name), 'given');
+  return Object.fromEntries(CONFIG_FILES.map((file) => [file, join(directory, file)])) as Record<
     (typeof CONFIG_FILES)[number],
     string
   >;
@@ -26,9 +26,9 @@ export function guestConfigFiles(name: string): Readonly<Record<(typeof CONFIG_F
 /** Returns the paths of the SSH client key and the known_hosts file. */
 export function sshFiles(name: string): { readonly identity: string; readonly knownHosts: string } {
   // ssh treats backslashes as escapes, even on Windows.
-  const folder =
-    process.platform === 'win32' ? machineFolder(name).replaceAll('\\', '/') : machineFolder(name);
-  return { identity: join(folder, 'ssh_key'), knownHosts: join(folder, 'known_hosts') };
+  const directory =
+    process.platform === 'win32' ? machineDirectory(name).replaceAll('\\', '/') : machineDirectory(name);
+  return { identity: join(directory, 'ssh_key'), knownHosts: join(directory, 'known_hosts') };
 }
 
 /** Reads the pre-shared key of the tunnel. */
@@ -45,7 +45,7 @@ export function writeGuestConfig({ name, folders }: MachineRecord): void {
   };
   write(files.name, name);
   write(files.secret, randomBytes(SECRET_BYTES));
-  write(files.folders, folderLines(folders));
+  write(files.folders, directoryLines(folders));
   const { identity, knownHosts } = sshFiles(name);
   write(files.authorized_keys, generateKey(identity));
   write(knownHosts, `${name} ${generateKey(files.host_key)}`);

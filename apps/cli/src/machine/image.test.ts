@@ -9,33 +9,33 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { findImage, newestImage, readImage, unpackImage } from './image.ts';
 
 const MIB = 1024 ** 2;
-const folder = mkdtempSync(join(tmpdir(), 'skep-image-'));
-const path = join(folder, 'skep-machine_0.1.0_amd64.tar');
+const directory = mkdtempSync(join(tmpdir(), 'skep-image-'));
+const path = join(directory, 'skep-machine_0.1.0_amd64.tar');
 const signal = new AbortController().signal;
 
 beforeAll(() => {
   const disk = Buffer.alloc(8 * MIB);
   disk.write('begin');
   disk.write('end', 8 * MIB - 3);
-  writeFileSync(join(folder, 'machine.json'), JSON.stringify({ version: '0.1.0', architecture: 'amd64' }));
-  writeFileSync(join(folder, 'vmlinuz'), 'kernel');
-  writeFileSync(join(folder, 'initrd'), 'first stage');
-  writeFileSync(join(folder, 'disk.img.zst'), zstdCompressSync(disk));
+  writeFileSync(join(directory, 'machine.json'), JSON.stringify({ version: '0.1.0', architecture: 'amd64' }));
+  writeFileSync(join(directory, 'vmlinuz'), 'kernel');
+  writeFileSync(join(directory, 'initrd'), 'first stage');
+  writeFileSync(join(directory, 'disk.img.zst'), zstdCompressSync(disk));
   const members = ['machine.json', 'vmlinuz', 'initrd', 'disk.img.zst'];
-  expect(spawnSync('tar', ['-cf', path, '-C', folder, ...members]).status).toBe(0);
+  expect(spawnSync('tar', ['-cf', path, '-C', directory, ...members]).status).toBe(0);
 });
 
 afterAll(() => {
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 describe('a machine image', () => {
   test('unpacks to a sparse disk', async () => {
-    const machine = join(folder, 'machine');
+    const machine = join(directory, 'machine');
     mkdirSync(machine);
     const image = await readImage(path);
     expect(image).toEqual({ path, version: '0.1.0', architecture: 'amd64' });
-    await unpackImage({ image, folder: machine, diskBytes: 100 * MIB, signal });
+    await unpackImage({ image, directory: machine, diskBytes: 100 * MIB, signal });
     const disk = readFileSync(join(machine, 'disk.img'));
     expect(disk.length).toBe(100 * MIB);
     expect(disk.toString('latin1', 0, 5)).toBe('begin');
@@ -45,8 +45,8 @@ describe('a machine image', () => {
   });
 
   test('is found as the newest file in the first directory that has one', () => {
-    expect(findImage(['/nowhere', folder], 'amd64')).toBe(path);
-    expect(() => findImage([folder], 'arm64')).toThrow(/specify one with --image/);
+    expect(findImage(['/nowhere', directory], 'amd64')).toBe(path);
+    expect(() => findImage([directory], 'arm64')).toThrow(/specify one with --image/);
     const times: Record<string, number> = {
       'skep-machine_1_amd64.tar': 1,
       'skep-machine_2_amd64.tar': 2,
@@ -58,7 +58,7 @@ describe('a machine image', () => {
   });
 
   test('is rejected if the file is missing or not an image', async () => {
-    await expect(readImage(join(folder, 'vmlinuz'))).rejects.toThrow('is not a machine image');
-    await expect(readImage(join(folder, 'missing.tar'))).rejects.toThrow('file not found');
+    await expect(readImage(join(directory, 'vmlinuz'))).rejects.toThrow('is not a machine image');
+    await expect(readImage(join(directory, 'missing.tar'))).rejects.toThrow('file not found');
   });
 });

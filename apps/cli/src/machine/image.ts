@@ -28,17 +28,17 @@ const REQUIRED_BYTES = 2 * 1024 ** 3;
  * Returns the newest image for an architecture from the first directory that has one.
  * @throws SwarmError `not_found` with instructions to get one.
  */
-export function findImage(folders: readonly string[], architecture: ImageArchitecture): string {
-  for (const folder of folders) {
-    const names = existsSync(folder) ? readdirSync(folder) : [];
-    const newest = newestImage(names, architecture, (name) => statSync(join(folder, name)).mtimeMs);
+export function findImage(directories: readonly string[], architecture: ImageArchitecture): string {
+  for (const directory of directories) {
+    const names = existsSync(directory) ? readdirSync(directory) : [];
+    const newest = newestImage(names, architecture, (name) => statSync(join(directory, name)).mtimeMs);
     if (newest !== undefined) {
-      return join(folder, newest);
+      return join(directory, newest);
     }
   }
   throw new SwarmError(
     'not_found',
-    `no machine image (skep-machine_*_${architecture}.tar) found in ${folders.join(' or ')}; ` +
+    `no machine image (skep-machine_*_${architecture}.tar) found in ${directories.join(' or ')}; ` +
       'specify one with --image, or build one with "npm run package -- --only machine"',
   );
 }
@@ -54,7 +54,7 @@ export function newestImage(
 }
 
 /** Returns the image search path: the working directory, the installation, and the repository's build output. */
-export function imageFolders(program: string): readonly string[] {
+export function imageDirectories(program: string): readonly string[] {
   // The program is apps/cli/dist/swarm.mjs, both installed and in the repository.
   const root = resolve(dirname(program), '../../..');
   return [process.cwd(), join(root, 'machine'), join(root, 'packages')];
@@ -92,25 +92,25 @@ function readMember(path: string, member: string) {
 /** Extracts the kernel and the sparse disk of a new machine. */
 export async function unpackImage(options: {
   readonly image: MachineImage;
-  readonly folder: string;
+  readonly directory: string;
   readonly diskBytes: number;
   readonly signal: AbortSignal;
 }): Promise<void> {
-  const { image, folder, diskBytes, signal } = options;
-  const { bavail, bsize } = await statfs(folder);
+  const { image, directory, diskBytes, signal } = options;
+  const { bavail, bsize } = await statfs(directory);
   if (bavail * bsize < REQUIRED_BYTES) {
     throw new SwarmError(
       'resource_exhausted',
-      `${folder} has ${formatBytes(bavail * bsize)} free, but a machine requires ${formatBytes(REQUIRED_BYTES)}; free up disk space, or set XDG_DATA_HOME to a directory on a larger disk`,
+      `${directory} has ${formatBytes(bavail * bsize)} free, but a machine requires ${formatBytes(REQUIRED_BYTES)}; free up disk space, or set XDG_DATA_HOME to a directory on a larger disk`,
     );
   }
   for (const name of ['vmlinuz', 'initrd']) {
-    const file = await open(join(folder, name), 'w', 0o600);
+    const file = await open(join(directory, name), 'w', 0o600);
     const member = readMember(image.path, name);
     await pipeline(member.output, file.createWriteStream(), { signal });
     await member.end;
   }
-  const disk = join(folder, 'disk.img');
+  const disk = join(directory, 'disk.img');
   const file = await open(disk, 'w', 0o600);
   try {
     if (process.platform === 'win32') {

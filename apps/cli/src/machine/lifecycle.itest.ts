@@ -13,12 +13,12 @@ const NODE = process.execPath;
 
 /** Tests the host side with a fake QEMU. tests/packaging/machine.itest.ts uses a real one. */
 describe('a machine', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'sm-'));
-  const home = join(folder, 'home');
+  const directory = mkdtempSync(join(tmpdir(), 'sm-'));
+  const home = join(directory, 'home');
   const machines = join(home, '.local/share/skep/machines');
-  const image = join(folder, 'skep-machine_0.1.0_amd64.tar');
+  const image = join(directory, 'skep-machine_0.1.0_amd64.tar');
   const env = {
-    PATH: `${join(folder, 'bin')}${delimiter}${process.env['PATH'] ?? ''}`,
+    PATH: `${join(directory, 'bin')}${delimiter}${process.env['PATH'] ?? ''}`,
     HOME: home,
     STAND_IN_PORT: '18080',
   };
@@ -26,7 +26,7 @@ describe('a machine', () => {
   async function swarm(...argv: readonly string[]) {
     const child = spawn(NODE, [here('../../dist/swarm.mjs'), ...argv], {
       env,
-      cwd: folder,
+      cwd: directory,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     const closed = new Promise<number | null>((resolve) => child.on('close', resolve));
@@ -36,8 +36,8 @@ describe('a machine', () => {
 
   beforeAll(() => {
     mkdirSync(home);
-    mkdirSync(join(folder, 'bin'));
-    const program = join(folder, 'bin/qemu-system-x86_64');
+    mkdirSync(join(directory, 'bin'));
+    const program = join(directory, 'bin/qemu-system-x86_64');
     writeFileSync(
       program,
       `#!/bin/sh\nexec ${NODE} --disable-warning=ExperimentalWarning '${here('testing/qemu-stand-in.ts')}' "$@"\n`,
@@ -50,14 +50,14 @@ describe('a machine', () => {
       'disk.img.zst': zstdCompressSync(Buffer.alloc(1024 ** 2)),
     };
     for (const [name, content] of Object.entries(files)) {
-      writeFileSync(join(folder, name), content);
+      writeFileSync(join(directory, name), content);
     }
-    expect(spawnSync('tar', ['-cf', image, '-C', folder, ...Object.keys(files)]).status).toBe(0);
+    expect(spawnSync('tar', ['-cf', image, '-C', directory, ...Object.keys(files)]).status).toBe(0);
   });
 
   afterAll(async () => {
     await swarm('machine', 'rm', '--force', 'skep');
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   test('is created, used, stopped, started and removed without leftovers', async () => {
@@ -94,7 +94,7 @@ describe('a machine', () => {
     expect(await swarm('machine', 'rm', 'skep')).toMatchObject({ code: 6 });
     expect(await swarm('machine', 'rm', '--force', 'skep')).toMatchObject({ code: 0, stdout: 'skep\n' });
     expect(readdirSync(machines)).toEqual([]);
-    expect(spawnSync('ps', ['-ww', '-eo', 'args'], { encoding: 'utf8' }).stdout).not.toContain(folder);
+    expect(spawnSync('ps', ['-ww', '-eo', 'args'], { encoding: 'utf8' }).stdout).not.toContain(directory);
     expect((await swarm('context', 'ls', '--quiet')).stdout).toBe('default\n');
   });
 

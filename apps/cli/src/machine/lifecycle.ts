@@ -9,7 +9,14 @@ import type { ProgressLine } from '../terminal/progress-line.ts';
 import { ACCELERATOR_NAMES, chooseAccelerator, type AcceleratorChoice } from './accelerator.ts';
 import { readSecret } from './guest-config.ts';
 import type { Accelerator, MachineStatus } from './record.ts';
-import { isAlive, machineFolder, readLastStatus, readStatus, removeStatus, requireRecord } from './store.ts';
+import {
+  isAlive,
+  machineDirectory,
+  readLastStatus,
+  readStatus,
+  removeStatus,
+  requireRecord,
+} from './store.ts';
 import { dialTunnel } from './tunnel.ts';
 
 const POLL_MS = 250;
@@ -64,13 +71,13 @@ export async function startMachine(
       return { status, choice };
     }
     if (status?.phase === 'failed' || !isAlive(supervisor)) {
-      const reason = status?.error ?? lastLines(join(machineFolder(name), 'keeper.log'));
+      const reason = status?.error ?? lastLines(join(machineDirectory(name), 'keeper.log'));
       throw new SwarmError('internal', `machine "${name}" did not start: ${reason}`);
     }
     if (elapsedMs > START_TIMEOUT_MS[accelerator]) {
       throw new SwarmError(
         'deadline_exceeded',
-        `machine "${name}" is not ready after ${formatDurationMs(START_TIMEOUT_MS[accelerator])}. Boot log:\n${lastLines(join(machineFolder(name), 'boot.log'))}`,
+        `machine "${name}" is not ready after ${formatDurationMs(START_TIMEOUT_MS[accelerator])}. Boot log:\n${lastLines(join(machineDirectory(name), 'boot.log'))}`,
       );
     }
     const seconds = formatElapsed(elapsedMs);
@@ -85,12 +92,12 @@ export async function startMachine(
 async function startSupervisor(name: string, accelerator: Accelerator): Promise<number> {
   await stopOrphan(name);
   removeStatus(name);
-  const log = openSync(join(machineFolder(name), 'keeper.log'), 'w', 0o600);
+  const log = openSync(join(machineDirectory(name), 'keeper.log'), 'w', 0o600);
   const [, program = ''] = process.argv;
   const supervisor = spawn(
     process.execPath,
     [...process.execArgv, program, 'machine', 'keep', name, accelerator],
-    { cwd: machineFolder(name), detached: true, stdio: ['ignore', log, log], windowsHide: true },
+    { cwd: machineDirectory(name), detached: true, stdio: ['ignore', log, log], windowsHide: true },
   );
   closeSync(log);
   supervisor.unref();
@@ -186,19 +193,19 @@ async function waitUntilExited(pid: number, timeoutMs = 10_000): Promise<void> {
 
 /** Deletes all files of a machine, including its containers and volumes. */
 export function deleteMachine(name: string): void {
-  rmSync(machineFolder(name), { recursive: true, force: true });
+  rmSync(machineDirectory(name), { recursive: true, force: true });
 }
 
 /** @throws SwarmError `already_exists` if the machine exists. */
-export function createMachineFolder(name: string): void {
-  const folder = machineFolder(name);
-  if (existsSync(folder)) {
+export function createMachineDirectory(name: string): void {
+  const directory = machineDirectory(name);
+  if (existsSync(directory)) {
     throw new SwarmError(
       'already_exists',
       `machine "${name}" already exists; start it with "swarm machine start ${name}", or remove it with "swarm machine rm ${name}"`,
     );
   }
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
 }
 
 function lastLines(path: string): string {

@@ -16,9 +16,9 @@ const hasQemu = spawnSync(PROGRAM, ['--version']).status === 0;
 
 /** The VM never boots: QEMU only parses the arguments and sets up its network. */
 test.skipIf(!hasQemu)('QEMU adds and removes port forwards, and reports ports in use', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'skep-qemu-'));
-  const shared = join(folder, 'a,b');
-  const file = join(folder, 'file');
+  const directory = mkdtempSync(join(tmpdir(), 'skep-qemu-'));
+  const shared = join(directory, 'a,b');
+  const file = join(directory, 'file');
   mkdirSync(shared);
   // QEMU requires a kernel header.
   const kernel = Buffer.alloc(1024 ** 2);
@@ -47,7 +47,7 @@ test.skipIf(!hasQemu)('QEMU adds and removes port forwards, and reports ports in
           kernel: file,
           initrd: file,
           disk: file,
-          bootLog: join(folder, 'log'),
+          bootLog: join(directory, 'log'),
           config: { name: file },
         },
       }),
@@ -80,6 +80,6 @@ test.skipIf(!hasQemu)('QEMU adds and removes port forwards, and reports ports in
   } finally {
     taken.close();
     qemu.kill('SIGKILL');
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 
 import {
   acceleratorFor,
-  canShareFolders,
-  folderLines,
+  canShareDirectories,
+  directoryLines,
   imageArchitectureOf,
   machineArguments,
   probeArguments,
@@ -74,7 +74,7 @@ describe('the QEMU arguments', () => {
   test('share directories under the mount tags that the guest reads', () => {
     expect(argumentsFor()).toContain('path=/home/ada,mount_tag=folder0,security_model=none,multidevs=remap ');
     expect(argumentsFor()).toContain('path=/srv/a,,b,mount_tag=folder1');
-    expect(folderLines(record.folders)).toBe('folder0 rw /home/ada\nfolder1 ro /srv/a,b\n');
+    expect(directoryLines(record.folders)).toBe('folder0 rw /home/ada\nfolder1 ro /srv/a,b\n');
   });
 
   test.each([
@@ -97,6 +97,6 @@ describe('the QEMU arguments', () => {
 });
 
 test('QEMU shares directories on every system but Windows', () => {
-  expect(canShareFolders({ os: 'win32', arch: 'x64' })).toBe(false);
-  expect(canShareFolders({ os: 'darwin', arch: 'arm64' })).toBe(true);
+  expect(canShareDirectories({ os: 'win32', arch: 'x64' })).toBe(false);
+  expect(canShareDirectories({ os: 'darwin', arch: 'arm64' })).toBe(true);
 });

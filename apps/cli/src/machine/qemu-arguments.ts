@@ -1,4 +1,10 @@
-import type { Accelerator, ImageArchitecture, MachinePorts, MachineRecord, SharedFolder } from './record.ts';
+import type {
+  Accelerator,
+  ImageArchitecture,
+  MachinePorts,
+  MachineRecord,
+  SharedDirectory,
+} from './record.ts';
 
 /** The network between host and guest. The addresses must match packaging/machine/rootfs. */
 export const MACHINE_ADDRESS = '192.168.127.15';
@@ -37,7 +43,7 @@ export function acceleratorFor(host: HostPlatform, architecture: ImageArchitectu
 }
 
 /** QEMU cannot share directories on Windows. */
-export function canShareFolders({ os }: HostPlatform): boolean {
+export function canShareDirectories({ os }: HostPlatform): boolean {
   return os !== 'win32';
 }
 
@@ -115,7 +121,7 @@ export function machineArguments(machine: {
       '-fw_cfg',
       `name=opt/skep/${name},file=${escapeCommas(path)}`,
     ]),
-    ...record.folders.flatMap((folder, index) => ['-virtfs', virtfsOption(folder, index)]),
+    ...record.folders.flatMap((directory, index) => ['-virtfs', virtfsOption(directory, index)]),
   ];
 }
 
@@ -128,19 +134,19 @@ function netdevOption(ports: MachinePorts): string {
 }
 
 /** Shared files belong to the user who runs QEMU, whichever guest user writes them. */
-function virtfsOption({ path, isReadOnly }: SharedFolder, index: number): string {
+function virtfsOption({ path, isReadOnly }: SharedDirectory, index: number): string {
   const options = `security_model=none,multidevs=remap${isReadOnly ? ',readonly=on' : ''}`;
-  return `local,path=${escapeCommas(path)},mount_tag=${folderTag(index)},${options}`;
+  return `local,path=${escapeCommas(path)},mount_tag=${directoryTag(index)},${options}`;
 }
 
 /** Renders the mount list that the guest's setup reads, one line per directory. */
-export function folderLines(folders: readonly SharedFolder[]): string {
+export function directoryLines(folders: readonly SharedDirectory[]): string {
   return folders
-    .map(({ path, isReadOnly }, index) => `${folderTag(index)} ${isReadOnly ? 'ro' : 'rw'} ${path}\n`)
+    .map(({ path, isReadOnly }, index) => `${directoryTag(index)} ${isReadOnly ? 'ro' : 'rw'} ${path}\n`)
     .join('');
 }
 
-const folderTag = (index: number): string => `folder${String(index)}`;
+const directoryTag = (index: number): string => `folder${String(index)}`;
 
 /** QEMU escapes a comma by doubling it. */
 const escapeCommas = (path: string): string => path.replaceAll(',', ',,');

@@ -11,13 +11,13 @@ export interface MachineRecord {
   readonly diskBytes: number;
   /** The host address for published ports. */
   readonly listen: string;
-  readonly folders: readonly SharedFolder[];
+  readonly folders: readonly SharedDirectory[];
 }
 
 export type ImageArchitecture = 'amd64' | 'arm64';
 
 /** A host directory that is mounted at the same path in the machine. */
-export interface SharedFolder {
+export interface SharedDirectory {
   readonly path: string;
   readonly isReadOnly: boolean;
 }

@@ -1,10 +1,15 @@
 import { shellQuote } from '@skep/kernel';
 
-import type { SharedFolder } from './record.ts';
+import type { SharedDirectory } from './record.ts';
 
 /** Returns the directory if it is shared with the machine. */
-export function folderInMachine(folder: string, shared: readonly SharedFolder[]): string | undefined {
-  return shared.some(({ path }) => folder === path || folder.startsWith(`${path}/`)) ? folder : undefined;
+export function directoryInMachine(
+  directory: string,
+  shared: readonly SharedDirectory[],
+): string | undefined {
+  return shared.some(({ path }) => directory === path || directory.startsWith(`${path}/`))
+    ? directory
+    : undefined;
 }
 
 /** Returns the ssh arguments for a machine. The user's SSH configuration is ignored. */
@@ -13,17 +18,21 @@ export function sshArguments(target: {
   readonly port: number;
   readonly files: { readonly identity: string; readonly knownHosts: string };
   /** The command to run, or empty for a shell. */
-  readonly words: readonly string[];
+  readonly command: readonly string[];
   /** The working directory of a shell. */
-  readonly folder: string | undefined;
+  readonly directory: string | undefined;
 }): readonly string[] {
-  const { name, port, files, words, folder } = target;
-  const changeDirectory = folder === undefined ? '' : `cd ${shellQuote(folder)}; `;
+  const { name, port, files, command, directory } = target;
+  const changeDirectory = directory === undefined ? '' : `cd ${shellQuote(directory)}; `;
   return [
     ...['-F', 'none', '-p', String(port), '-i', files.identity, '-o', 'IdentitiesOnly=yes'],
     ...['-o', `UserKnownHostsFile="${files.knownHosts}"`, '-o', `HostKeyAlias=${name}`],
     ...['-o', 'StrictHostKeyChecking=yes', '-o', 'LogLevel=ERROR'],
-    ...(words.length === 0 ? ['-t'] : []),
-    ...['root@127.0.0.1', '--', ...(words.length === 0 ? [`${changeDirectory}exec bash --login`] : words)],
+    ...(command.length === 0 ? ['-t'] : []),
+    ...[
+      'root@127.0.0.1',
+      '--',
+      ...(command.length === 0 ? [`${changeDirectory}exec bash --login`] : command),
+    ],
   ];
 }

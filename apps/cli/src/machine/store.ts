@@ -11,7 +11,7 @@ import type { MachineRecord, MachineStatus } from './record.ts';
 const SOCKET_PATH_MAX = 103;
 
 /** Returns the data directory. Each machine stores all its files in one subdirectory. */
-function dataFolder(): string {
+function dataDirectory(): string {
   const base =
     process.env['XDG_DATA_HOME'] ??
     (process.platform === 'win32' ? process.env['LOCALAPPDATA'] : undefined) ??
@@ -19,8 +19,8 @@ function dataFolder(): string {
   return join(base, 'skep');
 }
 
-export function machineFolder(name: string): string {
-  return join(dataFolder(), 'machines', name);
+export function machineDirectory(name: string): string {
+  return join(dataDirectory(), 'machines', name);
 }
 
 export interface MachineSockets {
@@ -30,8 +30,8 @@ export interface MachineSockets {
 
 /** Returns the host's sockets for a machine, which are named pipes on Windows. */
 export function machineSockets(name: string): MachineSockets {
-  const folder = process.platform === 'win32' ? `\\\\.\\pipe\\skep-${name}` : machineFolder(name);
-  const sockets = { docker: join(folder, 'docker.sock'), skep: join(folder, 'skep.sock') };
+  const directory = process.platform === 'win32' ? `\\\\.\\pipe\\skep-${name}` : machineDirectory(name);
+  const sockets = { docker: join(directory, 'docker.sock'), skep: join(directory, 'skep.sock') };
   if (process.platform !== 'win32' && Buffer.byteLength(sockets.docker) > SOCKET_PATH_MAX) {
     throw new SwarmError(
       'failed_precondition',
@@ -43,16 +43,16 @@ export function machineSockets(name: string): MachineSockets {
 
 /** Lists the machines. A directory without a record is left from an interrupted creation. */
 export function machineNames(): string[] {
-  const folder = join(dataFolder(), 'machines');
-  return existsSync(folder) ? readdirSync(folder).toSorted() : [];
+  const directory = join(dataDirectory(), 'machines');
+  return existsSync(directory) ? readdirSync(directory).toSorted() : [];
 }
 
 export function readRecord(name: string): MachineRecord | undefined {
-  return readJson(join(machineFolder(name), 'machine.json')) as MachineRecord | undefined;
+  return readJson(join(machineDirectory(name), 'machine.json')) as MachineRecord | undefined;
 }
 
 export function writeRecord(record: MachineRecord): void {
-  writeJson(join(machineFolder(record.name), 'machine.json'), record);
+  writeJson(join(machineDirectory(record.name), 'machine.json'), record);
 }
 
 /** @throws SwarmError `not_found` that lists the existing machines. */
@@ -62,7 +62,7 @@ export function requireRecord(name: string): MachineRecord {
     const others = machineNames();
     throw new SwarmError(
       'not_found',
-      existsSync(machineFolder(name))
+      existsSync(machineDirectory(name))
         ? `machine "${name}" is incomplete; remove it with "swarm machine rm ${name}" and create it again`
         : `machine "${name}" does not exist; ${others.length === 0 ? 'create one with "swarm machine create"' : `existing machines: ${others.join(', ')}`}`,
     );
@@ -70,7 +70,7 @@ export function requireRecord(name: string): MachineRecord {
   return record;
 }
 
-const statusFile = (name: string): string => join(machineFolder(name), 'status.json');
+const statusFile = (name: string): string => join(machineDirectory(name), 'status.json');
 
 /** Returns the status that the supervisor last wrote, or undefined if the machine is off. */
 export function readStatus(name: string): MachineStatus | undefined {

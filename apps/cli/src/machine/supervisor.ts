@@ -19,7 +19,7 @@ import { publishedPorts, type EngineContainer, type EngineService } from './publ
 import { GUEST_PORTS, machineArguments, qemuProgram } from './qemu-arguments.ts';
 import type { Accelerator, MachineStatus } from './record.ts';
 import {
-  machineFolder,
+  machineDirectory,
   machineSockets,
   removeStatus,
   requireRecord,
@@ -41,7 +41,7 @@ const STDERR_CHARS_MAX = 2000;
  */
 export async function superviseMachine(name: string, accelerator: Accelerator): Promise<void> {
   const record = requireRecord(name);
-  const folder = machineFolder(name);
+  const directory = machineDirectory(name);
   const gate = await freePort();
   const ssh = await freePort();
   const ports = { gate, ssh, console: await freePort(GUEST_PORTS.console) };
@@ -62,10 +62,10 @@ export async function superviseMachine(name: string, accelerator: Accelerator): 
       qemuVersion: qemuVersionFor(record.architecture, accelerator),
       ports,
       files: {
-        kernel: joinPath(folder, 'vmlinuz'),
-        initrd: joinPath(folder, 'initrd'),
-        disk: joinPath(folder, 'disk.img'),
-        bootLog: joinPath(folder, 'boot.log'),
+        kernel: joinPath(directory, 'vmlinuz'),
+        initrd: joinPath(directory, 'initrd'),
+        disk: joinPath(directory, 'disk.img'),
+        bootLog: joinPath(directory, 'boot.log'),
         config: guestConfigFiles(name),
       },
     }),

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 
-import { confirm, isCancel, password as askPassword } from '@clack/prompts';
+import { confirm, isCancel, password as promptPassword } from '@clack/prompts';
 
 import { SwarmError } from '@skep/kernel';
 
@@ -25,7 +25,7 @@ export async function promptSecret(message: string): Promise<string> {
   if (!process.stdin.isTTY) {
     return (await buffer(process.stdin)).toString().split('\n')[0]?.trim() ?? '';
   }
-  const response = await askPassword({ message });
+  const response = await promptPassword({ message });
   if (isCancel(response)) {
     throw new SwarmError('cancelled', 'cancelled at the prompt');
   }

@@ -156,14 +156,14 @@ describe('every flag of every command', () => {
 });
 
 describe('usage errors', () => {
-  async function run(...argv: string[]): Promise<{ code: number; said: string }> {
+  async function run(...argv: string[]): Promise<{ code: number; stderr: string }> {
     let stderr = '';
     const write = vi.spyOn(process.stderr, 'write').mockImplementation((chunk) => {
       stderr += String(chunk);
       return true;
     });
     try {
-      return { code: await runCommandLine(argv), said: stderr };
+      return { code: await runCommandLine(argv), stderr };
     } finally {
       write.mockRestore();
     }
@@ -186,7 +186,7 @@ describe('usage errors', () => {
     ['a flag without its value', ['service', 'create', '--name'], /--name <name>' argument missing/],
     ['an invalid template', ['node', 'ls', '--format', '{{.Name'], /--format.*missing }}/s],
   ])('%s: exits with code 2 and a hint', async (_name, argv, expected) => {
-    const { code, said: stderr } = await run(...argv);
+    const { code, stderr } = await run(...argv);
     expect(stderr).toMatch(expected);
     expect(code).toBe(2);
   });

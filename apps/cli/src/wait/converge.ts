@@ -155,7 +155,7 @@ class ServiceWaiter {
     }
     if (convergence.state === 'converged') {
       this.#convergedSinceMs ??= nowMs;
-      if (nowMs - this.#convergedSinceMs >= (convergence.isShaky ? STABLE_AFTER_CRASH_MS : STABLE_MS)) {
+      if (nowMs - this.#convergedSinceMs >= (convergence.hasCrashed ? STABLE_AFTER_CRASH_MS : STABLE_MS)) {
         this.#line.end(`${name}: converged, ${convergence.text}`);
         return 'converged';
       }
@@ -196,7 +196,7 @@ class ServiceWaiter {
     const isBusy = volume !== undefined || (mode.type.endsWith('-job') && problem === undefined);
     const expiry = this.#deadline.check(
       convergence.text,
-      { hasReason: problem !== undefined, isAtWork: isBusy },
+      { hasReason: problem !== undefined, isBusy },
       nowMs,
     );
     if (expiry === undefined) {

@@ -166,7 +166,7 @@ describe('the wait deadline', () => {
     expect(unlimited.check('0/2', { hasReason: true }, 1000)).toBeUndefined();
     expect(unlimited.check('1/2', { hasReason: true }, 50_000)).toBeUndefined();
     expect(unlimited.check('1/2', { hasReason: true }, 110_000)).toBe('no progress for 1m');
-    expect(unlimited.check('1/2', { hasReason: false, isAtWork: true }, 10_000_000)).toBeUndefined();
+    expect(unlimited.check('1/2', { hasReason: false, isBusy: true }, 10_000_000)).toBeUndefined();
   });
 });
 

@@ -37,8 +37,8 @@ export type Convergence =
       readonly problem?: SlotProblem;
       readonly blocked?: string;
     }
-  /** `isShaky` marks a recent crash loop, after which the service must be stable for longer. */
-  | { readonly state: 'converged'; readonly text: string; readonly isShaky: boolean }
+  /** `hasCrashed` marks a recent crash loop, after which the service must be stable for longer. */
+  | { readonly state: 'converged'; readonly text: string; readonly hasCrashed: boolean }
   | {
       readonly state: 'failed';
       readonly text: string;
@@ -95,7 +95,7 @@ function evaluateTasks(
     problem: cause,
   });
   if (isDone(snapshot)) {
-    return { state: 'converged', text, isShaky: problem?.kind === 'loops' };
+    return { state: 'converged', text, hasCrashed: problem?.kind === 'loops' };
   }
   if (view.updateStatus?.state === 'updating') {
     return waiting(text, problem);

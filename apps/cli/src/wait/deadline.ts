@@ -20,10 +20,10 @@ export class WaitDeadline {
   /** Records the progress, and returns a message if the deadline has passed. Long-running work counts as progress. */
   check(
     progress: string,
-    state: { readonly hasReason: boolean; readonly isAtWork?: boolean },
+    state: { readonly hasReason: boolean; readonly isBusy?: boolean },
     nowMs: number,
   ): string | undefined {
-    if (progress !== this.#last || state.isAtWork === true) {
+    if (progress !== this.#last || state.isBusy === true) {
       this.#last = progress;
       this.#progressedMs = nowMs;
     }

@@ -8,26 +8,30 @@ const good = { ...meta, name: 'good', endedAtMs: 9 * DAY, rev: 5 };
 const failed = { ...meta, name: 'failed', endedAtMs: 10 * DAY, error: 'no room', failures: 2 };
 
 test.each([
-  ['a new cluster without backups', { isScheduled: false, items: [], bornMs: 8 * DAY }, [true]],
-  ['an old cluster without backups', { isScheduled: false, items: [], bornMs: 0 }, [false]],
-  ['a cluster whose first backup is missing', { isScheduled: true, items: [], bornMs: 0 }, [false]],
-  ['a cluster with a good backup', { isScheduled: true, items: [good], bornMs: 0 }, [true]],
+  ['a new cluster without backups', { isScheduled: false, items: [], createdAtMs: 8 * DAY }, [true]],
+  ['an old cluster without backups', { isScheduled: false, items: [], createdAtMs: 0 }, [false]],
+  ['a cluster whose first backup is missing', { isScheduled: true, items: [], createdAtMs: 0 }, [false]],
+  ['a cluster with a good backup', { isScheduled: true, items: [good], createdAtMs: 0 }, [true]],
   [
     'a last backup that lacks a volume',
     {
       isScheduled: true,
       items: [{ ...good, volumes: [{ node: 'h2', name: 'data', error: 'h2 is down' }] }],
-      bornMs: 0,
+      createdAtMs: 0,
     },
     [false, true],
   ],
   [
     'a last backup that lacks the history',
-    { isScheduled: true, items: [{ ...good, history: { records: 0, error: 'it is down' } }], bornMs: 0 },
+    { isScheduled: true, items: [{ ...good, history: { records: 0, error: 'it is down' } }], createdAtMs: 0 },
     [false, true],
   ],
-  ['a failure after a good backup', { isScheduled: true, items: [failed, good], bornMs: 0 }, [false, true]],
-  ['old backups without a schedule', { isScheduled: false, items: [good], bornMs: 0 }, [false]],
+  [
+    'a failure after a good backup',
+    { isScheduled: true, items: [failed, good], createdAtMs: 0 },
+    [false, true],
+  ],
+  ['old backups without a schedule', { isScheduled: false, items: [good], createdAtMs: 0 }, [false]],
 ])('%s', (_name, state, expected) => {
   const findings = evaluateBackups(state, 10 * DAY);
   expect(findings.map(({ isOk }) => isOk)).toEqual(expected);

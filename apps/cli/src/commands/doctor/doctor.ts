@@ -196,7 +196,10 @@ async function checkBackups({ client }: Connection): Promise<readonly Finding[]>
     client.call('listBackups', {}),
     client.call('getCluster', {}),
   ]);
-  return evaluateBackups({ isScheduled: schedule !== null, items, bornMs: cluster.createdAtMs }, Date.now());
+  return evaluateBackups(
+    { isScheduled: schedule !== null, items, createdAtMs: cluster.createdAtMs },
+    Date.now(),
+  );
 }
 
 /** Reports failed or incomplete backups, and the age or absence of the last good one. */
@@ -204,11 +207,11 @@ export function evaluateBackups(
   state: {
     readonly isScheduled: boolean;
     readonly items: ResponseOf<'listBackups'>['items'];
-    readonly bornMs: number;
+    readonly createdAtMs: number;
   },
   nowMs: number,
 ): readonly Finding[] {
-  const { isScheduled, items, bornMs } = state;
+  const { isScheduled, items, createdAtMs } = state;
   const last = isScheduled
     ? items.find(({ rev, error }) => rev !== undefined && error === undefined)
     : undefined;
@@ -228,7 +231,7 @@ export function evaluateBackups(
   const text = `backups: ${isScheduled ? 'none yet' : 'not scheduled; run "swarm backup schedule"'}`;
   return [
     ...problems,
-    nowMs - bornMs < BACKUP_GRACE_MS ? { isOk: true, isHint: true, text } : { isOk: false, text },
+    nowMs - createdAtMs < BACKUP_GRACE_MS ? { isOk: true, isHint: true, text } : { isOk: false, text },
   ];
 }
 

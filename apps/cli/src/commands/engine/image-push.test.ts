@@ -19,16 +19,16 @@ vi.mock('../../connection/connection.ts', async (original) => ({
   }),
 }));
 
-async function run(...argv: string[]): Promise<{ said: string; printed: string; code: unknown }> {
-  let [said, printed] = ['', ''];
+async function run(...argv: string[]): Promise<{ stderr: string; stdout: string; code: unknown }> {
+  let [stderr, stdout] = ['', ''];
   const spies = [
-    vi.spyOn(process.stderr, 'write').mockImplementation((text) => Boolean((said += String(text)))),
-    vi.spyOn(process.stdout, 'write').mockImplementation((text) => Boolean((printed += String(text)))),
+    vi.spyOn(process.stderr, 'write').mockImplementation((text) => Boolean((stderr += String(text)))),
+    vi.spyOn(process.stdout, 'write').mockImplementation((text) => Boolean((stdout += String(text)))),
   ];
   const before = process.exitCode;
   try {
     await createProgram().parseAsync(['image', 'push', ...argv], { from: 'user' });
-    return { said, printed, code: process.exitCode };
+    return { stderr, stdout, code: process.exitCode };
   } finally {
     process.exitCode = before;
     spies.forEach((spy) => spy.mockRestore());
@@ -41,15 +41,15 @@ test('polls until every node is done, and reports a failed node with exit code 1
     [a, { ...b, isDone: false, status: 'Downloading', currentBytes: 1, totalBytes: 4 }],
     [{ ...b, error: { code: 'resource_exhausted', message: 'the disk is full' } }],
   );
-  const { said, printed, code } = await run('--node', 'a', '--node', 'b', 'app:1');
-  expect(said).toBe('a: done\nb: 25%\nb: failed: the disk is full\n');
-  expect([printed, code]).toEqual(['', 1]);
+  const { stderr, stdout, code } = await run('--node', 'a', '--node', 'b', 'app:1');
+  expect(stderr).toBe('a: done\nb: 25%\nb: failed: the disk is full\n');
+  expect([stdout, code]).toEqual(['', 1]);
   expect(requests).toEqual([
     { image: 'app:1', from: '*', nodes: ['a', 'b'] },
     { image: 'app:1', from: '*', nodes: ['id-b'] },
   ]);
   responses.push([a, b]);
-  expect(await run('--all-nodes', '--from', 'a', '-q', 'app:1')).toEqual({ said: '', printed: 'app:1\n' });
+  expect(await run('--all-nodes', '--from', 'a', '-q', 'app:1')).toEqual({ stderr: '', stdout: 'app:1\n' });
   expect(requests.at(-1)).toEqual({ image: 'app:1', from: 'a' });
 });
 

@@ -6,18 +6,18 @@ import { connect, type Connection } from '../../connection/connection.ts';
 import { ACCELERATOR_NAMES, chooseAccelerator } from '../../machine/accelerator.ts';
 import { checkContexts, removeContexts, useContexts } from '../../machine/contexts.ts';
 import { writeGuestConfig } from '../../machine/guest-config.ts';
-import { findImage, imageFolders, readImage, unpackImage } from '../../machine/image.ts';
-import { deleteMachine, createMachineFolder, startMachine, stopMachine } from '../../machine/lifecycle.ts';
-import { MACHINE_ADDRESS, canShareFolders, imageArchitectureOf } from '../../machine/qemu-arguments.ts';
+import { findImage, imageDirectories, readImage, unpackImage } from '../../machine/image.ts';
+import { deleteMachine, createMachineDirectory, startMachine, stopMachine } from '../../machine/lifecycle.ts';
+import { MACHINE_ADDRESS, canShareDirectories, imageArchitectureOf } from '../../machine/qemu-arguments.ts';
 import {
   DEFAULT_MACHINE,
   checkMachineName,
   type MachineRecord,
   type MachineStatus,
 } from '../../machine/record.ts';
-import { sharedFolders } from '../../machine/shared-folders.ts';
+import { sharedDirectories } from '../../machine/shared-directories.ts';
 import { resolveMachineSize, type SizeFlags } from '../../machine/size.ts';
-import { machineFolder, machineSockets, writeRecord } from '../../machine/store.ts';
+import { machineDirectory, machineSockets, writeRecord } from '../../machine/store.ts';
 import { note, print } from '../../terminal/output.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
 import { collect, type Command } from '../command.ts';
@@ -66,22 +66,23 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
   checkMachineName(name);
   const platform = { os: process.platform, arch: process.arch };
   const shape = resolveMachineSize(options, { cpus: cpus().length, memoryBytes: totalmem() });
-  const isSharing = canShareFolders(platform);
+  const isSharing = canShareDirectories(platform);
   if (!isSharing && options.share !== undefined && options.share[0] !== 'none') {
     throw new SwarmError(
       'unimplemented',
       '--share is not supported on Windows, where QEMU cannot share directories; use "docker cp", or add the files to an image',
     );
   }
-  const folders = isSharing ? sharedFolders(options.share, homedir()) : [];
+  const folders = isSharing ? sharedDirectories(options.share, homedir()) : [];
   const image = await readImage(
-    options.image ?? findImage(imageFolders(process.argv[1] ?? ''), imageArchitectureOf(platform) ?? 'amd64'),
+    options.image ??
+      findImage(imageDirectories(process.argv[1] ?? ''), imageArchitectureOf(platform) ?? 'amd64'),
   );
   // Check the prerequisites before creating anything.
   await chooseAccelerator(image.architecture);
   machineSockets(name);
   checkContexts(name);
-  createMachineFolder(name);
+  createMachineDirectory(name);
   const interruption = new AbortController();
   const interrupt = (): void => {
     interruption.abort(new SwarmError('cancelled', `creation of machine "${name}" was cancelled`));
@@ -104,7 +105,7 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
       () =>
         unpackImage({
           image,
-          folder: machineFolder(name),
+          directory: machineDirectory(name),
           diskBytes: shape.diskBytes,
           signal: interruption.signal,
         }),

@@ -18,9 +18,9 @@ import {
   type MachineRecord,
   type MachineStatus,
 } from '../../machine/record.ts';
-import { folderInMachine, sshArguments } from '../../machine/ssh-arguments.ts';
+import { directoryInMachine, sshArguments } from '../../machine/ssh-arguments.ts';
 import {
-  machineFolder,
+  machineDirectory,
   machineNames,
   machineSockets,
   readRecord,
@@ -106,10 +106,10 @@ function registerSsh(machine: Command): void {
     .action(async (first: string | undefined, rest: readonly string[]) => {
       const isNamed = first !== undefined && readRecord(first) !== undefined;
       const name = requireMachine(isNamed ? first : undefined);
-      const words = isNamed || first === undefined ? rest : [first, ...rest];
+      const command = isNamed || first === undefined ? rest : [first, ...rest];
       const { ports } = requireRunning(name);
-      const folder = folderInMachine(process.cwd(), requireRecord(name).folders);
-      const argv = sshArguments({ name, port: ports?.ssh ?? 0, files: sshFiles(name), words, folder });
+      const directory = directoryInMachine(process.cwd(), requireRecord(name).folders);
+      const argv = sshArguments({ name, port: ports?.ssh ?? 0, files: sshFiles(name), command, directory });
       const ssh = spawn('ssh', argv, { stdio: 'inherit' });
       const { exitCode } = await waitForExit(ssh).catch((error: unknown) => {
         throw new SwarmError(
@@ -132,23 +132,23 @@ function registerEnv(machine: Command): void {
       const name = requireMachine(nameArg);
       const sockets = machineSockets(name);
       const isUnset = options.unset === true;
-      const { host, certFolder } = dockerEndpointOf(name);
+      const { host, certDirectory } = dockerEndpointOf(name);
       const tls = {
         DOCKER_TLS_VERIFY: isUnset ? undefined : '1',
-        DOCKER_CERT_PATH: isUnset ? undefined : certFolder,
+        DOCKER_CERT_PATH: isUnset ? undefined : certDirectory,
       };
       const variables = {
         DOCKER_HOST: isUnset ? undefined : host,
-        ...(certFolder === undefined ? {} : tls),
+        ...(certDirectory === undefined ? {} : tls),
         SKEP_HOST: isUnset ? undefined : `unix://${sockets.skep}`,
       };
-      const words = [
+      const command = [
         'swarm machine env',
         ...(isUnset ? ['--unset'] : []),
         ...(nameArg === undefined ? [] : [nameArg]),
       ];
       const shell = options.shell ?? detectShell(process.platform, process.env['SHELL']);
-      printRaw(`${environmentLines(shell, variables, words.join(' '))}\n`);
+      printRaw(`${environmentLines(shell, variables, command.join(' '))}\n`);
     });
 }
 
@@ -210,7 +210,7 @@ function rowOf(name: string): Row {
 
 /** Returns the allocated size of the sparse disk image. */
 function usedDisk(name: string): string {
-  const stat = statSync(join(machineFolder(name), 'disk.img'), { throwIfNoEntry: false });
+  const stat = statSync(join(machineDirectory(name), 'disk.img'), { throwIfNoEntry: false });
   return formatBytes((stat?.blocks ?? 0) * 512);
 }
 

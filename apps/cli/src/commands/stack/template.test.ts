@@ -13,9 +13,9 @@ test('suggests a similar name for an unknown template', () => {
 test('an existing stack keeps its secrets and parameters unless flags override them', () => {
   const template = TEMPLATES.find(({ name }) => name === 'wordpress') ?? findTemplate('wordpress');
   const values = mergeParameters(template, {
-    made: { PORT: '8081', NODE: 'a', DB_PASSWORD: 'new' },
-    former: { PORT: '80', NODE: 'b', DB_PASSWORD: '<unchanged>', OTHER: 'x' },
-    given: { PORT: '81' },
+    defaults: { PORT: '8081', NODE: 'a', DB_PASSWORD: 'new' },
+    current: { PORT: '80', NODE: 'b', DB_PASSWORD: '<unchanged>', OTHER: 'x' },
+    flags: { PORT: '81' },
   });
   expect(values).toEqual({ PORT: '81', NODE: 'b', DB_PASSWORD: '<unchanged>' });
 });

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 
-import { isCancel, text as askText } from '@clack/prompts';
+import { isCancel, text as promptText } from '@clack/prompts';
 
 import { SwarmError, closest } from '@skep/kernel';
 import {
@@ -106,9 +106,9 @@ export async function readTemplate(
     : {};
   const defaults = defaultValues(template, { node: defaultDataNode(nodes.items), randomBytes });
   const values = mergeParameters(template, {
-    made: defaults,
-    former: current,
-    given: variablesFromFlags(options),
+    defaults,
+    current,
+    flags: variablesFromFlags(options),
   });
   const variables = { ...values, ...(await promptParameters(missingParameters(template, values))) };
   const generatedPasswords = template.questions
@@ -121,10 +121,10 @@ export async function readTemplate(
 export function mergeParameters(
   { questions }: Template,
   {
-    made: defaults,
-    former: current,
-    given: flags,
-  }: { readonly made: Values; readonly former: Values; readonly given: Values },
+    defaults,
+    current,
+    flags,
+  }: { readonly defaults: Values; readonly current: Values; readonly flags: Values },
 ): Record<string, string> {
   const names = new Set(questions.map(({ name }) => name));
   const retained = Object.entries(current).filter(([name]) => names.has(name));
@@ -141,7 +141,7 @@ async function promptParameters(parameters: readonly TemplateParameter[]): Promi
   }
   const entries: [string, string][] = [];
   for (const { name, ask, example } of parameters) {
-    const response = await askText({
+    const response = await promptText({
       message: ask.en,
       ...(example === undefined ? {} : { placeholder: example }),
       validate: (value) => ((value ?? '').trim() === '' ? 'a value is required' : undefined),

@@ -119,29 +119,33 @@ describe('volume rm', () => {
   const REST = 'DELETE /volumes/data?node=id-h2';
 
   test.each<
-    [string, VolumePlacementView[], { flags?: string; exit?: number; writes: string[]; says: RegExp }]
+    [string, VolumePlacementView[], { flags?: string; exit?: number; writes: string[]; message: RegExp }]
   >([
-    ['warns about the only copy', [placed('h1')], { writes: [ENGINE], says: /data of db.*only copy/s }],
-    ['keeps meaning this host', [placed('h1'), placed('h2')], { writes: [ENGINE], says: /several copies/ }],
-    ['does not guess', [placed('h2'), placed('h3')], { exit: 2, writes: [], says: /--node/ }],
-    ['spares data on another node', [placed('h2')], { writes: [ENGINE], says: /add --node h2/ }],
+    ['warns about the only copy', [placed('h1')], { writes: [ENGINE], message: /data of db.*only copy/s }],
+    [
+      'keeps meaning this host',
+      [placed('h1'), placed('h2')],
+      { writes: [ENGINE], message: /several copies/ },
+    ],
+    ['does not guess', [placed('h2'), placed('h3')], { exit: 2, writes: [], message: /--node/ }],
+    ['spares data on another node', [placed('h2')], { writes: [ENGINE], message: /add --node h2/ }],
     [
       'removes a named stale copy',
       [placed('h2', STALE), placed('h3')],
-      { flags: ' --node h2', writes: [REST], says: /^$/ },
+      { flags: ' --node h2', writes: [REST], message: /^$/ },
     ],
     [
       'warns if only a stale copy is left',
       [placed('h2', STALE)],
-      { flags: ' --node h2', writes: [REST], says: /only copy/ },
+      { flags: ' --node h2', writes: [REST], message: /only copy/ },
     ],
-    ['keeps a lost copy', [placed('h2', LOST)], { exit: 6, writes: [], says: /--force/ }],
+    ['keeps a lost copy', [placed('h2', LOST)], { exit: 6, writes: [], message: /--force/ }],
     [
       'forgets a lost copy by force',
       [placed('h2', LOST)],
-      { flags: ' -f', writes: ['DELETE /volume-placements?volume=data&node=id-h2'], says: /No files/ },
+      { flags: ' -f', writes: ['DELETE /volume-placements?volume=data&node=id-h2'], message: /No files/ },
     ],
-  ])('without a terminal %s', async (_title, copies, { flags = '', exit = 0, writes, says }) => {
+  ])('without a terminal %s', async (_title, copies, { flags = '', exit = 0, writes, message }) => {
     const routes = cluster(copies);
     const reporting = copies.filter(
       ({ node, nodeState }) => nodeState === 'ready' && (!flags.includes('--node') || node === 'h2'),
@@ -152,7 +156,7 @@ describe('volume rm', () => {
     });
     const { exitCode, stderr } = await manager.swarm(`volume rm data${flags}`);
     expect({ exitCode, writes: manager.writes }).toEqual({ exitCode: exit, writes });
-    expect(stderr).toMatch(says);
+    expect(stderr).toMatch(message);
   });
 });
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
-import { sharedFolders } from './shared-folders.ts';
+import { sharedDirectories } from './shared-directories.ts';
 
 describe('shared folders', () => {
   const home = mkdtempSync(join(tmpdir(), 'skep-home-'));
@@ -17,20 +17,20 @@ describe('shared folders', () => {
   });
 
   test('default to the home directory', () => {
-    expect(sharedFolders(undefined, home)).toEqual([{ path: home, isReadOnly: false }]);
-    expect(sharedFolders(['none'], home)).toEqual([]);
-    expect(sharedFolders([`${home}/data/:ro`, home], home)).toEqual([
+    expect(sharedDirectories(undefined, home)).toEqual([{ path: home, isReadOnly: false }]);
+    expect(sharedDirectories(['none'], home)).toEqual([]);
+    expect(sharedDirectories([`${home}/data/:ro`, home], home)).toEqual([
       { path: join(home, 'data'), isReadOnly: true },
       { path: home, isReadOnly: false },
     ]);
   });
 
   test.each(['/', '/usr', '/var/lib', '/proc/self', '/tmp'])('cannot be the system directory %s', (path) => {
-    expect(() => sharedFolders([path], home)).toThrow('is a system directory');
+    expect(() => sharedDirectories([path], home)).toThrow('is a system directory');
   });
 
   test('must be existing directories', () => {
-    expect(() => sharedFolders([join(home, 'none')], home)).toThrow('directory not found');
-    expect(() => sharedFolders([join(home, 'file')], home)).toThrow('directory not found');
+    expect(() => sharedDirectories([join(home, 'none')], home)).toThrow('directory not found');
+    expect(() => sharedDirectories([join(home, 'file')], home)).toThrow('directory not found');
   });
 });

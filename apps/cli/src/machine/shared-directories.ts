@@ -3,7 +3,7 @@ import { isAbsolute, resolve } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
 
-import type { SharedFolder } from './record.ts';
+import type { SharedDirectory } from './record.ts';
 
 /** Guest directories that a mount must not hide. */
 const SYSTEM_DIRECTORIES =
@@ -14,7 +14,10 @@ const READ_ONLY = /:ro$/;
  * Parses `--share`: directories with an optional `:ro` suffix, or `none`.
  * @throws SwarmError `invalid_argument` that names the directory and the reason.
  */
-export function sharedFolders(flags: readonly string[] | undefined, home: string): readonly SharedFolder[] {
+export function sharedDirectories(
+  flags: readonly string[] | undefined,
+  home: string,
+): readonly SharedDirectory[] {
   if (flags?.length === 1 && flags[0] === 'none') {
     return [];
   }
