@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 
 import { API_VERSION_MAX, toErrorResponse, formatApiVersion, parseVersionedPath } from '@skep/docker-api';
 import { isErrno } from '@skep/io/fs';
-import { SwarmError, defined, errorMessage } from '@skep/kernel';
+import { SwarmError, defined, errorMessage, unwrap } from '@skep/kernel';
 
 import { ActiveBuilds } from './buildkit/active-builds.ts';
 import { buildkitRoutes } from './buildkit/gateway.ts';
@@ -168,11 +168,7 @@ export class DockerApiServer {
     setCommonHeaders(response, this.#context.versions.product);
     try {
       const url = parseUrl(request.url ?? '/');
-      const versioned = parseVersionedPath(url.pathname);
-      if (!versioned.ok) {
-        throw versioned.error;
-      }
-      const { version, path } = versioned.value;
+      const { version, path } = unwrap(parseVersionedPath(url.pathname));
       const match = this.#router.find(request.method ?? 'GET', path);
       if (match === undefined) {
         throw new SwarmError('not_found', 'page not found');

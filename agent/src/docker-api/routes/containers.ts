@@ -8,7 +8,7 @@ import {
   parseFilters,
   readAsGo,
 } from '@skep/docker-api';
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
 import type { WaitCondition } from '../../engine/api/container-api.ts';
 import type { ContainerConfig } from '../../engine/api/container-config.ts';
@@ -225,8 +225,7 @@ async function wait({ engine }: DockerApiContext, exchange: Exchange): Promise<v
     stream.end(`${JSON.stringify({ StatusCode: status.exitCode, ...failure })}\n`);
   } catch (error) {
     if (!exchange.signal.aborted) {
-      const message = error instanceof Error ? error.message : String(error);
-      stream.end(`${JSON.stringify({ StatusCode: 125, Error: { Message: message } })}\n`);
+      stream.end(`${JSON.stringify({ StatusCode: 125, Error: { Message: errorMessage(error) } })}\n`);
     }
   }
 }

@@ -8,6 +8,7 @@ import type { AttachedStreams, AttachOptions } from '../api/container-api.ts';
 import { openAttachSocket } from '../runtime/attach-socket.ts';
 import { isAlive, type ContainerEntry } from '../state/container-record.ts';
 import type { EnginePaths } from '../state/engine-paths.ts';
+import { conflict } from './process/control.ts';
 
 const WAITING_MAX = 64;
 /** How long a slow client can delay the exit status. Docker has the same limit. */
@@ -27,13 +28,7 @@ export class Attachments {
   attach(entry: ContainerEntry, options: AttachOptions): AttachedStreams {
     const { record } = entry;
     if (record.state.status === 'paused') {
-      throw new SwarmError(
-        'failed_precondition',
-        `container ${record.id} is paused, unpause the container before attach`,
-        {
-          details: { dockerStatus: 409 },
-        },
-      );
+      throw conflict(`container ${record.id} is paused, unpause the container before attach`);
     }
     if (isAlive(record.state.status)) {
       const streams = this.#open(entry, options);

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, unwrap } from '@skep/kernel';
 import type { TaskMetrics } from '@skep/wire';
 
 import { directoryBytes } from '../../volume/local/local-volumes.ts';
@@ -50,7 +50,7 @@ import { readStats } from './monitor/stats.ts';
 import { writeNetworkFiles } from './mounts/managed-files.ts';
 import { linkedHosts } from './network/links.ts';
 import { canonicalReference, mergeAttachments } from './network/references.ts';
-import { exitStatusOf } from './process/control.ts';
+import { conflict, exitStatusOf } from './process/control.ts';
 import { getArchive, putArchive, statArchivePath } from './rootfs/archive.ts';
 import { listChanges } from './rootfs/diff.ts';
 
@@ -142,13 +142,10 @@ export class ContainerManager implements ContainerApi {
     const { record } = entry;
     const accepted = acceptUpdate(record, update, observeHostLimits(this.#context.cgroups));
     const merged = accepted.resources;
-    const built = buildResources({ resources: merged, isPrivileged: false, devices: [] });
-    if (!built.ok) {
-      throw built.error;
-    }
+    const built = unwrap(buildResources({ resources: merged, isPrivileged: false, devices: [] }));
     await this.#lifecycle.exclusive(entry, async () => {
       if (update.resources !== undefined && isAlive(entry.record.state.status)) {
-        const { devices: _devices, ...limits } = built.value;
+        const { devices: _devices, ...limits } = built;
         const path = `${this.#context.paths.container(record.id).bundle}/update.json`;
         await updateContainer(runtimeOf(this.#context, record), record.id, {
           path,
@@ -432,9 +429,7 @@ export class ContainerManager implements ContainerApi {
   #requireRunning(ref: string): ContainerEntry {
     const entry = this.#resolve(ref);
     if (!isAlive(entry.record.state.status)) {
-      throw new SwarmError('failed_precondition', `container ${entry.record.id} is not running`, {
-        details: { dockerStatus: 409 },
-      });
+      throw conflict(`container ${entry.record.id} is not running`);
     }
     return entry;
   }

@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from 'node:fs';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, unwrap } from '@skep/kernel';
 
 import type { ContainerUpdate } from '../api/container-config.ts';
 import { cgroupDirectories } from '../runtime/cgroup-host.ts';
@@ -26,11 +26,7 @@ export function acceptUpdate(
     const { code, message, details } = checked.error;
     throw new SwarmError(code, `Cannot update container ${record.id}: ${message}`, { details });
   }
-  const accepted = checkLimits({ ...current, ...update.resources }, host);
-  if (!accepted.ok) {
-    throw accepted.error;
-  }
-  return accepted.value;
+  return unwrap(checkLimits({ ...current, ...update.resources }, host));
 }
 
 /** Removes the PID limit of a running container. crun 1.8 cannot do that with cgroup v1. */

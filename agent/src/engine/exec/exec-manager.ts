@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { resolvesWithin } from '@skep/io/timers';
-import { SwarmError, defined, newHexId } from '@skep/kernel';
+import { SwarmError, defined, newHexId, unwrap } from '@skep/kernel';
 
 import type { ExecApi, ExecConfig, ExecDetails, StartedExec } from '../api/exec-api.ts';
 import { writeControl } from '../container/logs/log-reader.ts';
 import { cgroupPids } from '../container/monitor/process-table.ts';
 import { readUserDatabase } from '../container/process/container-spec.ts';
-import { requireRunning } from '../container/process/control.ts';
+import { conflict, requireRunning } from '../container/process/control.ts';
 import { startFailureExitCode } from '../container/process/runtime-errors.ts';
 import { runConmonExec, runPipedExec, type RunningExec } from '../runtime/exec-session.ts';
 import type { OciProcess, OciSpec } from '../runtime/oci-types.ts';
@@ -200,9 +200,7 @@ export class ExecManager implements ExecApi {
     const exec = this.#get(execId);
     if (exec.status !== 'created') {
       const what = exec.status === 'running' ? 'is already running' : 'has already run';
-      throw new SwarmError('failed_precondition', `exec command ${execId} ${what}`, {
-        details: { dockerStatus: 409 },
-      });
+      throw conflict(`exec command ${execId} ${what}`);
     }
     this.#requireRunning(exec.containerId);
     exec.status = 'running';
@@ -271,21 +269,20 @@ export class ExecManager implements ExecApi {
     const spec = JSON.parse(await readFile(join(bundle, 'config.json'), 'utf8')) as OciSpec;
     const root = `/proc/${String(container.record.state.pid)}/root`;
     const needsUsers = exec.config.user !== undefined && exec.config.user !== '';
-    const built = buildExecProcess(
-      defined({
-        config: exec.config,
-        container: spec.process,
-        users: needsUsers ? readUserDatabase(root) : { passwd: '', group: '' },
-        availableCapabilities: this.#context.availableCapabilities,
-        consoleSize: size,
-        groupAdd: container.record.config.security?.groupAdd,
-        keepsHome: container.record.effective.env.some((entry) => entry.startsWith('HOME=')),
-      }),
+    const built = unwrap(
+      buildExecProcess(
+        defined({
+          config: exec.config,
+          container: spec.process,
+          users: needsUsers ? readUserDatabase(root) : { passwd: '', group: '' },
+          availableCapabilities: this.#context.availableCapabilities,
+          consoleSize: size,
+          groupAdd: container.record.config.security?.groupAdd,
+          keepsHome: container.record.effective.env.some((entry) => entry.startsWith('HOME=')),
+        }),
+      ),
     );
-    if (!built.ok) {
-      throw built.error;
-    }
-    const { args, env, cwd } = built.value;
+    const { args, env, cwd } = built;
     const lookupError = checkExecutable({
       args,
       env,
@@ -298,7 +295,7 @@ export class ExecManager implements ExecApi {
     if (lookupError !== undefined) {
       throw lookupError;
     }
-    return built.value;
+    return built;
   }
 
   #requireRunning(ref: string): ContainerEntry {

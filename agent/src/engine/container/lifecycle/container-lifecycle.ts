@@ -1,6 +1,6 @@
 import { KeyedMutex, limitConcurrency, type Limiter } from '@skep/io/concurrency';
 import { resolvesWithin } from '@skep/io/timers';
-import { SwarmError, errorMessage } from '@skep/kernel';
+import { SwarmError, errorMessage, unwrap } from '@skep/kernel';
 
 import type { InjectedFile } from '../../api/container-config.ts';
 import { publishAllNetworkEvents, publishContainerEvent } from '../../state/container-events.ts';
@@ -135,10 +135,7 @@ export class ContainerLifecycle {
     if (!isAlive(record.state.status)) {
       return false;
     }
-    const signal = parseSignal(options.signal ?? record.effective.stopSignal);
-    if (!signal.ok) {
-      throw signal.error;
-    }
+    const signal = unwrap(parseSignal(options.signal ?? record.effective.stopSignal));
     const seconds =
       options.timeoutSeconds ?? record.config.stopTimeoutSeconds ?? STOP_TIMEOUT_SECONDS_DEFAULT;
     await this.#context.containers.updateState(entry, { isStoppedByUser: true });
@@ -148,7 +145,7 @@ export class ContainerLifecycle {
       await this.#ensureStopped(entry);
       return true;
     }
-    await this.#terminate(entry, signal.value);
+    await this.#terminate(entry, signal);
     const hasExited = seconds < 0 ? (await exited, true) : await resolvesWithin(exited, seconds * 1000);
     if (!hasExited) {
       await this.#killAndWait(entry, exited);
@@ -178,10 +175,7 @@ export class ContainerLifecycle {
    * @throws SwarmError `failed_precondition` (Docker status 409) if the container is not running.
    */
   async kill(entry: ContainerEntry, signalText = 'SIGKILL'): Promise<void> {
-    const signal = parseSignal(signalText);
-    if (!signal.ok) {
-      throw signal.error;
-    }
+    const signal = unwrap(parseSignal(signalText));
     const { record } = entry;
     if (record.state.status === 'restarting') {
       await this.#ensureStopped(entry);
@@ -190,19 +184,19 @@ export class ContainerLifecycle {
     if (!isAlive(record.state.status)) {
       throw conflict(`cannot kill container: ${record.id}: container ${record.id} is not running`);
     }
-    if (!isTerminationSignal(signal.value, record)) {
-      signalContainer(entry, signal.value);
-      publishContainerEvent(this.#context, entry, 'kill', { signal: String(signal.value) });
+    if (!isTerminationSignal(signal, record)) {
+      signalContainer(entry, signal);
+      publishContainerEvent(this.#context, entry, 'kill', { signal: String(signal) });
       return;
     }
     await this.#context.containers.updateState(entry, { isStoppedByUser: true });
     const exited = this.waiters.wait(record.id, ['exit', 'removed']);
     exited.catch(() => undefined);
     if (isAlive(entry.record.state.status)) {
-      if (signal.value === SIGKILL) {
+      if (signal === SIGKILL) {
         await this.#killAndWait(entry, exited);
       } else {
-        await this.#terminate(entry, signal.value);
+        await this.#terminate(entry, signal);
         if (!(await resolvesWithin(exited, EXIT_GRACE_MS))) {
           return;
         }

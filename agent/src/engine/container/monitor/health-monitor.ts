@@ -1,3 +1,4 @@
+import { errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import type { HealthProbe, HealthState, HealthStatus } from '../../api/container-api.ts';
@@ -130,8 +131,7 @@ export class HealthMonitor {
       };
     } catch (err: unknown) {
       this.#options.log.debug({ err, containerId: entry.record.id }, 'failed to run a health check');
-      const output = err instanceof Error ? err.message : String(err);
-      return { startedAtMs, finishedAtMs: Date.now(), exitCode: -1, output };
+      return { startedAtMs, finishedAtMs: Date.now(), exitCode: -1, output: errorMessage(err) };
     }
   }
 }

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, unwrap } from '@skep/kernel';
 import { toHostOwner, type IdMap } from '@skep/oci';
 
 import { readFileOrEmpty } from '../../../process/optional-files.ts';
@@ -169,11 +169,8 @@ export function storeFiles(
     const path = join(paths.files, storedAs);
     mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
     writeFileSync(path, file.content, { mode: 0o600, flag: 'wx' });
-    const owner = toHostOwner(idMap ?? IDENTITY, { uid: file.uid ?? 0, gid: file.gid ?? 0 });
-    if (!owner.ok) {
-      throw owner.error;
-    }
-    chownSync(path, owner.value.uid, owner.value.gid);
+    const owner = unwrap(toHostOwner(idMap ?? IDENTITY, { uid: file.uid ?? 0, gid: file.gid ?? 0 }));
+    chownSync(path, owner.uid, owner.gid);
     chmodSync(path, file.mode ?? 0o444);
     return { kind: file.kind, target, storedAs };
   });

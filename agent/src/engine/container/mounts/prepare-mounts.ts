@@ -1,7 +1,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { release } from 'node:os';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, unwrap } from '@skep/kernel';
 
 import type { OciMount } from '../../runtime/oci-types.ts';
 import { mountFlagsOf } from '../../runtime/system-calls.ts';
@@ -48,16 +48,14 @@ function optionsOf(
   record: ContainerRecord,
   { mount, source }: { readonly mount: ResolvedMount; readonly source: string },
 ): readonly string[] {
-  const options = bindOptions(mount, {
-    sourceFlags: mountFlagsOf(source),
-    isDirectory: statSync(source).isDirectory(),
-    kernelRelease: release(),
-    runtimeProtectsSubmounts: runtimeOf(context, record).abilities.protectsSubmounts,
-  });
-  if (!options.ok) {
-    throw options.error;
-  }
-  return options.value;
+  return unwrap(
+    bindOptions(mount, {
+      sourceFlags: mountFlagsOf(source),
+      isDirectory: statSync(source).isDirectory(),
+      kernelRelease: release(),
+      runtimeProtectsSubmounts: runtimeOf(context, record).abilities.protectsSubmounts,
+    }),
+  );
 }
 
 async function prepareVolume(

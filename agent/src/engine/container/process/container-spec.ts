@@ -40,14 +40,9 @@ export function makeSpec(
 ): OciSpec {
   const { config, effective } = record;
   const paths = context.paths.container(record.id);
-  const user = resolveUser(
-    effective.user,
-    config.security?.groupAdd ?? [],
-    readUserDatabase(prepared.rootfs),
+  const user = unwrap(
+    resolveUser(effective.user, config.security?.groupAdd ?? [], readUserDatabase(prepared.rootfs)),
   );
-  if (!user.ok) {
-    throw user.error;
-  }
   const initProgram = config.init === true ? findInitProgram() : undefined;
   const initMounts: OciMount[] =
     initProgram === undefined
@@ -55,41 +50,40 @@ export function makeSpec(
       : [{ destination: INIT_TARGET, type: 'bind', source: initProgram, options: ['bind', 'ro'] }];
   const gpus = gpuParts(config.resources?.gpus ?? []);
   const links = linkedEnvironment(context.containers, record);
-  const spec = buildOciSpec(
-    defined({
-      config,
-      effective: { ...effective, env: [...links, ...effective.env, ...gpus.env] },
-      rootfsPath: prepared.rootfs,
-      cgroupsPath: cgroupsPathOf(context, record),
-      user: { ...user.value, additionalGids: [...user.value.additionalGids, ...gpus.groups] },
-      namespaces: chooseNamespaces(context, record, prepared),
-      idMap: record.idMap,
-      binds: [
-        ...withoutOverridden(networkFileMounts(paths, config.readOnlyRootfs), prepared.binds),
-        ...initMounts,
-        ...gpus.mounts,
-        ...prepared.binds,
-      ],
-      shmSource: prepareShm(context, record),
-      devices: grantedDevices(config, gpus),
-      disks: resolveDisks(config.resources?.blockIoLimits ?? []),
-      initPath: initProgram && INIT_TARGET,
-      availableCapabilities: context.availableCapabilities,
-      ownOomScoreAdj: Number(readFileSync('/proc/self/oom_score_adj', 'utf8')),
-      architecture: context.architecture,
-      kernelRelease: release(),
-      seccompIsAvailable: context.seccompIsAvailable,
-      appArmorProfile: prepareProfile(context, config.security),
-      hooks: gpus.hooks,
-    }),
+  const spec = unwrap(
+    buildOciSpec(
+      defined({
+        config,
+        effective: { ...effective, env: [...links, ...effective.env, ...gpus.env] },
+        rootfsPath: prepared.rootfs,
+        cgroupsPath: cgroupsPathOf(context, record),
+        user: { ...user, additionalGids: [...user.additionalGids, ...gpus.groups] },
+        namespaces: chooseNamespaces(context, record, prepared),
+        idMap: record.idMap,
+        binds: [
+          ...withoutOverridden(networkFileMounts(paths, config.readOnlyRootfs), prepared.binds),
+          ...initMounts,
+          ...gpus.mounts,
+          ...prepared.binds,
+        ],
+        shmSource: prepareShm(context, record),
+        devices: grantedDevices(config, gpus),
+        disks: resolveDisks(config.resources?.blockIoLimits ?? []),
+        initPath: initProgram && INIT_TARGET,
+        availableCapabilities: context.availableCapabilities,
+        ownOomScoreAdj: Number(readFileSync('/proc/self/oom_score_adj', 'utf8')),
+        architecture: context.architecture,
+        kernelRelease: release(),
+        seccompIsAvailable: context.seccompIsAvailable,
+        appArmorProfile: prepareProfile(context, config.security),
+        hooks: gpus.hooks,
+      }),
+    ),
   );
-  if (!spec.ok) {
-    throw spec.error;
-  }
   return withCompiledSeccomp(
     context,
     runtimeOf(context, record),
-    withoutRedundantIdMap(context, record, spec.value),
+    withoutRedundantIdMap(context, record, spec),
   );
 }
 

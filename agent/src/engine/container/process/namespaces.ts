@@ -9,6 +9,7 @@ import type { NamespaceChoice, OciSpecInput } from '../../spec/oci-spec.ts';
 import type { ContainerEntry, ContainerRecord } from '../../state/container-record.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
 import { isMounted } from '../rootfs/rootfs.ts';
+import { conflict } from './control.ts';
 
 const PRIVATE: NamespaceChoice = { kind: 'private' };
 const HOST: NamespaceChoice = { kind: 'host' };
@@ -180,13 +181,7 @@ function choose(context: EngineContext, mode: string | undefined, kind: string):
 export function joinedContainer(context: EngineContext, mode: string): ContainerRecord {
   const { record } = context.containers.resolve(mode.slice(CONTAINER_PREFIX.length));
   if (record.state.status !== 'running') {
-    throw new SwarmError(
-      'failed_precondition',
-      `cannot join the namespaces of a non running container: ${record.id}`,
-      {
-        details: { dockerStatus: 409 },
-      },
-    );
+    throw conflict(`cannot join the namespaces of a non running container: ${record.id}`);
   }
   return record;
 }

@@ -15,7 +15,7 @@ import {
 import { Transform, type Readable } from 'node:stream';
 import { errnoOf } from '@skep/io/fs';
 import { chrootThread } from '@skep/io/syscalls';
-import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import { SwarmError, defined, isSwarmError, unwrap } from '@skep/kernel';
 import { cleanEntryPath } from '../../core/layer-entry.ts';
 import { detectCompression } from '../../core/media-types.ts';
 import { TarReader } from '../../core/tar-reader.ts';
@@ -85,13 +85,10 @@ async function unpack(job: UnpackJob): Promise<UnpackResult> {
       ? worker.input
       : createReadStream('', { fd: openSync(job.archivePath, 'r'), highWaterMark: READ_CHUNK_BYTES });
   chrootThread(job.root);
-  const directory = cleanEntryPath(job.directory);
-  if (!directory.ok) {
-    throw directory.error;
-  }
+  const directory = unwrap(cleanEntryPath(job.directory));
   const extractor = new ArchiveExtractor(
     defined({
-      root: directory.value === '' ? '' : `/${directory.value}`,
+      root: directory === '' ? '' : `/${directory}`,
       asLayer: job.asLayer,
       noOverwriteDirNonDir: job.noOverwriteDirNonDir ?? false,
       bytesMax: job.bytesMax ?? BYTES_MAX_DEFAULT,
@@ -195,11 +192,8 @@ function describeStreamError(error: unknown): unknown {
 
 async function pack(job: PackJob): Promise<null> {
   chrootThread(job.root);
-  const path = cleanEntryPath(job.path);
-  if (!path.ok) {
-    throw path.error;
-  }
-  return sendAll(packArchive({ ...job, root: '', path: path.value }));
+  const path = unwrap(cleanEntryPath(job.path));
+  return sendAll(packArchive({ ...job, root: '', path }));
 }
 
 function content(job: ContentJob): Promise<null> {

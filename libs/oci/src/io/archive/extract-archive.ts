@@ -18,7 +18,7 @@ import {
 import { errnoOf } from '@skep/io/fs';
 import { rawPath } from '@skep/io/raw-path';
 import { S_IFBLK, S_IFCHR, S_IFIFO, makeNode, setXattr } from '@skep/io/syscalls';
-import { SwarmError, errorMessage } from '@skep/kernel';
+import { SwarmError, errorMessage, unwrap } from '@skep/kernel';
 import { capabilityToHost } from '../../core/file-capability.ts';
 import { toHostId, toHostOwner, type IdMap } from '../../core/id-map.ts';
 import { cleanEntryPath, classifyEntry } from '../../core/layer-entry.ts';
@@ -96,12 +96,9 @@ export class ArchiveExtractor implements TarSink {
         `the archive has more than ${String(this.#options.entriesMax)} entries`,
       );
     }
-    const cleaned = cleanEntryPath(entry.path);
-    if (!cleaned.ok) {
-      throw cleaned.error;
-    }
+    const cleaned = unwrap(cleanEntryPath(entry.path));
     try {
-      this.#dispatch(entry, cleaned.value);
+      this.#dispatch(entry, cleaned);
     } catch (error: unknown) {
       throw toExtractError(error, entry);
     }
@@ -173,11 +170,7 @@ export class ArchiveExtractor implements TarSink {
     if (idMap === undefined) {
       return owner;
     }
-    const mapped = toHostOwner(idMap, owner);
-    if (!mapped.ok) {
-      throw mapped.error;
-    }
-    return mapped.value;
+    return unwrap(toHostOwner(idMap, owner));
   }
 
   #dispatch(entry: TarEntry, path: string): void {
@@ -279,11 +272,8 @@ export class ArchiveExtractor implements TarSink {
   }
 
   #makeHardLink(entry: TarEntry, path: string): void {
-    const target = cleanEntryPath(entry.linkPath);
-    if (!target.ok) {
-      throw target.error;
-    }
-    linkSync(rawPath(this.#absolute(target.value)), rawPath(this.#absolute(path)));
+    const target = unwrap(cleanEntryPath(entry.linkPath));
+    linkSync(rawPath(this.#absolute(target)), rawPath(this.#absolute(path)));
   }
 
   #makeSpecial(entry: TarEntry, path: string, fileType: number): void {

@@ -14,7 +14,7 @@ import {
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { isDiskFull, isErrno, moveAside, syncDirectory } from '@skep/io/fs';
-import { SwarmError, isSwarmError } from '@skep/kernel';
+import { SwarmError, isSwarmError, unwrap } from '@skep/kernel';
 import { isDigest, parseDigest, type Digest } from '../../core/digest.ts';
 import { describeDiskError } from '../archive/no-space.ts';
 import { BlockWriter } from './block-writer.ts';
@@ -322,11 +322,7 @@ function nextTemporaryId(): number {
 }
 
 function partsOf(digest: Digest): { algorithm: 'sha256' | 'sha512'; hex: string } {
-  const parts = parseDigest(digest);
-  if (!parts.ok) {
-    throw parts.error;
-  }
-  return parts.value;
+  return unwrap(parseDigest(digest));
 }
 
 function hashOf(digest: Digest): Hash {

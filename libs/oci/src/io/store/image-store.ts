@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Mutex } from '@skep/io/concurrency';
 import { isErrno, writeFileAtomically } from '@skep/io/fs';
 import { WriteRetry } from '@skep/io/write-retry';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, unwrap } from '@skep/kernel';
 import { z } from 'zod';
 import { isDigest, type Digest } from '../../core/digest.ts';
 import { parseImageConfig, type ImageConfig } from '../../core/image-config.ts';
@@ -359,19 +359,13 @@ export class ImageStore {
   }
 
   async #read(manifestDigest: Digest, taggedAtMs: number): Promise<StoredImage> {
-    const manifest = parseManifest(await this.content.readDocument(manifestDigest));
-    if (!manifest.ok) {
-      throw manifest.error;
-    }
-    if (manifest.value.kind !== 'manifest') {
+    const manifest = unwrap(parseManifest(await this.content.readDocument(manifestDigest)));
+    if (manifest.kind !== 'manifest') {
       throw new SwarmError('invalid_argument', `${manifestDigest} is an index, not an image`);
     }
-    const id = manifest.value.config.digest;
-    const config = parseImageConfig(await this.content.readDocument(id));
-    if (!config.ok) {
-      throw config.error;
-    }
-    return { id, manifestDigest, manifest: manifest.value, config: config.value, taggedAtMs };
+    const id = manifest.config.digest;
+    const config = unwrap(parseImageConfig(await this.content.readDocument(id)));
+    return { id, manifestDigest, manifest, config, taggedAtMs };
   }
 
   async #load(): Promise<void> {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, unwrap } from '@skep/kernel';
 import type { Digest } from '../../core/digest.ts';
 import { parseImageConfig } from '../../core/image-config.ts';
 import type { Descriptor } from '../../core/manifest.ts';
@@ -29,11 +29,7 @@ type LayerDescriptor = Pick<Descriptor, 'mediaType' | 'digest' | 'size'>;
  * digests across save and load.
  */
 export async function storeImage(store: ImageStore, files: ImageFiles): Promise<StoredImage> {
-  const config = parseImageConfig(files.configBytes);
-  if (!config.ok) {
-    throw config.error;
-  }
-  const { diffIds } = config.value;
+  const { diffIds } = unwrap(parseImageConfig(files.configBytes));
   if (diffIds.length !== files.layerPaths.length) {
     throw new SwarmError(
       'invalid_argument',

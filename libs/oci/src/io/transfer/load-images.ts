@@ -2,7 +2,7 @@ import { lstat, mkdtemp, readFile, realpath, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { errnoOf } from '@skep/io/fs';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, unwrap } from '@skep/kernel';
 import { z } from 'zod';
 import type { Digest } from '../../core/digest.ts';
 import { parseImageConfig } from '../../core/image-config.ts';
@@ -90,13 +90,10 @@ class ArchiveDirectory {
   }
 
   async path(name: string): Promise<string | undefined> {
-    const cleaned = cleanEntryPath(name);
-    if (!cleaned.ok) {
-      throw cleaned.error;
-    }
+    const cleaned = unwrap(cleanEntryPath(name));
     try {
       const root = await realpath(this.#root);
-      const path = await realpath(join(root, cleaned.value));
+      const path = await realpath(join(root, cleaned));
       const isInside = path.startsWith(`${root}/`);
       return isInside && (await lstat(path)).isFile() ? path : undefined;
     } catch (error: unknown) {
@@ -181,15 +178,12 @@ async function loadOciLayout(request: LoadRequest, source: ArchiveDirectory): Pr
       'the archive is neither a `docker save` archive nor an OCI layout',
     );
   }
-  const index = parseManifest(indexBytes, MEDIA_TYPES.ociIndex);
-  if (!index.ok) {
-    throw index.error;
-  }
-  if (index.value.kind !== 'index') {
+  const index = unwrap(parseManifest(indexBytes, MEDIA_TYPES.ociIndex));
+  if (index.kind !== 'index') {
     throw new SwarmError('invalid_argument', 'index.json in the archive is not an index');
   }
   const loaded: LoadedImage[] = [];
-  for (const descriptor of index.value.manifests) {
+  for (const descriptor of index.manifests) {
     const name = nameInLayout(descriptor.annotations);
     const manifest = await readLayoutManifest(source, descriptor.digest, request.platform);
     const configBytes = await source.readDocument(blobPathInLayout(manifest.config.digest));
@@ -215,11 +209,8 @@ function matchesPlatform({ isPlatformRequired, platform }: LoadRequest, configBy
   if (isPlatformRequired !== true) {
     return true;
   }
-  const config = parseImageConfig(configBytes);
-  if (!config.ok) {
-    throw config.error;
-  }
-  return platformDistance(platform, config.value) !== undefined;
+  const config = unwrap(parseImageConfig(configBytes));
+  return platformDistance(platform, config) !== undefined;
 }
 
 async function readLayoutManifest(
@@ -230,21 +221,15 @@ async function readLayoutManifest(
   let current = digest;
   for (let depth = 0; depth <= INDEX_DEPTH_MAX; depth += 1) {
     const bytes = await source.readDocument(blobPathInLayout(current));
-    const parsed = bytes === undefined ? undefined : parseManifest(bytes);
-    if (parsed === undefined) {
+    if (bytes === undefined) {
       throw new SwarmError('invalid_argument', `the archive has no blob ${current}`);
     }
-    if (!parsed.ok) {
-      throw parsed.error;
+    const parsed = unwrap(parseManifest(bytes));
+    if (parsed.kind === 'manifest') {
+      return parsed;
     }
-    if (parsed.value.kind === 'manifest') {
-      return parsed.value;
-    }
-    const chosen = choosePlatform(parsed.value, platform);
-    if (!chosen.ok) {
-      throw chosen.error;
-    }
-    current = chosen.value.digest;
+    const chosen = unwrap(choosePlatform(parsed, platform));
+    current = chosen.digest;
   }
   throw new SwarmError(
     'invalid_argument',
@@ -253,9 +238,5 @@ async function readLayoutManifest(
 }
 
 function fullReference(name: string): string {
-  const parsed = parseReference(name);
-  if (!parsed.ok) {
-    throw parsed.error;
-  }
-  return formatReference(parsed.value);
+  return formatReference(unwrap(parseReference(name)));
 }

@@ -1,5 +1,5 @@
 import { limitConcurrency } from '@skep/io/concurrency';
-import { SwarmError, isSwarmError } from '@skep/kernel';
+import { SwarmError, isSwarmError, unwrap } from '@skep/kernel';
 import { shortDigest, type Digest } from '../../core/digest.ts';
 import { parseImageConfig } from '../../core/image-config.ts';
 import {
@@ -131,19 +131,16 @@ async function fetchContent(request: PullRequest, manifest: ImageManifest): Prom
 async function fetchConfigAndLayers(request: PullRequest, manifest: ImageManifest): Promise<void> {
   const { store } = request;
   await fetchBlob(request, manifest.config, () => undefined);
-  const config = parseImageConfig(await store.content.readDocument(manifest.config.digest));
-  if (!config.ok) {
-    throw config.error;
-  }
-  if (config.value.diffIds.length !== manifest.layers.length) {
+  const config = unwrap(parseImageConfig(await store.content.readDocument(manifest.config.digest)));
+  if (config.diffIds.length !== manifest.layers.length) {
     throw new SwarmError(
       'invalid_argument',
       'the layers in the image configuration do not match the manifest',
     );
   }
-  const releaseChains = store.pin(chainIds(config.value.diffIds));
+  const releaseChains = store.pin(chainIds(config.diffIds));
   try {
-    await fetchLayers(request, manifest, config.value.diffIds);
+    await fetchLayers(request, manifest, config.diffIds);
   } finally {
     releaseChains();
   }
@@ -173,18 +170,12 @@ async function resolveManifest(
   const documents: { digest: Digest; bytes: Buffer }[] = [];
   for (let depth = 0; depth <= INDEX_DEPTH_MAX; depth += 1) {
     documents.push({ digest: current.digest, bytes: current.bytes });
-    const parsed = parseManifest(current.bytes, current.mediaType);
-    if (!parsed.ok) {
-      throw parsed.error;
+    const parsed = unwrap(parseManifest(current.bytes, current.mediaType));
+    if (parsed.kind === 'manifest') {
+      return { manifest: parsed, digest: current.digest, documents };
     }
-    if (parsed.value.kind === 'manifest') {
-      return { manifest: parsed.value, digest: current.digest, documents };
-    }
-    const chosen = choosePlatform(parsed.value, request.platform);
-    if (!chosen.ok) {
-      throw chosen.error;
-    }
-    current = await getManifest(request, chosen.value.digest, request.signal);
+    const chosen = unwrap(choosePlatform(parsed, request.platform));
+    current = await getManifest(request, chosen.digest, request.signal);
   }
   throw new SwarmError('invalid_argument', 'the image index is nested too deeply');
 }
