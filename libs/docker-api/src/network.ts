@@ -3,6 +3,7 @@ import type { Network, NetworkSpec } from '@skep/model';
 import { z } from 'zod';
 
 import { compact, orOmit } from './body.ts';
+import { DockerEndpointConfig } from './container-create.ts';
 import { pointer } from './go-json.ts';
 import { metaToDocker, type DockerMeta } from './meta.ts';
 import { formatTimeMs } from './timestamps.ts';
@@ -44,23 +45,7 @@ export type DockerNetworkCreate = z.infer<typeof DockerNetworkCreate>;
 /** Body of `POST /networks/{id}/connect`. */
 export const DockerNetworkConnect = z.object({
   Container: z.string().optional(),
-  EndpointConfig: z
-    .object({
-      IPAMConfig: z
-        .object({
-          IPv4Address: z.string().optional(),
-          IPv6Address: z.string().optional(),
-          LinkLocalIPs: z.array(z.string()).optional(),
-        })
-        .optional(),
-      Links: z.array(z.string()).optional(),
-      Aliases: z.array(z.string()).optional(),
-      MacAddress: z.string().optional(),
-      DriverOpts: StringMap.optional(),
-      NetworkID: z.string().optional(),
-      GwPriority: z.number().optional(),
-    })
-    .optional(),
+  EndpointConfig: DockerEndpointConfig.extend({ GwPriority: z.number().optional() }).optional(),
 });
 export type DockerNetworkConnect = z.infer<typeof DockerNetworkConnect>;
 

@@ -1,4 +1,5 @@
 import { SwarmError, defined } from '@skep/kernel';
+import type { ObjectMeta } from '@skep/model';
 import { z } from 'zod';
 
 import { decodeBase64, encodeBase64 } from './base64.ts';
@@ -49,11 +50,7 @@ export function payloadFromDocker(spec: DockerPayloadSpec, kind: 'secret' | 'con
 }
 
 /** The common fields of secrets and configs. `data` is set only for configs. */
-export interface PayloadObject {
-  readonly id: string;
-  readonly version: number;
-  readonly createdAtMs: number;
-  readonly updatedAtMs: number;
+export interface PayloadObject extends Pick<ObjectMeta, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs'> {
   readonly spec: {
     readonly name: string;
     readonly labels?: Readonly<Record<string, string>> | undefined;

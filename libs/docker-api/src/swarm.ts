@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import type { ClusterSpec } from '@skep/model';
+import type { ClusterSpec, ObjectMeta } from '@skep/model';
 import { z } from 'zod';
 
 import { compact } from './body.ts';
@@ -66,11 +66,7 @@ export type DockerSwarmJoin = z.infer<typeof DockerSwarmJoin>;
 export const DockerSwarmUnlock = z.object({ UnlockKey: z.string().optional() });
 
 /** The cluster object as a manager reports it, without its secrets. */
-export interface ClusterSummary {
-  readonly id: string;
-  readonly version: number;
-  readonly createdAtMs: number;
-  readonly updatedAtMs: number;
+export interface ClusterSummary extends Pick<ObjectMeta, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs'> {
   readonly spec: ClusterSpec;
   readonly caForceRotate?: number | undefined;
   readonly tls: DockerTlsInfo;

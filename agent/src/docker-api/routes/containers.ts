@@ -10,7 +10,7 @@ import {
 } from '@skep/docker-api';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
-import type { WaitCondition } from '../../engine/api/container-api.ts';
+import type { StopOptions, WaitCondition } from '../../engine/api/container-api.ts';
 import type { ContainerConfig } from '../../engine/api/container-config.ts';
 import type { DockerApiContext } from '../context.ts';
 import { containerConfigOf } from '../convert/container-config.ts';
@@ -106,7 +106,7 @@ function stateRoutes({ engine: { containers } }: DockerApiContext): Route[] {
   ];
 }
 
-function stopOptions(exchange: Exchange): { readonly signal?: string; readonly timeoutSeconds?: number } {
+function stopOptions(exchange: Exchange): StopOptions {
   return defined({ signal: exchange.text('signal'), timeoutSeconds: exchange.integer('t') });
 }
 

@@ -262,6 +262,16 @@ export interface FilesystemChange {
   readonly kind: 'modified' | 'added' | 'deleted';
 }
 
+export interface StopOptions {
+  readonly signal?: string;
+  readonly timeoutSeconds?: number;
+}
+
+export interface RemoveOptions {
+  readonly force?: boolean;
+  readonly removeVolumes?: boolean;
+}
+
 /** Manages the containers of one host. `ref` is an ID, a name, or a unique ID prefix. */
 export interface ContainerApi {
   /** Creates a container. @throws SwarmError `not_found` if the image is not present. */
@@ -279,23 +289,14 @@ export interface ContainerApi {
   /**
    * Sends the stop signal, then SIGKILL after the timeout (-1: never). Returns false if the container was not running.
    */
-  stop(
-    ref: string,
-    options?: { readonly signal?: string; readonly timeoutSeconds?: number },
-  ): Promise<boolean>;
+  stop(ref: string, options?: StopOptions): Promise<boolean>;
   kill(ref: string, signal?: string): Promise<void>;
-  restart(
-    ref: string,
-    options?: { readonly signal?: string; readonly timeoutSeconds?: number },
-  ): Promise<void>;
+  restart(ref: string, options?: StopOptions): Promise<void>;
   pause(ref: string): Promise<void>;
   unpause(ref: string): Promise<void>;
   rename(ref: string, name: string): Promise<void>;
   update(ref: string, update: ContainerUpdate): Promise<{ readonly warnings: readonly string[] }>;
-  remove(
-    ref: string,
-    options?: { readonly force?: boolean; readonly removeVolumes?: boolean },
-  ): Promise<void>;
+  remove(ref: string, options?: RemoveOptions): Promise<void>;
   /**
    * Returns the exit status after attached clients have read the output, or have had 2 seconds to do so. `not-running`
    * does not wait for a start.

@@ -1,18 +1,11 @@
 import type { Readable } from 'node:stream';
 
-import type { PushFormat } from '@skep/oci';
+import type { Credentials, Platform, PushFormat } from '@skep/oci';
 
 import type { HealthcheckConfig } from './container-config.ts';
 
 /** Never logged. */
-export interface RegistryCredentials {
-  readonly username?: string;
-  readonly password?: string;
-  /** An OAuth2 refresh token, used instead of a password. */
-  readonly identityToken?: string;
-  /** A bearer token that is sent as is. */
-  readonly registryToken?: string;
-}
+export type RegistryCredentials = Credentials;
 
 /** Progress of a pull, push or load, with the status messages of `docker pull`. */
 export interface TransferProgress {
@@ -154,11 +147,7 @@ export interface ImageApi {
     readonly digest: string;
     readonly mediaType: string;
     readonly sizeBytes: number;
-    readonly platforms: readonly {
-      readonly architecture: string;
-      readonly os: string;
-      readonly variant: string;
-    }[];
+    readonly platforms: readonly Required<Platform>[];
   }>;
   /** The `VOLUME` paths of an image in its registry. No layer is downloaded. */
   registryVolumes(reference: string, options?: Pick<PullOptions, 'credentials'>): Promise<readonly string[]>;

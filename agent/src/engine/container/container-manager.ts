@@ -5,8 +5,8 @@ import type { TaskMetrics } from '@skep/wire';
 
 import { directoryBytes } from '../../volume/local/local-volumes.ts';
 import type {
-  AttachedStreams,
   AttachOptions,
+  AttachedStreams,
   ContainerApi,
   ContainerDetails,
   ContainerListOptions,
@@ -18,6 +18,8 @@ import type {
   LogRecord,
   PathStat,
   ProcessTable,
+  RemoveOptions,
+  StopOptions,
   WaitCondition,
 } from '../api/container-api.ts';
 import type { ContainerConfig, ContainerUpdate, InjectedFile } from '../api/container-config.ts';
@@ -95,10 +97,7 @@ export class ContainerManager implements ContainerApi {
     return this.#lifecycle.start(this.#resolve(ref), options.files);
   }
 
-  async stop(
-    ref: string,
-    options?: { readonly signal?: string; readonly timeoutSeconds?: number },
-  ): Promise<boolean> {
+  async stop(ref: string, options?: StopOptions): Promise<boolean> {
     return this.#lifecycle.stop(this.#resolve(ref), options);
   }
 
@@ -106,10 +105,7 @@ export class ContainerManager implements ContainerApi {
     await this.#lifecycle.kill(this.#resolve(ref), signal);
   }
 
-  async restart(
-    ref: string,
-    options?: { readonly signal?: string; readonly timeoutSeconds?: number },
-  ): Promise<void> {
+  async restart(ref: string, options?: StopOptions): Promise<void> {
     const entry = this.#resolve(ref);
     await this.#lifecycle.restart(entry, options);
     publishContainerEvent(this.#context, entry, 'restart');
@@ -166,10 +162,7 @@ export class ContainerManager implements ContainerApi {
     return { warnings: accepted.warnings };
   }
 
-  async remove(
-    ref: string,
-    options?: { readonly force?: boolean; readonly removeVolumes?: boolean },
-  ): Promise<void> {
+  async remove(ref: string, options?: RemoveOptions): Promise<void> {
     await this.#lifecycle.remove(this.#resolve(ref), options);
   }
 

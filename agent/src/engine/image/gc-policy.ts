@@ -1,3 +1,5 @@
+import type { StatsFs } from 'node:fs';
+
 /** A candidate for garbage collection. */
 export interface CollectableImage {
   readonly id: string;
@@ -23,11 +25,7 @@ export interface Watermarks {
 }
 
 /** Returns the disk usage in percent, as df(1) computes it. */
-export function usedPercent(disk: {
-  readonly blocks: number;
-  readonly bfree: number;
-  readonly bavail: number;
-}): number {
+export function usedPercent(disk: Pick<StatsFs, 'blocks' | 'bfree' | 'bavail'>): number {
   const used = disk.blocks - disk.bfree;
   const total = used + disk.bavail;
   return total === 0 ? 0 : (used / total) * 100;

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, type StatsFs } from 'node:fs';
 import { readFile, statfs } from 'node:fs/promises';
 
 import { defined } from '@skep/kernel';
@@ -58,13 +58,7 @@ export function parseHostMetrics(files: ProcFiles, isDevice: (name: string) => b
   });
 }
 
-function diskMetrics(disk: {
-  readonly bsize: number;
-  readonly blocks: number;
-  readonly bavail: number;
-  readonly files: number;
-  readonly ffree: number;
-}): HostMetrics {
+function diskMetrics(disk: StatsFs): HostMetrics {
   return {
     diskBytes: disk.blocks * disk.bsize,
     diskFreeBytes: disk.bavail * disk.bsize,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { loadSeccomp, type Libseccomp } from '@skep/io/libc/seccomp';
 
-import type { SeccompArgument, SeccompSection } from './seccomp-profile.ts';
+import type { SeccompRule, SeccompSection } from './seccomp-profile.ts';
 
 const CACHE_MAX = 64;
 /** SCMP_FLTATR_CTL_OPTIMIZE: level 2 compiles the filter as a binary tree, which speeds up every system call. */
@@ -83,10 +83,7 @@ export class SeccompCompiler {
       }
       for (const rule of profile.syscalls) {
         const action = actionCode(rule.action, rule.errnoRet ?? fallbackErrno);
-        if (
-          action === undefined ||
-          !addRule(library, context, { action, names: rule.names, args: rule.args ?? [] })
-        ) {
+        if (action === undefined || !addRule(library, context, action, rule)) {
           return undefined;
         }
       }
@@ -109,16 +106,8 @@ export class SeccompCompiler {
   }
 }
 
-function addRule(
-  library: Libseccomp,
-  context: unknown,
-  rule: {
-    readonly action: number;
-    readonly names: readonly string[];
-    readonly args: readonly SeccompArgument[];
-  },
-): boolean {
-  const args = rule.args.map((arg) => ({
+function addRule(library: Libseccomp, context: unknown, action: number, rule: SeccompRule): boolean {
+  const args = (rule.args ?? []).map((arg) => ({
     arg: arg.index,
     op: COMPARISONS.indexOf(arg.op),
     datum_a: BigInt(arg.value),
@@ -130,7 +119,7 @@ function addRule(
   return rule.names.every((name) => {
     const syscall = library.resolveSyscall(name);
     // Skip system calls that this libseccomp does not know. The default action applies to them.
-    return syscall === -1 || library.addRule(context, rule.action, syscall, args.length, args) === 0;
+    return syscall === -1 || library.addRule(context, action, syscall, args.length, args) === 0;
   });
 }
 

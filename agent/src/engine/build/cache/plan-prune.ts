@@ -1,4 +1,4 @@
-import type { BuildCacheRecord } from '../../api/build-api.ts';
+import type { BuildCacheRecord, CachePruneOptions } from '../../api/build-api.ts';
 
 /**
  * Chooses the least recently used records until at most `keepBytes` are left. Without `all`, records that share their
@@ -6,11 +6,7 @@ import type { BuildCacheRecord } from '../../api/build-api.ts';
  */
 export function planCachePrune(
   records: readonly BuildCacheRecord[],
-  options: {
-    readonly all: boolean;
-    readonly keepBytes: number;
-    readonly isPrunable: (record: BuildCacheRecord) => boolean;
-  },
+  options: Required<CachePruneOptions>,
 ): readonly BuildCacheRecord[] {
   let remainingBytes = records.reduce((sum, record) => sum + record.sizeBytes, 0);
   const chosen: BuildCacheRecord[] = [];

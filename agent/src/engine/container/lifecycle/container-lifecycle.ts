@@ -2,6 +2,7 @@ import { KeyedMutex, limitConcurrency, type Limiter } from '@skep/io/concurrency
 import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, errorMessage, unwrap } from '@skep/kernel';
 
+import type { RemoveOptions, StopOptions } from '../../api/container-api.ts';
 import type { InjectedFile } from '../../api/container-config.ts';
 import { publishAllNetworkEvents, publishContainerEvent } from '../../state/container-events.ts';
 import { isAlive, volumeNamesOf, type ContainerEntry } from '../../state/container-record.ts';
@@ -123,10 +124,7 @@ export class ContainerLifecycle {
    * Sends the stop signal, then SIGKILL after the timeout. Resolves after teardown. Returns false if the container was
    * not running.
    */
-  async stop(
-    entry: ContainerEntry,
-    options: { readonly signal?: string; readonly timeoutSeconds?: number } = {},
-  ): Promise<boolean> {
+  async stop(entry: ContainerEntry, options: StopOptions = {}): Promise<boolean> {
     const { record } = entry;
     if (record.state.status === 'restarting') {
       await this.#ensureStopped(entry);
@@ -156,10 +154,7 @@ export class ContainerLifecycle {
   }
 
   /** Stops a container if it is running, and starts it. An auto-remove container is not removed in between. */
-  async restart(
-    entry: ContainerEntry,
-    options?: { readonly signal?: string; readonly timeoutSeconds?: number },
-  ): Promise<void> {
+  async restart(entry: ContainerEntry, options?: StopOptions): Promise<void> {
     const { id } = entry.record;
     this.#restarting.add(id);
     try {
@@ -225,10 +220,7 @@ export class ContainerLifecycle {
   }
 
   /** Removes a container and its files. A running container requires `force`. */
-  async remove(
-    entry: ContainerEntry,
-    options: { readonly force?: boolean; readonly removeVolumes?: boolean } = {},
-  ): Promise<void> {
+  async remove(entry: ContainerEntry, options: RemoveOptions = {}): Promise<void> {
     const { id } = entry.record;
     const error = removalError(entry.record);
     if (error !== undefined && options.force !== true) {

@@ -5,7 +5,9 @@ import { parseAuthChallenges } from '../../core/auth-challenge.ts';
 export interface Credentials {
   readonly username?: string;
   readonly password?: string;
+  /** An OAuth2 refresh token, used instead of a password. */
   readonly identityToken?: string;
+  /** A bearer token that is sent as is. */
   readonly registryToken?: string;
 }
 

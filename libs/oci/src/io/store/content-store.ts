@@ -16,11 +16,14 @@ import type { Readable } from 'node:stream';
 import { isDiskFull, isErrno, moveAside, syncDirectory } from '@skep/io/fs';
 import { SwarmError, isSwarmError, unwrap } from '@skep/kernel';
 import { isDigest, parseDigest, type Digest } from '../../core/digest.ts';
+import type { Descriptor } from '../../core/manifest.ts';
 import { describeDiskError } from '../archive/no-space.ts';
 import { BlockWriter } from './block-writer.ts';
 
 /** Size limit for manifests and configurations, the same as in registries. */
 export const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
+
+type BlobInfo = Pick<Descriptor, 'digest' | 'size'>;
 
 /** Receives the number of bytes stored so far. */
 export type BytesListener = (bytes: number) => void;
@@ -122,11 +125,7 @@ export class ContentStore {
    * The blob is not synced: the caller syncs all blobs at once before it references them. A blob that a crash truncated
    * has the wrong size and is fetched again.
    */
-  async ingest(
-    blob: { readonly digest: Digest; readonly size: number },
-    source: BlobSource,
-    onBytes: BytesListener = () => undefined,
-  ): Promise<void> {
+  async ingest(blob: BlobInfo, source: BlobSource, onBytes: BytesListener = () => undefined): Promise<void> {
     if ((await this.size(blob.digest)) === blob.size) {
       onBytes(blob.size);
       return;
@@ -135,10 +134,7 @@ export class ContentStore {
   }
 
   /** Stores a stream under its computed digest. Calls `hold` as {@link putDocument} does. */
-  async ingestUnnamed(
-    stream: Readable,
-    hold: PinBlob = () => undefined,
-  ): Promise<{ digest: Digest; size: number }> {
+  async ingestUnnamed(stream: Readable, hold: PinBlob = () => undefined): Promise<BlobInfo> {
     const temporary = join(
       this.root,
       'ingest',
@@ -166,7 +162,7 @@ export class ContentStore {
   }
 
   /** Moves a file whose digest the caller has computed into the store. Like {@link ingest}, it does not sync. */
-  async adopt(path: string, blob: { readonly digest: Digest; readonly size: number }): Promise<void> {
+  async adopt(path: string, blob: BlobInfo): Promise<void> {
     // A power failure can leave a blob with the right size and other content.
     if (!(await this.verify(blob.digest))) {
       await rename(path, this.blobPath(blob.digest));
@@ -266,11 +262,7 @@ export class ContentStore {
     await promise;
   }
 
-  async #transfer(
-    blob: { readonly digest: Digest; readonly size: number },
-    source: BlobSource,
-    onBytes: BytesListener,
-  ): Promise<void> {
+  async #transfer(blob: BlobInfo, source: BlobSource, onBytes: BytesListener): Promise<void> {
     const temporary = this.#ingestPath(blob.digest);
     const file = await open(temporary, 'a+', 0o600);
     try {
@@ -330,10 +322,7 @@ function hashOf(digest: Digest): Hash {
 }
 
 /** Hashes the partial data of an earlier transfer, and returns the offset to resume at. */
-async function resumePoint(
-  file: FileHandle,
-  blob: { readonly digest: Digest; readonly size: number },
-): Promise<{ hash: Hash; offset: number }> {
+async function resumePoint(file: FileHandle, blob: BlobInfo): Promise<{ hash: Hash; offset: number }> {
   const hash = hashOf(blob.digest);
   const { size } = await file.stat();
   if (size === 0 || size > blob.size) {
@@ -357,7 +346,7 @@ async function append(transfer: {
   readonly file: FileHandle;
   readonly hash: Hash;
   readonly offset: number;
-  readonly blob: { readonly digest: Digest; readonly size: number };
+  readonly blob: BlobInfo;
   readonly onBytes: BytesListener;
   readonly stream: Readable;
 }): Promise<void> {

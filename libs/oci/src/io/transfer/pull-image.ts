@@ -12,6 +12,7 @@ import {
 import type { Platform } from '../../core/platform.ts';
 import { formatReference, repositoryName, type ImageReference } from '../../core/reference.ts';
 import { isNoSpace } from '../archive/no-space.ts';
+import type { RemoteManifest } from '../registry/registry-client.ts';
 import type { ImageName, ImageStore, StoredImage } from '../store/image-store.ts';
 import { chainIds, type LayerArchive } from '../store/layer-store.ts';
 import { findManifest, getManifest, type ImageReader } from './find-manifest.ts';
@@ -162,10 +163,7 @@ interface ResolvedManifest {
   readonly documents: readonly { readonly digest: Digest; readonly bytes: Buffer }[];
 }
 
-async function resolveManifest(
-  request: PullRequest,
-  top: { readonly bytes: Buffer; readonly digest: Digest; readonly mediaType: string },
-): Promise<ResolvedManifest> {
+async function resolveManifest(request: PullRequest, top: RemoteManifest): Promise<ResolvedManifest> {
   let current = top;
   const documents: { digest: Digest; bytes: Buffer }[] = [];
   for (let depth = 0; depth <= INDEX_DEPTH_MAX; depth += 1) {
