@@ -32,7 +32,7 @@ import { ContainerLifecycle } from './container/lifecycle/container-lifecycle.ts
 import { LogRotation, logLimits } from './container/logs/log-rotation.ts';
 import { HealthMonitor } from './container/monitor/health-monitor.ts';
 import { OomMonitor } from './container/monitor/oom-monitor.ts';
-import { mountSecretsRoot, unmountSecretsRoot } from './container/mounts/managed-files.ts';
+import { mountSecretsRoot } from './container/mounts/managed-files.ts';
 import { ensureInitLayer } from './container/rootfs/init-layer.ts';
 import { VolumeFreezer } from './container/volume-freezer.ts';
 import { recover } from './engine-recovery.ts';
@@ -52,6 +52,7 @@ import { processStartTicks } from './runtime/oci-runtime.ts';
 import { programWarnings, versionText } from './runtime/program-versions.ts';
 import { SeccompCompiler } from './runtime/seccomp-compiler.ts';
 import { defaultSeccomp } from './runtime/seccomp-profile.ts';
+import { unmount } from './runtime/system-calls.ts';
 import { capabilitiesOfMask, chooseCapabilities } from './spec/capabilities.ts';
 import { publishContainerEvent } from './state/container-events.ts';
 import { isAlive } from './state/container-record.ts';
@@ -132,7 +133,6 @@ export class Engine implements EngineApi {
     });
     this.#oom = new OomMonitor(context);
     this.#lifecycle.listen({
-      created: () => undefined,
       started: (entry) => {
         this.#health.start(entry);
         this.#oom.start(entry);
@@ -145,11 +145,7 @@ export class Engine implements EngineApi {
     });
     const exchange = new ImageExchange(context);
     this.shared = exchange;
-    this.images = new ImageManager(context, registries, {
-      exchange,
-      pause: (id) => containers.pause(id),
-      unpause: (id) => containers.unpause(id),
-    });
+    this.images = new ImageManager(context, registries, { exchange, containers });
     this.builds = new ImageBuilds({
       context,
       images: this.images,
@@ -355,7 +351,7 @@ export class Engine implements EngineApi {
     await this.#context.cgroupLock.close();
     this.#removeEmptyCgroups();
     if ((await readdir(this.#context.paths.secrets)).length === 0) {
-      unmountSecretsRoot(this.#context.paths.secrets);
+      unmount(this.#context.paths.secrets);
     }
   }
 

@@ -11,6 +11,8 @@ import type {
   BindMountConfig,
   ContainerConfig,
   MountConfig,
+  NamespaceConfig,
+  NetworkConfig,
   VolumeMountConfig,
 } from '../api/container-config.ts';
 import { chooseCapabilities } from '../spec/capabilities.ts';
@@ -24,7 +26,6 @@ import {
   INITIAL_STATE,
   type ContainerEntry,
   type ContainerRecord,
-  type InjectedFileRecord,
   type ResolvedMount,
 } from '../state/container-record.ts';
 import { mergeConfig } from '../state/effective-config.ts';
@@ -77,8 +78,21 @@ export async function createContainer(
     }
     // The container's root directory takes its owner from the upper directory.
     chownSync(paths.upper, hostRoot(idMap).uid, hostRoot(idMap).gid);
-    const record = {
-      ...makeRecord({ id, name, image, given, effective, lower, mounts, files, context }),
+    const { files: _content, ...config } = given;
+    const record: ContainerRecord = {
+      id,
+      name,
+      createdAtMs: Date.now(),
+      imageId: image.id,
+      config: { ...config, name },
+      effective,
+      lower,
+      chainIds: chainIds(image.config.diffIds),
+      mounts,
+      files,
+      runtime: chooseRuntime(context, given.runtime),
+      state: INITIAL_STATE,
+      network: undefined,
       ...(idMap === undefined ? {} : { idMap }),
     };
     const entry = await context.containers.add(record);
@@ -91,37 +105,6 @@ export async function createContainer(
   } finally {
     release();
   }
-}
-
-interface RecordParts {
-  readonly id: string;
-  readonly name: string;
-  readonly image: StoredImage;
-  readonly given: ContainerConfig;
-  readonly effective: ContainerRecord['effective'];
-  readonly lower: readonly string[];
-  readonly mounts: readonly ResolvedMount[];
-  readonly files: readonly InjectedFileRecord[];
-  readonly context: EngineContext;
-}
-
-function makeRecord(parts: RecordParts): ContainerRecord {
-  const { files: _content, ...config } = parts.given;
-  return {
-    id: parts.id,
-    name: parts.name,
-    createdAtMs: Date.now(),
-    imageId: parts.image.id,
-    config: { ...config, name: parts.name },
-    effective: parts.effective,
-    lower: parts.lower,
-    chainIds: chainIds(parts.image.config.diffIds),
-    mounts: parts.mounts,
-    files: parts.files,
-    runtime: chooseRuntime(parts.context, parts.given.runtime),
-    state: INITIAL_STATE,
-    network: undefined,
-  };
 }
 
 function chooseName(context: EngineContext, given: string | undefined): string {
@@ -203,21 +186,12 @@ function withStableReferences(
     pinContainer(namespaces?.pid, false),
     pinContainer(namespaces?.ipc, false),
   ];
-  const attachments =
-    network?.attachments === undefined
-      ? {}
-      : { attachments: mergeAttachments(networks, network.attachments) };
-  return {
+  const attachments = network?.attachments && mergeAttachments(networks, network.attachments);
+  return defined<ContainerConfig>({
     ...config,
-    ...(network === undefined
-      ? {}
-      : { network: { ...network, ...attachments, ...(mode === undefined ? {} : { mode }) } }),
-    namespaces: {
-      ...namespaces,
-      ...(pid === undefined ? {} : { pid }),
-      ...(ipc === undefined ? {} : { ipc }),
-    },
-  };
+    network: network && defined<NetworkConfig>({ ...network, attachments, mode }),
+    namespaces: defined<NamespaceConfig>({ ...namespaces, pid, ipc }),
+  });
 }
 
 /**

@@ -76,7 +76,6 @@ export class ContainerManager implements ContainerApi {
     this.attachments = new Attachments(context.paths);
     lifecycle.listen({
       created: (entry) => this.attachments.created(entry),
-      started: () => undefined,
       ended: (entry) => {
         this.attachments.ended(entry);
       },

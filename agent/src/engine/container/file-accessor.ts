@@ -72,7 +72,9 @@ export class FileAccessor {
         return { at: { ...owners, root: running, isReadOnlyAt }, release: () => undefined };
       }
       const rootfs = acquireHostMount(this.#context, entry.record);
-      const release = once(() => void this.#release(entry));
+      const release = once(
+        () => void this.#lifecycle.exclusive(entry, () => releaseHostMount(this.#context, entry.record)),
+      );
       try {
         const opened =
           path === undefined
@@ -90,13 +92,6 @@ export class FileAccessor {
         release();
         throw error;
       }
-    });
-  }
-
-  #release(entry: ContainerEntry): Promise<void> {
-    return this.#lifecycle.exclusive(entry, () => {
-      releaseHostMount(this.#context, entry.record);
-      return Promise.resolve();
     });
   }
 }

@@ -1,11 +1,16 @@
 import { statfs } from 'node:fs/promises';
 
+import type { ClusterImages } from '../api/shared-images.ts';
 import { imageIdsOf } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { nextToCollect, usedPercent, type CollectableImage, type Watermarks } from './gc-policy.ts';
 
-/** Returns the images whose local copy the cluster does not need, or undefined if no leader responds. */
-type SpareImages = (imageIds: readonly string[]) => Promise<ReadonlySet<string> | undefined>;
+interface CollectorPorts {
+  /** Returns the disk usage in percent. By default, the collector measures the data root. */
+  readonly measure?: (() => Promise<number>) | undefined;
+  readonly spare: ClusterImages['spare'];
+  readonly pruneBuildCache: () => Promise<unknown>;
+}
 
 export const WATERMARKS_DEFAULT: Watermarks = { highPercent: 90, lowPercent: 80, minAgeMs: 10 * 60_000 };
 
@@ -17,31 +22,16 @@ export class ImageCollector {
   readonly #context: EngineContext;
   readonly #watermarks: Watermarks;
   readonly #measure: () => Promise<number>;
-  readonly #spare: SpareImages;
-  readonly #pruneBuildCache: () => Promise<unknown>;
+  readonly #ports: CollectorPorts;
   /** When each image was last seen in use by a container, by image ID. */
   readonly #usedAtMs = new Map<string, number>();
   #running: Promise<readonly string[]> | undefined;
 
-  /** `measure` returns the disk usage in percent. By default it measures the data root. */
-  constructor(
-    context: EngineContext,
-    watermarks: Watermarks,
-    {
-      measure,
-      spare,
-      pruneBuildCache,
-    }: {
-      readonly measure?: (() => Promise<number>) | undefined;
-      readonly spare: SpareImages;
-      readonly pruneBuildCache: () => Promise<unknown>;
-    },
-  ) {
-    this.#spare = spare;
-    this.#pruneBuildCache = pruneBuildCache;
+  constructor(context: EngineContext, watermarks: Watermarks, ports: CollectorPorts) {
+    this.#ports = ports;
     this.#context = context;
     this.#watermarks = watermarks;
-    this.#measure = measure ?? (async () => usedPercent(await statfs(context.paths.dataRoot)));
+    this.#measure = ports.measure ?? (async () => usedPercent(await statfs(context.paths.dataRoot)));
   }
 
   /** Collects if disk usage is above the high watermark. Returns the IDs of the removed images. */
@@ -70,7 +60,7 @@ export class ImageCollector {
       }
       await images.remove(chosen.id);
       // The cache would keep the layers of a built image.
-      await this.#pruneBuildCache();
+      await this.#ports.pruneBuildCache();
       removed.push(chosen.id);
       events.publish({
         kind: 'image',
@@ -88,7 +78,7 @@ export class ImageCollector {
     const localOnly = this.#candidates(undefined).filter(
       ({ id, isInUse }) => !isInUse && !this.#context.images.canPullAgain(id),
     );
-    return localOnly.length === 0 ? undefined : this.#spare(localOnly.map(({ id }) => id));
+    return localOnly.length === 0 ? undefined : this.#ports.spare(localOnly.map(({ id }) => id));
   }
 
   #candidates(spare: ReadonlySet<string> | undefined): CollectableImage[] {

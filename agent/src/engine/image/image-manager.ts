@@ -29,6 +29,7 @@ import {
   type StoredImage,
 } from '@skep/oci';
 
+import type { ContainerApi } from '../api/container-api.ts';
 import type {
   CommitOptions,
   ImageApi,
@@ -61,8 +62,7 @@ const DOCKER_HUB = 'docker.io';
 
 export interface ImageManagerHooks {
   /** Freezes a container while its files are read. */
-  readonly pause: (containerId: string) => Promise<void>;
-  readonly unpause: (containerId: string) => Promise<void>;
+  readonly containers: Pick<ContainerApi, 'pause' | 'unpause'>;
   readonly exchange: ImageExchange;
 }
 
@@ -391,7 +391,7 @@ export class ImageManager implements ImageApi {
     const { effective } = record;
     const base = commitConfig(image.config, record, options.config);
     if (mustPause) {
-      await this.#hooks.pause(record.id);
+      await this.#hooks.containers.pause(record.id);
     }
     try {
       const tar = this.#context.pool.pack(
@@ -424,7 +424,7 @@ export class ImageManager implements ImageApi {
       return committed.id;
     } finally {
       if (mustPause && isAlive(this.#context.containers.find(record.id)?.record.state.status ?? 'dead')) {
-        await this.#hooks.unpause(record.id);
+        await this.#hooks.containers.unpause(record.id);
       }
     }
   }

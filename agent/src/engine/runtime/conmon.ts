@@ -44,7 +44,6 @@ export interface ConmonRequest {
   readonly stdin: boolean;
   /** Keep the container's standard input open when a client detaches. */
   readonly leaveStdinOpen: boolean;
-  readonly execProcessPath?: string;
 }
 
 /** A conmon that has started and waits on its start pipe. Call exactly one of the methods, once. */
@@ -156,7 +155,6 @@ function conmonArguments(request: ConmonRequest): string[] {
     ...(request.tty ? ['-t'] : []),
     ...(request.stdin ? ['-i'] : []),
     ...(request.leaveStdinOpen ? ['--leave-stdin-open'] : []),
-    ...(request.execProcessPath === undefined ? [] : ['-e', '--exec-process-spec', request.execProcessPath]),
   ];
 }
 

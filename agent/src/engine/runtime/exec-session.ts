@@ -164,7 +164,7 @@ export async function runConmonExec(request: ExecRequest, attach: boolean): Prom
     throw new SwarmError('invalid_argument', `OCI runtime exec failed: ${response.message ?? runtime.name}`);
   }
   const exitCode = waitForExit(request);
-  const empty = { stdout: emptyStream(), stderr: undefined, stdin: undefined, detach: () => undefined };
+  const empty = { stdout: Readable.from([]), stderr: undefined, stdin: undefined, detach: () => undefined };
   return { ...(streams ?? empty), exitCode, pid, kill: () => undefined };
 }
 
@@ -199,8 +199,4 @@ async function waitForExit(request: ExecRequest): Promise<number> {
   });
   await rm(request.directory, { recursive: true, force: true });
   return exitCode;
-}
-
-function emptyStream(): Readable {
-  return Readable.from([]);
 }

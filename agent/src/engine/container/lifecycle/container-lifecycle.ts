@@ -39,8 +39,8 @@ const EXIT_GRACE_MS = 500;
 /** Observes container starts and exits. */
 export interface LifecycleListener {
   /** The process is created but not started. This is the last moment to attach without missing output. */
-  created(entry: ContainerEntry): Promise<void> | void;
-  started(entry: ContainerEntry): void;
+  created?(entry: ContainerEntry): Promise<void>;
+  started?(entry: ContainerEntry): void;
   ended(entry: ContainerEntry): void;
 }
 
@@ -76,7 +76,7 @@ export class ContainerLifecycle {
   }
 
   /** Runs `work` while holding the container's lock. */
-  exclusive<T>(entry: ContainerEntry, work: () => Promise<T>): Promise<T> {
+  exclusive<T>(entry: ContainerEntry, work: () => T | Promise<T>): Promise<T> {
     return this.#mutex.run(entry.record.id, work);
   }
 
@@ -276,7 +276,7 @@ export class ContainerLifecycle {
   /** Notifies the listeners of a container that survived an engine restart. */
   adopted(entry: ContainerEntry): void {
     for (const listener of this.#listeners) {
-      listener.started(entry);
+      listener.started?.(entry);
     }
   }
 
@@ -320,7 +320,7 @@ export class ContainerLifecycle {
         const { pid, pidStartTicks } = await takeProcess(this.#context, entry);
         entry.health = undefined;
         for (const listener of this.#listeners) {
-          await listener.created(entry);
+          await listener.created?.(entry);
         }
         const recorded = containers.updateState(entry, {
           status: 'running',
@@ -346,7 +346,7 @@ export class ContainerLifecycle {
     publishAllNetworkEvents(this.#context.events, entry.record, 'connect');
     publishContainerEvent(this.#context, entry, 'start');
     for (const listener of this.#listeners) {
-      listener.started(entry);
+      listener.started?.(entry);
     }
     // It may have exited before its start was recorded.
     void this.handleExit(entry.record.id);

@@ -40,12 +40,7 @@ export class ContainerTrash {
       });
     } catch (error: unknown) {
       if (isDiskFull(error)) {
-        await rm(directory, { recursive: true, force: true }).catch((err: unknown) => {
-          this.#log.warn(
-            { err },
-            'failed to delete the files of removed containers; retrying at the next start',
-          );
-        });
+        await rm(directory, { recursive: true, force: true }).catch((err: unknown) => this.#warn(err));
       }
       return;
     }
@@ -73,11 +68,12 @@ export class ContainerTrash {
       try {
         reapLater(startProgram({ command: 'rm', args, environment, descriptors: new Map() }));
       } catch (err: unknown) {
-        this.#log.warn(
-          { err },
-          'failed to delete the files of removed containers; retrying at the next start',
-        );
+        this.#warn(err);
       }
     }
+  }
+
+  #warn(err: unknown): void {
+    this.#log.warn({ err }, 'failed to delete the files of removed containers; retrying at the next start');
   }
 }

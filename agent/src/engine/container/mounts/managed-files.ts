@@ -18,7 +18,7 @@ import { readFileOrEmpty } from '../../../process/optional-files.ts';
 import type { InjectedFile } from '../../api/container-config.ts';
 import type { HostsEntry, PreparedNetwork } from '../../api/network-provider.ts';
 import type { OciMount } from '../../runtime/oci-types.ts';
-import { MS_NODEV, MS_NOSUID, mount, unmount, mountFlagsOf } from '../../runtime/system-calls.ts';
+import { MS_NODEV, MS_NOSUID, mount, mountFlagsOf } from '../../runtime/system-calls.ts';
 import type { ContainerRecord, InjectedFileRecord } from '../../state/container-record.ts';
 import type { ContainerPaths } from '../../state/engine-paths.ts';
 import { hostRoot } from '../../state/user-namespaces.ts';
@@ -136,11 +136,6 @@ export function mountSecretsRoot(directory: string): void {
       data: 'mode=0700',
     });
   }
-}
-
-/** Unmounts the ramfs. Call only when no container has files in it. */
-export function unmountSecretsRoot(directory: string): void {
-  unmount(directory);
 }
 
 /** Writes secrets and configs to the container's directory in the ramfs, replacing its content. */

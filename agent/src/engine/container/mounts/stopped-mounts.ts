@@ -15,11 +15,7 @@ export function mountOfPath(mounts: readonly ResolvedMount[], path: string): Res
     ({ type, destination }) =>
       type !== 'tmpfs' && (clean === destination || clean.startsWith(`${destination}/`)),
   );
-  return containing.reduce<ResolvedMount | undefined>(
-    (best, mount) =>
-      best !== undefined && best.destination.length > mount.destination.length ? best : mount,
-    undefined,
-  );
+  return containing.sort((a, b) => a.destination.length - b.destination.length).at(-1);
 }
 
 /** A mount of a stopped container, opened as a host directory. */

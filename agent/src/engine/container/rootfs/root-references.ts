@@ -4,7 +4,7 @@ import { isErrno } from '@skep/io/fs';
 import { closeInBackground, unmount, unmountInBackground } from '../../runtime/system-calls.ts';
 import { isAlive, type ContainerRecord } from '../../state/container-record.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
-import { isMounted, mountChanges, mountRootfs, unmountRootfs } from './rootfs.ts';
+import { isMounted, mountChanges, mountRootfs } from './rootfs.ts';
 
 /**
  * Root filesystems that are mounted only in their container's namespace, by container ID. `fd` keeps the mount alive.
@@ -89,6 +89,6 @@ export function releaseHostMount(context: EngineContext, { id, state }: Containe
   }
   hostMountRefs.delete(id);
   if (detached.has(id) || !isAlive(state.status)) {
-    unmountRootfs(context.paths, id);
+    unmount(context.paths.container(id).merged);
   }
 }

@@ -3,7 +3,7 @@ import { dirname, join, relative } from 'node:path';
 
 import { isSwarmError } from '@skep/kernel';
 
-import { MS_RDONLY, mount, unmount } from '../../runtime/system-calls.ts';
+import { MS_RDONLY, mount } from '../../runtime/system-calls.ts';
 import type { ContainerRecord } from '../../state/container-record.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
 import type { EnginePaths } from '../../state/engine-paths.ts';
@@ -145,11 +145,6 @@ function withShortPaths(directories: readonly string[], use: (paths: readonly st
       closeSync(fd);
     });
   }
-}
-
-/** Unmounts a container's root file system. Idempotent. */
-export function unmountRootfs(paths: EnginePaths, containerId: string): void {
-  unmount(paths.container(containerId).merged);
 }
 
 export function isMounted(directory: string): boolean {
