@@ -1,9 +1,7 @@
-import { readFileSync } from 'node:fs';
-
-import { isErrno } from '@skep/io/fs';
 import { parseProcStat } from '@skep/kernel';
 
 import { signalProcess } from '../../process/signal.ts';
+import { readProcFile } from '../runtime/oci-runtime.ts';
 
 /** Limits the work for a tree that keeps growing because another process resumes its members. */
 const ROUNDS_MAX = 20;
@@ -60,14 +58,10 @@ async function findMembers({ roots, candidates }: ProcessTree): Promise<readonly
 }
 
 function parentAndSessionOf(pid: number): readonly number[] {
-  try {
-    const text = readFileSync(`/proc/${String(pid)}/stat`, 'utf8');
-    const [, , , session] = text.slice(text.lastIndexOf(')') + 2).split(' ');
-    return [parseProcStat(text).parent, Number(session)];
-  } catch (error: unknown) {
-    if (isErrno(error, 'ENOENT') || isErrno(error, 'ESRCH')) {
-      return [];
-    }
-    throw error;
+  const text = readProcFile(pid, 'stat');
+  if (text === undefined) {
+    return [];
   }
+  const [, , , session] = text.slice(text.lastIndexOf(')') + 2).split(' ');
+  return [parseProcStat(text).parent, Number(session)];
 }

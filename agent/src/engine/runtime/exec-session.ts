@@ -1,8 +1,8 @@
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable, type Writable } from 'node:stream';
 
-import { isErrno } from '@skep/io/fs';
+import { readTextIfPresent } from '@skep/io/fs';
 import { spawn, type ChildProcess } from '@skep/io/process';
 import { SwarmError, assert } from '@skep/kernel';
 
@@ -71,7 +71,7 @@ export async function runPipedExec(request: ExecRequest): Promise<RunningExec> {
   // The process may close its input early.
   stdin?.on('error', () => undefined);
   const exitCode = exitOf(child).then(async (code) => {
-    const runtimeLog = code === 0 ? '' : await readLog(logPath);
+    const runtimeLog = code === 0 ? '' : (readTextIfPresent(logPath) ?? '').slice(-LOG_BYTES_MAX).trim();
     await rm(request.directory, { recursive: true, force: true });
     return runtimeLog === '' ? code : failedExecCode(runtimeLog);
   });
@@ -99,17 +99,6 @@ function exitOf(child: ChildProcess): Promise<number> {
       resolve(code ?? (signal === null ? 1 : 137));
     });
   });
-}
-
-async function readLog(path: string): Promise<string> {
-  try {
-    return (await readFile(path, 'utf8')).slice(-LOG_BYTES_MAX).trim();
-  } catch (error: unknown) {
-    if (isErrno(error, 'ENOENT')) {
-      return '';
-    }
-    throw error;
-  }
 }
 
 /** Returns Docker's exit code for an executable that cannot run. */

@@ -199,9 +199,18 @@ async function hasState(host: CgroupHost, directory: string, desired: string): P
  * because procfs is faster than a round trip to the thread pool.
  */
 export function processStartTicks(pid: number): number | undefined {
+  const stat = readProcFile(pid, 'stat');
+  if (stat === undefined) {
+    return undefined;
+  }
+  const { hasEnded, startTicks } = parseProcStat(stat);
+  return hasEnded ? undefined : Number(startTicks);
+}
+
+/** Reads `/proc/<pid>/<name>`. Returns undefined if the process is gone. */
+export function readProcFile(pid: number, name: string): string | undefined {
   try {
-    const { hasEnded, startTicks } = parseProcStat(readFileSync(`/proc/${String(pid)}/stat`, 'utf8'));
-    return hasEnded ? undefined : Number(startTicks);
+    return readFileSync(`/proc/${String(pid)}/${name}`, 'utf8');
   } catch (error: unknown) {
     if (isErrno(error, 'ENOENT') || isErrno(error, 'ESRCH')) {
       return undefined;

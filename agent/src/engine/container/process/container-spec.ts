@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { release } from 'node:os';
 
-import { isErrno } from '@skep/io/fs';
 import { SwarmError, defined, unwrap } from '@skep/kernel';
 
 import type { ContainerConfig, GpuRequest } from '../../api/container-config.ts';
 import type { OciRuntime } from '../../runtime/conmon.ts';
+import { readProcFile } from '../../runtime/oci-runtime.ts';
 import type { OciMount, OciSpec } from '../../runtime/oci-types.ts';
 import { readInRoot } from '../../runtime/system-calls.ts';
 import { readCdiFiles } from '../../spec/cdi-files.ts';
@@ -142,24 +142,12 @@ export function requireFilter(spec: OciSpec, { pid, runtime }: { pid: number; ru
   if (!isFiltered || spec.process.noNewPrivileges) {
     return;
   }
-  const mode = /^Seccomp:\s*(\d)/m.exec(statusOf(pid))?.[1];
+  const mode = /^Seccomp:\s*(\d)/m.exec(readProcFile(pid, 'status') ?? '')?.[1];
   if (mode !== undefined && mode !== SECCOMP_MODE_FILTER) {
     throw new SwarmError(
       'failed_precondition',
       unfilteredMessage(`${runtime} did not apply a seccomp filter`, runtime),
     );
-  }
-}
-
-/** Returns an empty string if the process has been killed. */
-function statusOf(pid: number): string {
-  try {
-    return readFileSync(`/proc/${String(pid)}/status`, 'utf8');
-  } catch (error: unknown) {
-    if (isErrno(error, 'ENOENT') || isErrno(error, 'ESRCH')) {
-      return '';
-    }
-    throw error;
   }
 }
 

@@ -1,7 +1,7 @@
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Mutex } from '@skep/io/concurrency';
-import { isErrno, writeFileAtomically } from '@skep/io/fs';
+import { readTextIfPresent, writeFileAtomically } from '@skep/io/fs';
 import { WriteRetry } from '@skep/io/write-retry';
 import { SwarmError, unwrap } from '@skep/kernel';
 import { z } from 'zod';
@@ -369,14 +369,9 @@ export class ImageStore {
   }
 
   async #load(): Promise<void> {
-    let text: string;
-    try {
-      text = await readFile(this.#file, 'utf8');
-    } catch (error: unknown) {
-      if (isErrno(error, 'ENOENT')) {
-        return;
-      }
-      throw error;
+    const text = readTextIfPresent(this.#file);
+    if (text === undefined) {
+      return;
     }
     const parsed = fileSchema.safeParse(JSON.parse(text));
     if (!parsed.success) {
