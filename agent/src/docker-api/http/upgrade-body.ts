@@ -23,44 +23,38 @@ export function readUpgradeBody(options: UpgradeBodyOptions): Promise<Buffer> {
   const { socket, head } = options;
   return new Promise((resolve, reject) => {
     let received: Buffer = head;
-    const finish = (settle: () => void): void => {
+    const stop = (): void => {
       socket.pause();
       socket.off('data', onData);
       socket.off('close', onClose);
       clearTimeout(timer);
-      settle();
+    };
+    const fail = (error: SwarmError): void => {
+      stop();
+      reject(error);
     };
     const onClose = (): void => {
-      finish(() => {
-        reject(
-          new SwarmError('cancelled', 'the client closed the connection before its request was complete'),
-        );
-      });
+      fail(new SwarmError('cancelled', 'the client closed the connection before its request was complete'));
     };
     const timer = setTimeout(() => {
-      finish(() => {
-        reject(new SwarmError('deadline_exceeded', 'timed out reading the request body'));
-      });
+      fail(new SwarmError('deadline_exceeded', 'timed out reading the request body'));
     }, BODY_TIMEOUT_MS);
     const check = (): void => {
       try {
         const body = parseBody(received, options);
         if (body !== undefined) {
-          finish(() => {
-            if (body.rest.length > 0) {
-              socket.unshift(body.rest);
-            }
-            resolve(body.bytes);
-          });
+          stop();
+          if (body.rest.length > 0) {
+            socket.unshift(body.rest);
+          }
+          resolve(body.bytes);
         }
-      } catch (error) {
-        finish(() => {
-          reject(
-            isSwarmError(error)
-              ? error
-              : new SwarmError('internal', 'failed to read the request body', { cause: error }),
-          );
-        });
+      } catch (cause) {
+        fail(
+          isSwarmError(cause)
+            ? cause
+            : new SwarmError('internal', 'failed to read the request body', { cause }),
+        );
       }
     };
     const onData = (chunk: Buffer): void => {

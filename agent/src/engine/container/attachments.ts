@@ -111,7 +111,8 @@ class WaitingAttachment {
   readonly #stderr: PassThrough | undefined;
   readonly #unregister: () => void;
   #connected: AttachedStreams | undefined;
-  #onConnected: (() => void) | undefined;
+  /** Resolves with the container's stdin on connect, or with undefined on an earlier detach. */
+  readonly #stdin = Promise.withResolvers<AttachedStreams['stdin']>();
   #isDetached = false;
 
   constructor(entry: ContainerEntry, options: AttachOptions, unregister: () => void) {
@@ -139,32 +140,23 @@ class WaitingAttachment {
     if (this.#stderr !== undefined) {
       streams.stderr?.pipe(this.#stderr);
     }
-    this.#onConnected?.();
+    this.#stdin.resolve(streams.stdin);
   }
 
   #deferredStdin(): Writable {
-    const target = async (): Promise<NodeJS.WritableStream | undefined> => {
-      if (this.#connected === undefined && !this.#isDetached) {
-        await new Promise<void>((resolve) => {
-          this.#onConnected = resolve;
-        });
-      }
-      return this.#connected?.stdin;
-    };
+    const target = this.#stdin.promise;
     return new Writable({
       write(chunk: Buffer, _encoding, callback) {
-        void target().then((stdin) => {
+        void target.then((stdin) => {
           if (stdin === undefined) {
             callback();
           } else {
-            stdin.write(chunk, (error) => {
-              callback(error);
-            });
+            stdin.write(chunk, callback);
           }
         });
       },
       final(callback) {
-        void target().then((stdin) => {
+        void target.then((stdin) => {
           stdin?.end();
           callback();
         });
@@ -175,7 +167,7 @@ class WaitingAttachment {
   #detach(): void {
     this.#isDetached = true;
     this.#unregister();
-    this.#onConnected?.();
+    this.#stdin.resolve(undefined);
     this.#connected?.detach();
     this.#stdout.end();
     this.#stderr?.end();

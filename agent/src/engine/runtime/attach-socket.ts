@@ -1,6 +1,7 @@
 import { closeSync, readSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { PassThrough, Writable } from 'node:stream';
+import { callbackify } from 'node:util';
 
 import { isErrno } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
@@ -199,22 +200,14 @@ function packetWriter(socket: Socket, tty: boolean): Writable {
         }
       });
     });
+  const write = async (chunk: Buffer, _encoding: BufferEncoding): Promise<void> => {
+    for (let offset = 0; offset < chunk.length; offset += PACKET_BYTES_MAX) {
+      await send(chunk.subarray(offset, offset + PACKET_BYTES_MAX));
+    }
+  };
   const writer = new Writable({
     decodeStrings: true,
-    write(chunk: Buffer, _encoding, callback) {
-      (async () => {
-        for (let offset = 0; offset < chunk.length; offset += PACKET_BYTES_MAX) {
-          await send(chunk.subarray(offset, offset + PACKET_BYTES_MAX));
-        }
-      })().then(
-        () => {
-          callback();
-        },
-        (error: unknown) => {
-          callback(error instanceof Error ? error : new Error(String(error)));
-        },
-      );
-    },
+    write: callbackify(write),
     final(callback) {
       if (tty) {
         callback();

@@ -8,7 +8,7 @@ type ExitEvent = 'exit' | 'stopped' | 'removed';
 interface Waiter {
   readonly events: readonly ExitEvent[];
   readonly resolve: (status: ExitStatus) => void;
-  readonly reject: (error: unknown) => void;
+  readonly reject: (error: SwarmError) => void;
 }
 
 const RECENT_EXIT_MS = 10_000;
@@ -52,19 +52,16 @@ export class ExitWaiters {
           this.#waiters.delete(containerId);
         }
       };
-      const abort = (): void => {
-        settle();
-        reject(new SwarmError('cancelled', 'the wait was cancelled'));
-      };
+      const abort = (): void => waiter.reject(new SwarmError('cancelled', 'the wait was cancelled'));
       const waiter: Waiter = {
         events,
         resolve: (status) => {
           settle();
           resolve(status);
         },
-        reject: (error: unknown) => {
+        reject: (error) => {
           settle();
-          reject(error instanceof Error ? error : new Error(String(error)));
+          reject(error);
         },
       };
       waiters.add(waiter);

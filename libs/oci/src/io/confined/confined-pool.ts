@@ -122,17 +122,15 @@ export class ConfinedPool<Job> {
       const abort = (): void => {
         send(worker, { kind: 'abort' });
       };
-      const settle = (action: () => void): void => {
+      const detach = (): void => {
         worker.removeAllListeners('message').removeAllListeners('error').removeAllListeners('exit');
         hooks.signal?.removeEventListener('abort', abort);
         worker.unref();
         feeder.stop();
-        action();
       };
       const failWorker = (reason: string): void => {
-        settle(() => {
-          reject(new SwarmError('internal', reason, { details: { worker: 'lost' } }));
-        });
+        detach();
+        reject(new SwarmError('internal', reason, { details: { worker: 'lost' } }));
       };
       worker.on('message', (message: FromWorker) => {
         switch (message.kind) {
@@ -149,14 +147,12 @@ export class ConfinedPool<Job> {
             grantCredit(worker, hooks.output);
             return;
           case 'done':
-            settle(() => {
-              resolve(message.result);
-            });
+            detach();
+            resolve(message.result);
             return;
           case 'failed':
-            settle(() => {
-              reject(feeder.failure ?? fromErrorRecord(message.error));
-            });
+            detach();
+            reject(feeder.failure ?? fromErrorRecord(message.error));
         }
       });
       worker.on('error', (error: unknown) => {
@@ -166,9 +162,8 @@ export class ConfinedPool<Job> {
         failWorker(`the ${this.#options.name} worker exited with code ${String(code)}`);
       });
       if (hooks.signal?.aborted === true) {
-        settle(() => {
-          reject(new SwarmError('cancelled', 'the transfer was cancelled'));
-        });
+        detach();
+        reject(new SwarmError('cancelled', 'the transfer was cancelled'));
         return;
       }
       hooks.signal?.addEventListener('abort', abort);
