@@ -59,7 +59,7 @@ export { checkRegistryLogin } from './io/registry/registry-login.ts';
 export { isInsecureRegistry, type RegistryConfig } from './io/registry/registry-config.ts';
 export type { Credentials } from './io/registry/registry-auth.ts';
 export { pullImage, type PullProgress } from './io/transfer/pull-image.ts';
-export type { PushFormat } from './core/push-format.ts';
+export { OCI_LAYER_TYPES, type PushFormat } from './core/push-format.ts';
 export { pushImage } from './io/transfer/push-image.ts';
 export { saveImages, type SavedImage } from './io/transfer/save-images.ts';
 export { loadImages, type LoadedImage } from './io/transfer/load-images.ts';

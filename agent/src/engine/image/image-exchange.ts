@@ -10,6 +10,7 @@ import {
   platformFromNodeArch,
   pullImage,
   type ImageReference,
+  type Platform,
   type StoredImage,
 } from '@skep/oci';
 import type { NodeImage } from '@skep/wire';
@@ -134,8 +135,8 @@ export class ImageExchange implements SharedImages {
       const platforms =
         parsed.kind === 'index'
           ? []
-          : [unwrap(parseImageConfig(await client.getDocument(parsed.config.digest)))];
-      return toResolvedImage({ manifest, mediaType: parsed.mediaType, sizeBytes: bytes.length }, platforms);
+          : [platformOf(unwrap(parseImageConfig(await client.getDocument(parsed.config.digest))))];
+      return { digest: manifest, mediaType: parsed.mediaType, sizeBytes: bytes.length, platforms };
     } finally {
       await client.close();
     }
@@ -161,16 +162,9 @@ export class ImageExchange implements SharedImages {
     }
     // Other nodes are about to request it.
     await cluster.flushed();
-    return this.#describeLocal(image);
-  }
-
-  async #describeLocal({
-    manifestDigest: manifest,
-    manifest: { mediaType },
-    config,
-  }: StoredImage): Promise<ResolvedImage> {
-    const sizeBytes = (await this.#context.images.content.size(manifest)) ?? 0;
-    return toResolvedImage({ manifest, mediaType, sizeBytes }, [config]);
+    const { manifestDigest: digest, manifest, config } = image;
+    const sizeBytes = (await images.content.size(digest)) ?? 0;
+    return { digest, mediaType: manifest.mediaType, sizeBytes, platforms: [platformOf(config)] };
   }
 
   #completePull(requested: ImageReference, image: StoredImage, before: string | undefined): PullResult {
@@ -185,16 +179,6 @@ export class ImageExchange implements SharedImages {
   }
 }
 
-function toResolvedImage(
-  {
-    manifest,
-    ...rest
-  }: { readonly manifest: string; readonly mediaType: string; readonly sizeBytes: number },
-  platforms: readonly { readonly os: string; readonly architecture: string; readonly variant?: string }[],
-): ResolvedImage {
-  return {
-    digest: manifest,
-    ...rest,
-    platforms: platforms.map(({ os, architecture, variant = '' }) => ({ os, architecture, variant })),
-  };
+function platformOf({ os, architecture, variant = '' }: Platform): Required<Platform> {
+  return { os, architecture, variant };
 }

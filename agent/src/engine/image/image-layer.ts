@@ -3,6 +3,7 @@ import type { Readable } from 'node:stream';
 import { unwrap } from '@skep/kernel';
 import {
   MEDIA_TYPES,
+  OCI_LAYER_TYPES,
   chainIds,
   describeLayer,
   formatReference,
@@ -57,17 +58,12 @@ export async function addImageLayer(
     const config = { ...changed, created, author, comment, diffIds, history: [...base.history, history] };
     const text = renderImageConfig(config);
     const configDigest = await images.content.putDocument(text, pin);
-    const types = {
-      none: MEDIA_TYPES.ociLayer,
-      gzip: MEDIA_TYPES.ociLayerGzip,
-      zstd: MEDIA_TYPES.ociLayerZstd,
-    };
     const manifestDigest = await images.content.putDocument(
       JSON.stringify({
         schemaVersion: 2,
         mediaType: MEDIA_TYPES.ociManifest,
         config: { mediaType: MEDIA_TYPES.ociConfig, digest: configDigest, size: Buffer.byteLength(text) },
-        layers: [...input.layers, { mediaType: types[compression], digest, size }],
+        layers: [...input.layers, { mediaType: OCI_LAYER_TYPES[compression], digest, size }],
       }),
       pin,
     );

@@ -3,9 +3,11 @@ import type { Readable } from 'node:stream';
 
 import { SwarmError, defined, unwrap } from '@skep/kernel';
 import {
+  DEFAULT_DOMAIN,
   EMPTY_IMAGE_CONFIG,
   RegistryClient,
   RegistryRateLimits,
+  checkRegistryLogin,
   decompressArchive,
   familiarName,
   familiarReference,
@@ -13,7 +15,6 @@ import {
   formatReference,
   loadImages,
   parseManifest,
-  checkRegistryLogin,
   parsePlatform,
   parseReference,
   parseReferenceParts,
@@ -23,6 +24,7 @@ import {
   saveImages,
   shortDigest,
   type ImageConfig,
+  type ImageReference,
   type Platform,
   type PushFormat,
   type RegistryConfig,
@@ -58,7 +60,6 @@ import { withDownload } from './url-source.ts';
 
 const SAVED_IMAGES_MAX = 10_000;
 const CONFIG_TIMEOUT_MS = 10_000;
-const DOCKER_HUB = 'docker.io';
 
 export interface ImageManagerHooks {
   /** Freezes a container while its files are read. */
@@ -88,18 +89,15 @@ export class ImageManager implements ImageApi {
 
   async #pullFromRegistry(text: string, options: PullOptions): Promise<PullResult> {
     const reference = unwrap(parseReference(text));
-    const client = new RegistryClient(reference, this.#registries, options.credentials ?? {});
-    try {
-      const result = await pullImage(
-        defined({
-          reference,
-          platform: choosePlatform(options.platform),
-          client,
-          store: this.#context.images,
-          signal: options.signal,
-          onProgress: options.onProgress,
-        }),
-      );
+    return this.#withClient(reference, options, async (client) => {
+      const platform = choosePlatform(options.platform);
+      const result = await pullImage({
+        ...options,
+        reference,
+        platform,
+        client,
+        store: this.#context.images,
+      });
       this.#publish('pull', familiarReference(reference), familiarName(reference));
       return {
         digest: result.digest,
@@ -107,9 +105,7 @@ export class ImageManager implements ImageApi {
         isNew: result.isNew,
         reference: formatReference(reference),
       };
-    } finally {
-      await client.close();
-    }
+    });
   }
 
   async push(text: string, options: PullOptions = {}): Promise<{ digest: string; sizeBytes: number }> {
@@ -121,39 +117,20 @@ export class ImageManager implements ImageApi {
         `An image does not exist locally with the tag: ${familiarName(reference)}`,
       );
     }
-    const client = new RegistryClient(reference, this.#registries, options.credentials ?? {});
-    try {
-      const pushed = await pushImage(
-        defined({
-          image,
-          reference,
-          client,
-          store: this.#context.images,
-          signal: options.signal,
-          onProgress: options.onProgress,
-        }),
-      );
+    return this.#withClient(reference, options, async (client) => {
+      const pushed = await pushImage({ ...options, image, reference, client, store: this.#context.images });
       this.#publish('push', familiarReference(reference), familiarName(reference));
       return pushed;
-    } finally {
-      await client.close();
-    }
+    });
   }
 
   async listTags(repository: string, options: PullOptions = {}): Promise<readonly string[]> {
-    const client = new RegistryClient(
-      unwrap(parseReference(repository)),
-      this.#registries,
-      options.credentials ?? {},
+    return this.#withClient(unwrap(parseReference(repository)), options, (client) =>
+      client.listTags(options.signal),
     );
-    try {
-      return await client.listTags(options.signal);
-    } finally {
-      await client.close();
-    }
   }
 
-  async checkLogin(credentials: RegistryCredentials, domain = DOCKER_HUB): Promise<void> {
+  async checkLogin(credentials: RegistryCredentials, domain = DEFAULT_DOMAIN): Promise<void> {
     await checkRegistryLogin(domain, this.#registries, credentials);
   }
 
@@ -166,8 +143,7 @@ export class ImageManager implements ImageApi {
     if (fromNodes !== undefined) {
       return fromNodes;
     }
-    const client = new RegistryClient(reference, this.#registries, options.credentials ?? {});
-    try {
+    return this.#withClient(reference, options, async (client) => {
       const remote = await findManifest({ client, store: this.#context.images }, reference, options.signal);
       const manifest = unwrap(parseManifest(remote.bytes, remote.mediaType));
       const platforms = await platformsOf(client, manifest, options.signal);
@@ -177,16 +153,24 @@ export class ImageManager implements ImageApi {
         sizeBytes: remote.bytes.length,
         platforms,
       };
-    } finally {
-      await client.close();
-    }
+    });
   }
 
   async registryVolumes(text: string, options: PullOptions = {}): Promise<readonly string[]> {
     const reference = unwrap(parseReference(text));
-    const client = new RegistryClient(reference, this.#registries, options.credentials ?? {});
+    return this.#withClient(reference, options, (client) =>
+      registryVolumes(client, reference, AbortSignal.timeout(CONFIG_TIMEOUT_MS)),
+    );
+  }
+
+  async #withClient<T>(
+    reference: ImageReference,
+    { credentials }: PullOptions,
+    use: (client: RegistryClient) => Promise<T>,
+  ): Promise<T> {
+    const client = new RegistryClient(reference, this.#registries, credentials);
     try {
-      return await registryVolumes(client, reference, AbortSignal.timeout(CONFIG_TIMEOUT_MS));
+      return await use(client);
     } finally {
       await client.close();
     }
