@@ -8,7 +8,6 @@ import {
   mkdirSync,
   openSync,
   readFileSync,
-  readlinkSync,
   realpathSync,
   statSync,
 } from 'node:fs';
@@ -25,8 +24,6 @@ import type {
   AdjustJob,
   ArchiveJob,
   ConfinedStat,
-  ContentJob,
-  PackJob,
   ReadFilesJob,
   StatJob,
   UnpackJob,
@@ -36,7 +33,7 @@ import { trackStreamedBytes } from './buffer-gc.ts';
 import { decompress } from './decompress.ts';
 import { ArchiveExtractor } from './extract-archive.ts';
 import { packArchive } from './pack-archive.ts';
-import { listDirectory, readContent, replaceFile } from './volume-files.ts';
+import { describeFile, listDirectory, readContent, replaceFile } from './volume-files.ts';
 
 /*
  * Worker thread for untrusted archives. It has a private root directory (unshare CLONE_FS) and chroots to each job's
@@ -53,28 +50,26 @@ const worker = new ConfinedWorker();
 worker.serve((job) => perform(job as ArchiveJob));
 
 async function perform(job: ArchiveJob): Promise<unknown> {
+  if (job.kind === 'unpack') {
+    // It opens its archive before it enters the root.
+    return unpack(job);
+  }
+  chrootThread(job.root);
   switch (job.kind) {
-    case 'unpack':
-      return unpack(job);
     case 'pack':
-      return pack(job);
+      return sendAll(packArchive({ ...job, root: '', path: unwrap(cleanEntryPath(job.path)) }));
     case 'stat':
-      chrootThread(job.root);
       return statPaths(job);
     case 'list':
-      chrootThread(job.root);
       return listDirectory(job.path, job.entriesMax);
     case 'content':
-      return content(job);
+      return sendAll(readContent(job.path));
     case 'replace':
-      chrootThread(job.root);
       await replaceFile(job.path, worker.input);
       return null;
     case 'read':
-      chrootThread(job.root);
       return readFiles(job);
     case 'adjust':
-      chrootThread(job.root);
       return adjust(job);
   }
 }
@@ -190,17 +185,6 @@ function describeStreamError(error: unknown): unknown {
   return error;
 }
 
-async function pack(job: PackJob): Promise<null> {
-  chrootThread(job.root);
-  const path = unwrap(cleanEntryPath(job.path));
-  return sendAll(packArchive({ ...job, root: '', path }));
-}
-
-function content(job: ContentJob): Promise<null> {
-  chrootThread(job.root);
-  return sendAll(readContent(job.path));
-}
-
 async function sendAll(chunks: Iterable<Uint8Array>): Promise<null> {
   for (const bytes of chunks) {
     await worker.send(bytes);
@@ -216,12 +200,7 @@ function statPaths(job: StatJob): (ConfinedStat | undefined)[] {
       return undefined;
     }
     return {
-      mode: stats.mode,
-      uid: stats.uid,
-      gid: stats.gid,
-      sizeBytes: stats.size,
-      modifiedAtMs: stats.mtimeMs,
-      linkTarget: stats.isSymbolicLink() ? readlinkSync(absolute) : '',
+      ...describeFile(absolute, stats),
       resolvedPath:
         statSync(absolute, { throwIfNoEntry: false }) === undefined ? '' : realpathSync.native(absolute),
     };

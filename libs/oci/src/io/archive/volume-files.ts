@@ -15,7 +15,7 @@ import {
   renameSync,
   rmSync,
   statSync,
-  writeSync,
+  writeFileSync,
   type Stats,
 } from 'node:fs';
 import { posix } from 'node:path';
@@ -24,7 +24,7 @@ import type { Readable } from 'node:stream';
 import { errnoOf } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
 
-import type { DirectoryListing } from './archive-job.ts';
+import type { ConfinedStat, DirectoryListing } from './archive-job.ts';
 import { describeDiskError } from './no-space.ts';
 
 const READ_BYTES = 256 * 1024;
@@ -58,21 +58,15 @@ export function listDirectory(path: string, entriesMax: number): DirectoryListin
   const entries = names.sort().flatMap((name) => {
     const target = posix.join(directoryPath, name);
     const stats = lstatSync(target, { throwIfNoEntry: false });
-    return stats === undefined
-      ? []
-      : [
-          {
-            name,
-            mode: stats.mode,
-            uid: stats.uid,
-            gid: stats.gid,
-            sizeBytes: stats.size,
-            modifiedAtMs: stats.mtimeMs,
-            linkTarget: stats.isSymbolicLink() ? readlinkSync(target) : '',
-          },
-        ];
+    return stats === undefined ? [] : [{ name, ...describeFile(target, stats) }];
   });
   return { entries, isCut };
+}
+
+export function describeFile(path: string, stats: Stats): Omit<ConfinedStat, 'resolvedPath'> {
+  const { mode, uid, gid, size: sizeBytes, mtimeMs: modifiedAtMs } = stats;
+  const linkTarget = stats.isSymbolicLink() ? readlinkSync(path) : '';
+  return { mode, uid, gid, sizeBytes, modifiedAtMs, linkTarget };
 }
 
 /** Reads a regular file in chunks. @throws SwarmError `not_found`, or `invalid_argument` for another file type. */
@@ -119,9 +113,7 @@ export async function replaceFile(path: string, source: Readable): Promise<void>
   try {
     try {
       for await (const chunk of source as AsyncIterable<Buffer>) {
-        for (let written = 0; written < chunk.byteLength;) {
-          written += writeSync(fd, chunk, written);
-        }
+        writeFileSync(fd, chunk);
       }
       fchownSync(fd, owner.uid, owner.gid);
       fchmodSync(fd, old === undefined ? NEW_FILE_MODE : old.mode & 0o7777);
