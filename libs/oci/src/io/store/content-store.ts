@@ -1,4 +1,4 @@
-import { createHash, type Hash } from 'node:crypto';
+import { createHash, randomUUID, type Hash } from 'node:crypto';
 import { createReadStream, existsSync, rmSync } from 'node:fs';
 import {
   mkdir,
@@ -135,11 +135,7 @@ export class ContentStore {
 
   /** Stores a stream under its computed digest. Calls `hold` as {@link putDocument} does. */
   async ingestUnnamed(stream: Readable, hold: PinBlob = () => undefined): Promise<BlobInfo> {
-    const temporary = join(
-      this.root,
-      'ingest',
-      `unnamed-${String(process.pid)}-${String(nextTemporaryId())}`,
-    );
+    const temporary = join(this.root, 'ingest', `unnamed-${randomUUID()}`);
     const hash = createHash('sha256');
     const file = await open(temporary, 'wx', 0o600);
     const writer = new BlockWriter(file, hash);
@@ -209,7 +205,7 @@ export class ContentStore {
 
   /** Removes a blob atomically. Idempotent. */
   async remove(digest: Digest): Promise<void> {
-    const trash = join(this.root, 'ingest', `removed-${String(process.pid)}-${String(nextTemporaryId())}`);
+    const trash = join(this.root, 'ingest', `removed-${randomUUID()}`);
     try {
       moveAside(this.blobPath(digest), trash);
     } catch (error: unknown) {
@@ -228,19 +224,16 @@ export class ContentStore {
     }
   }
 
-  /** Deletes the files of inactive transfers and returns their number. */
-  async removeLeftovers(): Promise<number> {
-    let removed = 0;
+  /** Deletes the files of inactive transfers. */
+  async removeLeftovers(): Promise<void> {
     for (const name of await readdir(join(this.root, 'ingest'))) {
       const isActive = [...this.#ingesting.keys()].some((digest) =>
         this.#ingestPath(digest).endsWith(`/${name}`),
       );
       if (!isActive) {
         await rm(join(this.root, 'ingest', name), { force: true });
-        removed += 1;
       }
     }
-    return removed;
   }
 
   async #exclusive(digest: Digest, work: () => Promise<void>): Promise<void> {
@@ -304,13 +297,6 @@ export class ContentStore {
     const { algorithm, hex } = partsOf(digest);
     return join(this.root, 'ingest', `${algorithm}-${hex}`);
   }
-}
-
-let temporaryCount = 0;
-
-function nextTemporaryId(): number {
-  temporaryCount += 1;
-  return temporaryCount;
 }
 
 function partsOf(digest: Digest): { algorithm: 'sha256' | 'sha512'; hex: string } {

@@ -60,6 +60,13 @@ export interface LayerArchive {
   readonly signal?: AbortSignal | undefined;
 }
 
+interface UnpackWork {
+  readonly chainId: Digest;
+  readonly diffId: Digest;
+  readonly archive: LayerArchive;
+  readonly below: Promise<UnpackedLayer | undefined>;
+}
+
 /**
  * Stores unpacked layers by chain ID. A layer is unpacked in a temporary directory, synced, renamed, and only then
  * recorded. A directory without a record is garbage.
@@ -80,17 +87,17 @@ export class LayerStore {
   readonly #flushing = new Mutex();
   #temporaryCount = 0;
 
-  private constructor(parts: {
-    readonly root: string;
-    readonly folder: FileHandle;
-    readonly pool: ArchivePool;
-    readonly layers: Map<Digest, UnpackedLayer>;
-  }) {
-    this.#root = parts.root;
-    this.#rootHandle = parts.folder;
-    this.disk = new DiskSync(() => syncFilesystem(parts.folder.fd));
-    this.#pool = parts.pool;
-    this.#layers = parts.layers;
+  private constructor(
+    root: string,
+    rootHandle: FileHandle,
+    pool: ArchivePool,
+    layers: Map<Digest, UnpackedLayer>,
+  ) {
+    this.#root = root;
+    this.#rootHandle = rootHandle;
+    this.disk = new DiskSync(() => syncFilesystem(rootHandle.fd));
+    this.#pool = pool;
+    this.#layers = layers;
   }
 
   /** Opens the store in the directory `root`, and cleans up after interrupted unpacks. */
@@ -105,7 +112,7 @@ export class LayerStore {
         layers.set(record.chainId, record);
       }
     }
-    const store = new LayerStore({ root, folder: await open(root, 'r'), pool, layers });
+    const store = new LayerStore(root, await open(root, 'r'), pool, layers);
     await store.#removeLeftovers();
     return store;
   }
@@ -214,23 +221,13 @@ export class LayerStore {
     }
     // Synchronous up to the rename, so that a concurrent pull can unpack the layer again under the same name.
     this.#layers.delete(chainId);
-    this.#temporaryCount += 1;
-    const trash = join(
-      this.#root,
-      'incoming',
-      `removed-${String(process.pid)}-${String(this.#temporaryCount)}`,
-    );
+    const trash = this.#temporaryPath();
     rmSync(this.#recordPath(chainId), { force: true });
     moveAside(this.directory(layer), trash);
     await rm(trash, { recursive: true, force: true });
   }
 
-  async #unpackOne(work: {
-    readonly chainId: Digest;
-    readonly diffId: Digest;
-    readonly archive: LayerArchive;
-    readonly below: Promise<UnpackedLayer | undefined>;
-  }): Promise<UnpackedLayer> {
+  async #unpackOne(work: UnpackWork): Promise<UnpackedLayer> {
     const { chainId } = work;
     const running = this.#unpacking.get(chainId);
     // A build may have added the layer while its archive was downloaded.
@@ -252,15 +249,9 @@ export class LayerStore {
     return layer;
   }
 
-  async #unpackNew(work: {
-    readonly chainId: Digest;
-    readonly diffId: Digest;
-    readonly archive: LayerArchive;
-    readonly below: Promise<UnpackedLayer | undefined>;
-  }): Promise<void> {
+  async #unpackNew(work: UnpackWork): Promise<void> {
     const { chainId, diffId, archive, below } = work;
-    this.#temporaryCount += 1;
-    const incoming = join(this.#root, 'incoming', `${String(process.pid)}-${String(this.#temporaryCount)}`);
+    const incoming = this.#temporaryPath();
     await mkdir(incoming, { mode: 0o755 });
     try {
       const { archivePath, onProgress, signal } = archive;
@@ -346,6 +337,11 @@ export class LayerStore {
     const usedIds = new Set([...this.#layers.values()].map((layer) => layer.id));
     const short = hex.slice(0, LAYER_ID_DIGITS);
     return usedIds.has(short) ? hex : short;
+  }
+
+  #temporaryPath(): string {
+    this.#temporaryCount += 1;
+    return join(this.#root, 'incoming', `${String(process.pid)}-${String(this.#temporaryCount)}`);
   }
 
   #recordPath(chainId: Digest): string {

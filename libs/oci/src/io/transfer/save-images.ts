@@ -21,15 +21,12 @@ export function saveImages(store: ImageStore, images: readonly SavedImage[]): Re
 }
 
 async function* archive(store: ImageStore, images: readonly SavedImage[]): AsyncGenerator<Uint8Array> {
-  const release = store.pin(images.flatMap(({ image }) => blobsOf(image)));
+  const digests = [...new Set(images.flatMap(({ image }) => blobsOf(image)))];
+  const release = store.pin(digests);
   try {
     yield* document('oci-layout', '{"imageLayoutVersion":"1.0.0"}');
-    const written = new Set<Digest>();
-    for (const digest of images.flatMap(({ image }) => blobsOf(image))) {
-      if (!written.has(digest)) {
-        written.add(digest);
-        yield* blob(store, digest);
-      }
+    for (const digest of digests) {
+      yield* blob(store, digest);
     }
     yield* document('index.json', await ociIndex(store, images));
     yield* document('manifest.json', dockerManifest(images));
@@ -53,9 +50,7 @@ function* document(path: string, text: string): Generator<Uint8Array> {
 async function* blob(store: ImageStore, digest: Digest): AsyncGenerator<Uint8Array> {
   const sizeBytes = (await store.content.size(digest)) ?? 0;
   yield encodeTarHeader({ path: blobPathInLayout(digest), type: 'file', sizeBytes });
-  for await (const chunk of store.content.openBlob(digest) as AsyncIterable<Buffer>) {
-    yield chunk;
-  }
+  yield* store.content.openBlob(digest) as AsyncIterable<Buffer>;
   yield tarPadding(sizeBytes);
 }
 
