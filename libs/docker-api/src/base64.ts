@@ -10,33 +10,22 @@ export function decodeBase64(text: string, field: string): Uint8Array {
   if (!BASE_64.test(text)) {
     throw new SwarmError('invalid_argument', `${field} is not valid base64`);
   }
-  const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
-  const digits = text.replaceAll('=', '').replaceAll('-', '+').replaceAll('_', '/');
-  const bytes = new Uint8Array(Math.floor((digits.length * 3) / 4));
-  let bits = 0;
-  let bitCount = 0;
-  let offset = 0;
-  for (const digit of digits) {
-    bits = ((bits << 6) | alphabet.indexOf(digit)) & 0xff_ff;
-    bitCount += 6;
-    if (bitCount >= 8) {
-      bitCount -= 8;
-      bytes[offset] = (bits >> bitCount) & 0xff;
-      offset += 1;
-    }
-  }
-  return bytes;
+  const binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'));
+  return new Uint8Array(binary.length).map((_, index) => binary.charCodeAt(index));
 }
 
 /** Encodes bytes as standard base64 with padding. */
 export function encodeBase64(bytes: Uint8Array): string {
-  const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
-  const parts: string[] = [];
-  for (let i = 0; i < bytes.length; i += 3) {
-    const group = ((bytes[i] ?? 0) << 16) | ((bytes[i + 1] ?? 0) << 8) | (bytes[i + 2] ?? 0);
-    const digits = [18, 12, 6, 0].map((shift) => alphabet[(group >> shift) & 63] ?? '').join('');
-    const missing = Math.max(0, i + 3 - bytes.length);
-    parts.push(missing === 0 ? digits : digits.slice(0, 4 - missing) + '='.repeat(missing));
+  return btoa(bytes.reduce((binary, byte) => binary + String.fromCharCode(byte), ''));
+}
+
+/** @throws SwarmError `invalid_argument`. The message never quotes the value, which may contain credentials. */
+export function decodeJsonHeader(value: string, name: string): unknown {
+  try {
+    return JSON.parse(new TextDecoder().decode(decodeBase64(value, name)));
+  } catch (cause) {
+    throw new SwarmError('invalid_argument', `invalid ${name} header: must be base64-encoded JSON`, {
+      cause,
+    });
   }
-  return parts.join('');
 }

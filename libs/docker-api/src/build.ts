@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 
-import { decodeBase64 } from './base64.ts';
+import { decodeJsonHeader } from './base64.ts';
 import { compact, parseBody } from './body.ts';
 import { DockerAuthConfig } from './registry-auth.ts';
 import { formatTimeMs } from './timestamps.ts';
@@ -106,18 +106,7 @@ export function parseRegistryConfig(
   if (header === undefined || header === '') {
     return () => undefined;
   }
-  let json: unknown;
-  try {
-    json = JSON.parse(new TextDecoder().decode(decodeBase64(header, 'X-Registry-Config')));
-  } catch (error) {
-    throw new SwarmError(
-      'invalid_argument',
-      'invalid X-Registry-Config header: must be base64-encoded JSON',
-      {
-        cause: error,
-      },
-    );
-  }
+  const json = decodeJsonHeader(header, 'X-Registry-Config');
   const entries = new Map(
     Object.entries(parseBody(RegistryConfig, json ?? {})).map(([key, auth]) => [hostOf(key), auth]),
   );

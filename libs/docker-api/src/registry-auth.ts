@@ -1,7 +1,6 @@
-import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 
-import { decodeBase64 } from './base64.ts';
+import { decodeJsonHeader } from './base64.ts';
 import { parseBody } from './body.ts';
 
 /** Registry credentials: the body of `POST /auth`, and base64-encoded the `X-Registry-Auth` header. */
@@ -25,15 +24,7 @@ export function parseRegistryAuth(header: string | undefined): DockerAuthConfig 
   if (header === undefined || header === '') {
     return undefined;
   }
-  let json: unknown;
-  try {
-    json = JSON.parse(new TextDecoder().decode(decodeBase64(header, 'X-Registry-Auth')));
-  } catch (error) {
-    throw new SwarmError('invalid_argument', 'invalid X-Registry-Auth header: must be base64-encoded JSON', {
-      cause: error,
-    });
-  }
-  const auth = parseBody(DockerAuthConfig, json);
+  const auth = parseBody(DockerAuthConfig, decodeJsonHeader(header, 'X-Registry-Auth'));
   const hasCredentials = [auth.username, auth.identitytoken, auth.registrytoken, auth.auth].some(
     (value) => value !== undefined && value !== '',
   );
