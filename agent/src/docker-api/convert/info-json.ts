@@ -37,7 +37,15 @@ export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>
       Authorization: null,
       Log: ['json-file', 'local', 'none'],
     },
-    ...supportedLimits(),
+    // Both cgroup v1 and v2 support these limits.
+    MemoryLimit: true,
+    SwapLimit: true,
+    CpuCfsPeriod: true,
+    CpuCfsQuota: true,
+    CPUShares: true,
+    CPUSet: true,
+    PidsLimit: true,
+    IPv4Forwarding: true,
     Debug: false,
     NFd: 0,
     OomKillDisable: host.cgroupVersion === 1,
@@ -84,20 +92,6 @@ export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>
     CDISpecDirs: [],
     Warnings:
       parts.networkProblems.length === 0 ? null : parts.networkProblems.map((text) => `WARNING: ${text}`),
-  };
-}
-
-/** Resource limits that both cgroup v1 and v2 support. */
-function supportedLimits(): Readonly<Record<string, boolean>> {
-  return {
-    MemoryLimit: true,
-    SwapLimit: true,
-    CpuCfsPeriod: true,
-    CpuCfsQuota: true,
-    CPUShares: true,
-    CPUSet: true,
-    PidsLimit: true,
-    IPv4Forwarding: true,
   };
 }
 

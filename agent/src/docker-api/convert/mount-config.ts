@@ -2,19 +2,20 @@ import { posix } from 'node:path';
 
 import {
   isAtLeast,
+  orOmit,
   submountsOf,
   type ApiVersion,
   type DockerHostConfig,
   type DockerMount,
 } from '@skep/docker-api';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 
 import type { BindMountConfig, MountConfig, TmpfsMountConfig } from '../../engine/api/container-config.ts';
 
 type Propagation = NonNullable<BindMountConfig['propagation']>;
 
 const PROPAGATIONS: readonly string[] = ['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'];
-/** Groups of mutually exclusive `-v` options. */
+/** All `-v` options, in mutually exclusive groups. */
 const EXCLUSIVE_OPTIONS: readonly (readonly string[])[] = [
   ['ro', 'rw'],
   ['z', 'Z'],
@@ -68,17 +69,11 @@ function parsePair(text: string, volumeDriver: string | undefined): MountConfig 
     throw new SwarmError('invalid_argument', `invalid volume specification: '${text}'`);
   }
   checkTarget(target, text);
-  const parsed = parseBindOptions(options, text);
+  const names = parseBindOptions(options, text);
+  const common = { source, target, modeText: orOmit(options), readOnly: orOmit(names.includes('ro')) };
   if (source.startsWith('/')) {
-    return {
-      type: 'bind',
-      source,
-      target,
-      createSource: true,
-      ...(options === '' ? {} : { modeText: options }),
-      ...(parsed.readOnly ? { readOnly: true } : {}),
-      ...(parsed.propagation === undefined ? {} : { propagation: parsed.propagation }),
-    };
+    const propagation = names.find((name): name is Propagation => PROPAGATIONS.includes(name));
+    return defined({ type: 'bind', ...common, createSource: true, propagation });
   }
   if (!VOLUME_NAME.test(source)) {
     throw new SwarmError(
@@ -87,45 +82,20 @@ function parsePair(text: string, volumeDriver: string | undefined): MountConfig 
         'only "[a-zA-Z0-9][a-zA-Z0-9_.-]" are allowed. If you intended to pass a host directory, use absolute path',
     );
   }
-  return {
-    type: 'volume',
-    source,
-    target,
-    ...(options === '' ? {} : { modeText: options }),
-    ...(parsed.readOnly ? { readOnly: true } : {}),
-    ...(parsed.noCopy ? { noCopy: true } : {}),
-    ...(volumeDriver ? { driver: volumeDriver } : {}),
-  };
+  const noCopy = orOmit(names.includes('nocopy'));
+  return defined({ type: 'volume', ...common, noCopy, driver: orOmit(volumeDriver) });
 }
 
-interface ParsedBindOptions {
-  readonly readOnly: boolean;
-  readonly noCopy: boolean;
-  readonly propagation?: Propagation;
-}
-
-function parseBindOptions(options: string, text: string): ParsedBindOptions {
-  let parsed: ParsedBindOptions = { readOnly: false, noCopy: false };
+function parseBindOptions(options: string, text: string): readonly string[] {
   const names = options === '' ? [] : options.split(',');
-  const invalid = new SwarmError(
-    'invalid_argument',
-    `invalid volume specification: '${text}': invalid mode: ${options}`,
-  );
-  if (EXCLUSIVE_OPTIONS.some((group) => names.filter((option) => group.includes(option)).length > 1)) {
-    throw invalid;
+  const groups = names.map((name) => EXCLUSIVE_OPTIONS.find((group) => group.includes(name)));
+  if (groups.includes(undefined) || new Set(groups).size < groups.length) {
+    throw new SwarmError(
+      'invalid_argument',
+      `invalid volume specification: '${text}': invalid mode: ${options}`,
+    );
   }
-  for (const option of names) {
-    if (option === 'ro') {
-      parsed = { ...parsed, readOnly: true };
-    } else if (option === 'nocopy') {
-      parsed = { ...parsed, noCopy: true };
-    } else if (PROPAGATIONS.includes(option)) {
-      parsed = { ...parsed, propagation: option as Propagation };
-    } else if (!['rw', 'z', 'Z', 'consistent', 'cached', 'delegated'].includes(option)) {
-      throw invalid;
-    }
-  }
-  return parsed;
+  return names;
 }
 
 function checkTarget(target: string, text: string): void {
@@ -172,10 +142,7 @@ export function mountOf(mount: DockerMount): MountConfig {
         `mounts of type "${mount.Type}" are not supported; use bind, volume, tmpfs or image`,
       );
     default:
-      throw new SwarmError(
-        'invalid_argument',
-        `invalid mount config for type "${mount.Type ?? ''}": mount type unknown`,
-      );
+      throw invalid('mount type unknown');
   }
 }
 

@@ -4,7 +4,7 @@ import {
   type DockerEndpointConfig,
   type DockerHostConfig,
 } from '@skep/docker-api';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 
 import type { NetworkConfig } from '../../engine/api/container-config.ts';
 import type {
@@ -74,19 +74,17 @@ export function attachmentOf(network: string, config: DockerEndpointConfig): Net
   // Invalid options fail the request, not the later start.
   parseEndpointOptions(config.DriverOpts);
   const ipam = config.IPAMConfig ?? {};
-  return {
+  return defined({
     network,
-    ...(config.Aliases === undefined || config.Aliases.length === 0 ? {} : { aliases: config.Aliases }),
-    ...(ipam.IPv4Address ? { ipv4Address: ipam.IPv4Address } : {}),
-    ...(ipam.IPv6Address ? { ipv6Address: ipam.IPv6Address } : {}),
-    ...(ipam.LinkLocalIPs === undefined || ipam.LinkLocalIPs.length === 0
-      ? {}
-      : { linkLocalAddresses: ipam.LinkLocalIPs }),
-    ...(config.MacAddress ? { macAddress: config.MacAddress } : {}),
-    ...(config.GwPriority ? { gatewayPriority: config.GwPriority } : {}),
-    ...(config.DriverOpts === undefined ? {} : { driverOptions: config.DriverOpts }),
-    ...(config.Links === undefined || config.Links.length === 0 ? {} : { links: config.Links }),
-  };
+    aliases: orOmit(config.Aliases),
+    ipv4Address: orOmit(ipam.IPv4Address),
+    ipv6Address: orOmit(ipam.IPv6Address),
+    linkLocalAddresses: orOmit(ipam.LinkLocalIPs),
+    macAddress: orOmit(config.MacAddress),
+    gatewayPriority: orOmit(config.GwPriority),
+    driverOptions: config.DriverOpts,
+    links: orOmit(config.Links),
+  });
 }
 
 type PortBindings = NonNullable<NonNullable<DockerContainerCreate['HostConfig']>['PortBindings']>;

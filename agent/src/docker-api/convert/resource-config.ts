@@ -44,19 +44,18 @@ export function resourcesOf(host: DockerHostConfig): ResourceConfig {
 }
 
 /** Merges Docker's four lists. A rate of 0 means no limit. */
-function blockIoLimitsOf(host: DockerHostConfig): readonly BlockIoLimit[] | undefined {
+function blockIoLimitsOf(host: DockerHostConfig): readonly BlockIoLimit[] {
   const lists = {
     readBytes: host.BlkioDeviceReadBps,
     writeBytes: host.BlkioDeviceWriteBps,
     readOperations: host.BlkioDeviceReadIOps,
     writeOperations: host.BlkioDeviceWriteIOps,
   } as const;
-  const limits = (Object.keys(lists) as (keyof typeof lists)[]).flatMap((kind) =>
+  return (Object.keys(lists) as (keyof typeof lists)[]).flatMap((kind) =>
     (lists[kind] ?? [])
       .filter(({ Rate }) => Rate > 0)
       .map(({ Path, Rate }) => ({ kind, path: Path, perSecond: Rate })),
   );
-  return limits.length === 0 ? undefined : limits;
 }
 
 function deviceOf(device: NonNullable<DockerHostConfig['Devices']>[number]): DeviceMapping {

@@ -29,17 +29,22 @@ const NO_CPU: DockerStats = {
   throttling_data: { periods: 0, throttled_periods: 0, throttled_time: 0 },
 };
 
+const NO_BLKIO: DockerStats = {
+  io_service_bytes_recursive: null,
+  io_serviced_recursive: null,
+  io_queue_recursive: null,
+  io_service_time_recursive: null,
+  io_wait_time_recursive: null,
+  io_merged_recursive: null,
+  io_time_recursive: null,
+  sectors_recursive: null,
+};
+
 function blkioToDocker(stats: ContainerStats): DockerStats {
   const entry = (op: string, value: number): object => ({ major: 0, minor: 0, op, value });
   return {
+    ...NO_BLKIO,
     io_service_bytes_recursive: [entry('read', stats.blockReadBytes), entry('write', stats.blockWriteBytes)],
-    io_serviced_recursive: null,
-    io_queue_recursive: null,
-    io_service_time_recursive: null,
-    io_wait_time_recursive: null,
-    io_merged_recursive: null,
-    io_time_recursive: null,
-    sectors_recursive: null,
   };
 }
 
@@ -100,16 +105,7 @@ export function emptyStatsToDocker(container: { readonly id: string; readonly na
     read: ZERO_TIME,
     preread: ZERO_TIME,
     pids_stats: {},
-    blkio_stats: {
-      io_service_bytes_recursive: null,
-      io_serviced_recursive: null,
-      io_queue_recursive: null,
-      io_service_time_recursive: null,
-      io_wait_time_recursive: null,
-      io_merged_recursive: null,
-      io_time_recursive: null,
-      sectors_recursive: null,
-    },
+    blkio_stats: NO_BLKIO,
     num_procs: 0,
     storage_stats: {},
     cpu_stats: NO_CPU,

@@ -1,7 +1,14 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex, Readable } from 'node:stream';
 
-import { parseExactJson, writeExactJson, type ApiVersion } from '@skep/docker-api';
+import {
+  checkFilters,
+  parseExactJson,
+  parseFilters,
+  writeExactJson,
+  type ApiVersion,
+  type Filters,
+} from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 
 import { requestsUpgrade } from './hijackable-request.ts';
@@ -96,6 +103,13 @@ export class Exchange {
       throw new SwarmError('invalid_argument', `invalid value for ${name}: "${value}" is not an integer`);
     }
     return Number(value);
+  }
+
+  /** Parses the `filters` parameter. @throws SwarmError `invalid_argument` for a key that is not in `accepted`. */
+  filters(accepted: readonly string[]): Filters {
+    const filters = parseFilters(this.text('filters'));
+    checkFilters(filters, accepted);
+    return filters;
   }
 
   header(name: string): string | undefined {

@@ -17,17 +17,12 @@ const BYTES_INTERVAL_MS = 100;
 export class ProgressStream {
   readonly #exchange: Exchange;
   readonly #isQuiet: boolean;
-  readonly #nowMs: () => number;
   readonly #lastBytesMs = new Map<string, number>();
   #stream: Writable | undefined;
 
-  constructor(
-    exchange: Exchange,
-    options: { readonly isQuiet?: boolean; readonly nowMs?: () => number } = {},
-  ) {
+  constructor(exchange: Exchange, options: { readonly isQuiet?: boolean } = {}) {
     this.#exchange = exchange;
     this.#isQuiet = options.isQuiet ?? false;
-    this.#nowMs = options.nowMs ?? Date.now;
   }
 
   readonly onProgress = (progress: TransferProgress): void => {
@@ -41,7 +36,7 @@ export class ProgressStream {
       return true;
     }
     const key = `${id} ${status}`;
-    const nowMs = this.#nowMs();
+    const nowMs = Date.now();
     const lastMs = this.#lastBytesMs.get(key);
     if (lastMs !== undefined && nowMs - lastMs < BYTES_INTERVAL_MS) {
       return false;

@@ -1,11 +1,4 @@
-import {
-  checkFilters,
-  parseBuildUlimits,
-  parseFilters,
-  parseRegistryConfig,
-  parseStringList,
-  parseStringMap,
-} from '@skep/docker-api';
+import { parseBuildUlimits, parseRegistryConfig, parseStringList, parseStringMap } from '@skep/docker-api';
 import { SwarmError, defined } from '@skep/kernel';
 
 import type { BuildRequest, BuildResources, BuildSource, NamedContext } from '../../engine/api/build-api.ts';
@@ -190,8 +183,7 @@ function resourcesOf(exchange: Exchange): BuildResources {
 }
 
 async function prune({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
-  const filters = parseFilters(exchange.text('filters'));
-  checkFilters(filters, CACHE_FILTERS);
+  const filters = exchange.filters(CACHE_FILTERS);
   const until = filters.get('until') ?? filters.get('unused-for');
   const cutoffMs = pruneCutoff(new Map(until === undefined ? [] : [['until', until]]), ['until'], Date.now());
   const ids = filters.get('id') ?? [];

@@ -32,16 +32,5 @@ function readTlsInfo(certificatePem: string): DockerTlsInfo {
 }
 
 export function clusterFactsOf(cluster: ClusterView): ClusterSummary {
-  return {
-    id: cluster.id,
-    version: cluster.version,
-    createdAtMs: cluster.createdAtMs,
-    updatedAtMs: cluster.updatedAtMs,
-    spec: cluster.spec,
-    caForceRotate: cluster.caForceRotate,
-    tls: tlsInfoOf(cluster.ca.certificatePem),
-    addressPools: cluster.addressPools,
-    subnetPrefixLength: cluster.subnetPrefixLength,
-    dataPathPort: cluster.dataPathPort,
-  };
+  return { ...cluster, tls: tlsInfoOf(cluster.ca.certificatePem) };
 }

@@ -63,7 +63,7 @@ export function containerStreamRoutes(context: DockerApiContext): Route[] {
   ];
 }
 
-function timeParameter(exchange: Exchange, name: string): number | undefined {
+export function timeParameter(exchange: Exchange, name: string): number | undefined {
   const text = exchange.text(name);
   if (text === undefined || text === '0') {
     return undefined;
@@ -81,15 +81,19 @@ function tailParameter(exchange: Exchange): number | undefined {
   return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : undefined;
 }
 
-function logOptions(exchange: Exchange): LogOptions {
+/** @throws SwarmError `invalid_argument` if the request selects neither stream. */
+export function logStreams(exchange: Exchange): { readonly stdout: boolean; readonly stderr: boolean } {
   const stdout = exchange.flag('stdout');
   const stderr = exchange.flag('stderr');
   if (!stdout && !stderr) {
     throw new SwarmError('invalid_argument', "must specify at least one of 'stdout' or 'stderr'");
   }
+  return { stdout, stderr };
+}
+
+function logOptions(exchange: Exchange): LogOptions {
   return defined({
-    stdout,
-    stderr,
+    ...logStreams(exchange),
     follow: exchange.flag('follow'),
     signal: exchange.signal,
     sinceMs: timeParameter(exchange, 'since'),

@@ -1,4 +1,4 @@
-import { booleanFilter, checkFilters, parseFilters } from '@skep/docker-api';
+import { booleanFilter } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
@@ -25,8 +25,7 @@ async function search({ engine }: DockerApiContext, exchange: Exchange): Promise
       `limit: ${String(limit)} is outside of the range of [1, ${String(LIMIT_MAX)}]`,
     );
   }
-  const filters = parseFilters(exchange.text('filters'));
-  checkFilters(filters, ['is-automated', 'is-official', 'stars']);
+  const filters = exchange.filters(['is-automated', 'is-official', 'stars']);
   // Local images are never official, automated or starred.
   const needsHubMetadata =
     booleanFilter(filters, 'is-official') === true ||

@@ -1,7 +1,6 @@
 import {
   DockerContainerCreate,
   booleanFilter,
-  checkFilters,
   isAtLeast,
   lacksLabels,
   matchesLabels,
@@ -102,8 +101,7 @@ export function imageRoutes(context: DockerApiContext): Route[] {
 const LIST_FILTERS = ['before', 'dangling', 'label', 'reference', 'since', 'until'];
 
 async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
-  const filters = new Map(parseFilters(exchange.text('filters')));
-  checkFilters(filters, LIST_FILTERS);
+  const filters = new Map(exchange.filters(LIST_FILTERS));
   const legacyName = isAtLeast(exchange.version, 41) ? undefined : exchange.text('filter');
   if (legacyName !== undefined) {
     filters.set('reference', [...(filters.get('reference') ?? []), legacyName]);

@@ -3,7 +3,6 @@ import {
   DockerNetworkConnect,
   DockerNetworkCreate,
   DockerNetworkDisconnect,
-  checkFilters,
   lacksLabels,
   matchesExactly,
   matchesLabels,
@@ -107,8 +106,7 @@ const BUILT_IN = ['bridge', 'host', 'none'];
 const LIST_FILTERS = ['dangling', 'driver', 'id', 'label', 'name', 'scope', 'type'];
 
 async function list(context: DockerApiContext, exchange: Exchange): Promise<void> {
-  const filters = parseFilters(exchange.text('filters'));
-  checkFilters(filters, LIST_FILTERS);
+  const filters = exchange.filters(LIST_FILTERS);
   for (const type of filters.get('type') ?? []) {
     if (type !== 'builtin' && type !== 'custom') {
       throw new SwarmError('invalid_argument', `invalid filter: 'type'='${type}'`);

@@ -1,14 +1,12 @@
 import { allPages } from '@skep/contract';
 import {
   DockerNodeSpec,
-  checkFilters,
   matchesExactly,
   matchesLabels,
   matchesPrefix,
   nodeSpecFromDocker,
   nodeToDocker,
   parseBody,
-  parseFilters,
 } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 import type { Node } from '@skep/model';
@@ -64,8 +62,7 @@ export function nodeRoutes(context: DockerApiContext): Route[] {
 }
 
 async function list(context: DockerApiContext, exchange: Exchange): Promise<void> {
-  const filters = parseFilters(exchange.text('filters'));
-  checkFilters(filters, ['id', 'label', 'membership', 'name', 'node.label', 'role']);
+  const filters = exchange.filters(['id', 'label', 'membership', 'name', 'node.label', 'role']);
   for (const role of filters.get('role') ?? []) {
     if (role !== 'worker' && role !== 'manager') {
       throw new SwarmError('invalid_argument', `Invalid role filter: '${role}'`);

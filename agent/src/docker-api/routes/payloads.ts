@@ -1,14 +1,12 @@
 import { allPages, type BodyOf, type ResponseOf } from '@skep/contract';
 import {
   DockerPayloadSpec,
-  checkFilters,
   decodeBase64,
   encodeBase64,
   matchesExactly,
   matchesLabels,
   matchesPrefix,
   parseBody,
-  parseFilters,
   payloadFromDocker,
   payloadToDocker,
   type Filters,
@@ -103,8 +101,7 @@ function isListed(payload: PayloadObject, filters: Filters): boolean {
 }
 
 async function list(context: DockerApiContext, calls: PayloadCalls, exchange: Exchange): Promise<void> {
-  const filters = parseFilters(exchange.text('filters'));
-  checkFilters(filters, ['id', 'label', 'name', 'names']);
+  const filters = exchange.filters(['id', 'label', 'name', 'names']);
   const payloads = await onManager(context, { kind: calls.kind }, (swarm) => calls.list(swarm));
   const listed = payloads.filter((payload) => isListed(payload, filters));
   await exchange.sendList(listed, (payload) => payloadToDocker(payload));

@@ -1,12 +1,10 @@
 import { allPages, type QueryOf, type ServiceView } from '@skep/contract';
 import {
   DockerServiceSpec,
-  checkFilters,
   matchesExactly,
   matchesLabels,
   matchesPrefix,
   parseBody,
-  parseFilters,
   serviceSpecFromDocker,
   serviceToDocker,
   withServiceDefaults,
@@ -87,8 +85,7 @@ function selectionOf(filters: Filters): QueryOf<'listServices'> {
 }
 
 async function list(context: DockerApiContext, exchange: Exchange): Promise<void> {
-  const filters = parseFilters(exchange.text('filters'));
-  checkFilters(filters, ['id', 'label', 'mode', 'name', 'runtime']);
+  const filters = exchange.filters(['id', 'label', 'mode', 'name', 'runtime']);
   const withStatus = exchange.flag('status');
   const services = await onManager(context, { kind: 'service' }, (swarm) =>
     allPages((paging) => swarm.call('listServices', { query: { ...selectionOf(filters), ...paging } })),

@@ -1,12 +1,12 @@
 import type { LogLine } from '@skep/contract';
-import { encodeFrame, formatTimeNs, parseRequestTimeMs } from '@skep/docker-api';
-import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
+import { encodeFrame, formatTimeNs } from '@skep/docker-api';
+import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { writeAll } from '../http/streams.ts';
 import type { SwarmLogOptions } from '../swarm/manager-logs.ts';
-import { streamType } from './container-streams.ts';
+import { logStreams, streamType, timeParameter } from './container-streams.ts';
 
 export interface SwarmLogSelection {
   readonly services?: readonly string[];
@@ -15,30 +15,21 @@ export interface SwarmLogSelection {
 }
 
 function optionsOf(exchange: Exchange, selection: SwarmLogSelection): SwarmLogOptions {
-  const stdout = exchange.flag('stdout');
-  const stderr = exchange.flag('stderr');
-  if (!stdout && !stderr) {
-    throw new SwarmError('invalid_argument', "must specify at least one of 'stdout' or 'stderr'");
-  }
+  const streams = logStreams(exchange);
   const tail = exchange.text('tail') ?? 'all';
   if (tail !== 'all' && !/^\d{1,9}$/.test(tail)) {
     throw new SwarmError('invalid_argument', 'tail value must be a positive integer or "all"');
   }
-  const since = exchange.text('since');
-  const sinceMs = since === undefined || since === '0' ? undefined : parseRequestTimeMs(since);
-  if (sinceMs !== undefined && !sinceMs.ok) {
-    throw new SwarmError('invalid_argument', `invalid value for "since": ${sinceMs.error.message}`);
-  }
-  return {
-    ...(selection.services === undefined ? {} : { services: selection.services }),
-    ...(selection.tasks === undefined ? {} : { tasks: selection.tasks }),
-    stdout,
-    stderr,
+  const sinceMs = timeParameter(exchange, 'since');
+  return defined({
+    services: selection.services,
+    tasks: selection.tasks,
+    ...streams,
     follow: exchange.flag('follow'),
-    ...(tail === 'all' ? {} : { tail: Number(tail) }),
-    ...(sinceMs === undefined ? {} : { sinceMs: Math.floor(sinceMs.value) }),
+    tail: tail === 'all' ? undefined : Number(tail),
+    sinceMs: sinceMs === undefined ? undefined : Math.floor(sinceMs),
     signal: exchange.signal,
-  };
+  });
 }
 
 /** Formats the log details from which Docker clients read the origin of a line. */

@@ -5,11 +5,9 @@ import {
   API_VERSION_MAX,
   API_VERSION_MIN,
   DockerAuthConfig,
-  checkFilters,
   clusterToDocker,
   formatApiVersion,
   parseBody,
-  parseFilters,
   parseRequestTimeMs,
 } from '@skep/docker-api';
 import { isSwarmError, unwrap } from '@skep/kernel';
@@ -181,8 +179,7 @@ function timeParameter(exchange: Exchange, name: string): number | undefined {
 }
 
 async function events({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
-  const filters = parseFilters(exchange.text('filters'));
-  checkFilters(filters, EVENT_FILTERS);
+  const filters = exchange.filters(EVENT_FILTERS);
   const sinceMs = timeParameter(exchange, 'since');
   const untilMs = timeParameter(exchange, 'until');
   const isSelected = (event: EngineEvent): boolean =>

@@ -1,12 +1,5 @@
 import { allPages, type QueryOf } from '@skep/contract';
-import {
-  checkFilters,
-  matchesLabels,
-  matchesPrefix,
-  parseFilters,
-  taskToDocker,
-  type Filters,
-} from '@skep/docker-api';
+import { matchesLabels, matchesPrefix, taskToDocker, type Filters } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 import { TaskState, taskNameOf, type Network, type Task } from '@skep/model';
 
@@ -66,8 +59,7 @@ async function networkLookup(
 const LIST_FILTERS = ['_up-to-date', 'desired-state', 'id', 'label', 'name', 'node', 'runtime', 'service'];
 
 async function list(context: DockerApiContext, exchange: Exchange): Promise<void> {
-  const filters = parseFilters(exchange.text('filters'));
-  checkFilters(filters, LIST_FILTERS);
+  const filters = exchange.filters(LIST_FILTERS);
   const states = desiredStates(filters);
   const { tasks, networkOf } = await onManager(context, { kind: 'task' }, async (swarm) => {
     const selection = await selectionOf(swarm, filters, states);

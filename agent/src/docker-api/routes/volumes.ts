@@ -1,14 +1,12 @@
 import {
   DockerVolumeCreate,
   booleanFilter,
-  checkFilters,
   isAtLeast,
   lacksLabels,
   matchesExactly,
   matchesLabels,
   matchesPattern,
   parseBody,
-  parseFilters,
 } from '@skep/docker-api';
 
 import type { DockerApiContext } from '../context.ts';
@@ -42,8 +40,7 @@ export function volumeRoutes(context: DockerApiContext): Route[] {
 }
 
 async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
-  const filters = parseFilters(exchange.text('filters'));
-  checkFilters(filters, ['dangling', 'driver', 'label', 'name']);
+  const filters = exchange.filters(['dangling', 'driver', 'label', 'name']);
   const isDangling = booleanFilter(filters, 'dangling');
   const found = await engine.volumes.list();
   exchange.sendJson(200, {
@@ -72,8 +69,7 @@ async function create({ engine }: DockerApiContext, exchange: Exchange): Promise
 }
 
 async function prune(context: DockerApiContext, exchange: Exchange): Promise<void> {
-  const filters = parseFilters(exchange.text('filters'));
-  checkFilters(filters, ['label', 'label!', 'all']);
+  const filters = exchange.filters(['label', 'label!', 'all']);
   // Since API 1.42, only anonymous volumes are pruned unless `all` is set.
   const isAll = booleanFilter(filters, 'all') ?? !isAtLeast(exchange.version, 42);
   const isBound = isAll ? await boundVolumes(context) : undefined;
