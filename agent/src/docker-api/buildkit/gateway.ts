@@ -5,7 +5,7 @@ import { SwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import type { ActiveBuilds } from './active-builds.ts';
 import { ClientSession, SHARED_KEY_HEADER } from './client-session.ts';
 import { controlMethods } from './control-service.ts';
@@ -17,37 +17,29 @@ import { frontendMethods } from './frontend-service.ts';
  */
 export function buildkitRoutes(context: DockerApiContext, builds: ActiveBuilds): Route[] {
   return [
-    {
-      method: 'POST',
-      path: '/grpc',
-      handle: async (exchange) => {
-        // One target can be based on another, so these images are kept until the connection closes.
-        const temporaryImages = new Set<string>();
-        const methods = new Map([
-          ...controlMethods(context, builds, temporaryImages),
-          ...frontendMethods(context, builds),
-        ]);
-        serveGrpc(
-          await upgradeToHttp2(exchange),
-          methods,
-          () => void removeTemporaryImages(context, temporaryImages),
-          clockHeader,
-        );
-      },
-    },
-    {
-      method: 'POST',
-      path: '/session',
-      handle: async (exchange) => {
-        const id = exchange.header(SESSION_ID_HEADER);
-        if (id === undefined || id === '') {
-          throw new SwarmError('invalid_argument', `the header ${SESSION_ID_HEADER} is missing`);
-        }
-        await builds.holdSession(
-          new ClientSession(id, await upgradeToHttp2(exchange), exchange.header(SHARED_KEY_HEADER)),
-        );
-      },
-    },
+    route('POST /grpc', async (exchange) => {
+      // One target can be based on another, so these images are kept until the connection closes.
+      const temporaryImages = new Set<string>();
+      const methods = new Map([
+        ...controlMethods(context, builds, temporaryImages),
+        ...frontendMethods(context, builds),
+      ]);
+      serveGrpc(
+        await upgradeToHttp2(exchange),
+        methods,
+        () => void removeTemporaryImages(context, temporaryImages),
+        clockHeader,
+      );
+    }),
+    route('POST /session', async (exchange) => {
+      const id = exchange.header(SESSION_ID_HEADER);
+      if (id === undefined || id === '') {
+        throw new SwarmError('invalid_argument', `the header ${SESSION_ID_HEADER} is missing`);
+      }
+      await builds.holdSession(
+        new ClientSession(id, await upgradeToHttp2(exchange), exchange.header(SHARED_KEY_HEADER)),
+      );
+    }),
   ];
 }
 

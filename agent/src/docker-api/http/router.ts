@@ -1,6 +1,6 @@
 import type { Exchange } from './exchange.ts';
 
-export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE' | 'HEAD';
+type Method = 'GET' | 'POST' | 'PUT' | 'DELETE' | 'HEAD';
 
 export type Handler = (exchange: Exchange) => Promise<void> | void;
 
@@ -14,6 +14,14 @@ export interface Route {
   /** The handler hijacks the connection, whether or not the client requests an upgrade. */
   readonly hijacks?: boolean;
   readonly handle: Handler;
+}
+
+/** A method and a path, as in the support table: `GET /containers/{name}/json`. */
+export type Endpoint = `${Method} ${string}`;
+
+export function route(endpoint: Endpoint, handle: Handler, options: Pick<Route, 'hijacks'> = {}): Route {
+  const [method, path] = endpoint.split(' ') as [Method, string];
+  return { method, path, handle, ...options };
 }
 
 export interface RouteMatch {
@@ -36,10 +44,10 @@ export class Router {
   readonly #routes = new Map<string, CompiledRoute[]>();
 
   constructor(routes: readonly Route[]) {
-    for (const route of routes) {
-      const key = firstSegment(route.path);
+    for (const entry of routes) {
+      const key = firstSegment(entry.path);
       const list = this.#routes.get(key) ?? [];
-      list.push(compile(route));
+      list.push(compile(entry));
       this.#routes.set(key, list);
     }
   }
@@ -58,26 +66,26 @@ function firstSegment(path: string): string {
   return end < 0 ? path : path.slice(0, end);
 }
 
-function compile(route: Route): CompiledRoute {
+function compile(entry: Route): CompiledRoute {
   const names: string[] = [];
-  const source = route.path.replace(/\{(\w+)(\*?)\}/g, (_, name: string, isDeep: string) => {
+  const source = entry.path.replace(/\{(\w+)(\*?)\}/g, (_, name: string, isDeep: string) => {
     names.push(name);
     // A container name may have the leading slash that `inspect` shows.
     return isDeep === '*' ? '(.+)' : '/?([^/]+)';
   });
-  const { method, handle, hijacks = false } = route;
+  const { method, handle, hijacks = false } = entry;
   return { method, pattern: new RegExp(`^${source}$`), names, hijacks, handle };
 }
 
 function findIn(candidates: readonly CompiledRoute[], method: string, path: string): RouteMatch | undefined {
-  for (const route of candidates) {
-    if (route.method !== method) {
+  for (const entry of candidates) {
+    if (entry.method !== method) {
       continue;
     }
-    const match = route.pattern.exec(path);
-    const params = match === null ? undefined : decodeParams(route.names, match);
+    const match = entry.pattern.exec(path);
+    const params = match === null ? undefined : decodeParams(entry.names, match);
     if (params !== undefined) {
-      return { handle: route.handle, hijacks: route.hijacks, params };
+      return { handle: entry.handle, hijacks: entry.hijacks, params };
     }
   }
   return undefined;

@@ -10,7 +10,7 @@ import { saveFiles } from '../buildkit/image-exports.ts';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { ProgressStream } from '../http/progress-stream.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import { pruneCutoff } from './prune.ts';
 import { toCredentials } from './registry-credentials.ts';
 
@@ -31,8 +31,8 @@ const CACHE_FILTERS = [
 
 export function buildRoutes(context: DockerApiContext, builds: ActiveBuilds): Route[] {
   return [
-    { method: 'POST', path: '/build', handle: (exchange) => build(context, builds, exchange) },
-    { method: 'POST', path: '/build/prune', handle: (exchange) => prune(context, exchange) },
+    route('POST /build', (exchange) => build(context, builds, exchange)),
+    route('POST /build/prune', (exchange) => prune(context, exchange)),
   ];
 }
 

@@ -3,43 +3,35 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 
 /** Routes of `docker rm`, and of `docker rm --link` for legacy links. */
 export function removalRoutes({ engine: { containers } }: DockerApiContext): Route[] {
   return [
-    {
-      method: 'DELETE',
-      path: '/containers/{name}',
-      handle: async (exchange) => {
-        const name = exchange.param('name');
-        if (exchange.flag('link')) {
-          throw new SwarmError(
-            'failed_precondition',
-            'Conflict, cannot remove the default link name of the container',
-            { details: { dockerStatus: 409 } },
-          );
-        }
-        try {
-          await containers.remove(name, { force: exchange.flag('force'), removeVolumes: exchange.flag('v') });
-        } catch (error) {
-          throw toLegacyError(error, exchange, () => containers.resolve(name));
-        }
-        exchange.sendEmpty(204);
-      },
-    },
-    {
-      method: 'DELETE',
-      path: '/containers/{name}/{alias}',
-      handle: async (exchange) => {
-        const [name, alias] = [exchange.param('name'), exchange.param('alias')];
-        if (!exchange.flag('link')) {
-          throw new SwarmError('not_found', `No such container: ${name}/${alias}`);
-        }
-        await containers.removeLink(name, alias);
-        exchange.sendEmpty(204);
-      },
-    },
+    route('DELETE /containers/{name}', async (exchange) => {
+      const name = exchange.param('name');
+      if (exchange.flag('link')) {
+        throw new SwarmError(
+          'failed_precondition',
+          'Conflict, cannot remove the default link name of the container',
+          { details: { dockerStatus: 409 } },
+        );
+      }
+      try {
+        await containers.remove(name, { force: exchange.flag('force'), removeVolumes: exchange.flag('v') });
+      } catch (error) {
+        throw toLegacyError(error, exchange, () => containers.resolve(name));
+      }
+      exchange.sendEmpty(204);
+    }),
+    route('DELETE /containers/{name}/{alias}', async (exchange) => {
+      const [name, alias] = [exchange.param('name'), exchange.param('alias')];
+      if (!exchange.flag('link')) {
+        throw new SwarmError('not_found', `No such container: ${name}/${alias}`);
+      }
+      await containers.removeLink(name, alias);
+      exchange.sendEmpty(204);
+    }),
   ];
 }
 

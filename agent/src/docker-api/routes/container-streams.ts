@@ -18,7 +18,7 @@ import { emptyStatsToDocker, statsToDocker, type DockerStats } from '../convert/
 import { parseDetachKeys } from '../http/detach-keys.ts';
 import { RAW_STREAM, type Exchange } from '../http/exchange.ts';
 import { pipeStreams } from '../http/hijack.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import { writeAll, writeJsonLine } from '../http/streams.ts';
 import { findRemoteStats, noUsageDataError } from './remote-stats.ts';
 
@@ -32,34 +32,13 @@ export function streamType(version: ApiVersion, hasTerminal: boolean): string {
 /** Streaming routes of containers: logs, attach, stats and archives. */
 export function containerStreamRoutes(context: DockerApiContext): Route[] {
   return [
-    { method: 'GET', path: '/containers/{name}/logs', handle: (exchange) => logs(context, exchange) },
-    {
-      method: 'POST',
-      path: '/containers/{name}/attach',
-      hijacks: true,
-      handle: (exchange) => attach(context, exchange),
-    },
-    { method: 'GET', path: '/containers/{name}/stats', handle: (exchange) => stats(context, exchange) },
-    {
-      method: 'GET',
-      path: '/containers/{name}/export',
-      handle: (exchange) => exportContainer(context, exchange),
-    },
-    {
-      method: 'HEAD',
-      path: '/containers/{name}/archive',
-      handle: (exchange) => statArchive(context, exchange),
-    },
-    {
-      method: 'GET',
-      path: '/containers/{name}/archive',
-      handle: (exchange) => getArchive(context, exchange),
-    },
-    {
-      method: 'PUT',
-      path: '/containers/{name}/archive',
-      handle: (exchange) => putArchive(context, exchange),
-    },
+    route('GET /containers/{name}/logs', (exchange) => logs(context, exchange)),
+    route('POST /containers/{name}/attach', (exchange) => attach(context, exchange), { hijacks: true }),
+    route('GET /containers/{name}/stats', (exchange) => stats(context, exchange)),
+    route('GET /containers/{name}/export', (exchange) => exportContainer(context, exchange)),
+    route('HEAD /containers/{name}/archive', (exchange) => statArchive(context, exchange)),
+    route('GET /containers/{name}/archive', (exchange) => getArchive(context, exchange)),
+    route('PUT /containers/{name}/archive', (exchange) => putArchive(context, exchange)),
   ];
 }
 

@@ -19,7 +19,7 @@ import { containerSummaryToDocker, containerToDocker } from '../convert/containe
 import { discardWarnings } from '../convert/create-checks.ts';
 import { containerUpdateOf } from '../convert/resource-config.ts';
 import type { Exchange } from '../http/exchange.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import { removalRoutes } from './container-removal.ts';
 import { checkEndpoints } from './endpoint-checks.ts';
 import { pruneCutoff } from './prune.ts';
@@ -30,79 +30,51 @@ export function containerRoutes(context: DockerApiContext): Route[] {
   return [
     ...stateRoutes(context),
     ...removalRoutes(context),
-    { method: 'GET', path: '/containers/json', handle: (exchange) => list(context, exchange) },
-    { method: 'POST', path: '/containers/create', handle: (exchange) => create(context, exchange) },
-    { method: 'POST', path: '/containers/prune', handle: (exchange) => prune(context, exchange) },
-    { method: 'POST', path: '/containers/{name}/wait', handle: (exchange) => wait(context, exchange) },
-    { method: 'POST', path: '/containers/{name}/rename', handle: (exchange) => rename(context, exchange) },
-    { method: 'POST', path: '/containers/{name}/update', handle: (exchange) => update(context, exchange) },
-    { method: 'POST', path: '/containers/{name}/resize', handle: (exchange) => resize(context, exchange) },
-    { method: 'GET', path: '/containers/{name}/top', handle: (exchange) => top(context, exchange) },
-    { method: 'GET', path: '/containers/{name}/changes', handle: (exchange) => changes(context, exchange) },
+    route('GET /containers/json', (exchange) => list(context, exchange)),
+    route('POST /containers/create', (exchange) => create(context, exchange)),
+    route('POST /containers/prune', (exchange) => prune(context, exchange)),
+    route('POST /containers/{name}/wait', (exchange) => wait(context, exchange)),
+    route('POST /containers/{name}/rename', (exchange) => rename(context, exchange)),
+    route('POST /containers/{name}/update', (exchange) => update(context, exchange)),
+    route('POST /containers/{name}/resize', (exchange) => resize(context, exchange)),
+    route('GET /containers/{name}/top', (exchange) => top(context, exchange)),
+    route('GET /containers/{name}/changes', (exchange) => changes(context, exchange)),
   ];
 }
 
 /** Routes that inspect or change the state of a container. */
 function stateRoutes({ engine: { containers } }: DockerApiContext): Route[] {
   return [
-    {
-      method: 'GET',
-      path: '/containers/{name}/json',
-      handle: async (exchange) => {
-        const details = await containers.inspect(exchange.param('name'), {
-          withSizes: exchange.flag('size'),
-        });
-        exchange.sendJson(200, containerToDocker(details));
-      },
-    },
-    {
-      method: 'POST',
-      path: '/containers/{name}/start',
-      handle: async (exchange) => {
-        const isStarted = await containers.start(exchange.param('name'));
-        exchange.sendEmpty(isStarted ? 204 : 304);
-      },
-    },
-    {
-      method: 'POST',
-      path: '/containers/{name}/stop',
-      handle: async (exchange) => {
-        const isStopped = await containers.stop(exchange.param('name'), stopOptions(exchange));
-        exchange.sendEmpty(isStopped ? 204 : 304);
-      },
-    },
-    {
-      method: 'POST',
-      path: '/containers/{name}/restart',
-      handle: async (exchange) => {
-        await containers.restart(exchange.param('name'), stopOptions(exchange));
-        exchange.sendEmpty(204);
-      },
-    },
-    {
-      method: 'POST',
-      path: '/containers/{name}/kill',
-      handle: async (exchange) => {
-        await containers.kill(exchange.param('name'), exchange.text('signal'));
-        exchange.sendEmpty(204);
-      },
-    },
-    {
-      method: 'POST',
-      path: '/containers/{name}/pause',
-      handle: async (exchange) => {
-        await containers.pause(exchange.param('name'));
-        exchange.sendEmpty(204);
-      },
-    },
-    {
-      method: 'POST',
-      path: '/containers/{name}/unpause',
-      handle: async (exchange) => {
-        await containers.unpause(exchange.param('name'));
-        exchange.sendEmpty(204);
-      },
-    },
+    route('GET /containers/{name}/json', async (exchange) => {
+      const details = await containers.inspect(exchange.param('name'), {
+        withSizes: exchange.flag('size'),
+      });
+      exchange.sendJson(200, containerToDocker(details));
+    }),
+    route('POST /containers/{name}/start', async (exchange) => {
+      const isStarted = await containers.start(exchange.param('name'));
+      exchange.sendEmpty(isStarted ? 204 : 304);
+    }),
+    route('POST /containers/{name}/stop', async (exchange) => {
+      const isStopped = await containers.stop(exchange.param('name'), stopOptions(exchange));
+      exchange.sendEmpty(isStopped ? 204 : 304);
+    }),
+    route('POST /containers/{name}/restart', async (exchange) => {
+      await containers.restart(exchange.param('name'), stopOptions(exchange));
+      exchange.sendEmpty(204);
+    }),
+    route('POST /containers/{name}/kill', async (exchange) => {
+      await containers.kill(exchange.param('name'), exchange.text('signal'));
+      exchange.sendEmpty(204);
+    }),
+    route('POST /containers/{name}/pause', async (exchange) => {
+      await containers.pause(exchange.param('name'));
+      exchange.sendEmpty(204);
+    }),
+    route('POST /containers/{name}/unpause', async (exchange) => {
+      await containers.unpause(exchange.param('name'));
+      exchange.sendEmpty(204);
+    }),
   ];
 }
 

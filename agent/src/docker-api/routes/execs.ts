@@ -15,7 +15,7 @@ import type { DockerApiContext } from '../context.ts';
 import { parseDetachKeys } from '../http/detach-keys.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { pipeStreams } from '../http/hijack.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import { writeAll } from '../http/streams.ts';
 import { streamType } from './container-streams.ts';
 import { sizeParameters } from './containers.ts';
@@ -23,29 +23,16 @@ import { sizeParameters } from './containers.ts';
 export function execRoutes(context: DockerApiContext): Route[] {
   const { execs } = context.engine;
   return [
-    { method: 'POST', path: '/containers/{name}/exec', handle: (exchange) => create(context, exchange) },
-    {
-      method: 'POST',
-      path: '/exec/{id}/start',
-      hijacks: true,
-      handle: (exchange) => start(context, exchange),
-    },
-    {
-      method: 'POST',
-      path: '/exec/{id}/resize',
-      handle: async (exchange) => {
-        const { rows, columns } = sizeParameters(exchange);
-        await execs.resize(exchange.param('id'), rows, columns);
-        exchange.sendEmpty(200);
-      },
-    },
-    {
-      method: 'GET',
-      path: '/exec/{id}/json',
-      handle: (exchange) => {
-        exchange.sendJson(200, execToDocker(execs.inspect(exchange.param('id')), exchange.version));
-      },
-    },
+    route('POST /containers/{name}/exec', (exchange) => create(context, exchange)),
+    route('POST /exec/{id}/start', (exchange) => start(context, exchange), { hijacks: true }),
+    route('POST /exec/{id}/resize', async (exchange) => {
+      const { rows, columns } = sizeParameters(exchange);
+      await execs.resize(exchange.param('id'), rows, columns);
+      exchange.sendEmpty(200);
+    }),
+    route('GET /exec/{id}/json', (exchange) => {
+      exchange.sendJson(200, execToDocker(execs.inspect(exchange.param('id')), exchange.version));
+    }),
   ];
 }
 

@@ -3,14 +3,14 @@ import { SwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 
 const LIMIT_DEFAULT = 25;
 const LIMIT_MAX = 100;
 
 /** `docker search` searches the local images, because registries have no standard search API. */
 export function imageSearchRoutes(context: DockerApiContext): Route[] {
-  return [{ method: 'GET', path: '/images/search', handle: (exchange) => search(context, exchange) }];
+  return [route('GET /images/search', (exchange) => search(context, exchange))];
 }
 
 async function search({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {

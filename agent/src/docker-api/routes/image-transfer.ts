@@ -14,7 +14,7 @@ import type { ImageApi } from '../../engine/api/image-api.ts';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { ProgressStream } from '../http/progress-stream.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import { isRepository, localTags, targetName, withTagParameter } from './image-names.ts';
 import { checkPulledPlatform, platformParameter, requirePlatform } from './image-platform.ts';
 import { credentialsOf } from './registry-credentials.ts';
@@ -22,11 +22,11 @@ import { credentialsOf } from './registry-credentials.ts';
 /** Routes that transfer images. They must precede those of images.ts, because `{name*}` is greedy. */
 export function imageTransferRoutes(context: DockerApiContext): Route[] {
   return [
-    { method: 'POST', path: '/images/create', handle: (exchange) => create(context, exchange) },
-    { method: 'POST', path: '/images/load', handle: (exchange) => load(context, exchange) },
-    { method: 'GET', path: '/images/get', handle: (exchange) => save(context, exchange) },
-    { method: 'GET', path: '/images/{name*}/get', handle: (exchange) => save(context, exchange) },
-    { method: 'POST', path: '/images/{name*}/push', handle: (exchange) => push(context, exchange) },
+    route('POST /images/create', (exchange) => create(context, exchange)),
+    route('POST /images/load', (exchange) => load(context, exchange)),
+    route('GET /images/get', (exchange) => save(context, exchange)),
+    route('GET /images/{name*}/get', (exchange) => save(context, exchange)),
+    route('POST /images/{name*}/push', (exchange) => push(context, exchange)),
   ];
 }
 

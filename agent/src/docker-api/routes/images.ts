@@ -22,7 +22,7 @@ import {
 } from '../convert/image-json.ts';
 import { matchesReference } from '../convert/reference-pattern.ts';
 import type { Exchange } from '../http/exchange.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import { imageInPath, targetName } from './image-names.ts';
 import { checkPlatform, platformParameter, requirePlatform } from './image-platform.ts';
 import { neededImages } from './prune-protection.ts';
@@ -33,68 +33,48 @@ import { credentialsOf } from './registry-credentials.ts';
 export function imageRoutes(context: DockerApiContext): Route[] {
   const { images } = context.engine;
   return [
-    { method: 'GET', path: '/images/json', handle: (exchange) => list(context, exchange) },
-    { method: 'POST', path: '/images/prune', handle: (exchange) => prune(context, exchange) },
-    {
-      method: 'GET',
-      path: '/images/{name*}/json',
-      handle: async (exchange) => {
-        const name = imageInPath(exchange);
-        const image = await images.inspect(name);
-        const platform = platformParameter(exchange, 49);
-        if (platform !== undefined) {
-          checkPlatform(image, name, platform);
-        }
-        exchange.sendJson(200, {
-          ...imageToDocker(image, exchange.version),
-          ...(exchange.flag('manifests') ? { Descriptor: { digest: image.manifestDigest } } : {}),
-        });
-      },
-    },
-    {
-      method: 'GET',
-      path: '/images/{name*}/history',
-      handle: async (exchange) => {
-        const name = imageInPath(exchange);
-        await requirePlatform(context, name, platformParameter(exchange, 48));
-        const history = await images.history(name);
-        exchange.sendJson(200, history.map(imageHistoryToDocker));
-      },
-    },
-    {
-      method: 'POST',
-      path: '/images/{name*}/tag',
-      handle: async (exchange) => {
-        const target = targetName(exchange);
-        if (target === undefined) {
-          throw new SwarmError('invalid_argument', 'repository name must have at least one component');
-        }
-        await images.tag(imageInPath(exchange), target);
-        exchange.sendEmpty(201);
-      },
-    },
-    {
-      method: 'DELETE',
-      path: '/images/{name*}',
-      handle: async (exchange) => {
-        const name = imageInPath(exchange);
-        await requirePlatform(context, name, platformParameter(exchange, 50, 'platforms'));
-        if (!exchange.flag('force')) {
-          await assertNotNeeded(context, name);
-        }
-        const removal = await images.remove(name, {
-          force: exchange.flag('force'),
-          noPrune: exchange.flag('noprune'),
-        });
-        exchange.sendJson(200, imageRemovalToDocker(removal));
-      },
-    },
-    {
-      method: 'GET',
-      path: '/distribution/{name*}/json',
-      handle: (exchange) => distribution(context, exchange),
-    },
-    { method: 'POST', path: '/commit', handle: (exchange) => commit(context, exchange) },
+    route('GET /images/json', (exchange) => list(context, exchange)),
+    route('POST /images/prune', (exchange) => prune(context, exchange)),
+    route('GET /images/{name*}/json', async (exchange) => {
+      const name = imageInPath(exchange);
+      const image = await images.inspect(name);
+      const platform = platformParameter(exchange, 49);
+      if (platform !== undefined) {
+        checkPlatform(image, name, platform);
+      }
+      exchange.sendJson(200, {
+        ...imageToDocker(image, exchange.version),
+        ...(exchange.flag('manifests') ? { Descriptor: { digest: image.manifestDigest } } : {}),
+      });
+    }),
+    route('GET /images/{name*}/history', async (exchange) => {
+      const name = imageInPath(exchange);
+      await requirePlatform(context, name, platformParameter(exchange, 48));
+      const history = await images.history(name);
+      exchange.sendJson(200, history.map(imageHistoryToDocker));
+    }),
+    route('POST /images/{name*}/tag', async (exchange) => {
+      const target = targetName(exchange);
+      if (target === undefined) {
+        throw new SwarmError('invalid_argument', 'repository name must have at least one component');
+      }
+      await images.tag(imageInPath(exchange), target);
+      exchange.sendEmpty(201);
+    }),
+    route('DELETE /images/{name*}', async (exchange) => {
+      const name = imageInPath(exchange);
+      await requirePlatform(context, name, platformParameter(exchange, 50, 'platforms'));
+      if (!exchange.flag('force')) {
+        await assertNotNeeded(context, name);
+      }
+      const removal = await images.remove(name, {
+        force: exchange.flag('force'),
+        noPrune: exchange.flag('noprune'),
+      });
+      exchange.sendJson(200, imageRemovalToDocker(removal));
+    }),
+    route('GET /distribution/{name*}/json', (exchange) => distribution(context, exchange)),
+    route('POST /commit', (exchange) => commit(context, exchange)),
   ];
 }
 

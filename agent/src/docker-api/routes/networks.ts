@@ -23,44 +23,36 @@ import { attachmentOf } from '../convert/network-config.ts';
 import { isSwarmScoped, localNetworkSpecOf, unusedSubnetWarning } from '../convert/network-create.ts';
 import { localNetworkToDocker, servicesToDocker } from '../convert/network-json.ts';
 import type { Exchange } from '../http/exchange.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import { checkEndpoints, checkNetworkMode } from './endpoint-checks.ts';
 import { pruneCutoff } from './prune.ts';
 import { onManager } from './swarm-access.ts';
 
 export function networkRoutes(context: DockerApiContext): Route[] {
   return [
-    { method: 'GET', path: '/networks', handle: (exchange) => list(context, exchange) },
+    route('GET /networks', (exchange) => list(context, exchange)),
     // docker-py and other clients add the trailing slash.
-    { method: 'GET', path: '/networks/', handle: (exchange) => list(context, exchange) },
-    { method: 'POST', path: '/networks/create', handle: (exchange) => create(context, exchange) },
-    { method: 'POST', path: '/networks/prune', handle: (exchange) => prune(context, exchange) },
-    { method: 'GET', path: '/networks/{id}', handle: (exchange) => inspect(context, exchange) },
-    { method: 'DELETE', path: '/networks/{id}', handle: (exchange) => remove(context, exchange) },
-    {
-      method: 'POST',
-      path: '/networks/{id}/connect',
-      handle: async (exchange) => {
-        const body = parseBody(DockerNetworkConnect, await exchange.requiredJson());
-        const [network, container] = [exchange.param('id'), body.Container ?? ''];
-        await checkNetworkMode(context, { network, container });
-        checkEndpoints(context, { [network]: body.EndpointConfig });
-        const attachment = attachmentOf(network, body.EndpointConfig ?? {});
-        await context.engine.containers.connectNetwork(container, attachment);
-        exchange.sendEmpty(200);
-      },
-    },
-    {
-      method: 'POST',
-      path: '/networks/{id}/disconnect',
-      handle: async (exchange) => {
-        const body = parseBody(DockerNetworkDisconnect, await exchange.requiredJson());
-        const [network, container] = [exchange.param('id'), body.Container ?? ''];
-        await checkNetworkMode(context, { network, container });
-        await context.engine.containers.disconnectNetwork(container, network, { force: body.Force ?? false });
-        exchange.sendEmpty(200);
-      },
-    },
+    route('GET /networks/', (exchange) => list(context, exchange)),
+    route('POST /networks/create', (exchange) => create(context, exchange)),
+    route('POST /networks/prune', (exchange) => prune(context, exchange)),
+    route('GET /networks/{id}', (exchange) => inspect(context, exchange)),
+    route('DELETE /networks/{id}', (exchange) => remove(context, exchange)),
+    route('POST /networks/{id}/connect', async (exchange) => {
+      const body = parseBody(DockerNetworkConnect, await exchange.requiredJson());
+      const [network, container] = [exchange.param('id'), body.Container ?? ''];
+      await checkNetworkMode(context, { network, container });
+      checkEndpoints(context, { [network]: body.EndpointConfig });
+      const attachment = attachmentOf(network, body.EndpointConfig ?? {});
+      await context.engine.containers.connectNetwork(container, attachment);
+      exchange.sendEmpty(200);
+    }),
+    route('POST /networks/{id}/disconnect', async (exchange) => {
+      const body = parseBody(DockerNetworkDisconnect, await exchange.requiredJson());
+      const [network, container] = [exchange.param('id'), body.Container ?? ''];
+      await checkNetworkMode(context, { network, container });
+      await context.engine.containers.disconnectNetwork(container, network, { force: body.Force ?? false });
+      exchange.sendEmpty(200);
+    }),
   ];
 }
 

@@ -13,51 +13,39 @@ import type { Node } from '@skep/model';
 
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import { tlsInfoOf } from './cluster-facts.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';
 
 export function nodeRoutes(context: DockerApiContext): Route[] {
   return [
-    { method: 'GET', path: '/nodes', handle: (exchange) => list(context, exchange) },
-    {
-      method: 'GET',
-      path: '/nodes/{id}',
-      handle: async (exchange) => {
-        const ref = exchange.param('id');
-        const [node, cluster] = await onManager(context, { kind: 'node', ref }, (swarm) =>
-          Promise.all([swarm.call('getNode', { params: { node: ref } }), swarm.call('getCluster')]),
-        );
-        exchange.sendJson(200, nodeToDocker(node, tlsInfoOf(cluster.ca.certificatePem)));
-      },
-    },
-    {
-      method: 'POST',
-      path: '/nodes/{id}/update',
-      handle: async (exchange) => {
-        const body = parseBody(DockerNodeSpec, await exchange.requiredJson());
-        const version = versionParameter(exchange, 'node');
-        const spec = nodeSpecFromDocker(body);
-        const ref = exchange.param('id');
-        await onManager(context, { kind: 'node', ref }, (swarm) =>
-          swarm.call('putNode', { params: { node: ref }, query: { version }, body: spec }),
-        );
-        exchange.sendEmpty(200);
-      },
-    },
-    {
-      method: 'DELETE',
-      path: '/nodes/{id}',
-      handle: async (exchange) => {
-        const ref = exchange.param('id');
-        const force = exchange.flag('force');
-        await onManager(context, { kind: 'node', ref }, (swarm) =>
-          swarm.call('removeNode', { params: { node: ref }, query: force ? { force } : {} }),
-        );
-        exchange.sendEmpty(200);
-      },
-    },
+    route('GET /nodes', (exchange) => list(context, exchange)),
+    route('GET /nodes/{id}', async (exchange) => {
+      const ref = exchange.param('id');
+      const [node, cluster] = await onManager(context, { kind: 'node', ref }, (swarm) =>
+        Promise.all([swarm.call('getNode', { params: { node: ref } }), swarm.call('getCluster')]),
+      );
+      exchange.sendJson(200, nodeToDocker(node, tlsInfoOf(cluster.ca.certificatePem)));
+    }),
+    route('POST /nodes/{id}/update', async (exchange) => {
+      const body = parseBody(DockerNodeSpec, await exchange.requiredJson());
+      const version = versionParameter(exchange, 'node');
+      const spec = nodeSpecFromDocker(body);
+      const ref = exchange.param('id');
+      await onManager(context, { kind: 'node', ref }, (swarm) =>
+        swarm.call('putNode', { params: { node: ref }, query: { version }, body: spec }),
+      );
+      exchange.sendEmpty(200);
+    }),
+    route('DELETE /nodes/{id}', async (exchange) => {
+      const ref = exchange.param('id');
+      const force = exchange.flag('force');
+      await onManager(context, { kind: 'node', ref }, (swarm) =>
+        swarm.call('removeNode', { params: { node: ref }, query: force ? { force } : {} }),
+      );
+      exchange.sendEmpty(200);
+    }),
   ];
 }
 

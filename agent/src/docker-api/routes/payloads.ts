@@ -16,7 +16,7 @@ import { SwarmError, defined } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import type { SwarmApi } from '../swarm/swarm-api.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';
@@ -67,27 +67,19 @@ function routesOf(context: DockerApiContext, calls: PayloadCalls): Route[] {
   const { kind } = calls;
   const base = `/${kind}s`;
   return [
-    { method: 'GET', path: base, handle: (exchange) => list(context, calls, exchange) },
-    { method: 'POST', path: `${base}/create`, handle: (exchange) => create(context, calls, exchange) },
-    {
-      method: 'GET',
-      path: `${base}/{id}`,
-      handle: async (exchange) => {
-        const ref = exchange.param('id');
-        const payload = await onManager(context, { kind, ref }, (swarm) => calls.get(swarm, ref));
-        exchange.sendJson(200, payloadToDocker(payload));
-      },
-    },
-    { method: 'POST', path: `${base}/{id}/update`, handle: (exchange) => update(context, calls, exchange) },
-    {
-      method: 'DELETE',
-      path: `${base}/{id}`,
-      handle: async (exchange) => {
-        const ref = exchange.param('id');
-        await onManager(context, { kind, ref }, (swarm) => calls.remove(swarm, ref));
-        exchange.sendEmpty(204);
-      },
-    },
+    route(`GET ${base}`, (exchange) => list(context, calls, exchange)),
+    route(`POST ${base}/create`, (exchange) => create(context, calls, exchange)),
+    route(`GET ${base}/{id}`, async (exchange) => {
+      const ref = exchange.param('id');
+      const payload = await onManager(context, { kind, ref }, (swarm) => calls.get(swarm, ref));
+      exchange.sendJson(200, payloadToDocker(payload));
+    }),
+    route(`POST ${base}/{id}/update`, (exchange) => update(context, calls, exchange)),
+    route(`DELETE ${base}/{id}`, async (exchange) => {
+      const ref = exchange.param('id');
+      await onManager(context, { kind, ref }, (swarm) => calls.remove(swarm, ref));
+      exchange.sendEmpty(204);
+    }),
   ];
 }
 

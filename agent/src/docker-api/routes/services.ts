@@ -17,7 +17,7 @@ import type { ServiceSpec } from '@skep/model';
 import type { RegistryCredentials } from '../../engine/api/image-api.ts';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import type { SwarmApi } from '../swarm/swarm-api.ts';
 import { randomName } from './random-name.ts';
 import { credentialsOf } from './registry-credentials.ts';
@@ -27,48 +27,36 @@ import { versionParameter } from './version-parameter.ts';
 
 export function serviceRoutes(context: DockerApiContext): Route[] {
   return [
-    { method: 'GET', path: '/services', handle: (exchange) => list(context, exchange) },
-    { method: 'POST', path: '/services/create', handle: (exchange) => create(context, exchange) },
-    {
-      method: 'GET',
-      path: '/services/{id}',
-      handle: async (exchange) => {
-        const ref = exchange.param('id');
-        const found = await onManager(context, { kind: 'service', ref }, (swarm) =>
-          swarm.call('getService', { params: { service: ref } }),
-        );
-        const service = exchange.flag('insertDefaults')
-          ? { ...found, spec: withServiceDefaults(found.spec) }
-          : found;
-        exchange.sendJson(200, serviceToDocker(service));
-      },
-    },
-    { method: 'POST', path: '/services/{id}/update', handle: (exchange) => update(context, exchange) },
-    {
-      method: 'DELETE',
-      path: '/services/{id}',
-      handle: async (exchange) => {
-        const ref = exchange.param('id');
-        await onManager(context, { kind: 'service', ref }, (swarm) =>
-          swarm.call('removeService', { params: { service: ref } }),
-        );
-        exchange.sendEmpty(200);
-      },
-    },
-    {
-      method: 'GET',
-      path: '/services/{id}/logs',
-      handle: async (exchange) => {
-        const ref = exchange.param('id');
-        const service = await onManager(context, { kind: 'service', ref }, (swarm) =>
-          swarm.call('getService', { params: { service: ref } }),
-        );
-        await streamSwarmLogs(context, exchange, {
-          services: [service.id],
-          hasTerminal: service.spec.task.container.tty === true,
-        });
-      },
-    },
+    route('GET /services', (exchange) => list(context, exchange)),
+    route('POST /services/create', (exchange) => create(context, exchange)),
+    route('GET /services/{id}', async (exchange) => {
+      const ref = exchange.param('id');
+      const found = await onManager(context, { kind: 'service', ref }, (swarm) =>
+        swarm.call('getService', { params: { service: ref } }),
+      );
+      const service = exchange.flag('insertDefaults')
+        ? { ...found, spec: withServiceDefaults(found.spec) }
+        : found;
+      exchange.sendJson(200, serviceToDocker(service));
+    }),
+    route('POST /services/{id}/update', (exchange) => update(context, exchange)),
+    route('DELETE /services/{id}', async (exchange) => {
+      const ref = exchange.param('id');
+      await onManager(context, { kind: 'service', ref }, (swarm) =>
+        swarm.call('removeService', { params: { service: ref } }),
+      );
+      exchange.sendEmpty(200);
+    }),
+    route('GET /services/{id}/logs', async (exchange) => {
+      const ref = exchange.param('id');
+      const service = await onManager(context, { kind: 'service', ref }, (swarm) =>
+        swarm.call('getService', { params: { service: ref } }),
+      );
+      await streamSwarmLogs(context, exchange, {
+        services: [service.id],
+        hasTerminal: service.spec.task.container.tty === true,
+      });
+    }),
   ];
 }
 

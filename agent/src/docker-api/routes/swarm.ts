@@ -15,7 +15,7 @@ import { SwarmError, defined, isDeepEqual, replacingPatch } from '@skep/kernel';
 import type { SwarmInitOptions, SwarmJoinOptions } from '../../supervise/membership/node-control.ts';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import { clusterFactsOf } from './cluster-facts.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';
@@ -23,47 +23,35 @@ import { versionParameter } from './version-parameter.ts';
 /** Routes for this node's membership and the swarm's settings. */
 export function swarmRoutes(context: DockerApiContext): Route[] {
   return [
-    { method: 'GET', path: '/swarm', handle: (exchange) => inspect(context, exchange) },
-    { method: 'POST', path: '/swarm/init', handle: (exchange) => init(context, exchange) },
-    { method: 'POST', path: '/swarm/join', handle: (exchange) => join(context, exchange) },
-    {
-      method: 'POST',
-      path: '/swarm/leave',
-      handle: async (exchange) => {
-        if ((await context.node.info()).state === 'inactive') {
-          throw new SwarmError('not_manager', SWARM_MESSAGES.notInSwarm);
-        }
-        await context.node.leave({ force: exchange.flag('force') });
-        exchange.sendEmpty(200);
-      },
-    },
-    { method: 'POST', path: '/swarm/update', handle: (exchange) => update(context, exchange) },
-    {
-      method: 'GET',
-      path: '/swarm/unlockkey',
-      handle: async (exchange) => {
-        const { unlockKey } = await onManager(context, { kind: 'swarm' }, (swarm) =>
-          swarm.call('getUnlockKey'),
-        );
-        exchange.sendJson(200, { UnlockKey: unlockKey ?? '' });
-      },
-    },
-    {
-      method: 'POST',
-      path: '/swarm/unlock',
-      handle: async (exchange) => {
-        const body = parseBody(DockerSwarmUnlock, await exchange.requiredJson());
-        const { state } = await context.node.info();
-        if (state === 'inactive') {
-          throw new SwarmError('not_manager', SWARM_MESSAGES.notInSwarm);
-        }
-        if (state !== 'locked') {
-          throw new SwarmError('already_exists', 'swarm is not locked');
-        }
-        await context.node.unlock(body.UnlockKey ?? '');
-        exchange.sendEmpty(200);
-      },
-    },
+    route('GET /swarm', (exchange) => inspect(context, exchange)),
+    route('POST /swarm/init', (exchange) => init(context, exchange)),
+    route('POST /swarm/join', (exchange) => join(context, exchange)),
+    route('POST /swarm/leave', async (exchange) => {
+      if ((await context.node.info()).state === 'inactive') {
+        throw new SwarmError('not_manager', SWARM_MESSAGES.notInSwarm);
+      }
+      await context.node.leave({ force: exchange.flag('force') });
+      exchange.sendEmpty(200);
+    }),
+    route('POST /swarm/update', (exchange) => update(context, exchange)),
+    route('GET /swarm/unlockkey', async (exchange) => {
+      const { unlockKey } = await onManager(context, { kind: 'swarm' }, (swarm) =>
+        swarm.call('getUnlockKey'),
+      );
+      exchange.sendJson(200, { UnlockKey: unlockKey ?? '' });
+    }),
+    route('POST /swarm/unlock', async (exchange) => {
+      const body = parseBody(DockerSwarmUnlock, await exchange.requiredJson());
+      const { state } = await context.node.info();
+      if (state === 'inactive') {
+        throw new SwarmError('not_manager', SWARM_MESSAGES.notInSwarm);
+      }
+      if (state !== 'locked') {
+        throw new SwarmError('already_exists', 'swarm is not locked');
+      }
+      await context.node.unlock(body.UnlockKey ?? '');
+      exchange.sendEmpty(200);
+    }),
   ];
 }
 

@@ -19,7 +19,7 @@ import type { DockerApiContext } from '../context.ts';
 import { eventToJsonLine, matchesEvent } from '../convert/event-json.ts';
 import { infoToDocker } from '../convert/info-json.ts';
 import type { Exchange } from '../http/exchange.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import { writeAll } from '../http/streams.ts';
 import { clusterFactsOf } from './cluster-facts.ts';
 import { diskUsage } from './disk-usage.ts';
@@ -27,23 +27,15 @@ import { toCredentials } from './registry-credentials.ts';
 
 export function systemRoutes(context: DockerApiContext): Route[] {
   return [
-    { method: 'GET', path: '/_ping', handle: (exchange) => ping(context, exchange) },
-    { method: 'GET', path: '/version', handle: (exchange) => version(context, exchange) },
-    { method: 'GET', path: '/info', handle: (exchange) => info(context, exchange) },
-    { method: 'GET', path: '/plugins', handle: (exchange) => exchange.sendJson(200, []) },
-    { method: 'GET', path: '/events', handle: (exchange) => events(context, exchange) },
-    {
-      method: 'GET',
-      path: '/system/df',
-      handle: async (exchange) => {
-        exchange.sendJson(200, await diskUsage(context, exchange));
-      },
-    },
-    {
-      method: 'POST',
-      path: '/auth',
-      handle: (exchange) => checkLogin(context, exchange),
-    },
+    route('GET /_ping', (exchange) => ping(context, exchange)),
+    route('GET /version', (exchange) => version(context, exchange)),
+    route('GET /info', (exchange) => info(context, exchange)),
+    route('GET /plugins', (exchange) => exchange.sendJson(200, [])),
+    route('GET /events', (exchange) => events(context, exchange)),
+    route('GET /system/df', async (exchange) => {
+      exchange.sendJson(200, await diskUsage(context, exchange));
+    }),
+    route('POST /auth', (exchange) => checkLogin(context, exchange)),
   ];
 }
 

@@ -5,41 +5,33 @@ import { TaskState, taskNameOf, type Network, type Task } from '@skep/model';
 
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import type { SwarmApi } from '../swarm/swarm-api.ts';
 import { onManager } from './swarm-access.ts';
 import { streamSwarmLogs } from './swarm-logs.ts';
 
 export function taskRoutes(context: DockerApiContext): Route[] {
   return [
-    { method: 'GET', path: '/tasks', handle: (exchange) => list(context, exchange) },
-    {
-      method: 'GET',
-      path: '/tasks/{id}',
-      handle: async (exchange) => {
-        const ref = exchange.param('id');
-        const response = await onManager(context, { kind: 'task', ref }, async (swarm) => {
-          const task = await swarm.call('getTask', { params: { task: ref } });
-          return taskToDocker(task, await networkLookup(swarm, [task]));
-        });
-        exchange.sendJson(200, response);
-      },
-    },
-    {
-      method: 'GET',
-      path: '/tasks/{id}/logs',
-      handle: async (exchange) => {
-        const ref = exchange.param('id');
-        const task = await onManager(context, { kind: 'task', ref }, (swarm) =>
-          swarm.call('getTask', { params: { task: ref } }),
-        );
-        await streamSwarmLogs(context, exchange, {
-          tasks: [task.id],
-          services: [task.serviceId],
-          hasTerminal: task.spec.container.tty === true,
-        });
-      },
-    },
+    route('GET /tasks', (exchange) => list(context, exchange)),
+    route('GET /tasks/{id}', async (exchange) => {
+      const ref = exchange.param('id');
+      const response = await onManager(context, { kind: 'task', ref }, async (swarm) => {
+        const task = await swarm.call('getTask', { params: { task: ref } });
+        return taskToDocker(task, await networkLookup(swarm, [task]));
+      });
+      exchange.sendJson(200, response);
+    }),
+    route('GET /tasks/{id}/logs', async (exchange) => {
+      const ref = exchange.param('id');
+      const task = await onManager(context, { kind: 'task', ref }, (swarm) =>
+        swarm.call('getTask', { params: { task: ref } }),
+      );
+      await streamSwarmLogs(context, exchange, {
+        tasks: [task.id],
+        services: [task.serviceId],
+        hasTerminal: task.spec.container.tty === true,
+      });
+    }),
   ];
 }
 

@@ -12,30 +12,22 @@ import {
 import type { DockerApiContext } from '../context.ts';
 import { volumeLabels, volumeToDocker } from '../convert/volume-json.ts';
 import type { Exchange } from '../http/exchange.ts';
-import type { Route } from '../http/router.ts';
+import { route, type Route } from '../http/router.ts';
 import { boundVolumes } from './prune-protection.ts';
 
 export function volumeRoutes(context: DockerApiContext): Route[] {
   const { volumes } = context.engine;
   return [
-    { method: 'GET', path: '/volumes', handle: (exchange) => list(context, exchange) },
-    { method: 'POST', path: '/volumes/create', handle: (exchange) => create(context, exchange) },
-    { method: 'POST', path: '/volumes/prune', handle: (exchange) => prune(context, exchange) },
-    {
-      method: 'GET',
-      path: '/volumes/{name}',
-      handle: async (exchange) => {
-        exchange.sendJson(200, volumeToDocker(await volumes.inspect(exchange.param('name'))));
-      },
-    },
-    {
-      method: 'DELETE',
-      path: '/volumes/{name}',
-      handle: async (exchange) => {
-        await volumes.remove(exchange.param('name'), { force: exchange.flag('force') });
-        exchange.sendEmpty(204);
-      },
-    },
+    route('GET /volumes', (exchange) => list(context, exchange)),
+    route('POST /volumes/create', (exchange) => create(context, exchange)),
+    route('POST /volumes/prune', (exchange) => prune(context, exchange)),
+    route('GET /volumes/{name}', async (exchange) => {
+      exchange.sendJson(200, volumeToDocker(await volumes.inspect(exchange.param('name'))));
+    }),
+    route('DELETE /volumes/{name}', async (exchange) => {
+      await volumes.remove(exchange.param('name'), { force: exchange.flag('force') });
+      exchange.sendEmpty(204);
+    }),
   ];
 }
 

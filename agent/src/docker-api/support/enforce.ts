@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-import type { Method, Route } from '../http/router.ts';
+import { route, type Endpoint, type Route } from '../http/router.ts';
 import { formatPath, type Row } from './rows.ts';
 import { ENTRIES, rowsOf } from './table.ts';
 
@@ -9,35 +9,30 @@ export function unservedRoutes(): Route[] {
   return ENTRIES.flatMap(({ endpoints, rejection }) =>
     rejection === undefined
       ? []
-      : endpoints.map((endpoint) => {
-          const [method, path] = endpoint.split(' ') as [Method, string];
-          return {
-            method,
-            path,
-            handle: () => {
-              throw new SwarmError('unimplemented', rejection);
-            },
-          };
-        }),
+      : endpoints.map((endpoint) =>
+          route(endpoint as Endpoint, () => {
+            throw new SwarmError('unimplemented', rejection);
+          }),
+        ),
   );
 }
 
-/** Makes `route` reject the query parameters and body fields that the table rejects. */
-export function withRejections(route: Route): Route {
-  const rows = rowsOf(`${route.method} ${route.path}`).filter(({ status }) => status === 'rejected');
+/** Makes `original` reject the query parameters and body fields that the table rejects. */
+export function withRejections(original: Route): Route {
+  const rows = rowsOf(`${original.method} ${original.path}`).filter(({ status }) => status === 'rejected');
   if (rows.length === 0) {
-    return route;
+    return original;
   }
   const inQuery = rows.filter(({ location }) => location === 'query');
   const inBody = rows.filter(({ location }) => location === 'body');
   return {
-    ...route,
+    ...original,
     handle: (exchange) => {
       assertUnset(inQuery, ([name = '']) => (exchange.flag(name) ? [exchange.text(name)] : []));
       exchange.checkJson = (json) => {
         assertUnset(inBody, (path) => valuesAt(json, path));
       };
-      return route.handle(exchange);
+      return original.handle(exchange);
     },
   };
 }
