@@ -65,8 +65,8 @@ async function expectIntactStore(): Promise<void> {
   for (const digest of await content.list()) {
     expect(await content.verify(digest), digest).toBe(true);
   }
-  for (const folder of ['content/ingest', 'incoming', 'scratch']) {
-    expect(readdirSync(join(disk, 'engine', folder)), folder).toEqual([]);
+  for (const directory of ['content/ingest', 'incoming', 'scratch']) {
+    expect(readdirSync(join(disk, 'engine', directory)), directory).toEqual([]);
   }
 }
 

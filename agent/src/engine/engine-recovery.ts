@@ -197,8 +197,8 @@ async function removeLeftovers(context: EngineContext): Promise<void> {
   for (const id of await readdir(paths.mapped)) {
     removeMapped(join(paths.mapped, id));
   }
-  const unowned = async (folder: string): Promise<string[]> =>
-    (await readdir(folder)).filter((id) => context.containers.find(id) === undefined);
+  const unowned = async (directory: string): Promise<string[]> =>
+    (await readdir(directory)).filter((id) => context.containers.find(id) === undefined);
   for (const id of await unowned(paths.bundles)) {
     await killInterruptedStart(join(paths.bundles, id));
   }

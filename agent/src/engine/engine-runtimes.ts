@@ -30,7 +30,7 @@ export function findRuntimes(
     }
     const program =
       name === 'crun' ? new SealedProgram(installed.path, join(paths.sealed, 'crun')) : installed;
-    return [[name, { name, program, stateRoot, abilities: runtimeFeatures(name, installed) }] as const];
+    return [[name, { name, program, stateRoot, features: runtimeFeatures(name, installed) }] as const];
   });
   if (found.length === 0) {
     throw new SwarmError('failed_precondition', 'no OCI runtime is installed on this host: apt install crun');

@@ -39,10 +39,10 @@ describe.skipIf(!hasDockerPy)('docker-py', () => {
     await host.stop();
   });
 
-  /** Runs a script and returns the value that it assigns to its variable `answer`. */
+  /** Runs a script and returns the value that it assigns to its variable `result`. */
   async function python(script: string): Promise<unknown> {
     const result = await host.client(PYTHON, ['-'], {
-      input: `${PRELUDE}${script}\nprint(json.dumps(answer))\n`,
+      input: `${PRELUDE}${script}\nprint(json.dumps(result))\n`,
       timeoutMs: 60_000,
     });
     expect(result, result.stderr).toMatchObject({ code: 0 });
@@ -51,14 +51,14 @@ describe.skipIf(!hasDockerPy)('docker-py', () => {
 
   test('run returns the output, and errors raise the matching exception', async () => {
     const output = await python(`
-answer = [client.containers.run('busybox', ['echo', 'hello'], remove=True).decode()]
+result = [client.containers.run('busybox', ['echo', 'hello'], remove=True).decode()]
 try:
     client.containers.run('busybox', 'sh -c "echo bad >&2; exit 3"', remove=True)
 except docker.errors.ContainerError as error:
-    answer += [error.exit_status, error.stderr.decode()]
+    result += [error.exit_status, error.stderr.decode()]
 for call in [lambda: client.containers.get('nosuch'), lambda: client.images.get('nosuch'),
              lambda: client.networks.get('nosuch'), lambda: client.volumes.get('nosuch')]:
-    answer.append(refusal(call)[:2])
+    result.append(refusal(call)[:2])
 `);
     expect(output).toEqual([
       'hello\n',
@@ -75,17 +75,17 @@ for call in [lambda: client.containers.get('nosuch'), lambda: client.images.get(
     const output = await python(`
 box = client.containers.run('busybox', 'sh -c "echo one; echo two; exec sleep 1000"', name='box', detach=True,
     environment={'A': '1'}, labels={'x': 'y'}, mem_limit='64m', ports={'80/tcp': 8080})
-answer = {'follows': [next(line) for line in [box.logs(stream=True, follow=True)] for _ in range(1)][0].decode()}
+result = {'follows': [next(line) for line in [box.logs(stream=True, follow=True)] for _ in range(1)][0].decode()}
 code, (out, err) = box.exec_run(['sh', '-c', 'echo $A$B; echo oops >&2; exit 5'], environment={'B': '2'}, demux=True)
-answer['exec'] = [code, out.decode(), err.decode()]
-answer['terminal'] = box.exec_run('tty', tty=True).output.decode()
-answer['streamed'] = b''.join(box.exec_run('seq 3', stream=True).output).decode()
-answer['put'] = box.put_archive('/tmp', tar(sent='content'))
+result['exec'] = [code, out.decode(), err.decode()]
+result['terminal'] = box.exec_run('tty', tty=True).output.decode()
+result['streamed'] = b''.join(box.exec_run('seq 3', stream=True).output).decode()
+result['put'] = box.put_archive('/tmp', tar(sent='content'))
 chunks, stat = box.get_archive('/tmp/sent')
-answer['got'] = [tarfile.open(fileobj=io.BytesIO(b''.join(chunks))).extractfile('sent').read().decode(), stat['size']]
+result['got'] = [tarfile.open(fileobj=io.BytesIO(b''.join(chunks))).extractfile('sent').read().decode(), stat['size']]
 stats = box.stats(stream=False)
-answer['stats'] = [stats['memory_stats']['limit'], stats['pids_stats']['current']]
-answer['top'] = [row[-1] for row in box.top()['Processes']]
+result['stats'] = [stats['memory_stats']['limit'], stats['pids_stats']['current']]
+result['top'] = [row[-1] for row in box.top()['Processes']]
 # In a container of its own: a check that runs just then is one of its container's processes.
 checked = client.containers.run('busybox', 'sleep 1000', detach=True,
     healthcheck={'test': ['CMD', 'true'], 'interval': 200_000_000})
@@ -93,16 +93,16 @@ for _ in range(50):
     checked.reload()
     if checked.attrs['State']['Health']['Status'] != 'starting': break
     time.sleep(0.1)
-answer['health'] = checked.attrs['State']['Health']['Status']
+result['health'] = checked.attrs['State']['Health']['Status']
 checked.remove(force=True)
-box.reload(); answer['ports'] = box.ports['80/tcp'][0]['HostPort']
-answer['found'] = [found.name for found in client.containers.list(filters={'label': 'x=y', 'status': 'running'})]
-box.pause(); box.reload(); answer['states'] = [box.status]
-box.unpause(); box.stop(timeout=0); box.reload(); answer['states'].append(box.status)
-answer['code'] = box.wait()['StatusCode']
-box.start(); answer['running'] = refusal(box.remove)[1]
+box.reload(); result['ports'] = box.ports['80/tcp'][0]['HostPort']
+result['found'] = [found.name for found in client.containers.list(filters={'label': 'x=y', 'status': 'running'})]
+box.pause(); box.reload(); result['states'] = [box.status]
+box.unpause(); box.stop(timeout=0); box.reload(); result['states'].append(box.status)
+result['code'] = box.wait()['StatusCode']
+box.start(); result['running'] = refusal(box.remove)[1]
 box.remove(force=True, v=True)
-answer['left'] = len(client.containers.list(all=True))
+result['left'] = len(client.containers.list(all=True))
 `);
     expect(output).toEqual({
       follows: 'one\n',
@@ -128,13 +128,13 @@ answer['left'] = len(client.containers.list(all=True))
 def talk(socket):
     raw = socket._sock
     raw.sendall(b'typed\\n')
-    heard = b''
-    while b'typed' not in heard:
-        heard += raw.recv(4096)
+    received = b''
+    while b'typed' not in received:
+        received += raw.recv(4096)
     socket.close()
-    return heard[8:].decode()
+    return received[8:].decode()
 box = client.containers.run('busybox', 'cat', detach=True, stdin_open=True)
-answer = [
+result = [
     talk(box.exec_run('cat', stdin=True, socket=True).output),
     talk(box.attach_socket(params={'stdin': 1, 'stdout': 1, 'stream': 1})),
 ]
@@ -147,22 +147,22 @@ box.remove(force=True)
     const output = await python(`
 context = tar(Dockerfile='FROM busybox\\nARG WORD\\nLABEL a=b\\nRUN echo $WORD > /word\\nCMD cat /word', other='')
 image, log = client.images.build(fileobj=context, custom_context=True, tag='made:1', buildargs={'WORD': 'built'}, rm=True)
-answer = {'said': any('Successfully built' in line.get('stream', '') for line in log), 'labels': image.labels}
-answer['ran'] = client.containers.run('made:1', remove=True).decode()
+result = {'said': any('Successfully built' in line.get('stream', '') for line in log), 'labels': image.labels}
+result['ran'] = client.containers.run('made:1', remove=True).decode()
 try:
     client.images.build(fileobj=io.BytesIO(b'FROM busybox\\nRUN exit 4'), rm=True)
 except docker.errors.BuildError as error:
-    answer['failed'] = str(error)
+    result['failed'] = str(error)
 image.tag('made', '2')
 archive = b''.join(client.images.get('made:2').save(named='made:2'))
 client.images.remove('made:1'); client.images.remove('made:2')
-answer['loaded'] = [loaded.tags for loaded in client.images.load(archive)]
+result['loaded'] = [loaded.tags for loaded in client.images.load(archive)]
 box = client.containers.create('made:2')
-answer['committed'] = box.commit('made', '3', changes='ENV C=3').attrs['Config']['Env'][-1]
+result['committed'] = box.commit('made', '3', changes='ENV C=3').attrs['Config']['Env'][-1]
 box.remove()
-answer['history'] = client.images.get('made:3').history()[0]['Tags']
+result['history'] = client.images.get('made:3').history()[0]['Tags']
 for tag in ['made:2', 'made:3']: client.images.remove(tag)
-answer['left'] = [image.tags for image in client.images.list()]
+result['left'] = [image.tags for image in client.images.list()]
 `);
     expect(output).toEqual({
       said: true,
@@ -187,14 +187,14 @@ db = client.containers.run('busybox', 'sh -c "echo kept > /data/file; exec sleep
 inside.connect(db, aliases=['store'], ipv4_address='10.77.0.9')
 ping = client.containers.run('busybox', 'ping -c1 -W2 store', network='inside', remove=True).decode()
 kept = client.containers.run('busybox', 'cat /data/file', volumes=['data:/data:ro'], remove=True).decode()
-answer = {'ping': '10.77.0.9' in ping, 'kept': kept}
-inside.reload(); answer['members'] = [member.name for member in inside.containers]
-answer['busy'] = refusal(inside.remove)[1]
+result = {'ping': '10.77.0.9' in ping, 'kept': kept}
+inside.reload(); result['members'] = [member.name for member in inside.containers]
+result['busy'] = refusal(inside.remove)[1]
 inside.disconnect(db)
 db.remove(force=True); inside.remove(); data.remove()
 seen = client.events(since=since, until=time.time() + 1, decode=True, filters={'type': ['network', 'volume']})
-answer['events'] = sorted({event['Type'] + ' ' + event['Action'] for event in seen})
-answer['pruned'] = [sorted(part.prune()) for part in [client.containers, client.networks, client.volumes]]
+result['events'] = sorted({event['Type'] + ' ' + event['Action'] for event in seen})
+result['pruned'] = [sorted(part.prune()) for part in [client.containers, client.networks, client.volumes]]
 `);
     expect(output).toEqual({
       ping: true,
@@ -222,7 +222,7 @@ answer['pruned'] = [sorted(part.prune()) for part in [client.containers, client.
   test('reports ping, version, info and disk usage', async () => {
     const output = await python(`
 usage = client.df()
-answer = [client.ping(), client.version()['Os'], client.info()['OSType'], sorted(usage)]
+result = [client.ping(), client.version()['Os'], client.info()['OSType'], sorted(usage)]
 `);
     expect(output).toEqual([
       true,

@@ -24,9 +24,9 @@ describe.skipIf(plugin === undefined)('Testcontainers', () => {
   });
 
   test('runs wait strategies, exec, build and Compose, and leaves no containers behind', async () => {
-    const folder = join(host.root, 'suite');
-    mkdirSync(folder);
-    const result = await host.client(process.execPath, [SESSION, folder], {
+    const directory = join(host.root, 'suite');
+    mkdirSync(directory);
+    const result = await host.client(process.execPath, [SESSION, directory], {
       isOnHost: true,
       env: { TESTCONTAINERS_RYUK_DISABLED: 'true' },
       timeoutMs: 100_000,

@@ -14,7 +14,7 @@ import type { Node } from '@skep/model';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
-import { tlsInfoOf } from './cluster-facts.ts';
+import { tlsInfoOf } from './cluster-summary.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';
 

@@ -16,7 +16,7 @@ import type { SwarmInitOptions, SwarmJoinOptions } from '../../supervise/members
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
-import { clusterFactsOf } from './cluster-facts.ts';
+import { clusterSummaryOf } from './cluster-summary.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';
 
@@ -60,7 +60,7 @@ async function inspect(context: DockerApiContext, exchange: Exchange): Promise<v
     Promise.all([swarm.call('getCluster'), swarm.call('getJoinTokens')]),
   );
   exchange.sendJson(200, {
-    ...clusterToDocker(clusterFactsOf(cluster)),
+    ...clusterToDocker(clusterSummaryOf(cluster)),
     JoinTokens: { Worker: tokens.worker, Manager: tokens.manager },
   });
 }

@@ -21,7 +21,7 @@ import { infoToDocker } from '../convert/info-json.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
 import { writeAll } from '../http/streams.ts';
-import { clusterFactsOf } from './cluster-facts.ts';
+import { clusterSummaryOf } from './cluster-summary.ts';
 import { diskUsage } from './disk-usage.ts';
 import { toCredentials } from './registry-credentials.ts';
 
@@ -137,7 +137,7 @@ async function swarmInfo(
       ...base,
       Nodes: nodes.length,
       Managers: nodes.filter((member) => member.manager !== undefined).length,
-      Cluster: clusterToDocker(clusterFactsOf(cluster)),
+      Cluster: clusterToDocker(clusterSummaryOf(cluster)),
     };
   } catch (error) {
     // As in Docker, a manager without a quorum still reports its local state.

@@ -7,18 +7,18 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { connectManager } from './manager-transport.ts';
 
-let folder = '';
+let directory = '';
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'skep-transport-'));
+  directory = mkdtempSync(join(tmpdir(), 'skep-transport-'));
 });
 afterEach(() => {
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 const REQUEST = { method: 'POST', path: '/api/v1/services', headers: {}, body: '{}' } as const;
 
 test('waits for the manager to start listening, and sends the request once', async () => {
-  const path = join(folder, 'manager.sock');
+  const path = join(directory, 'manager.sock');
   const connection = connectManager(path);
   const pending = connection.transport(REQUEST);
   const requestedUrls: (string | undefined)[] = [];
@@ -34,7 +34,7 @@ test('waits for the manager to start listening, and sends the request once', asy
 });
 
 test('fails with unavailable if the manager does not start in time', async () => {
-  const connection = connectManager(join(folder, 'manager.sock'), 200);
+  const connection = connectManager(join(directory, 'manager.sock'), 200);
   await expect(connection.transport(REQUEST)).rejects.toMatchObject({ code: 'unavailable' });
   await connection.close();
 });

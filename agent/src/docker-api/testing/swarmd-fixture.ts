@@ -104,7 +104,7 @@ export class SwarmdFixture {
     await new Promise((resolve, reject) => {
       fixture.#holder.stdout?.once('data', resolve);
       fixture.#holder.once('close', () => {
-        reject(new Error('the namespaces of the host could not be made'));
+        reject(new Error('the namespaces of the host could not be created'));
       });
     });
     await fixture.startDaemon();

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { DockerComposeEnvironment, GenericContainer, Network, Wait } from 'testcontainers';
 
 const WEB = 'echo hello > /tmp/index.html; echo serving; exec httpd -f -p 80 -h /tmp';
-const folder = process.argv[2] ?? '';
+const directory = process.argv[2] ?? '';
 
 async function read(url: string): Promise<string> {
   return (await (await fetch(url)).text()).trim();
@@ -64,10 +64,10 @@ async function useContainers(): Promise<Readonly<Record<string, unknown>>> {
 
 async function buildImage(): Promise<string> {
   writeFileSync(
-    join(folder, 'Dockerfile'),
+    join(directory, 'Dockerfile'),
     'FROM busybox\nARG WORD\nRUN echo $WORD > /word\nCMD cat /word\n',
   );
-  const image = await GenericContainer.fromDockerfile(folder).withBuildArgs({ WORD: 'built' }).build();
+  const image = await GenericContainer.fromDockerfile(directory).withBuildArgs({ WORD: 'built' }).build();
   const container = await image.withWaitStrategy(Wait.forOneShotStartup()).start();
   let output = '';
   for await (const line of await container.logs()) {
@@ -79,10 +79,10 @@ async function buildImage(): Promise<string> {
 
 async function useCompose(): Promise<string> {
   writeFileSync(
-    join(folder, 'compose.yaml'),
+    join(directory, 'compose.yaml'),
     `services: { web: { image: busybox, command: [sh, -c, ${JSON.stringify(WEB)}], ports: ["80"] } }`,
   );
-  const environment = await new DockerComposeEnvironment(folder, 'compose.yaml')
+  const environment = await new DockerComposeEnvironment(directory, 'compose.yaml')
     .withWaitStrategy('web-1', Wait.forLogMessage('serving'))
     .up();
   const page = await read(`http://localhost:${String(environment.getContainer('web-1').getMappedPort(80))}`);

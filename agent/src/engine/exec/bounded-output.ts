@@ -23,10 +23,10 @@ export class BoundedOutput {
         this.#append(chunk);
         return;
       }
-      const kept = chunk.subarray(0, Math.max(0, this.#bytesMax - this.#size));
-      this.#size += kept.length;
-      if (kept.length > 0) {
-        this.#chunks.push(kept);
+      const head = chunk.subarray(0, Math.max(0, this.#bytesMax - this.#size));
+      this.#size += head.length;
+      if (head.length > 0) {
+        this.#chunks.push(head);
       }
     });
   }

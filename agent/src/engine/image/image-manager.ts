@@ -75,7 +75,7 @@ export class ImageManager implements ImageApi {
 
   constructor(context: EngineContext, registries: RegistryConfig, hooks: ImageManagerHooks) {
     this.#context = context;
-    this.#registries = { ...registries, pauses: new RegistryRateLimits() };
+    this.#registries = { ...registries, rateLimits: new RegistryRateLimits() };
     this.#hooks = hooks;
   }
 

@@ -24,7 +24,7 @@ export interface OciRuntime {
   /** The executable to run. */
   readonly program: { readonly path: string };
   readonly stateRoot: string;
-  readonly abilities: RuntimeFeatures;
+  readonly features: RuntimeFeatures;
 }
 
 export interface ConmonRequest {

@@ -12,24 +12,24 @@ import { ENDS_WITH_ENGINE, killInterruptedStart, cleanUpOrphanedExecs } from './
 
 /* conmon is faked by a shell that has its arguments and a long-running child. */
 
-let folder: string;
+let directory: string;
 let started: ChildProcess[] = [];
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'skep-cut-off-'));
+  directory = await mkdtemp(join(tmpdir(), 'skep-cut-off-'));
 });
 
 afterEach(async () => {
   started.forEach((child) => child.kill('SIGKILL'));
   started = [];
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
 /** Returns the PIDs of the fake conmon and its child. */
 async function startFakeConmon(bundle: string): Promise<readonly [number, number]> {
-  const pidFile = join(folder, `child-of-${bundle.replace('/', '-')}`);
+  const pidFile = join(directory, `child-of-${bundle.replace('/', '-')}`);
   const script = `sleep 1000 & echo $! > ${pidFile}.new; mv ${pidFile}.new ${pidFile}; wait`;
-  const child = spawn('sh', ['-c', script, 'conmon', '-c', 'id', '-b', join(folder, bundle)], {
+  const child = spawn('sh', ['-c', script, 'conmon', '-c', 'id', '-b', join(directory, bundle)], {
     stdio: 'ignore',
   });
   started.push(child);
@@ -40,18 +40,18 @@ async function startFakeConmon(bundle: string): Promise<readonly [number, number
 test("kills the bundle's conmon and its descendants, and no other process", async () => {
   const [conmon, runtime] = await startFakeConmon('mine');
   const [other, othersRuntime] = await startFakeConmon('mine-too');
-  await killInterruptedStart(join(folder, 'mine'));
+  await killInterruptedStart(join(directory, 'mine'));
   expect([processStartTicks(conmon), processStartTicks(runtime)]).toEqual([undefined, undefined]);
   expect(processStartTicks(other)).toBeGreaterThan(0);
   process.kill(othersRuntime, 'SIGKILL');
 });
 
 test('succeeds if there is nothing to kill', async () => {
-  await expect(killInterruptedStart(join(folder, 'none'))).resolves.toBeUndefined();
+  await expect(killInterruptedStart(join(directory, 'none'))).resolves.toBeUndefined();
 });
 
 test('kills only the orphaned execs that must not outlive their engine', async () => {
-  const execs = join(folder, 'execs');
+  const execs = join(directory, 'execs');
   await mkdir(join(execs, 'shell'), { recursive: true });
   await mkdir(join(execs, 'detached'));
   await writeFile(join(execs, 'shell', ENDS_WITH_ENGINE), '');

@@ -71,8 +71,8 @@ describe('runtime capabilities by version', () => {
       'runc version 1.0.3\nspec: 1.0.2',
       { hasSeccomp: false, takesCompiledFilter: false, protectsSubmounts: false, readsIdMap: false },
     ],
-  ] as const)('%s: %j', (name, output, abilities) => {
-    expect(runtimeFeatures(name, programWith(output))).toEqual(abilities);
+  ] as const)('%s: %j', (name, output, features) => {
+    expect(runtimeFeatures(name, programWith(output))).toEqual(features);
   });
 });
 

@@ -37,7 +37,7 @@ export async function holdNamespaces(
   try {
     pid = startProgram({
       command: 'unshare',
-      args: ['--user', ...(options.withNetwork ? ['--net'] : []), '--', 'sh', '-c', 'echo made; exec cat'],
+      args: ['--user', ...(options.withNetwork ? ['--net'] : []), '--', 'sh', '-c', 'echo ready; exec cat'],
       environment: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C' },
       descriptors: new Map([
         [0, input.readEnd],
@@ -58,7 +58,7 @@ export async function holdNamespaces(
   };
   try {
     const text = await firstLine;
-    if (text !== 'made') {
+    if (text !== 'ready') {
       throw new Error(text);
     }
     writeFileSync(`/proc/${String(pid)}/uid_map`, renderIdMap(map.uids));

@@ -86,18 +86,18 @@ test('converts CDI edits to environment, devices, mounts and hooks', () => {
 });
 
 test('reads YAML and JSON specifications, and names an invalid file', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'cdi-'));
+  const directory = mkdtempSync(join(tmpdir(), 'cdi-'));
   try {
-    writeFileSync(join(folder, 'a.yaml'), 'cdiVersion: 0.5.0\nkind: a.com/gpu\ndevices: [{name: "0"}]\n');
-    writeFileSync(join(folder, 'b.json'), JSON.stringify({ cdiVersion: '0.6.0', ...tpu }));
-    writeFileSync(join(folder, 'notes.txt'), 'no');
-    expect(readCdiFiles([folder, join(folder, 'absent')])).toEqual([
+    writeFileSync(join(directory, 'a.yaml'), 'cdiVersion: 0.5.0\nkind: a.com/gpu\ndevices: [{name: "0"}]\n');
+    writeFileSync(join(directory, 'b.json'), JSON.stringify({ cdiVersion: '0.6.0', ...tpu }));
+    writeFileSync(join(directory, 'notes.txt'), 'no');
+    expect(readCdiFiles([directory, join(directory, 'absent')])).toEqual([
       { kind: 'a.com/gpu', devices: [{ name: '0' }] },
       tpu,
     ]);
-    writeFileSync(join(folder, 'c.yaml'), 'kind: 1\n');
-    expect(() => readCdiFiles([folder])).toThrow('c.yaml is not a valid CDI specification');
+    writeFileSync(join(directory, 'c.yaml'), 'kind: 1\n');
+    expect(() => readCdiFiles([directory])).toThrow('c.yaml is not a valid CDI specification');
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });

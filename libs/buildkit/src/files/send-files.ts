@@ -84,12 +84,12 @@ export async function sendFiles(
 }
 
 /** Yields parents first and sorts each directory by name. Receivers rely on this order. */
-async function* walk(root: string, folder: string): AsyncGenerator<FileStat, void, undefined> {
-  const names = (await readdir(join(root, folder))).sort((a, b) =>
+async function* walk(root: string, directory: string): AsyncGenerator<FileStat, void, undefined> {
+  const names = (await readdir(join(root, directory))).sort((a, b) =>
     Buffer.compare(Buffer.from(a), Buffer.from(b)),
   );
   for (const name of names) {
-    const path = folder === '' ? name : `${folder}/${name}`;
+    const path = directory === '' ? name : `${directory}/${name}`;
     const stats = await lstat(join(root, path), { bigint: true });
     const mode = toGoMode(Number(stats.mode));
     yield {

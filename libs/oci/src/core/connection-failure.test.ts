@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { describeConnectionFailure } from './connection-failure.ts';
 
 const failure = (message: string, code?: string): Error => Object.assign(new Error(message), { code });
-const registry = { host: 'registry.lan:5000', authorities: '/etc/docker/certs.d' };
+const registry = { host: 'registry.lan:5000', caDirectory: '/etc/docker/certs.d' };
 
 test.each([
   [

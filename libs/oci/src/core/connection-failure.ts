@@ -22,12 +22,12 @@ const UNKNOWN_AUTHORITY = new Set([
 const VALIDITY_PERIOD = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID']);
 
 /**
- * Returns an error message with a hint for a failed registry connection. `authorities` is the directory with registry
+ * Returns an error message with a hint for a failed registry connection. `caDirectory` is the directory with registry
  * CA certificates, if configured.
  */
 export function describeConnectionFailure(
   error: unknown,
-  { host, authorities }: { readonly host: string; readonly authorities?: string | undefined },
+  { host, caDirectory }: { readonly host: string; readonly caDirectory?: string | undefined },
 ): string {
   const { message, code } = innermost(error);
   const name = typeof code === 'string' ? code : '';
@@ -36,7 +36,7 @@ export function describeConnectionFailure(
   }
   if (UNKNOWN_AUTHORITY.has(name)) {
     const hint =
-      authorities === undefined ? '' : `; copy the CA certificate to ${authorities}/${host}/ca.crt`;
+      caDirectory === undefined ? '' : `; copy the CA certificate to ${caDirectory}/${host}/ca.crt`;
     return `its certificate is signed by an unknown authority (${message})${hint}`;
   }
   if (VALIDITY_PERIOD.has(name)) {

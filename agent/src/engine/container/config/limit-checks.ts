@@ -86,7 +86,7 @@ export function checkUpdate(current: ResourceConfig, update: ResourceConfig): Re
     : fail('failed_precondition', message, { details: { dockerStatus: 409 } });
 }
 
-type Rule = readonly [isBroken: boolean, sentence: string];
+type Rule = readonly [isBroken: boolean, message: string];
 
 function firstViolation(rules: readonly Rule[]): string | undefined {
   return rules.find(([isBroken]) => isBroken)?.[1];

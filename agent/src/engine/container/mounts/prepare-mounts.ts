@@ -53,7 +53,7 @@ function optionsOf(
       sourceFlags: mountFlagsOf(source),
       isDirectory: statSync(source).isDirectory(),
       kernelRelease: release(),
-      runtimeProtectsSubmounts: runtimeOf(context, record).abilities.protectsSubmounts,
+      runtimeProtectsSubmounts: runtimeOf(context, record).features.protectsSubmounts,
     }),
   );
 }

@@ -110,21 +110,21 @@ function gpuParts(requests: readonly GpuRequest[]): DeviceEdits {
 /** The user namespace already has its mapping, and newer runtimes read it from there. */
 function withoutRedundantIdMap(context: EngineContext, record: ContainerRecord, spec: OciSpec): OciSpec {
   const { uidMappings: _uids, gidMappings: _gids, ...linux } = spec.linux;
-  return runtimeOf(context, record).abilities.readsIdMap ? { ...spec, linux } : spec;
+  return runtimeOf(context, record).features.readsIdMap ? { ...spec, linux } : spec;
 }
 
 /** Passes the precompiled seccomp filter to a runtime that supports it. Other runtimes compile the profile. */
 export function withCompiledSeccomp(
   context: EngineContext,
-  { name, abilities }: OciRuntime,
+  { name, features }: OciRuntime,
   spec: OciSpec,
 ): OciSpec {
   const { seccomp, ...linux } = spec.linux;
-  if (seccomp !== undefined && !abilities.hasSeccomp) {
+  if (seccomp !== undefined && !features.hasSeccomp) {
     throw new SwarmError('failed_precondition', unfilteredMessage(`${name} was built without seccomp`, name));
   }
   const filter =
-    seccomp === undefined || !abilities.takesCompiledFilter ? undefined : context.seccomp.compile(seccomp);
+    seccomp === undefined || !features.takesCompiledFilter ? undefined : context.seccomp.compile(seccomp);
   if (filter === undefined) {
     return spec;
   }

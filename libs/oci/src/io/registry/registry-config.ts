@@ -21,7 +21,7 @@ export interface RegistryConfig {
   readonly proxies?: ProxySettings;
   readonly timeouts?: Partial<RegistryTimeouts>;
   /** Shared by all clients, so that they all respect a rate limit that one of them hit. */
-  readonly pauses?: RegistryRateLimits;
+  readonly rateLimits?: RegistryRateLimits;
 }
 
 /** Whether a registry may use plain HTTP or an unverified certificate. */

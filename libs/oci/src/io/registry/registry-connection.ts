@@ -70,7 +70,7 @@ export class RegistryConnection {
     this.#pool = registryPool(host, config, this.#isInsecure);
     this.#caDirectory = config.certificateDirectory;
     this.#timeouts = { ...DEFAULT_TIMEOUTS, ...config.timeouts };
-    this.#rateLimits = config.pauses ?? new RegistryRateLimits();
+    this.#rateLimits = config.rateLimits ?? new RegistryRateLimits();
     this.#account = credentials.username ?? credentials.identityToken ?? credentials.registryToken ?? '';
     this.#authenticator = new RegistryAuthenticator(credentials, (request) => this.#fetchToken(request));
     this.#baseUrl = base === undefined ? undefined : Promise.resolve(base.replace(/(\/v2)?\/*$/, ''));
@@ -226,7 +226,7 @@ export class RegistryConnection {
     const proxy = this.#pool.proxyOf(url);
     const reason = describeConnectionFailure(cause, {
       host: new URL(url).host,
-      authorities: this.#caDirectory,
+      caDirectory: this.#caDirectory,
     });
     const hint = reason.includes('407') ? '; add USER:PASSWORD@ before the host in the proxy URL' : '';
     const via = proxy === undefined ? '' : ` through the proxy ${proxy}`;

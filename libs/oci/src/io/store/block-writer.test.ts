@@ -6,8 +6,8 @@ import { expect, test } from 'vitest';
 import { BlockWriter } from './block-writer.ts';
 
 test('writes and hashes chunks of any size from a reused buffer', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'skep-blocks-'));
-  const path = join(folder, 'blob');
+  const directory = await mkdtemp(join(tmpdir(), 'skep-blocks-'));
+  const path = join(directory, 'blob');
   const file = await open(path, 'a');
   try {
     const hash = createHash('sha256');
@@ -24,6 +24,6 @@ test('writes and hashes chunks of any size from a reused buffer', async () => {
     expect(hash.digest('hex')).toBe(createHash('sha256').update(expected).digest('hex'));
   } finally {
     await file.close();
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 });

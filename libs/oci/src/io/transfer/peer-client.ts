@@ -91,7 +91,7 @@ export class PeerClient implements ImageReader {
   }
 
   async getManifest(digest: Digest, signal?: AbortSignal): Promise<RemoteManifest> {
-    const { bytes, answer: response } = await this.#document('manifests', digest, signal);
+    const { bytes, response } = await this.#document('manifests', digest, signal);
     const names = response.headers[REGISTRY_NAMES_HEADER];
     this.#registryNames = typeof names === 'string' ? names.split(',').slice(0, NAMES_MAX) : [];
     return { bytes, digest, mediaType: String(response.headers['content-type'] ?? '') };
@@ -110,7 +110,7 @@ export class PeerClient implements ImageReader {
     kind: 'manifests' | 'blobs',
     digest: Digest,
     signal: AbortSignal | undefined,
-  ): Promise<{ readonly bytes: Buffer; readonly answer: PeerResponse }> {
+  ): Promise<{ readonly bytes: Buffer; readonly response: PeerResponse }> {
     let failure: unknown;
     for (const _ of this.#peers) {
       const response = await this.#request({ kind, digest, offset: 0, signal });
@@ -120,7 +120,7 @@ export class PeerClient implements ImageReader {
         const [algorithm = '', hex] = digest.split(':');
         if (createHash(algorithm).update(bytes).digest('hex') === hex) {
           this.#lastSource.delete(digest);
-          return { bytes, answer: response };
+          return { bytes, response };
         }
       } catch (error) {
         failure = error;

@@ -147,7 +147,7 @@ test('retries after a short rate limit', async () => {
 test('reports a long rate limit with its duration, shares it between clients, and keeps the downloaded content', async () => {
   const image = newImage();
   await push(image, 'limited:1');
-  const pauses = new RegistryRateLimits();
+  const rateLimits = new RegistryRateLimits();
   front.inject = ({ url = '' }, response) => {
     if (!url.endsWith(`/blobs/${image.imageId}`)) {
       return 'pass';
@@ -159,7 +159,7 @@ test('reports a long rate limit with its duration, shares it between clients, an
     return 'answered';
   };
   await withStore(async (store) => {
-    await expect(pull(store, 'limited:1', { pauses })).rejects.toMatchObject({
+    await expect(pull(store, 'limited:1', { rateLimits })).rejects.toMatchObject({
       code: 'resource_exhausted',
       message: expect.stringMatching(/TOOMANYREQUESTS: You have reached.*; try again in 1h/),
       details: { retryAfterSeconds: 3600 },
@@ -167,7 +167,7 @@ test('reports a long rate limit with its duration, shares it between clients, an
     // The manifest is kept. Only a full disk triggers a cleanup.
     expect(await store.content.list()).toContain(image.manifestDigest);
     front.reset();
-    await expect(pull(store, 'limited:1', { pauses })).rejects.toMatchObject({
+    await expect(pull(store, 'limited:1', { rateLimits })).rejects.toMatchObject({
       code: 'resource_exhausted',
       message: expect.stringMatching(
         /the rate limit of the registry \S+ was exceeded; try again in (10m|9m)/,

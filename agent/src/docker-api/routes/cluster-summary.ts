@@ -31,6 +31,6 @@ function readTlsInfo(certificatePem: string): DockerTlsInfo {
   }
 }
 
-export function clusterFactsOf(cluster: ClusterView): ClusterSummary {
+export function clusterSummaryOf(cluster: ClusterView): ClusterSummary {
   return { ...cluster, tls: tlsInfoOf(cluster.ca.certificatePem) };
 }
