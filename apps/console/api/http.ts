@@ -1,8 +1,4 @@
-export interface FieldProblem {
-  readonly path: string;
-  readonly code: string;
-  readonly message: string;
-}
+import type { FieldProblem } from '@skep/contract';
 
 /** RFC 9457 problem details of an error response. */
 export interface Problem {

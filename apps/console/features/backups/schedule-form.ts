@@ -7,8 +7,7 @@ export const UNITS = ['minutes', 'hours', 'days'] as const satisfies readonly Un
 export const VOLUME_CHOICES = ['none', 'all', 'named'] as const;
 export const RETENTION_RULES = ['last', 'daily', 'weekly', 'monthly'] as const;
 
-/** Form state of a schedule. Numbers are strings, so that partial input is preserved. */
-export interface ScheduleForm {
+interface DestinationForm {
   readonly type: 'folder' | 's3';
   readonly path: string;
   readonly endpoint: string;
@@ -19,11 +18,18 @@ export interface ScheduleForm {
   readonly secretAccessKey: string;
   readonly isPathStyle: boolean;
   readonly caPem: string;
+}
+
+interface TimingForm {
   readonly rhythm: 'daily' | 'interval';
   readonly at: string;
   readonly timeZone: string;
   readonly every: string;
   readonly unit: Unit;
+}
+
+/** Form state of a schedule. Numbers are strings, so that partial input is preserved. */
+export interface ScheduleForm extends DestinationForm, TimingForm {
   readonly keep: Readonly<Record<(typeof RETENTION_RULES)[number], string>>;
   readonly volumes: (typeof VOLUME_CHOICES)[number];
   /** Separated by commas or spaces. */
@@ -31,20 +37,6 @@ export interface ScheduleForm {
   readonly images: boolean;
   readonly passphrase: string;
 }
-
-type DestinationForm = Pick<
-  ScheduleForm,
-  | 'type'
-  | 'path'
-  | 'endpoint'
-  | 'region'
-  | 'bucket'
-  | 'prefix'
-  | 'accessKeyId'
-  | 'secretAccessKey'
-  | 'isPathStyle'
-  | 'caPem'
->;
 
 const EMPTY_DESTINATION: DestinationForm = {
   type: 'folder',
@@ -66,8 +58,6 @@ function destinationFormOf(destination: BackupScheduleView['destination'] | unde
   const { prefix = '', isPathStyle = false, caPem = '', ...rest } = destination;
   return { ...EMPTY_DESTINATION, ...rest, prefix, isPathStyle, caPem };
 }
-
-type TimingForm = Pick<ScheduleForm, 'rhythm' | 'at' | 'timeZone' | 'every' | 'unit'>;
 
 function timingFormOf(frequency: BackupScheduleView['frequency'] | undefined, timeZone: string): TimingForm {
   const defaults = { rhythm: 'daily', at: '03:30', timeZone, every: '6', unit: 'hours' } as const;

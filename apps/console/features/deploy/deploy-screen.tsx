@@ -4,7 +4,7 @@ import { useSearchParams } from 'next/navigation';
 import { Suspense, lazy, useEffect, useMemo, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { FieldProblem, Plan } from '@skep/contract';
+import type { Plan } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
@@ -109,7 +109,7 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
     return true;
   });
   const serverErrors = [planQuery.error, action.error].flatMap((error) =>
-    error === undefined ? [] : ((toProblem(error).errors ?? []) as readonly FieldProblem[]),
+    error === undefined ? [] : (toProblem(error).errors ?? []),
   );
   const fieldErrors = fieldErrorsOf(
     [...serverErrors, ...(planQuery.data?.blockers ?? [])],

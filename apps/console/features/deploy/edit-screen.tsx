@@ -4,7 +4,7 @@ import { useRouter, useSearchParams } from 'next/navigation';
 import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { FieldProblem, Plan } from '@skep/contract';
+import type { Plan } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
 
 import { call } from '../../api/call.ts';
@@ -143,7 +143,7 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
     return true;
   });
   const serverErrors = [planQuery.error, action.error].flatMap((error) =>
-    error === undefined ? [] : ((toProblem(error).errors ?? []) as readonly FieldProblem[]),
+    error === undefined ? [] : (toProblem(error).errors ?? []),
   );
   const fieldErrors = fieldErrorsOf([...serverErrors, ...(planQuery.data?.blockers ?? [])], errors, (error) =>
     t(`errors.${error.code}`, { detail: error.detail }),

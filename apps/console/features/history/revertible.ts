@@ -1,18 +1,13 @@
 import type { ResponseOf } from '@skep/contract';
 import { detailPartsOf } from '@skep/reasons';
 
-import type { Availability } from '../undo/inverse.ts';
+import type { Availability, ValueChange } from '../undo/inverse.ts';
 
 export type AuditEntry = ResponseOf<'listAudit'>['items'][number];
 
 export type Revertible =
   | { readonly kind: 'service'; readonly id: string; readonly logIndex: number }
-  | {
-      readonly kind: 'node';
-      readonly id: string;
-      readonly before: Availability;
-      readonly after: Availability;
-    }
+  | ({ readonly kind: 'node' } & ValueChange<Availability>)
   | { readonly kind: 'stack'; readonly name: string };
 
 /** Actions that create a service revision. A restart changes nothing that could be reverted. */

@@ -1,66 +1,13 @@
+import type { Messages } from '../../i18n/messages.ts';
+
 /**
  * Message key under `me.keys` that describes a shortcut. The key itself cannot be used: it may contain dots or slashes.
  */
-export type KeyText =
-  | 'activity'
-  | 'allLogs'
-  | 'apply'
-  | 'arrows'
-  | 'colours'
-  | 'copy'
-  | 'dock'
-  | 'down'
-  | 'edit'
-  | 'events'
-  | 'filter'
-  | 'fix'
-  | 'follow'
-  | 'keysHere'
-  | 'leaveShell'
-  | 'logs'
-  | 'map'
-  | 'navigation'
-  | 'new'
-  | 'newValue'
-  | 'nodes'
-  | 'open'
-  | 'overview'
-  | 'palette'
-  | 'restart'
-  | 'rollback'
-  | 'scale'
-  | 'secrets'
-  | 'select'
-  | 'selectMore'
-  | 'services'
-  | 'settings'
-  | 'shell'
-  | 'siblings'
-  | 'stacks'
-  | 'steps'
-  | 'tab'
-  | 'taskShell'
-  | 'undo'
-  | 'up'
-  | 'versions'
-  | 'wrap';
+type KeyText = keyof Messages['me']['keys'];
 
 export interface KeyGroup {
   /** Message key of the heading, under `me.keyGroups`. */
-  readonly name:
-    | 'everywhere'
-    | 'lists'
-    | 'services'
-    | 'service'
-    | 'stacks'
-    | 'tasks'
-    | 'task'
-    | 'containers'
-    | 'secrets'
-    | 'map'
-    | 'logs'
-    | 'shells'
-    | 'editors';
+  readonly name: keyof Messages['me']['keyGroups'];
   /** Paths of the pages on which the keys are active. Undefined means all pages. */
   readonly pages?: readonly string[];
   /** A key, a sequence (`g o`), a combination (`Ctrl K`) or alternatives (`+ -`). */

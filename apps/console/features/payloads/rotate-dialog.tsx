@@ -15,7 +15,7 @@ import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
-import { CloseRotation, RotationSteps, useRotation } from './rotation-steps.tsx';
+import { CloseRotation, RotationSteps, useRotation, type RotationOptions } from './rotation-steps.tsx';
 import { allUsers, planRotation, type PayloadKind, type VersionedPayload } from './versions.ts';
 
 interface RotateDialogProps {
@@ -135,11 +135,8 @@ function RotateForm({ kind, line, onClose, currentData, error }: RotateFormProps
   );
 }
 
-interface RotationProgressProps {
-  readonly kind: PayloadKind;
+interface RotationProgressProps extends RotationOptions {
   readonly name: string;
-  readonly newestId: string;
-  readonly services: readonly string[];
   readonly onClose: () => void;
 }
 

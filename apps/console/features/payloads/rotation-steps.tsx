@@ -36,7 +36,7 @@ export interface Rotation {
   readonly retry: () => void;
 }
 
-interface RotationOptions {
+export interface RotationOptions {
   readonly kind: PayloadKind;
   readonly newestId: string;
   /** Service ids in update order. */

@@ -1,7 +1,7 @@
 'use client';
 
 import { useRouter } from 'next/navigation';
-import { useState, type ReactNode } from 'react';
+import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
@@ -11,7 +11,7 @@ import type { ServiceRow } from '../../live/rows.ts';
 import { updateOrder } from '../../live/update-order.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Field, Stepper, TextField } from '../../ui/controls/field.tsx';
-import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { ActionDialog, type ActionDialogProps } from '../../ui/dialogs/action-dialog.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isServicePage } from './is-service-page.ts';
 import { PlanSection, usePlan } from './plan-section.tsx';
@@ -25,21 +25,14 @@ interface DialogProps {
   readonly onClose: () => void;
 }
 
-interface ServiceActionDialogProps {
-  readonly onClose: () => void;
-  readonly title: string;
-  readonly description?: string;
-  readonly confirm: string;
-  readonly tone?: 'primary' | 'danger';
+interface ServiceActionDialogProps extends Omit<ActionDialogProps, 'action'> {
   readonly command: string;
   /**
    * Required permission. It is checked here too, because a shortcut opens the dialog even if its button is disabled.
    */
   readonly permission: 'service.operate' | 'service.write';
-  readonly blocked?: string | undefined;
   readonly act: () => Promise<{ readonly rev: number }>;
   readonly onDone?: () => void;
-  readonly children?: ReactNode;
 }
 
 /** Shared frame of the service dialogs: description, plan, equivalent CLI command and confirm button. */

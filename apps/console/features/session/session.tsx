@@ -18,9 +18,7 @@ export type SessionState =
   | { readonly kind: 'unreachable' }
   | { readonly kind: 'signed-in'; readonly me: MeView };
 
-interface Session {
-  readonly state: SessionState;
-  readonly bootstrap: Bootstrap | undefined;
+interface Session extends SessionResult {
   readonly isSignInOpen: boolean;
   readonly signedIn: () => Promise<void>;
   readonly signedOut: () => void;

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { SummarisedService } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-request.ts';
+import { useQuery, type QueryResult } from '../../api/use-request.ts';
 import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { download } from '../../ui/browser/download.ts';
@@ -85,11 +85,7 @@ interface TextPanelProps {
   readonly label: string;
   /** File name for the download. */
   readonly file: string;
-  readonly query: {
-    readonly data: { readonly source: string } | undefined;
-    readonly error: unknown;
-    readonly reload: () => void;
-  };
+  readonly query: QueryResult<{ readonly source: string }>;
   /** URL of the editor for this text. */
   readonly edit?: string;
 }

@@ -2,22 +2,13 @@
 
 import { useTranslations } from 'use-intl';
 
+import type { Messages } from '../../i18n/messages.ts';
 import type { TaskRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { CredentialsLink } from '../registries/credentials-link.tsx';
 
-type Remedy =
-  | 'image'
-  | 'ports'
-  | 'resources'
-  | 'storage'
-  | 'placement'
-  | 'health'
-  | 'command'
-  | 'nodes'
-  | 'logs'
-  | 'versions';
+type Remedy = keyof Messages['task']['remedies'];
 
 /** Where to fix each failure reason, most direct first. */
 const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {

@@ -1,21 +1,19 @@
+import type { NodeRow } from '../../live/rows.ts';
+
+export interface ValueChange<T> {
+  readonly id: string;
+  readonly before: T;
+  readonly after: T;
+}
+
 /** An applied change, with only the values that it affected. */
 export type AppliedChange =
-  | { readonly kind: 'scale'; readonly id: string; readonly before: number; readonly after: number }
-  | {
-      readonly kind: 'availability';
-      readonly id: string;
-      readonly before: Availability;
-      readonly after: Availability;
-    }
-  | {
-      readonly kind: 'labels';
-      readonly id: string;
-      readonly before: LabelChange;
-      readonly after: LabelChange;
-    }
+  | ({ readonly kind: 'scale' } & ValueChange<number>)
+  | ({ readonly kind: 'availability' } & ValueChange<Availability>)
+  | ({ readonly kind: 'labels' } & ValueChange<LabelChange>)
   | { readonly kind: 'rollout'; readonly id: string; readonly verb: 'pause' | 'resume' };
 
-export type Availability = 'active' | 'pause' | 'drain';
+export type Availability = NodeRow['spec']['availability'];
 
 /** Label values by key. `null` means that the label is absent. */
 export type LabelChange = Readonly<Record<string, string | null>>;

@@ -61,7 +61,7 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
   );
 }
 
-interface ActionDialogProps extends SharedProps {
+export interface ActionDialogProps extends SharedProps {
   readonly action: Pick<Mutation<[], unknown>, 'run' | 'isBusy' | 'error'>;
   /** Enter in a field confirms. */
   readonly isForm?: boolean;

@@ -1,12 +1,10 @@
 import { call } from '../../../api/call.ts';
+import type { ValueChange } from '../../undo/inverse.ts';
 import { offerUndo } from '../../undo/offer.ts';
 
 /** A replica change, with the service version that it is based on. */
-export interface ScaleChange {
-  readonly id: string;
+export interface ScaleChange extends ValueChange<number> {
   readonly name: string;
-  readonly before: number;
-  readonly after: number;
   readonly version: number;
 }
 
