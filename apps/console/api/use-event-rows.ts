@@ -26,7 +26,7 @@ export interface EventFilter {
 }
 
 export interface EventQuery extends EventFilter {
-  readonly refreshMs?: number;
+  readonly refreshMs?: number | undefined;
 }
 
 export type EventPage = ResponseOf<'listEvents'>;

@@ -137,6 +137,7 @@ const COMPUTED = [
   'service.modes.',
   'service.restartOn.',
   'service.publish.',
+  'service.rolloutAllowed.',
   'task.tabs.',
   'terminal.phase.',
   'task.healthStates.',

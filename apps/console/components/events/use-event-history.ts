@@ -30,10 +30,7 @@ interface LoadedEvents {
 /** Paginated event history that also picks up new events. */
 export function useEventHistory({ refreshMs, ...query }: EventQuery): EventHistory {
   const key = JSON.stringify(query);
-  const { data, error, isLoading, reload } = useEventRows({
-    ...query,
-    ...(refreshMs === undefined ? {} : { refreshMs }),
-  });
+  const { data, error, isLoading, reload } = useEventRows({ ...query, refreshMs });
   const [loaded, setLoaded] = useState<LoadedEvents>({ key, page: undefined, list: NO_EVENTS });
   // While loading, `data` still belongs to the previous query.
   if (data !== undefined && !isLoading && data !== loaded.page) {

@@ -1,4 +1,5 @@
 import Anser from 'anser';
+import clsx from 'clsx';
 import type { ReactNode } from 'react';
 
 /** Maps ANSI colours to theme classes that are readable in both themes. */
@@ -52,14 +53,12 @@ export function Ansi({ text, marks = [] }: AnsiProps): ReactNode {
   }
   let offset = 0;
   return Anser.ansiToJson(text, { use_classes: true, remove_empty: true }).map((part, index) => {
-    const classes = [
-      COLOURS[part.fg] ?? '',
-      part.decorations.includes('bold') ? 'font-bold' : '',
-      part.decorations.includes('underline') ? 'underline' : '',
-      part.decorations.includes('dim') ? 'text-muted' : '',
-    ]
-      .filter((each) => each !== '')
-      .join(' ');
+    const classes = clsx(
+      COLOURS[part.fg],
+      part.decorations.includes('bold') && 'font-bold',
+      part.decorations.includes('underline') && 'underline',
+      part.decorations.includes('dim') && 'text-muted',
+    );
     const content = highlight(part.content, offset, marks);
     offset += part.content.length;
     return (

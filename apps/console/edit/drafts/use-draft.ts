@@ -15,9 +15,6 @@ export interface Draft<T> {
   readonly discard: () => void;
   /** Deletes the draft after it was applied. */
   readonly done: () => void;
-  /** False until the stored draft has been looked up. */
-  readonly isReady: boolean;
-  readonly isDirty: boolean;
 }
 
 function isJsonEqual(a: unknown, b: unknown): boolean {
@@ -31,7 +28,6 @@ function isJsonEqual(a: unknown, b: unknown): boolean {
 export function useDraft<T>(key: string, base: T | undefined): Draft<T | undefined> {
   const [value, setValue] = useState<T>();
   const [restoredAtMs, setRestoredAtMs] = useState<number>();
-  const [isReady, setReady] = useState(false);
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
   const unsaved = useRef<T>(undefined);
   const baseRef = useRef(base);
@@ -55,7 +51,6 @@ export function useDraft<T>(key: string, base: T | undefined): Draft<T | undefin
       const isUseful = draft !== undefined && !isJsonEqual(draft.value, baseRef.current);
       setValue(isUseful ? draft.value : baseRef.current);
       setRestoredAtMs(isUseful ? draft.savedAtMs : undefined);
-      setReady(true);
     });
     return () => {
       isCurrent = false;
@@ -99,5 +94,5 @@ export function useDraft<T>(key: string, base: T | undefined): Draft<T | undefin
     done();
     setValue(baseRef.current);
   }, [done]);
-  return { value, set, restoredAtMs, discard, done, isReady, isDirty: isReady && !isJsonEqual(value, base) };
+  return { value, set, restoredAtMs, discard, done };
 }

@@ -185,15 +185,15 @@ export function Dock() {
         />
       )}
       {closingTab === undefined ? null : (
-        <CloseShellDialog
-          name={closingTab.name}
-          onEnd={() => {
-            close(closingTab);
-          }}
-          onClose={() => {
-            setClosingTab(undefined);
-          }}
-        />
+        <ConfirmDialog
+          title={t('dock.endTitle', { name: closingTab.name })}
+          confirm={t('dock.end')}
+          tone="danger"
+          onConfirm={() => close(closingTab)}
+          onClose={() => setClosingTab(undefined)}
+        >
+          {t('dock.endText')}
+        </ConfirmDialog>
       )}
     </section>
   );
@@ -215,27 +215,6 @@ function DockShell({ tab, isFront, onHandle, onState }: DockShellProps) {
       blocked={blocked}
       dock={{ ref: onHandle, session: tab.session, isFront, over: tab.over, onState }}
     />
-  );
-}
-
-interface CloseShellDialogProps {
-  readonly name: string;
-  readonly onEnd: () => void;
-  readonly onClose: () => void;
-}
-
-function CloseShellDialog({ name, onEnd, onClose }: CloseShellDialogProps) {
-  const t = useTranslations('terminal');
-  return (
-    <ConfirmDialog
-      title={t('dock.endTitle', { name })}
-      confirm={t('dock.end')}
-      tone="danger"
-      onConfirm={onEnd}
-      onClose={onClose}
-    >
-      {t('dock.endText')}
-    </ConfirmDialog>
   );
 }
 

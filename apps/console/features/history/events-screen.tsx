@@ -4,13 +4,12 @@ import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { EventLines } from '../../components/events/event-line.tsx';
-import { useEventHistory, type EventHistory } from '../../components/events/use-event-history.ts';
-import type { EventRow } from '../../live/rows.ts';
+import { useEventHistory } from '../../components/events/use-event-history.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
-import { Empty, NoMatch, Pending } from '../../ui/layout/states.tsx';
+import { Empty, NoMatch, QueryFrame } from '../../ui/layout/states.tsx';
 import { FilterBox } from '../../ui/lists/filter-box.tsx';
 import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
 import { Toolbar } from '../../ui/table/data-table.tsx';
@@ -82,47 +81,21 @@ export function EventsScreen() {
           <Banner tone="off">{t('fromStore')}</Banner>
         </div>
       ) : null}
-      <EventList
-        history={history}
-        shown={shown}
-        none={t(minSeverity === 'all' ? 'noEvents' : 'noneSoGrave')}
-        filter={filter}
-        onClear={() => {
-          setFilter('');
-        }}
-      />
+      <QueryFrame
+        query={{ ...history, data: events }}
+        errorTitle={t('eventsFailed')}
+        isEmpty={events?.length === 0}
+        empty={<Empty title={t(minSeverity === 'all' ? 'noEvents' : 'noneSoGrave')} />}
+      >
+        {shown.length === 0 ? (
+          <NoMatch filter={filter} onClear={() => setFilter('')} />
+        ) : (
+          <ul className="border-y border-line bg-surface py-1 sm:px-2">
+            <EventLines events={shown} />
+          </ul>
+        )}
+        <OlderEvents history={history} />
+      </QueryFrame>
     </Page>
-  );
-}
-
-interface EventListProps {
-  readonly history: EventHistory;
-  readonly shown: readonly EventRow[];
-  /** Message shown if there are no events. */
-  readonly none: string;
-  readonly filter: string;
-  readonly onClear: () => void;
-}
-
-function EventList({ history, shown, none, filter, onClear }: EventListProps) {
-  const t = useTranslations('history');
-  const { events } = history;
-  if (events === undefined) {
-    return <Pending query={history} errorTitle={t('eventsFailed')} />;
-  }
-  if (events.length === 0) {
-    return <Empty title={none} />;
-  }
-  return (
-    <>
-      {shown.length === 0 ? (
-        <NoMatch filter={filter} onClear={onClear} />
-      ) : (
-        <ul className="border-y border-line bg-surface py-1 sm:px-2">
-          <EventLines events={shown} />
-        </ul>
-      )}
-      <OlderEvents history={history} />
-    </>
   );
 }

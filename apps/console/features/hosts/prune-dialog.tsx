@@ -114,7 +114,17 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
         {groupPlan(items).map((group) => (
           <Group key={group.kind} group={group} />
         ))}
-        {namedCount === 0 ? null : <ConfirmCountField count={namedCount} value={typed} onChange={setTyped} />}
+        {namedCount === 0 ? null : (
+          <TextField
+            label={t.rich('proof', { count: namedCount, code: (chunks) => <code>{chunks}</code> })}
+            hint={t('proofHint')}
+            mono
+            inputMode="numeric"
+            className="max-w-32"
+            value={typed}
+            onChange={setTyped}
+          />
+        )}
       </div>
     </ConfirmDialog>
   );
@@ -128,27 +138,6 @@ function Outcome({ results = [] }: { readonly results: Results | undefined }) {
       {removedCount === 0 ? null : <p role="status">{t('removed', { count: removedCount })}</p>}
       <NodeFailures results={results} />
     </>
-  );
-}
-
-interface ConfirmCountFieldProps {
-  readonly count: number;
-  readonly value: string;
-  readonly onChange: (value: string) => void;
-}
-
-function ConfirmCountField({ count, value, onChange }: ConfirmCountFieldProps) {
-  const t = useTranslations('hosts');
-  return (
-    <TextField
-      label={t.rich('proof', { count, code: (chunks) => <code>{chunks}</code> })}
-      hint={t('proofHint')}
-      mono
-      inputMode="numeric"
-      className="max-w-32"
-      value={value}
-      onChange={onChange}
-    />
   );
 }
 

@@ -4,23 +4,11 @@ import { useTranslations } from 'use-intl';
 
 import type { ImageView } from '@skep/contract';
 
-type Note =
-  | { readonly is: 'onlyHere'; readonly node: string }
-  | { readonly is: 'inNoRegistry' }
-  | { readonly is: 'ambiguous'; readonly tags: string };
+const isLocalOnly = ({ tags, isInRegistry }: ImageView) => isInRegistry === false && tags.length > 0;
 
-/** Returns warnings for a tagged image that is in no registry, or whose tag refers to different images. */
-export function imageNotes({ tags, nodes, isInRegistry, ambiguousTags = [] }: ImageView): readonly Note[] {
-  const [first, ...others] = nodes;
-  const isLocal = isInRegistry === false && tags.length > 0;
-  return [
-    ...(!isLocal
-      ? []
-      : first !== undefined && others.length === 0
-        ? [{ is: 'onlyHere', node: first.node } as const]
-        : [{ is: 'inNoRegistry' } as const]),
-    ...(ambiguousTags.length === 0 ? [] : [{ is: 'ambiguous', tags: ambiguousTags.join(', ') } as const]),
-  ];
+/** Whether a tagged image is in no registry, or one of its tags refers to different images. */
+export function hasImageNote(image: ImageView): boolean {
+  return isLocalOnly(image) || (image.ambiguousTags ?? []).length > 0;
 }
 
 interface ImageNoteProps {
@@ -31,15 +19,12 @@ interface ImageNoteProps {
 
 export function ImageNote({ image, isExpanded = false }: ImageNoteProps) {
   const t = useTranslations('images');
-  const text = imageNotes(image)
-    .map((note) =>
-      note.is === 'onlyHere'
-        ? t('onlyHere', { node: note.node })
-        : note.is === 'ambiguous'
-          ? t('ambiguous', { tags: note.tags })
-          : t('inNoRegistry'),
-    )
-    .join(' ');
+  const { nodes, ambiguousTags = [] } = image;
+  const node = nodes.length === 1 ? nodes[0]?.node : undefined;
+  const text = [
+    ...(isLocalOnly(image) ? [node === undefined ? t('inNoRegistry') : t('onlyHere', { node })] : []),
+    ...(ambiguousTags.length > 0 ? [t('ambiguous', { tags: ambiguousTags.join(', ') })] : []),
+  ].join(' ');
   return (
     <span className="flex gap-1.5 text-muted">
       <span aria-hidden="true">└</span>

@@ -21,7 +21,7 @@ import { HostUsers } from '../hosts/host-users.tsx';
 import { PruneButton } from '../hosts/prune-button.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { ImageNodes } from './image-nodes.tsx';
-import { ImageNote, imageNotes } from './image-note.tsx';
+import { hasImageNote, ImageNote } from './image-note.tsx';
 import { imageTitle, shortImageId } from './image-title.ts';
 import type { ImageSource } from './pull-dialog.tsx';
 
@@ -134,7 +134,7 @@ export function ImagesScreen() {
           rowKey={({ id }) => id}
           initialSort="name"
           actions={rowActions}
-          note={(image) => (imageNotes(image).length === 0 ? null : <ImageNote image={image} />)}
+          note={(image) => (hasImageNote(image) ? <ImageNote image={image} /> : null)}
           card={(image) => (
             <RowCard actions={rowActions(image)}>
               <p className="mono font-medium break-all">{imageTitle(image)}</p>
@@ -147,11 +147,11 @@ export function ImagesScreen() {
               <p className="text-xs">
                 <HostUsers users={usersOf(image)} unused={t('unused')} />
               </p>
-              {imageNotes(image).length === 0 ? null : (
+              {hasImageNote(image) ? (
                 <p className="text-xs">
                   <ImageNote image={image} isExpanded />
                 </p>
-              )}
+              ) : null}
             </RowCard>
           )}
         />

@@ -5,6 +5,7 @@ import { useTranslations } from 'use-intl';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
+import { toggleSelection } from '../../ui/table/selection.ts';
 
 interface NodePickerProps {
   readonly nodes: readonly NodeRow[];
@@ -32,15 +33,7 @@ export function NodePicker({ nodes, selected, onChange }: NodePickerProps) {
             key={node.id}
             label={nodeName(node)}
             checked={selected.has(node.id)}
-            onChange={(isSelected) => {
-              const next = new Set(selected);
-              if (isSelected) {
-                next.add(node.id);
-              } else {
-                next.delete(node.id);
-              }
-              onChange(next);
-            }}
+            onChange={() => onChange(toggleSelection(selected, node.id))}
           />
         ))}
       </div>

@@ -189,7 +189,7 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
           <div className="flex items-center gap-2">
             <div className="min-w-0 flex-1">
               <p className="flex flex-wrap items-baseline gap-x-3 text-base">
-                <MemberName member={member} />
+                <NodeLink name={member.name} id={member.nodeId} />
                 <StateBadge state={memberState(member, raft)} />
               </p>
               <p className="text-xs text-muted">
@@ -204,10 +204,6 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
       {removal.dialog}
     </>
   );
-}
-
-function MemberName({ member }: { readonly member: Member }) {
-  return <NodeLink name={member.name} id={member.nodeId} />;
 }
 
 function MemberRole({ member }: { readonly member: Member }) {
@@ -244,7 +240,7 @@ function useColumns(raft: RaftView): readonly Column<Member>[] {
       {
         key: 'name',
         header: c('name'),
-        cell: (member) => <MemberName member={member} />,
+        cell: (member) => <NodeLink name={member.name} id={member.nodeId} />,
         sort: ({ name }) => name,
       },
       {

@@ -1,7 +1,7 @@
 'use client';
 
 import { ArrowDown, ArrowUp, Crown, Ellipsis, PauseCircle, PlayCircle, Trash2, Waves } from 'lucide-react';
-import { Suspense, createContext, lazy, useContext, useMemo, useState, type ReactNode } from 'react';
+import { createContext, lazy, Suspense, useCallback, useContext, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { nodeName, type NodeRow } from '../../live/rows.ts';
@@ -21,12 +21,7 @@ const OpenDialogContext = createContext<(verb: NodeAction, node: NodeRow) => voi
 
 export function NodeActions({ children }: { readonly children: ReactNode }) {
   const [dialog, setDialog] = useState<OpenDialog>();
-  const openDialog = useMemo(
-    () => (verb: NodeAction, node: NodeRow) => {
-      setDialog({ verb, node });
-    },
-    [],
-  );
+  const openDialog = useCallback((verb: NodeAction, node: NodeRow) => setDialog({ verb, node }), []);
   return (
     <OpenDialogContext value={openDialog}>
       {children}

@@ -1,7 +1,8 @@
 'use client';
 
-import { useEffect, useMemo, useState } from 'react';
+import { useMemo } from 'react';
 
+import { useQuery } from '../../api/use-request.ts';
 import { draftKeyPrefix, parseDraftKey } from '../../edit/drafts/draft-keys.ts';
 import { draftKeys } from '../../edit/drafts/draft-store.ts';
 import { useRows } from '../../live/live.tsx';
@@ -22,23 +23,10 @@ export function useDrafts(): readonly OpenDraft[] {
   const cluster = useRows('cluster')[0]?.id;
   const services = useRows('services');
   const owner = cluster === undefined ? undefined : draftKeyPrefix(cluster, me);
-  const [keys, setKeys] = useState<readonly string[]>([]);
-  useEffect(() => {
-    let isCurrent = true;
-    if (owner !== undefined) {
-      void draftKeys(owner).then((found) => {
-        if (isCurrent) {
-          setKeys(found);
-        }
-      });
-    }
-    return () => {
-      isCurrent = false;
-    };
-  }, [owner]);
+  const { data: keys } = useQuery(owner, () => draftKeys(owner ?? ''));
   return useMemo(
     () =>
-      keys.flatMap((key): OpenDraft[] => {
+      (keys ?? []).flatMap((key): OpenDraft[] => {
         const target = owner === undefined ? undefined : parseDraftKey(owner, key);
         switch (target?.kind) {
           case 'deploy':

@@ -14,6 +14,7 @@ import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
+import { toggleSelection } from '../../ui/table/selection.ts';
 import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
 import { CloseRotation, RotationSteps, useRotation, type RotationOptions } from './rotation-steps.tsx';
 import { allUsers, planRotation, type PayloadKind, type VersionedPayload } from './versions.ts';
@@ -112,17 +113,7 @@ function RotateForm({ kind, line, onClose, currentData, error }: RotateFormProps
               key={id}
               label={spec.name}
               checked={!excluded.has(id)}
-              onChange={(isSelected) => {
-                setExcluded((old) => {
-                  const next = new Set(old);
-                  if (isSelected) {
-                    next.delete(id);
-                  } else {
-                    next.add(id);
-                  }
-                  return next;
-                });
-              }}
+              onChange={() => setExcluded(toggleSelection(excluded, id))}
             />
           ))}
         </fieldset>

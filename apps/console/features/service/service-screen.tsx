@@ -12,7 +12,7 @@ import {
   Trash2,
 } from 'lucide-react';
 import { useRouter, useSearchParams } from 'next/navigation';
-import { Suspense, lazy, useEffect, useMemo, useRef } from 'react';
+import { lazy, Suspense, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
@@ -121,10 +121,6 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
   const openShell = useServiceShell();
   const router = useRouter();
   const { freshness } = useConnection();
-  const tabRef = useRef(tab);
-  useEffect(() => {
-    tabRef.current = tab;
-  });
   useShortcuts({
     s: () => openDialog('scale', service),
     '+': () => openDialog('scale', service),

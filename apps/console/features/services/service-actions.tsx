@@ -1,6 +1,6 @@
 'use client';
 
-import { Suspense, createContext, lazy, useContext, useMemo, useState, type ReactNode } from 'react';
+import { createContext, lazy, Suspense, useCallback, useContext, useState, type ReactNode } from 'react';
 
 import type { ServiceRow } from '../../live/rows.ts';
 import type { ServiceAction } from './service-dialogs.tsx';
@@ -23,10 +23,8 @@ export function useServiceDialog(): (verb: ServiceAction, service: ServiceRow) =
 
 export function ServiceActions({ children }: { readonly children: ReactNode }) {
   const [dialog, setDialog] = useState<OpenDialog>();
-  const openDialog = useMemo(
-    () => (verb: ServiceAction, service: ServiceRow) => {
-      setDialog({ verb, service });
-    },
+  const openDialog = useCallback(
+    (verb: ServiceAction, service: ServiceRow) => setDialog({ verb, service }),
     [],
   );
   return (

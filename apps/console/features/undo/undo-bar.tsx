@@ -11,7 +11,7 @@ import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { inverseOf, type AppliedChange, type Inverse } from './inverse.ts';
+import { inverseOf, type Inverse } from './inverse.ts';
 import { currentOffer, offerUndo, subscribeOffers, type UndoOffer } from './offer.ts';
 
 /** How long the offer stays visible. Hover and focus pause the timer. */
@@ -130,19 +130,16 @@ function UndoToast({ offer }: { readonly offer: UndoOffer }) {
 
 function useDescribeChange(): (offer: UndoOffer) => string {
   const t = useTranslations('undo');
-  const texts: {
-    readonly [K in AppliedChange['kind']]: (
-      change: Extract<AppliedChange, { readonly kind: K }>,
-      name: string,
-    ) => string;
-  } = {
-    scale: ({ before, after }, name) => t('scaled', { name, before, after }),
-    availability: ({ after }, name) => t(`availability.${after}`, { name }),
-    labels: (_done, name) => t('labels', { name }),
-    rollout: ({ verb }, name) => t(`rollout.${verb}`, { name }),
-  };
   return ({ change, name }) => {
-    const text = texts[change.kind] as (change: AppliedChange, name: string) => string;
-    return text(change, name);
+    switch (change.kind) {
+      case 'scale':
+        return t('scaled', { name, before: change.before, after: change.after });
+      case 'availability':
+        return t(`availability.${change.after}`, { name });
+      case 'labels':
+        return t('labels', { name });
+      case 'rollout':
+        return t(`rollout.${change.verb}`, { name });
+    }
   };
 }

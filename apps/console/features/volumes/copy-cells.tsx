@@ -28,7 +28,7 @@ export function CopyNode({ copy: { node, nodeId, placement } }: CellProps) {
 /** Lists the services that are bound to a copy, and the other containers that mount it. */
 export function CopyUsers({
   copy: { host, placement, nodeId },
-  isExpanded: isExpanded = false,
+  isExpanded = false,
 }: CellProps & { readonly isExpanded?: boolean }) {
   const t = useTranslations('storage');
   const services = new Map(placement?.users.map(({ service, serviceId }) => [service, serviceId]));

@@ -60,15 +60,9 @@ export function SlotBar({ slots, label, size = 'small', className }: SlotBarProp
   );
 }
 
-export function Logo({ size = 20, worst }: { readonly size?: number; readonly worst?: Family }) {
+export function Logo({ size }: { readonly size: number }) {
   return (
-    <svg
-      aria-hidden="true"
-      viewBox="0 0 20 20"
-      width={size}
-      height={size}
-      className={worst === undefined || worst === 'ok' ? 'text-accent' : undefined}
-    >
+    <svg aria-hidden="true" viewBox="0 0 20 20" width={size} height={size} className="text-accent">
       <g fill="currentColor">
         <rect x="7" y="1.5" width="6" height="3" rx="0.9" />
         <rect x="4" y="5.75" width="5.5" height="3" rx="0.9" />

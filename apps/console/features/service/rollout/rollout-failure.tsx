@@ -35,19 +35,6 @@ function FirstFailure({ failure: { first }, culprit }: FirstFailureProps) {
   );
 }
 
-/** Describes the failure threshold and the failure action. */
-function FailurePolicy({ report: { allowed, onFailure } }: { readonly report: RolloutReport }) {
-  const t = useTranslations('service');
-  switch (onFailure) {
-    case 'pause':
-      return t('rolloutAllowed.pause', { allowed });
-    case 'rollback':
-      return t('rolloutAllowed.rollback', { allowed });
-    case 'continue':
-      return t('rolloutAllowed.continue');
-  }
-}
-
 interface RolloutNoteProps {
   readonly report: RolloutReport;
   readonly culprit: ServiceSummary['culprit'];
@@ -55,11 +42,11 @@ interface RolloutNoteProps {
 
 export function RolloutFailureBanner({ report, culprit }: RolloutNoteProps) {
   const t = useTranslations('service');
-  const { failure } = report;
+  const { failure, onFailure, allowed } = report;
   return failure === undefined ? null : (
     <Banner tone="bad">
       <p className="font-semibold">
-        {t('rolloutFailed', { count: failure.count })} <FailurePolicy report={report} />
+        {t('rolloutFailed', { count: failure.count })} {t(`rolloutAllowed.${onFailure}`, { allowed })}
       </p>
       <FirstFailure failure={failure} culprit={culprit} />
     </Banner>

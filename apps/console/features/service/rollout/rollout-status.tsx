@@ -16,21 +16,17 @@ function useWaitText(): (wait: RolloutWait) => string {
   return (wait) => {
     switch (wait.kind) {
       case 'starting':
-        return t('starting', { count: wait.count });
       case 'stopping':
-        return t('stopping', { count: wait.count });
+        return t(wait.kind, { count: wait.count });
       case 'watching':
-        return t('watching', { left: duration(ceilToSeconds(wait.leftMs)) });
       case 'delay':
-        return t('delay', { left: duration(ceilToSeconds(wait.leftMs)) });
+        return t(wait.kind, { left: duration(ceilToSeconds(wait.leftMs)) });
       case 'dependency':
-        return t('dependency', { service: wait.service });
       case 'blocked':
-        return t('blocked', { service: wait.service });
+        return t(wait.kind, { service: wait.service });
       case 'next':
-        return t('next');
       case 'finishing':
-        return t('finishing');
+        return t(wait.kind);
       case 'paused':
         return wait.by === undefined ? t('paused') : t('pausedBy', { by: wait.by });
     }
