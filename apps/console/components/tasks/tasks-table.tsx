@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 import type { TaskUsage } from '@skep/contract';
 import { isEnded, type ViewState } from '@skep/reasons';
 
-import type { Usage } from '../../api/use-usage.ts';
-import { useNodeOf } from '../../live/live.tsx';
+import { useTaskUsage, type Usage } from '../../api/use-usage.ts';
+import { useNodeOf, useTasksOf } from '../../live/live.tsx';
 import { nodeName, shellName, taskName, type NodeRow, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -201,4 +201,15 @@ function useColumns(usage: Usage<TaskUsage>): readonly Column<Row>[] {
     ],
     [t, usage],
   );
+}
+
+interface TasksTabProps {
+  readonly by: 'service' | 'node';
+  readonly id: string;
+  readonly label: string;
+}
+
+/** Shows the tasks of one service or node. */
+export function TasksTab({ by, id, label }: TasksTabProps) {
+  return <TasksTable tasks={useTasksOf(by, id)} usage={useTaskUsage(by, id)} label={label} />;
 }

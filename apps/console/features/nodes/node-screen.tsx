@@ -25,8 +25,12 @@ import { NodeActions, NodeMenu, NodeActionButton, RoleName } from './node-action
 import { NodeLabels } from './node-labels.tsx';
 import { NodeUsageGauges } from './node-usage-gauges.tsx';
 
-const NodeTasks = lazy(() => import('./node-tasks.tsx').then((module) => ({ default: module.NodeTasks })));
-const NodeEvents = lazy(() => import('./node-events.tsx').then((module) => ({ default: module.NodeEvents })));
+const TasksTab = lazy(() =>
+  import('../../components/tasks/tasks-table.tsx').then((module) => ({ default: module.TasksTab })),
+);
+const EventsTab = lazy(() =>
+  import('../history/events-tab.tsx').then((module) => ({ default: module.EventsTab })),
+);
 const NodeVolumes = lazy(() =>
   import('../volumes/node-volumes.tsx').then((module) => ({ default: module.NodeVolumes })),
 );
@@ -130,7 +134,7 @@ function NodePage({ node, isGone, tab }: NodePageProps) {
       ) : null}
       {tab === 'tasks' ? (
         <Suspense fallback={<Loading />}>
-          <NodeTasks node={node} />
+          <TasksTab by="node" id={node.id} label={t('tabs.tasks')} />
         </Suspense>
       ) : null}
       {tab === 'metrics' ? (
@@ -142,7 +146,7 @@ function NodePage({ node, isGone, tab }: NodePageProps) {
       ) : null}
       {tab === 'events' ? (
         <Suspense fallback={<Loading />}>
-          <NodeEvents node={node} />
+          <EventsTab of={{ node: node.id }} empty={t('noEvents')} />
         </Suspense>
       ) : null}
       {tab === 'overview' ? <Overview node={node} /> : null}

@@ -1,18 +1,9 @@
 'use client';
 
-import {
-  Ellipsis,
-  FilePen,
-  History,
-  ImageUp,
-  ListOrdered,
-  RefreshCw,
-  RotateCw,
-  Scaling,
-  Trash2,
-} from 'lucide-react';
+import clsx from 'clsx';
+import { Ellipsis, ImageUp, ListOrdered, Scaling } from 'lucide-react';
 import { useRouter, useSearchParams } from 'next/navigation';
-import { lazy, Suspense, useMemo } from 'react';
+import { lazy, Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
@@ -29,9 +20,8 @@ import { Page, PageFill, Tabs } from '../../ui/layout/page.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { ServiceActions, useServiceDialog } from '../services/service-actions.tsx';
+import { ServiceActions, useServiceDialog, useServiceEntries } from '../services/service-actions.tsx';
 import { useServiceShell } from '../services/service-shell.ts';
-import { useBlocked } from '../session/blocked.ts';
 import { ServiceOverview } from './service-overview.tsx';
 
 const LogViewer = lazy(() =>
@@ -40,11 +30,11 @@ const LogViewer = lazy(() =>
 const ServiceConfig = lazy(() =>
   import('./service-config.tsx').then((module) => ({ default: module.ServiceConfig })),
 );
-const ServiceEvents = lazy(() =>
-  import('./service-events.tsx').then((module) => ({ default: module.ServiceEvents })),
+const EventsTab = lazy(() =>
+  import('../history/events-tab.tsx').then((module) => ({ default: module.EventsTab })),
 );
-const ServiceTasks = lazy(() =>
-  import('./service-tasks.tsx').then((module) => ({ default: module.ServiceTasks })),
+const TasksTab = lazy(() =>
+  import('../../components/tasks/tasks-table.tsx').then((module) => ({ default: module.TasksTab })),
 );
 const ServiceVersions = lazy(() =>
   import('./service-versions.tsx').then((module) => ({ default: module.ServiceVersions })),
@@ -60,6 +50,9 @@ const UsageCharts = lazy(() =>
 const TABS = ['overview', 'tasks', 'logs', 'metrics', 'versions', 'config', 'yaml', 'events'] as const;
 type TabKey = (typeof TABS)[number];
 
+/** Task events carry their service's name. A stack or node can have the same name, so filter by kind. */
+const EVENT_KINDS = ['service', 'task'];
+
 export function ServiceScreen() {
   return (
     <ServiceActions>
@@ -68,27 +61,14 @@ export function ServiceScreen() {
   );
 }
 
-/** Looks up a service by name or id. It keeps the last known state if the service is removed. */
-function useNamedService(name: string): {
-  readonly service: ServiceRow | undefined;
-  readonly isGone: boolean;
-} {
-  const services = useRows('services');
-  const found = useMemo(
-    () => services.find((service) => service.spec.name === name || service.id === name),
-    [services, name],
-  );
-  const service = useLastKnown(found, name);
-  return { service, isGone: found === undefined && service !== undefined };
-}
-
 function ServiceLookup() {
   const t = useTranslations('service');
   const search = useSearchParams();
   const name = search.get('name') ?? '';
   const tab = TABS.find((key) => key === search.get('tab')) ?? 'overview';
   const isLoaded = useIsLoaded();
-  const { service, isGone } = useNamedService(name);
+  const found = useRows('services').find(({ id, spec }) => spec.name === name || id === name);
+  const service = useLastKnown(found, name);
   const summary = useSummary(service);
   const s = useTranslations('services');
   const crumbs = [{ label: s('title'), href: routes.services() }];
@@ -103,7 +83,7 @@ function ServiceLookup() {
       />
     );
   }
-  return <ServicePage service={service} summary={summary} tab={tab} isGone={isGone} />;
+  return <ServicePage service={service} summary={summary} tab={tab} isGone={found === undefined} />;
 }
 
 interface ServicePageProps {
@@ -121,6 +101,11 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
   const openShell = useServiceShell();
   const router = useRouter();
   const { freshness } = useConnection();
+  const tabs = TABS.map((key) => ({
+    key,
+    label: t(`tabs.${key}`),
+    href: routes.service({ name, tab: key === 'overview' ? '' : key }),
+  }));
   useShortcuts({
     s: () => openDialog('scale', service),
     '+': () => openDialog('scale', service),
@@ -130,23 +115,12 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
     e: () => router.push(routes.deploy({ service: name })),
     x: () => openShell(summary),
     ...Object.fromEntries(
-      TABS.map((key, index) => [
+      tabs.map(({ href }, index) => [
         String(index + 1),
-        () => {
-          document
-            .querySelector<HTMLAnchorElement>(
-              `a[href="${routes.service({ name, tab: key === 'overview' ? '' : key })}"]`,
-            )
-            ?.click();
-        },
+        () => document.querySelector<HTMLAnchorElement>(`a[href="${href}"]`)?.click(),
       ]),
     ),
   });
-  const tabs = TABS.map((key) => ({
-    key,
-    label: t(`tabs.${key}`),
-    href: routes.service({ name, tab: key === 'overview' ? '' : key }),
-  }));
   return (
     <Page
       title={name}
@@ -169,15 +143,11 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
         </div>
       ) : null}
       <div
-        className={
-          isGone || freshness === 'offline'
-            ? 'flex min-h-0 flex-1 flex-col opacity-70'
-            : 'flex min-h-0 flex-1 flex-col'
-        }
+        className={clsx('flex min-h-0 flex-1 flex-col', (isGone || freshness === 'offline') && 'opacity-70')}
       >
         <Suspense fallback={<Loading />}>
           {tab === 'overview' ? <ServiceOverview service={service} summary={summary} /> : null}
-          {tab === 'tasks' ? <ServiceTasks service={service} /> : null}
+          {tab === 'tasks' ? <TasksTab by="service" id={service.id} label={t('tabs.tasks')} /> : null}
           {tab === 'logs' ? (
             <PageFill>
               <LogViewer select={{ services: [service.id], previous: true }} name={name} />
@@ -191,7 +161,9 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
           {tab === 'versions' ? <ServiceVersions key={service.id} service={service} /> : null}
           {tab === 'config' ? <ServiceConfig service={service} /> : null}
           {tab === 'yaml' ? <ServiceYaml key={service.id} service={service} /> : null}
-          {tab === 'events' ? <ServiceEvents name={name} /> : null}
+          {tab === 'events' ? (
+            <EventsTab of={{ target: name, kind: EVENT_KINDS }} empty={t('noEvents')} />
+          ) : null}
         </Suspense>
       </div>
     </Page>
@@ -201,97 +173,37 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
 function HeaderActions({ service }: { readonly service: ServiceRow }) {
   const s = useTranslations('services');
   const router = useRouter();
-  const openDialog = useServiceDialog();
-  const operate = useBlocked('service.operate');
-  const write = useBlocked('service.write');
-  const isScalable = service.spec.mode.type === 'replicated';
-  const hasVersions = service.previousSpec !== undefined;
+  const { image, scale, edit, pull, restart, rollback, remove } = useServiceEntries(service);
+  const { name } = service.spec;
+  const versions = {
+    key: 'versions',
+    label: s('versions'),
+    icon: <ListOrdered size={14} />,
+    onSelect: () => router.push(routes.service({ name, tab: 'versions' })),
+  };
   return (
     <>
       <Button
         icon={<ImageUp size={14} strokeWidth={1.75} />}
-        blocked={write}
-        onClick={() => {
-          openDialog('image', service);
-        }}
+        blocked={image.blocked}
+        onClick={image.onSelect}
       >
-        {s('imageNew')}
+        {image.label}
       </Button>
       <Button
         icon={<Scaling size={14} strokeWidth={1.75} />}
-        blocked={isScalable ? operate : s('scaleNot')}
-        onClick={() => {
-          openDialog('scale', service);
-        }}
+        blocked={scale.blocked}
+        onClick={scale.onSelect}
       >
-        {s('scale')}
+        {scale.label}
       </Button>
       <Menu
         trigger={
-          <IconButton label={s('actionsOf', { name: service.spec.name })} tone="plain">
+          <IconButton label={s('actionsOf', { name })} tone="plain">
             <Ellipsis size={16} />
           </IconButton>
         }
-        entries={[
-          {
-            key: 'edit',
-            label: s('edit'),
-            shortcut: 'e',
-            icon: <FilePen size={14} />,
-            blocked: write,
-            onSelect: () => {
-              router.push(routes.deploy({ service: service.spec.name }));
-            },
-          },
-          {
-            key: 'pull',
-            label: s('pull'),
-            icon: <RefreshCw size={14} />,
-            blocked: write,
-            onSelect: () => {
-              openDialog('pull', service);
-            },
-          },
-          {
-            key: 'restart',
-            label: s('restart'),
-            shortcut: 'r',
-            icon: <RotateCw size={14} />,
-            blocked: operate,
-            onSelect: () => {
-              openDialog('restart', service);
-            },
-          },
-          {
-            key: 'rollback',
-            label: s('rollback'),
-            shortcut: 'b',
-            icon: <History size={14} />,
-            blocked: hasVersions ? operate : s('rollbackNone'),
-            onSelect: () => {
-              openDialog('rollback', service);
-            },
-          },
-          {
-            key: 'versions',
-            label: s('versions'),
-            icon: <ListOrdered size={14} />,
-            onSelect: () => {
-              router.push(routes.service({ name: service.spec.name, tab: 'versions' }));
-            },
-          },
-          'line',
-          {
-            key: 'remove',
-            label: s('remove'),
-            tone: 'danger',
-            icon: <Trash2 size={14} />,
-            blocked: write,
-            onSelect: () => {
-              openDialog('remove', service);
-            },
-          },
-        ]}
+        entries={[edit, pull, restart, rollback, versions, 'line', remove]}
       />
     </>
   );

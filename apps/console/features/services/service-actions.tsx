@@ -1,8 +1,23 @@
 'use client';
 
+import {
+  FilePen,
+  History,
+  ImageUp,
+  RefreshCw,
+  RotateCw,
+  Scaling,
+  Trash2,
+  type LucideIcon,
+} from 'lucide-react';
+import { useRouter } from 'next/navigation';
 import { createContext, lazy, Suspense, useCallback, useContext, useState, type ReactNode } from 'react';
+import { useTranslations } from 'use-intl';
 
 import type { ServiceRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
+import type { MenuEntry } from '../../ui/popups/menu-list.tsx';
+import { useBlocked } from '../session/blocked.ts';
 import type { ServiceAction } from './service-dialogs.tsx';
 
 const ServiceDialog = lazy(() =>
@@ -42,4 +57,33 @@ export function ServiceActions({ children }: { readonly children: ReactNode }) {
       )}
     </OpenDialogContext>
   );
+}
+
+/** Returns the menu entries that a service's row and its page have in common. */
+export function useServiceEntries(service: ServiceRow): Readonly<Record<ServiceAction | 'edit', MenuEntry>> {
+  const t = useTranslations('services');
+  const router = useRouter();
+  const openDialog = useServiceDialog();
+  const operate = useBlocked('service.operate');
+  const write = useBlocked('service.write');
+  const { spec, previousSpec } = service;
+  const scaleBlocked = spec.mode.type === 'replicated' ? operate : t('scaleNot');
+  const rollbackBlocked = previousSpec === undefined ? t('rollbackNone') : operate;
+  const entry = (key: ServiceAction | 'edit', Icon: LucideIcon, blocked: string | undefined) => ({
+    key,
+    label: t(key === 'image' ? 'imageNew' : key),
+    icon: <Icon size={14} />,
+    blocked,
+    onSelect: () =>
+      key === 'edit' ? router.push(routes.deploy({ service: spec.name })) : openDialog(key, service),
+  });
+  return {
+    scale: { ...entry('scale', Scaling, scaleBlocked), shortcut: 's' },
+    image: entry('image', ImageUp, write),
+    pull: entry('pull', RefreshCw, write),
+    edit: { ...entry('edit', FilePen, write), shortcut: 'e' },
+    restart: { ...entry('restart', RotateCw, operate), shortcut: 'r' },
+    rollback: { ...entry('rollback', History, rollbackBlocked), shortcut: 'b' },
+    remove: { ...entry('remove', Trash2, write), tone: 'danger' },
+  };
 }

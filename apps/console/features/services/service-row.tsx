@@ -1,17 +1,6 @@
 'use client';
 
-import {
-  Ellipsis,
-  FilePen,
-  History,
-  ImageUp,
-  RefreshCw,
-  RotateCw,
-  Scaling,
-  SquareTerminal,
-  Terminal,
-  Trash2,
-} from 'lucide-react';
+import { Ellipsis, SquareTerminal, Terminal } from 'lucide-react';
 import { useRouter } from 'next/navigation';
 import { Suspense, lazy, memo } from 'react';
 import { useTranslations } from 'use-intl';
@@ -29,7 +18,7 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useScaleNotices } from './scale/scale-context.tsx';
 import { TasksStepper } from './scale/scale-stepper.tsx';
-import { useServiceDialog } from './service-actions.tsx';
+import { useServiceEntries } from './service-actions.tsx';
 import { runningTask, useServiceShell } from './service-shell.ts';
 
 const ScaleNote = lazy(() => import('./scale-note.tsx').then((module) => ({ default: module.ScaleNote })));
@@ -38,14 +27,11 @@ export const RowActions = memo(function RowActions({ row }: { readonly row: Summ
   const t = useTranslations('services');
   const tasks = useTranslations('tasks');
   const router = useRouter();
-  const openDialog = useServiceDialog();
   const openShell = useServiceShell();
-  const operate = useBlocked('service.operate');
-  const write = useBlocked('service.write');
   const exec = useBlocked('task.exec');
   const { service, summary } = row;
   const { name } = service.spec;
-  const isScalable = service.spec.mode.type === 'replicated';
+  const { scale, image, pull, edit, restart, rollback, remove } = useServiceEntries(service);
   return (
     <>
       <span className="hidden items-center opacity-0 group-focus-within:opacity-100 group-hover:opacity-100 group-focus:opacity-100 md:inline-flex">
@@ -79,61 +65,14 @@ export const RowActions = memo(function RowActions({ row }: { readonly row: Summ
             blocked: runningTask(summary) === undefined ? tasks('shellNot') : exec,
             onSelect: () => openShell(summary),
           },
-          {
-            key: 'scale',
-            label: t('scale'),
-            shortcut: 's',
-            icon: <Scaling size={14} />,
-            blocked: isScalable ? operate : t('scaleNot'),
-            onSelect: () => openDialog('scale', service),
-          },
-          {
-            key: 'image',
-            label: t('imageNew'),
-            icon: <ImageUp size={14} />,
-            blocked: write,
-            onSelect: () => openDialog('image', service),
-          },
-          {
-            key: 'pull',
-            label: t('pull'),
-            icon: <RefreshCw size={14} />,
-            blocked: write,
-            onSelect: () => openDialog('pull', service),
-          },
-          {
-            key: 'edit',
-            label: t('edit'),
-            shortcut: 'e',
-            icon: <FilePen size={14} />,
-            blocked: write,
-            onSelect: () => router.push(routes.deploy({ service: name })),
-          },
-          {
-            key: 'restart',
-            label: t('restart'),
-            shortcut: 'r',
-            icon: <RotateCw size={14} />,
-            blocked: operate,
-            onSelect: () => openDialog('restart', service),
-          },
-          {
-            key: 'rollback',
-            label: t('rollback'),
-            shortcut: 'b',
-            icon: <History size={14} />,
-            blocked: service.previousSpec === undefined ? t('rollbackNone') : operate,
-            onSelect: () => openDialog('rollback', service),
-          },
+          scale,
+          image,
+          pull,
+          edit,
+          restart,
+          rollback,
           'line',
-          {
-            key: 'remove',
-            label: t('remove'),
-            tone: 'danger',
-            icon: <Trash2 size={14} />,
-            blocked: write,
-            onSelect: () => openDialog('remove', service),
-          },
+          remove,
         ]}
       />
     </>
