@@ -39,8 +39,7 @@ export function CreateToken({ onClose }: { readonly onClose: () => void }) {
     const caCommand = saveCaCommand(window.location.origin, cluster?.ca.certificatePem);
     return (
       <Dialog
-        open
-        onOpenChange={onClose}
+        onClose={onClose}
         isModal
         title={t('createdTitle', { name })}
         footer={

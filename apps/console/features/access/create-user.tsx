@@ -45,8 +45,7 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
   if (link !== undefined) {
     return (
       <Dialog
-        open
-        onOpenChange={onClose}
+        onClose={onClose}
         isModal
         title={t('linkTitle', { name })}
         footer={

@@ -78,8 +78,7 @@ function PasswordDialog({ user, onClose }: Props) {
   });
   return (
     <Dialog
-      open
-      onOpenChange={onClose}
+      onClose={onClose}
       title={t('passwordTitle', { name: user.name })}
       isModal={link !== undefined}
       footer={

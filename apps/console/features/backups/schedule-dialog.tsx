@@ -7,11 +7,10 @@ import type { BackupScheduleView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox, Field, Select, TextArea, TextField } from '../../ui/controls/field.tsx';
 import { Form } from '../../ui/controls/form.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import {
   RETENTION_RULES,
@@ -37,7 +36,6 @@ interface SectionProps {
 /** Dialog that edits the backup schedule: destination, frequency, contents, retention and passphrase. */
 export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogProps) {
   const t = useTranslations('backups');
-  const c = useTranslations('common');
   const [form, setForm] = useState(() => formOf(schedule, Intl.DateTimeFormat().resolvedOptions().timeZone));
   const [isTouched, setTouched] = useState(false);
   const change = (part: Partial<ScheduleForm>) => {
@@ -50,27 +48,16 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
   });
   const missing = firstMissingField(form, schedule !== undefined);
   return (
-    <Dialog
-      open
+    <ConfirmDialog
       width="wide"
-      onOpenChange={onClose}
+      onClose={onClose}
       isModal={isTouched}
       title={schedule === undefined ? t('setSchedule') : t('changeSchedule')}
       description={t('scheduleText')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button
-            tone="primary"
-            type="submit"
-            form="schedule"
-            busy={action.isBusy}
-            blocked={missing === undefined ? undefined : t(`missing.${missing}`)}
-          >
-            {action.isBusy ? t('trying') : t('save')}
-          </Button>
-        </>
-      }
+      confirm={action.isBusy ? t('trying') : t('save')}
+      blocked={missing === undefined ? undefined : t(`missing.${missing}`)}
+      busy={action.isBusy}
+      onConfirm={{ form: 'schedule' }}
     >
       <Form
         id="schedule"
@@ -104,7 +91,7 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
         />
         <InlineProblem error={action.error} />
       </Form>
-    </Dialog>
+    </ConfirmDialog>
   );
 }
 

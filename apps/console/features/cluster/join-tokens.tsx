@@ -29,8 +29,7 @@ export function JoinTokens({ onClose }: { readonly onClose: () => void }) {
   });
   return (
     <Dialog
-      open
-      onOpenChange={onClose}
+      onClose={onClose}
       width="wide"
       title={t('tokens')}
       description={t('tokensRotate')}

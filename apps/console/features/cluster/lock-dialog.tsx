@@ -80,8 +80,7 @@ function KeyDialog({
   const isConfirmed = mode === 'show' || proof.trim() === key.slice(-PROOF_LENGTH);
   return (
     <Dialog
-      open
-      onOpenChange={onClose}
+      onClose={onClose}
       isModal
       title={t('key')}
       footer={

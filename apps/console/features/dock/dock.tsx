@@ -230,8 +230,7 @@ function TabLimitDialog({ name, onClose }: TabLimitDialogProps) {
   const c = useTranslations('common');
   return (
     <Dialog
-      open
-      onOpenChange={onClose}
+      onClose={onClose}
       title={t('dock.fullTitle', { count: TABS_MAX })}
       footer={
         <Button tone="primary" onClick={onClose}>

@@ -7,7 +7,7 @@ import type { Plan, ServiceRevisionView } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
 
 import { call } from '../../api/call.ts';
-import { useMutation, useQuery } from '../../api/use-request.ts';
+import { useMutation, useQuery, type Mutation } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { diffPatch } from '../../edit/changes/patch.ts';
 import { revertChange, type Change } from '../../edit/changes/revert.ts';
@@ -130,20 +130,7 @@ function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
         ? p('planning')
         : undefined;
   return (
-    <RevertFrame
-      name={name}
-      onClose={onClose}
-      apply={
-        <Button
-          tone="primary"
-          busy={action.isBusy}
-          blocked={blocked ?? reason}
-          onClick={() => void action.run()}
-        >
-          {t('revert')}
-        </Button>
-      }
-    >
+    <RevertFrame name={name} onClose={onClose} action={action} blocked={blocked ?? reason}>
       {isEmpty ? <p>{t('revertNothing')}</p> : null}
       {kept.length === 0 ? null : <p>{t('revertKept', { fields: kept.join(', ') })}</p>}
       {isEmpty || plan.data === undefined ? null : <PlanPanel plan={plan.data} />}
@@ -177,16 +164,8 @@ function NodeRevert({ id, before, after, name, onClose }: PartProps<'node'>) {
     <RevertFrame
       name={displayName}
       onClose={onClose}
-      apply={
-        <Button
-          tone="primary"
-          busy={action.isBusy}
-          blocked={blocked ?? (inverse.act === 'nothing' ? text : undefined)}
-          onClick={() => void action.run()}
-        >
-          {t('revert')}
-        </Button>
-      }
+      action={action}
+      blocked={blocked ?? (inverse.act === 'nothing' ? text : undefined)}
     >
       <p>{text}</p>
       <InlineProblem error={action.error} />
@@ -195,24 +174,29 @@ function NodeRevert({ id, before, after, name, onClose }: PartProps<'node'>) {
 }
 
 interface RevertFrameProps extends Omit<RevertDialogProps, 'revertible'> {
-  readonly apply?: ReactNode;
+  /** Absent while there is no change to revert. */
+  readonly action?: Mutation<[], void>;
+  readonly blocked?: string | undefined;
   readonly children: ReactNode;
 }
 
-function RevertFrame({ name, onClose, apply, children }: RevertFrameProps) {
+function RevertFrame({ name, onClose, action, blocked, children }: RevertFrameProps) {
   const t = useTranslations('history');
   const c = useTranslations('common');
   return (
     <Dialog
-      open
       width="wide"
-      onOpenChange={onClose}
+      onClose={onClose}
       title={t('revertTitle', { name })}
       description={t('revertText')}
       footer={
         <>
           <Button onClick={onClose}>{c('cancel')}</Button>
-          {apply}
+          {action === undefined ? null : (
+            <Button tone="primary" busy={action.isBusy} blocked={blocked} onClick={() => void action.run()}>
+              {t('revert')}
+            </Button>
+          )}
         </>
       }
     >

@@ -10,7 +10,7 @@ import { KeyList } from './key-list.tsx';
 export function ShortcutsDialog({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('me');
   return (
-    <Dialog open onOpenChange={onClose} title={t('keys.keysHere')} width="wide">
+    <Dialog onClose={onClose} title={t('keys.keysHere')} width="wide">
       <KeyList groups={keysOn(usePathname())} />
     </Dialog>
   );

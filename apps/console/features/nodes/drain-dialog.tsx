@@ -64,8 +64,7 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
   const isLoading = data === undefined && error === undefined;
   return (
     <Dialog
-      open
-      onOpenChange={onClose}
+      onClose={onClose}
       title={t('dialog.drain', { name })}
       description={t('explain.drain')}
       footer={

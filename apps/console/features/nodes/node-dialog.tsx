@@ -72,20 +72,15 @@ function SimpleDialog({ verb, node, onClose }: NodeDialogProps<SimpleAction>) {
   const action = useMutation(async () => {
     const { rev } = await apply(verb, node, isForced);
     await settled(rev);
-    return true;
+    onClose();
+    if (verb === 'pause' || verb === 'active') {
+      const { availability: before } = node.spec;
+      offerUndo({ name, change: { kind: 'availability', id: node.id, before, after: verb } });
+    }
   });
   const now = faultTolerance(nodes);
   const after = verb === 'promote' ? faultToleranceWith(nodes, node) : faultToleranceWithout(nodes, node);
   const isDown = node.status.state === 'down';
-  const submit = async () => {
-    if ((await action.run()) === true) {
-      onClose();
-      if (verb === 'pause' || verb === 'active') {
-        const { availability: before } = node.spec;
-        offerUndo({ name, change: { kind: 'availability', id: node.id, before, after: verb } });
-      }
-    }
-  };
   return (
     <ActionDialog
       title={t(`dialog.${verb}`, { name })}
@@ -93,7 +88,7 @@ function SimpleDialog({ verb, node, onClose }: NodeDialogProps<SimpleAction>) {
       confirm={t(`verbs.${verb}`)}
       tone={verb === 'remove' || verb === 'demote' ? 'danger' : 'primary'}
       blocked={verb === 'remove' && !isDown && !isForced ? t('removeNotDown') : undefined}
-      action={{ ...action, run: submit }}
+      action={action}
       command={`${COMMANDS[verb](nodeRef(node, nodes))}${isForced ? ' --force' : ''}`}
       onClose={onClose}
     >

@@ -25,7 +25,7 @@ export function ConfigDialog({
   );
   const text = data === undefined ? undefined : textOfBase64(data.data);
   return (
-    <Dialog open onOpenChange={onClose} width="wide" title={config.spec.name}>
+    <Dialog onClose={onClose} width="wide" title={config.spec.name}>
       <InlineProblem error={error} />
       {data === undefined && error === undefined ? <Loading rows={4} /> : null}
       {data?.isMasked === true ? <p className="text-muted">{c('maskedText')}</p> : null}

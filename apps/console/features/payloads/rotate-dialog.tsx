@@ -34,7 +34,7 @@ export function RotateDialog(props: RotateDialogProps) {
   );
   if (kind === 'config' && data === undefined && error === undefined) {
     return (
-      <Dialog open onOpenChange={onClose} title={t('rotateTitle', { name: line.payload.spec.name })}>
+      <Dialog onClose={onClose} title={t('rotateTitle', { name: line.payload.spec.name })}>
         <Loading rows={4} />
       </Dialog>
     );
@@ -137,8 +137,7 @@ function RotationProgress({ kind, name, newestId, services, onClose }: RotationP
   const rotation = useRotation({ kind, newestId, services });
   return (
     <Dialog
-      open
-      onOpenChange={onClose}
+      onClose={onClose}
       isModal={rotation.isInProgress}
       title={t('rotateTitle', { name })}
       description={services.length === 0 ? t('rotated') : t('rotatedText')}

@@ -45,8 +45,7 @@ export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
   });
   return (
     <Dialog
-      open
-      onOpenChange={onClose}
+      onClose={onClose}
       width="wide"
       title={t('versionsTitle', { name: line.payload.spec.name })}
       description={t('versionsText')}

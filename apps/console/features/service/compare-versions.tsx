@@ -38,7 +38,7 @@ export function CompareVersions({ name, revisions, from, to, onClose }: CompareV
   };
   const changes = specChanges(find(pair.from)?.spec, find(pair.to)?.spec);
   return (
-    <Dialog open width="wide" onOpenChange={onClose} title={t('compareTitle', { name })}>
+    <Dialog width="wide" onClose={onClose} title={t('compareTitle', { name })}>
       <div className="space-y-4">
         <div className="grid gap-3 sm:grid-cols-2">
           <SelectField

@@ -18,12 +18,11 @@ import { useConnection, useWaitForRevision } from '../../live/live.tsx';
 import { principalName } from '../../live/principal-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
-import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { Pending } from '../../ui/layout/states.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { CompareVersions } from './compare-versions.tsx';
@@ -211,40 +210,28 @@ function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
       body: { revision: revision.revision },
     });
     await settled(rev);
-    return true;
+    onClose();
   });
   // The service can change while the dialog is open, which invalidates the plan.
   const planned = currentData(plan);
   const isBlocked = planned === undefined || planned.blockers.length > 0;
   return (
-    <ConfirmDialog
+    <ActionDialog
       width="wide"
       title={t('dialog', { name: service.spec.name, version: revisionNumber(revision) })}
       description={t('dialogText')}
       confirm={t('backTo', { version: revisionNumber(revision) })}
       blocked={isBlocked ? (plan.isLoading ? p('planning') : t('planFailed')) : undefined}
-      busy={action.isBusy}
-      onConfirm={() => {
-        void action.run().then((isDone) => {
-          if (isDone === true) {
-            onClose();
-          }
-        });
-      }}
+      action={{ ...action, error: plan.error ?? action.error }}
+      command={`swarm service rollback --revision ${String(revision.revision)} ${service.spec.name}`}
       onClose={onClose}
     >
-      <div className="space-y-4">
-        {plan.data === undefined || plan.error !== undefined ? null : (
-          <div aria-busy={plan.isLoading} className={plan.isLoading ? 'opacity-60' : ''}>
-            <PlanPanel plan={plan.data} />
-            <PlanDuration plan={plan.data} />
-          </div>
-        )}
-        <InlineProblem error={plan.error ?? action.error} />
-        <CliEquivalent
-          command={`swarm service rollback --revision ${String(revision.revision)} ${service.spec.name}`}
-        />
-      </div>
-    </ConfirmDialog>
+      {plan.data === undefined || plan.error !== undefined ? null : (
+        <div aria-busy={plan.isLoading} className={plan.isLoading ? 'opacity-60' : ''}>
+          <PlanPanel plan={plan.data} />
+          <PlanDuration plan={plan.data} />
+        </div>
+      )}
+    </ActionDialog>
   );
 }

@@ -36,8 +36,7 @@ export function PullDialog({ service, onClose }: PullDialogProps) {
   });
   return (
     <Dialog
-      open
-      onOpenChange={onClose}
+      onClose={onClose}
       title={t('pullTitle', { name })}
       description={t('pullText')}
       footer={

@@ -43,23 +43,10 @@ function ServiceActionDialog(props: ServiceActionDialogProps) {
   const action = useMutation(async () => {
     const { rev } = await act();
     await settled(rev);
-    return true;
+    onClose();
+    onDone?.();
   });
-  const submit = async () => {
-    if ((await action.run()) === true) {
-      onClose();
-      onDone?.();
-    }
-  };
-  return (
-    <ActionDialog
-      {...dialog}
-      isForm
-      blocked={blocked}
-      action={{ ...action, run: submit }}
-      onClose={onClose}
-    />
-  );
+  return <ActionDialog {...dialog} isForm blocked={blocked} action={action} onClose={onClose} />;
 }
 
 function ScaleDialog({ service, onClose }: DialogProps) {

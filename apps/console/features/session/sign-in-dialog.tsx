@@ -7,17 +7,11 @@ import { useMe } from './session.tsx';
 import { SignInForm } from './sign-in-form.tsx';
 
 /** Dialog that asks for a sign-in after the session expired. The page behind it keeps its state. */
-export function SignInDialog({ open }: { readonly open: boolean }) {
+export function SignInDialog() {
   const t = useTranslations('session');
   const me = useMe();
   return (
-    <Dialog
-      open={open}
-      onOpenChange={() => undefined}
-      isModal
-      title={t('again')}
-      description={t('againHint')}
-    >
+    <Dialog onClose={() => undefined} isModal title={t('again')} description={t('againHint')}>
       <SignInForm name={me?.name ?? ''} />
     </Dialog>
   );

@@ -149,7 +149,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
       <BottomBar />
       {isSignInOpen ? (
         <Suspense>
-          <SignInDialog open />
+          <SignInDialog />
         </Suspense>
       ) : null}
       {isShowingKeys ? (

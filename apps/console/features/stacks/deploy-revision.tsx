@@ -9,11 +9,9 @@ import { call } from '../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../api/use-request.ts';
 import { PlanPanel, isDrifted } from '../../components/changes/plan-panel.tsx';
 import { useRows, useWaitForRevision } from '../../live/live.tsx';
-import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
-import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
 
 interface DeployRevisionProps {
   readonly name: string;
@@ -45,14 +43,17 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
         ...(planned === undefined ? {} : { planId: planned.planId }),
         ...(message.trim() === '' ? {} : { message: message.trim() }),
       },
+    }).catch((error: unknown) => {
+      plan.reload();
+      throw error;
     });
     await settled(rev);
-    return true;
+    onClose();
   });
   const confirmLabel = isRedeploy ? t('bringBack') : t('backTo', { revision });
   const pendingReason = plan.error === undefined ? p('planning') : t('planFailed');
   return (
-    <ConfirmDialog
+    <ActionDialog
       width="wide"
       title={isRedeploy ? t('againTitle', { name }) : t('dialog', { name, revision })}
       description={isRedeploy ? t('againText', { revision }) : t('dialogText')}
@@ -60,41 +61,27 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
       blocked={
         planned === undefined ? pendingReason : planned.blockers.length > 0 ? t('planFailed') : undefined
       }
-      busy={action.isBusy}
-      onConfirm={() => {
-        void action.run().then((isDone) => {
-          if (isDone === true) {
-            onClose();
-          } else {
-            plan.reload();
-          }
-        });
-      }}
+      action={{ ...action, error: plan.error ?? action.error }}
+      command={`swarm stack rollback --revision ${String(revision)}${isReset ? ' --reset' : ''} ${name}`}
       onClose={onClose}
     >
-      <div className="space-y-4">
-        {isFromGit ? <Banner tone="warn">{t('followsGit')}</Banner> : null}
-        <section aria-live="polite" aria-busy={plan.isLoading} className={plan.isLoading ? 'opacity-60' : ''}>
-          {plan.data === undefined && plan.error === undefined ? (
-            <p className="text-muted">{p('planning')}</p>
-          ) : null}
-          {plan.data === undefined || plan.error !== undefined ? null : <PlanPanel plan={plan.data} />}
-        </section>
-        {isRedeploy || !(planned?.actions.some(isDrifted) === true || isReset) ? null : (
-          <Checkbox label={t('reset')} hint={t('resetHint')} checked={isReset} onChange={setReset} />
-        )}
-        <TextField
-          label={t('why')}
-          hint={t('whyHint')}
-          maxLength={1000}
-          value={message}
-          onChange={setMessage}
-        />
-        <InlineProblem error={plan.error ?? action.error} />
-        <CliEquivalent
-          command={`swarm stack rollback --revision ${String(revision)}${isReset ? ' --reset' : ''} ${name}`}
-        />
-      </div>
-    </ConfirmDialog>
+      {isFromGit ? <Banner tone="warn">{t('followsGit')}</Banner> : null}
+      <section aria-live="polite" aria-busy={plan.isLoading} className={plan.isLoading ? 'opacity-60' : ''}>
+        {plan.data === undefined && plan.error === undefined ? (
+          <p className="text-muted">{p('planning')}</p>
+        ) : null}
+        {plan.data === undefined || plan.error !== undefined ? null : <PlanPanel plan={plan.data} />}
+      </section>
+      {isRedeploy || !(planned?.actions.some(isDrifted) === true || isReset) ? null : (
+        <Checkbox label={t('reset')} hint={t('resetHint')} checked={isReset} onChange={setReset} />
+      )}
+      <TextField
+        label={t('why')}
+        hint={t('whyHint')}
+        maxLength={1000}
+        value={message}
+        onChange={setMessage}
+      />
+    </ActionDialog>
   );
 }

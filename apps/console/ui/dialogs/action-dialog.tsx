@@ -29,27 +29,15 @@ interface ConfirmDialogProps extends SharedProps {
 }
 
 export function ConfirmDialog(props: ConfirmDialogProps) {
-  const {
-    confirm,
-    cancel,
-    tone = 'primary',
-    blocked,
-    busy = false,
-    onConfirm,
-    onClose,
-    children,
-    ...dialog
-  } = props;
+  const { confirm, cancel, tone = 'primary', blocked, busy = false, onConfirm, children, ...dialog } = props;
   const t = useTranslations('common');
   const trigger = 'form' in onConfirm ? { type: 'submit' as const, ...onConfirm } : { onClick: onConfirm };
   return (
     <Dialog
       {...dialog}
-      open
-      onOpenChange={onClose}
       footer={
         <>
-          <Button onClick={onClose}>{cancel ?? t('cancel')}</Button>
+          <Button onClick={dialog.onClose}>{cancel ?? t('cancel')}</Button>
           <Button tone={tone} busy={busy} blocked={blocked} {...trigger}>
             {confirm}
           </Button>

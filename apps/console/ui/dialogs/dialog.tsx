@@ -11,8 +11,7 @@ import { focusContent } from '../keyboard/first-focus.ts';
 import { useReturnFocus } from '../keyboard/return-focus.ts';
 
 export interface DialogProps {
-  readonly open: boolean;
-  readonly onOpenChange: (open: boolean) => void;
+  readonly onClose: () => void;
   readonly title: ReactNode;
   readonly description?: ReactNode;
   readonly children: ReactNode;
@@ -26,34 +25,22 @@ export interface DialogProps {
 export function Dialog(props: DialogProps) {
   const t = useTranslations('common');
   const returnFocus = useReturnFocus();
-  const {
-    open,
-    onOpenChange,
-    title,
-    description,
-    children,
-    footer,
-    width = 'narrow',
-    isModal = false,
-  } = props;
+  const { onClose, title, description, children, footer, width = 'narrow', isModal = false } = props;
+  const keepModalOpen = (event: Event) => {
+    if (isModal) {
+      event.preventDefault();
+    }
+  };
   return (
-    <Primitive.Root open={open} onOpenChange={onOpenChange}>
+    <Primitive.Root open onOpenChange={onClose}>
       <Primitive.Portal>
         <Primitive.Overlay className="fixed inset-0 z-40 animate-fade bg-shade" />
         <Primitive.Content
           {...(description === undefined ? { 'aria-describedby': undefined } : {})}
           onOpenAutoFocus={focusContent}
           onCloseAutoFocus={returnFocus}
-          onPointerDownOutside={(event) => {
-            if (isModal) {
-              event.preventDefault();
-            }
-          }}
-          onEscapeKeyDown={(event) => {
-            if (isModal) {
-              event.preventDefault();
-            }
-          }}
+          onPointerDownOutside={keepModalOpen}
+          onEscapeKeyDown={keepModalOpen}
           className={clsx(
             'fixed z-50 flex animate-rise flex-col border-line bg-surface shadow-float outline-none',
             'inset-0 sm:inset-auto sm:top-[12vh] sm:left-1/2 sm:max-h-[76vh] sm:-translate-x-1/2 sm:rounded-lg sm:border',
