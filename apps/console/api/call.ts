@@ -1,5 +1,6 @@
 import type { BodyOf, Operation, ParamsOf, QueryOf, ResponseOf } from '@skep/contract';
 
+import { useWaitForRevision } from '../live/live.tsx';
 import { apiUrl, request } from './http.ts';
 import { endpointOf } from './operations.ts';
 
@@ -29,4 +30,17 @@ export function operationUrl<O extends Operation>(
   { params, query }: { readonly params: ParamsOf<O>; readonly query?: QueryOf<O> },
 ): string {
   return apiUrl(fillPath(endpointOf(operation)[1], params), query);
+}
+
+/** The operations whose response has the revision of their change. */
+type WriteOperation = { [O in Operation]: ResponseOf<O> extends { rev: number } ? O : never }[Operation];
+
+/** Returns a variant of {@link call} that also waits until the live store has the change (read-your-writes). */
+export function useSyncedCall() {
+  const waitForRevision = useWaitForRevision();
+  return async <O extends WriteOperation>(operation: O, options: CallOptions<O>): Promise<ResponseOf<O>> => {
+    const response = await call(operation, options);
+    await waitForRevision(response.rev);
+    return response;
+  };
 }

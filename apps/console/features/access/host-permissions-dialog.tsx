@@ -3,9 +3,8 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
+import { useSyncedCall } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useWaitForRevision } from '../../live/live.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { HOST_PERMISSIONS, grantedHostPermissions, type AccessRules } from './permissions.ts';
@@ -18,11 +17,10 @@ interface HostPermissionsDialogProps {
 /** Dialog that grants or revokes the host permissions of deployers. */
 export function HostPermissionsDialog({ granted, onClose }: HostPermissionsDialogProps) {
   const t = useTranslations('roles');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const [selected, setSelected] = useState(grantedHostPermissions(granted));
   const action = useMutation(async () => {
-    const { rev } = await call('patchCluster', { body: { deployerPermissions: selected } });
-    await settled(rev);
+    await syncedCall('patchCluster', { body: { deployerPermissions: selected } });
     onClose();
   });
   return (

@@ -5,9 +5,8 @@ import { useTranslations } from 'use-intl';
 
 import type { ClusterView } from '@skep/contract';
 
-import { call } from '../../api/call.ts';
+import { useSyncedCall } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useWaitForRevision } from '../../live/live.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { LIMITS, clusterPatch, formOfCluster, invalidFields, type ClusterField } from './cluster-form.ts';
@@ -22,14 +21,13 @@ interface ClusterDialogProps {
 /** Dialog that edits cluster settings. It sends only the changed fields, so concurrent changes are preserved. */
 export function ClusterDialog({ spec, onClose }: ClusterDialogProps) {
   const t = useTranslations('cluster');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const [base] = useState(() => formOfCluster(spec));
   const [form, setForm] = useState(base);
   const invalid = invalidFields(base, form);
   const patch = clusterPatch(base, form);
   const action = useMutation(async () => {
-    const { rev } = await call('patchCluster', { body: patch ?? {} });
-    await settled(rev);
+    await syncedCall('patchCluster', { body: patch ?? {} });
     onClose();
   });
   const blocked =

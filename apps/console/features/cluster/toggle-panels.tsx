@@ -5,8 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import type { ClusterView } from '@skep/contract';
 
-import { call } from '../../api/call.ts';
-import { useWaitForRevision } from '../../live/live.tsx';
+import { useSyncedCall } from '../../api/call.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
@@ -26,14 +25,14 @@ interface TogglePanelProps {
 /** Shows a boolean cluster setting, with a button that changes it after a confirmation. */
 function TogglePanel({ setting, t, isEnabled, state, children }: TogglePanelProps) {
   const blocked = useBlocked('cluster.write');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const toggle = useConfirmation((enable: boolean) => ({
     title: enable ? t('enable') : t('disable'),
     text: enable ? t('enabledText') : t('disabledText'),
     confirm: enable ? t('enable') : t('disable'),
     command: `swarm update ${FLAGS[setting]}=${String(enable)}`,
     act: async () => {
-      await settled((await call('patchCluster', { body: { [setting]: enable } })).rev);
+      await syncedCall('patchCluster', { body: { [setting]: enable } });
     },
   }));
   return (

@@ -6,14 +6,14 @@ import { useTranslations } from 'use-intl';
 
 import type { Plan } from '@skep/contract';
 
-import { call } from '../../api/call.ts';
+import { call, useSyncedCall } from '../../api/call.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { currentData, useMutation } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
 import { EMPTY_FORM, toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
-import { useRows, useWaitForRevision } from '../../live/live.tsx';
+import { useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
@@ -93,7 +93,7 @@ interface FormProps {
 
 function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
   const t = useTranslations('deploy');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const blocked = useBlocked('service.write');
   const formRef = useRef<HTMLFormElement>(null);
   const [isSubmitted, setSubmitted] = useState(false);
@@ -104,8 +104,7 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
     PLAN_DEBOUNCE_MS,
   );
   const action = useMutation(async () => {
-    const { rev } = await call('createService', { body: spec });
-    await settled(rev);
+    await syncedCall('createService', { body: spec });
     return true;
   });
   const serverErrors = [planQuery.error, action.error].flatMap((error) =>

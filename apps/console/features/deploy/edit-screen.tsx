@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 import type { Plan } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
 
-import { call } from '../../api/call.ts';
+import { call, useSyncedCall } from '../../api/call.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { PlanDuration } from '../../components/changes/plan-duration.tsx';
@@ -19,7 +19,7 @@ import { fromSpec } from '../../edit/service/form-from-spec.ts';
 import { prefilledFields } from '../../edit/service/prefill.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import { toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
-import { useIsLoaded, useRows, useWaitForRevision } from '../../live/live.tsx';
+import { useIsLoaded, useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
@@ -117,7 +117,7 @@ interface FormProps {
 function Form({ service, live, value, onChange, onDone }: FormProps) {
   const t = useTranslations('deploy');
   const router = useRouter();
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const blocked = useBlocked('service.write');
   const { form, base } = value;
   const { errors } = useMemo(() => toSpec(form), [form]);
@@ -134,12 +134,11 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
     PLAN_DEBOUNCE_MS,
   );
   const action = useMutation(async () => {
-    const { rev } = await call('patchService', {
+    await syncedCall('patchService', {
       params: { service: service.id },
       query: { version: service.version },
       body: withCompleteLists(patch, desired),
     });
-    await settled(rev);
     return true;
   });
   const serverErrors = [planQuery.error, action.error].flatMap((error) =>

@@ -6,12 +6,12 @@ import { useTranslations } from 'use-intl';
 import type { Plan, ServiceRevisionView } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
 
-import { call } from '../../api/call.ts';
+import { call, useSyncedCall } from '../../api/call.ts';
 import { useMutation, useQuery, type Mutation } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { diffPatch } from '../../edit/changes/patch.ts';
 import { revertChange, type Change } from '../../edit/changes/revert.ts';
-import { useRows, useWaitForRevision } from '../../live/live.tsx';
+import { useRows } from '../../live/live.tsx';
 import { nodeName, type ServiceRow } from '../../live/rows.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
@@ -103,7 +103,7 @@ interface ServicePlanProps extends Omit<RevertDialogProps, 'revertible'> {
 function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
   const t = useTranslations('history');
   const p = useTranslations('plan');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const blocked = useBlocked('service.write');
   const { value, kept } = revertChange(change, service.spec);
   const spec = value as ServiceSpec;
@@ -113,12 +113,11 @@ function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
     call('createPlan', { body: { kind: 'service', service: service.id, spec }, signal }),
   );
   const action = useMutation(async () => {
-    const { rev } = await call('patchService', {
+    await syncedCall('patchService', {
       params: { service: service.id },
       query: { version: service.version },
       body: patch,
     });
-    await settled(rev);
     onClose();
   });
   const isRejected = plan.error !== undefined || (plan.data?.blockers.length ?? 0) > 0;
@@ -141,18 +140,17 @@ function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
 
 function NodeRevert({ id, before, after, name, onClose }: PartProps<'node'>) {
   const t = useTranslations('history');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const blocked = useBlocked('node.operate');
   const nodes = useRows('nodes');
   const node = nodes.find((each) => each.id === id);
   const inverse = inverseOf({ kind: 'availability', id, before, after }, { services: [], nodes });
   const action = useMutation(async () => {
-    const { rev } = await call('patchNode', {
+    await syncedCall('patchNode', {
       params: { node: id },
       query: node === undefined ? {} : { version: node.version },
       body: { availability: before },
     });
-    await settled(rev);
     onClose();
   });
   const displayName = node === undefined ? name : nodeName(node);

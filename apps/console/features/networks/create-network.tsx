@@ -3,22 +3,21 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
+import { useSyncedCall } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useWaitForRevision } from '../../live/live.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 
 export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('networks');
   const c = useTranslations('common');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const [name, setName] = useState('');
   const [subnet, setSubnet] = useState('');
   const [isAttachable, setAttachable] = useState(true);
   const [isInternal, setInternal] = useState(false);
   const action = useMutation(async () => {
-    const { rev } = await call('createNetwork', {
+    await syncedCall('createNetwork', {
       body: {
         name: name.trim(),
         driver: 'overlay',
@@ -27,7 +26,6 @@ export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
         ...(subnet.trim() === '' ? {} : { ipam: { configs: [{ subnet: subnet.trim() }] } }),
       },
     });
-    await settled(rev);
     onClose();
   });
   return (

@@ -4,9 +4,9 @@ import { Plus } from 'lucide-react';
 import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
+import { useSyncedCall } from '../../api/call.ts';
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
-import { useIsLoaded, useRows, useWaitForRevision } from '../../live/live.tsx';
+import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { stackOf, type NetworkRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, RemoveButton } from '../../ui/controls/button.tsx';
@@ -47,7 +47,7 @@ export function NetworksScreen() {
   const blocked = useBlocked('network.write');
 
   const [isCreating, setCreating] = useState(false);
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const items = useMemo<readonly NetworkItem[]>(
     () =>
       networks
@@ -62,8 +62,7 @@ export function NetworksScreen() {
     text: t('removeText'),
     command: `swarm network rm ${target.spec.name}`,
     act: async () => {
-      const { rev } = await call('removeNetwork', { params: { network: target.id } });
-      await settled(rev);
+      await syncedCall('removeNetwork', { params: { network: target.id } });
     },
   }));
   const rowActions = ({ network, users }: NetworkItem) => (

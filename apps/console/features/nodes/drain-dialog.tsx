@@ -4,10 +4,10 @@ import { useRouter } from 'next/navigation';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
+import { call, useSyncedCall } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { usePlacements } from '../../api/use-volumes.ts';
-import { useRows, useWaitForRevision } from '../../live/live.tsx';
+import { useRows } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
@@ -30,7 +30,7 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
   const t = useTranslations('nodes');
   const c = useTranslations('common');
   const router = useRouter();
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const ref = nodeRef(node, useRows('nodes'));
   const moveBlocked = useBlocked('volume.write');
   const { data, error } = usePlacements({ node: node.id });
@@ -44,12 +44,11 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
         state === 'bound' && users.some(({ slot, serviceId }) => slot > 0 && serviceId !== undefined),
     ) === true;
   const drainMutation = useMutation(async () => {
-    const { rev } = await call('patchNode', {
+    await syncedCall('patchNode', {
       params,
       query: { version: node.version },
       body: { availability: 'drain' },
     });
-    await settled(rev);
     onClose();
     offerUndo({
       name,

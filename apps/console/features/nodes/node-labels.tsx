@@ -4,9 +4,9 @@ import { Plus, X } from 'lucide-react';
 import { Suspense, lazy, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
+import { useSyncedCall } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useRows, useWaitForRevision } from '../../live/live.tsx';
+import { useRows } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
@@ -24,15 +24,14 @@ const LabelDialog = lazy(() =>
 /** Panel that edits a node's labels. Each label is patched separately, so concurrent changes are preserved. */
 export function NodeLabels({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const blocked = useBlocked('node.operate');
   const [text, setText] = useState('');
   const labels = Object.entries(node.spec.labels ?? {});
   const services = useRows('services');
   const [pendingChange, setPendingChange] = useState<LabelChange>();
   const action = useMutation(async (change: LabelChange): Promise<true> => {
-    const { rev } = await call('patchNode', { params: { node: node.id }, body: { labels: change } });
-    await settled(rev);
+    await syncedCall('patchNode', { params: { node: node.id }, body: { labels: change } });
     const before = Object.fromEntries(
       Object.keys(change).map((key) => [key, node.spec.labels?.[key] ?? null]),
     );

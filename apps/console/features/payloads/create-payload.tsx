@@ -3,10 +3,9 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
+import { useSyncedCall } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { toBase64 } from '../../edit/files/base64.ts';
-import { useWaitForRevision } from '../../live/live.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
@@ -20,15 +19,13 @@ interface CreatePayloadProps {
 export function CreatePayload({ kind, onClose }: CreatePayloadProps) {
   const t = useTranslations('payloads');
   const c = useTranslations('common');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const [name, setName] = useState('');
   const value = usePayloadValue(kind);
   const { bytes, isDirty } = value;
   const action = useMutation(async () => {
     const body = { name: name.trim(), data: toBase64(bytes) };
-    const { rev } =
-      kind === 'secret' ? await call('createSecret', { body }) : await call('createConfig', { body });
-    await settled(rev);
+    await (kind === 'secret' ? syncedCall('createSecret', { body }) : syncedCall('createConfig', { body }));
     onClose();
   });
 

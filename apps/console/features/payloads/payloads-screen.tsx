@@ -4,8 +4,8 @@ import { Layers, Plus, RefreshCw } from 'lucide-react';
 import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
-import { useIsLoaded, useRows, useWaitForRevision } from '../../live/live.tsx';
+import { useSyncedCall } from '../../api/call.ts';
+import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { stackOf, type ConfigRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
@@ -54,7 +54,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
   const services = useRows('services');
   const payloads: readonly Payload[] = kind === 'secret' ? secrets : configs;
   const blocked = useBlocked(kind === 'secret' ? 'secret.write' : 'config.write');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
 
   const [isCreating, setCreating] = useState(false);
   const [reading, setReading] = useState<ConfigRow>();
@@ -81,11 +81,9 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
     ...(kind === 'secret' ? { typeName: target.spec.name } : {}),
     command: `swarm ${kind} rm ${target.spec.name}`,
     act: async () => {
-      const { rev } =
-        kind === 'secret'
-          ? await call('removeSecret', { params: { secret: target.id } })
-          : await call('removeConfig', { params: { config: target.id } });
-      await settled(rev);
+      await (kind === 'secret'
+        ? syncedCall('removeSecret', { params: { secret: target.id } })
+        : syncedCall('removeConfig', { params: { config: target.id } }));
     },
   }));
   const removeButton = ({ payload, users }: VersionedPayload) => (

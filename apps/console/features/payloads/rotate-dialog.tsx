@@ -3,11 +3,11 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
+import { call, useSyncedCall } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { isSameData, textOfBase64, toBase64 } from '../../edit/files/base64.ts';
-import { useWaitForRevision, useSummaries } from '../../live/live.tsx';
+import { useSummaries } from '../../live/live.tsx';
 import { stackOf } from '../../live/rows.ts';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -59,17 +59,16 @@ function RotateForm({ kind, line, onClose, currentData, error }: RotateFormProps
   const text = currentData === undefined ? undefined : textOfBase64(currentData);
   const initial = text ?? '';
   const value = usePayloadValue(kind, initial);
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const summaries = useSummaries();
   const selected = users.filter(({ id }) => !excluded.has(id));
   const stack = stackOf(labels);
   const action = useMutation(async () => {
     const body = { data: toBase64(value.bytes) };
-    const { rev, item } =
+    const { item } =
       kind === 'secret'
-        ? await call('rotateSecret', { params: { secret: line.payload.id }, body })
-        : await call('rotateConfig', { params: { config: line.payload.id }, body });
-    await settled(rev);
+        ? await syncedCall('rotateSecret', { params: { secret: line.payload.id }, body })
+        : await syncedCall('rotateConfig', { params: { config: line.payload.id }, body });
     value.setText(initial);
     value.setFile(undefined);
     setNewestId(item.id);

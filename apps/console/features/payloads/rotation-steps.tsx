@@ -3,10 +3,10 @@
 import { useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
+import { useSyncedCall } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
-import { useRows, useWaitForRevision } from '../../live/live.tsx';
+import { useRows } from '../../live/live.tsx';
 import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -49,7 +49,7 @@ export interface RotationOptions {
  */
 export function useRotation({ kind, newestId, services }: RotationOptions): Rotation {
   const rows = useRows('services');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const [updated, setUpdated] = useState<readonly string[]>([]);
   const steps = services.map((key) => {
     const service = rows.find(({ id }) => id === key);
@@ -61,11 +61,9 @@ export function useRotation({ kind, newestId, services }: RotationOptions): Rota
   });
   const { run, isBusy, error, clear } = useMutation(async (service: string) => {
     const body = { services: [service] };
-    const { rev } =
-      kind === 'secret'
-        ? await call('rotateSecret', { params: { secret: newestId }, body })
-        : await call('rotateConfig', { params: { config: newestId }, body });
-    await settled(rev);
+    await (kind === 'secret'
+      ? syncedCall('rotateSecret', { params: { secret: newestId }, body })
+      : syncedCall('rotateConfig', { params: { config: newestId }, body }));
     setUpdated((old) => [...old, service]);
   });
   const next = nextToUpdate(steps);

@@ -3,10 +3,9 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
+import { useSyncedCall } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
-import { useWaitForRevision } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
@@ -29,7 +28,7 @@ interface VersionsDialogProps {
 export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
   const t = useTranslations('payloads');
   const c = useTranslations('common');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const blocked = useBlocked(kind === 'secret' ? 'secret.write' : 'config.write');
   const write = useBlocked('service.write');
   const [moving, setMoving] = useState<readonly string[]>();
@@ -37,11 +36,9 @@ export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
   const rotation = useRotation({ kind, newestId: line.payload.id, services: moving ?? NONE });
   const outdated = [...new Set(line.former.flatMap(({ users }) => users.map(({ id }) => id)))];
   const removal = useMutation(async (id: string) => {
-    const { rev } =
-      kind === 'secret'
-        ? await call('removeSecret', { params: { secret: id } })
-        : await call('removeConfig', { params: { config: id } });
-    await settled(rev);
+    await (kind === 'secret'
+      ? syncedCall('removeSecret', { params: { secret: id } })
+      : syncedCall('removeConfig', { params: { config: id } }));
   });
   return (
     <Dialog

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 
 import type { Plan, ServiceRevisionView } from '@skep/contract';
 
-import { call } from '../../api/call.ts';
+import { call, useSyncedCall } from '../../api/call.ts';
 import { useHistoryCaughtUp } from '../../api/use-history-caught-up.ts';
 import { currentData, useMutation, useQuery } from '../../api/use-request.ts';
 import { ChangeLine } from '../../components/changes/change-line.tsx';
@@ -14,7 +14,7 @@ import { PlanDuration } from '../../components/changes/plan-duration.tsx';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { specChanges } from '../../edit/changes/patch.ts';
-import { useConnection, useWaitForRevision } from '../../live/live.tsx';
+import { useConnection } from '../../live/live.tsx';
 import { principalName } from '../../live/principal-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { Button } from '../../ui/controls/button.tsx';
@@ -196,7 +196,7 @@ interface RollbackDialogProps {
 function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
   const t = useTranslations('versions');
   const p = useTranslations('plan');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const plan = useQuery<Plan>(`${String(revision.revision)} ${String(service.version)}`, (signal) =>
     call('createPlan', {
       body: { kind: 'service', service: service.id, spec: revision.spec },
@@ -204,12 +204,11 @@ function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
     }),
   );
   const action = useMutation(async () => {
-    const { rev } = await call('rollbackService', {
+    await syncedCall('rollbackService', {
       params: { service: service.id },
       query: { version: service.version },
       body: { revision: revision.revision },
     });
-    await settled(rev);
     onClose();
   });
   // The service can change while the dialog is open, which invalidates the plan.

@@ -6,12 +6,11 @@ import { useTranslations } from 'use-intl';
 
 import type { ResponseOf } from '@skep/contract';
 
-import { call } from '../../api/call.ts';
+import { call, useSyncedCall } from '../../api/call.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { YamlEditor, type YamlEditorHandle } from '../../components/changes/yaml-editor.tsx';
-import { useWaitForRevision } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
@@ -45,7 +44,7 @@ export function TextEditor(props: TextEditorProps) {
   const t = useTranslations('service');
   const d = useTranslations('deploy');
   const router = useRouter();
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const blocked = useBlocked('service.write');
   const names = useLiveNames();
   const editor = useRef<YamlEditorHandle>(null);
@@ -70,12 +69,11 @@ export function TextEditor(props: TextEditorProps) {
       return false;
     }
     // The version check rejects the update if the service changed after the plan, which is then recomputed.
-    const { rev } = await call('putService', {
+    await syncedCall('putService', {
       params: { service: service.id },
       query: { version },
       body: spec,
     });
-    await settled(rev);
     return true;
   });
   const apply = async () => {

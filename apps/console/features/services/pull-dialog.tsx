@@ -3,9 +3,8 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
+import { useSyncedCall } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useWaitForRevision } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
@@ -22,12 +21,11 @@ interface PullDialogProps {
 export function PullDialog({ service, onClose }: PullDialogProps) {
   const t = useTranslations('services');
   const c = useTranslations('common');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const [current, setCurrent] = useState<string>();
   const { name, task } = service.spec;
   const action = useMutation(async () => {
-    const { rev, isNewer, image } = await call('pullService', { params: { service: service.id } });
-    await settled(rev);
+    const { isNewer, image } = await syncedCall('pullService', { params: { service: service.id } });
     if (isNewer) {
       onClose();
     } else {

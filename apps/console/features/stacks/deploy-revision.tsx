@@ -5,10 +5,10 @@ import { useTranslations } from 'use-intl';
 
 import type { Plan } from '@skep/contract';
 
-import { call } from '../../api/call.ts';
+import { call, useSyncedCall } from '../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../api/use-request.ts';
 import { PlanPanel, isDrifted } from '../../components/changes/plan-panel.tsx';
-import { useRows, useWaitForRevision } from '../../live/live.tsx';
+import { useRows } from '../../live/live.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
@@ -25,7 +25,7 @@ interface DeployRevisionProps {
 export function DeployRevision({ name, revision, current, onClose }: DeployRevisionProps) {
   const t = useTranslations('revisions');
   const p = useTranslations('plan');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const isRedeploy = revision === current;
   const [isReset, setReset] = useState(isRedeploy);
   const [message, setMessage] = useState('');
@@ -36,7 +36,7 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
   );
   const planned = currentData(plan);
   const action = useMutation(async () => {
-    const { rev } = await call('deployStack', {
+    await syncedCall('deployStack', {
       params: { stack: name },
       body: {
         ...target,
@@ -47,7 +47,6 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
       plan.reload();
       throw error;
     });
-    await settled(rev);
     onClose();
   });
   const confirmLabel = isRedeploy ? t('bringBack') : t('backTo', { revision });

@@ -7,11 +7,11 @@ import { useTranslations } from 'use-intl';
 
 import type { SummarisedService } from '@skep/reasons';
 
-import { call } from '../../api/call.ts';
+import { useSyncedCall } from '../../api/call.ts';
 import { AbsentPage } from '../../components/cluster/absent.tsx';
 import { ImageName, PortsCell, TasksCell } from '../../components/cluster/service-cells.tsx';
 import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
-import { useIsLoaded, useRows, useWaitForRevision } from '../../live/live.tsx';
+import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { principalName } from '../../live/principal-name.ts';
 import { stackOf } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -62,7 +62,7 @@ function StackPage({ line, tab }: { readonly line: StackSummary; readonly tab: T
   const c = useTranslations('common');
   const shell = useTranslations('shell');
   const router = useRouter();
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const blocked = useBlocked('stack.write');
   const { name, stack } = line;
   const removal = useConfirmation(() => ({
@@ -71,8 +71,7 @@ function StackPage({ line, tab }: { readonly line: StackSummary; readonly tab: T
     typeName: name,
     command: `swarm stack rm ${name}`,
     act: async () => {
-      const { rev } = await call('removeStack', { params: { stack: name } });
-      await settled(rev);
+      await syncedCall('removeStack', { params: { stack: name } });
       router.push(routes.stacks());
     },
   }));

@@ -3,9 +3,8 @@
 import { History, Pause, Play } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../../api/call.ts';
+import { useSyncedCall } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';
-import { useWaitForRevision } from '../../../live/live.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { Button } from '../../../ui/controls/button.tsx';
 import { InlineProblem } from '../../../ui/status/problem.tsx';
@@ -24,15 +23,14 @@ export function RolloutControls({ service, isRunning }: RolloutControlsProps) {
   const s = useTranslations('services');
   const openDialog = useServiceDialog();
   const operate = useBlocked('service.operate');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const state = service.updateStatus?.state ?? '';
   const verb = state.endsWith('paused') ? 'resume' : 'pause';
   const { name } = service.spec;
   const action = useMutation(async () => {
-    const { rev } = await call(verb === 'pause' ? 'pauseRollout' : 'resumeRollout', {
+    await syncedCall(verb === 'pause' ? 'pauseRollout' : 'resumeRollout', {
       params: { service: service.id },
     });
-    await settled(rev);
     offerUndo({ name, change: { kind: 'rollout', id: service.id, verb } });
   });
   return (

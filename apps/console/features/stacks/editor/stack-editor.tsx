@@ -5,12 +5,11 @@ import { useRouter } from 'next/navigation';
 import { useEffect, useRef, useState, type DragEvent, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../../api/call.ts';
+import { useSyncedCall } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';
 import { PlanDuration } from '../../../components/changes/plan-duration.tsx';
 import { PlanPanel, Diagnostics, isDrifted } from '../../../components/changes/plan-panel.tsx';
 import { YamlEditor, type YamlEditorHandle } from '../../../components/changes/yaml-editor.tsx';
-import { useWaitForRevision } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
 import { pickFiles } from '../../../ui/browser/pick-files.ts';
 import { Button } from '../../../ui/controls/button.tsx';
@@ -45,10 +44,10 @@ const NONE: readonly never[] = [];
 
 /** Returns the mutation that deploys the planned stack. It resolves to `true` once the change is in the live store. */
 function useDeploy(value: StackDraft, plan: StackPlan) {
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   return useMutation(async () => {
     const message = value.message?.trim() ?? '';
-    const { rev } = await call('deployStack', {
+    await syncedCall('deployStack', {
       params: { stack: value.name.trim() },
       body: {
         ...plan.toBody(),
@@ -59,7 +58,6 @@ function useDeploy(value: StackDraft, plan: StackPlan) {
       plan.recordError(error);
       throw error;
     });
-    await settled(rev);
     return true;
   });
 }

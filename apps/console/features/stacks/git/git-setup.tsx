@@ -5,10 +5,9 @@ import { useTranslations } from 'use-intl';
 
 import type { Plan, StackGitView } from '@skep/contract';
 
-import { call } from '../../../api/call.ts';
+import { call, useSyncedCall } from '../../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../../api/use-request.ts';
 import { PlanPanel } from '../../../components/changes/plan-panel.tsx';
-import { useWaitForRevision } from '../../../live/live.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
 import { Form } from '../../../ui/controls/form.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
@@ -39,7 +38,7 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
   const t = useTranslations('stackGit');
   const c = useTranslations('common');
   const p = useTranslations('plan');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const blocked = useBlocked('stack.write');
   const [form, setForm] = useState<GitForm>(() => gitFormOf(view));
   const [requestedSource, setRequestedSource] = useState<string>();
@@ -51,11 +50,9 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
   const planned = requestedSource === source ? currentData(plan) : undefined;
   const action = useMutation(async () => {
     const params = { stack: name };
-    const { rev } =
-      view === undefined
-        ? await call('deployStackGit', { params, body: toDeployBody(form) })
-        : await call('updateStackGit', { params, body: toPatch(form, view) });
-    await settled(rev);
+    await (view === undefined
+      ? syncedCall('deployStackGit', { params, body: toDeployBody(form) })
+      : syncedCall('updateStackGit', { params, body: toPatch(form, view) }));
     onDone();
   });
   const blockedReason = () => {

@@ -5,9 +5,8 @@ import { useTranslations } from 'use-intl';
 
 import type { ResponseOf } from '@skep/contract';
 
-import { call } from '../../../api/call.ts';
+import { useSyncedCall } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';
-import { useWaitForRevision } from '../../../live/live.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
 import { CopyField } from '../../../ui/controls/copy.tsx';
 import { Banner, Panel } from '../../../ui/layout/panel.tsx';
@@ -24,15 +23,14 @@ interface GitWebhookProps {
 /** Panel that manages the webhook for new commits. Its secret is shown only once, after creation. */
 export function GitWebhook({ name, path, onChanged }: GitWebhookProps) {
   const t = useTranslations('stackGit');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const blocked = useBlocked('stack.write');
   const [created, setCreated] = useState<ResponseOf<'updateStackGit'>['webhook']>();
   const action = useMutation(async (webhook: boolean) => {
-    const { rev, webhook: newWebhook } = await call('updateStackGit', {
+    const { webhook: newWebhook } = await syncedCall('updateStackGit', {
       params: { stack: name },
       body: { webhook },
     });
-    await settled(rev);
     setCreated(newWebhook);
     onChanged();
   });

@@ -6,10 +6,9 @@ import { useTranslations } from 'use-intl';
 
 import type { StackGitView } from '@skep/contract';
 
-import { call } from '../../../api/call.ts';
+import { call, useSyncedCall } from '../../../api/call.ts';
 import { usePolling } from '../../../api/use-polling.ts';
 import { useMutation } from '../../../api/use-request.ts';
-import { useWaitForRevision } from '../../../live/live.tsx';
 import { principalName } from '../../../live/principal-name.ts';
 import type { StackRow } from '../../../live/rows.ts';
 import { routes } from '../../../navigation/routes.ts';
@@ -92,16 +91,14 @@ interface GitSyncDetailsProps {
 
 function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps) {
   const t = useTranslations('stackGit');
-  const settled = useWaitForRevision();
+  const syncedCall = useSyncedCall();
   const blocked = useBlocked('stack.write');
   const syncMutation = useMutation(async () => {
-    const { rev } = await call('syncStackGit', { params: { stack: name } });
-    await settled(rev);
+    await syncedCall('syncStackGit', { params: { stack: name } });
     onReload();
   });
   const trustMutation = useMutation(async () => {
-    const { rev } = await call('updateStackGit', { params: { stack: name }, body: { forgetHostKey: true } });
-    await settled(rev);
+    await syncedCall('updateStackGit', { params: { stack: name }, body: { forgetHostKey: true } });
     onReload();
   });
   const stopping = useConfirmation(() => ({
@@ -111,8 +108,7 @@ function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps)
     confirm: t('stop'),
     cancel: t('keep'),
     act: async () => {
-      const { rev } = await call('removeStackGit', { params: { stack: name } });
-      await settled(rev);
+      await syncedCall('removeStackGit', { params: { stack: name } });
       onReload();
     },
   }));
