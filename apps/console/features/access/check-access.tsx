@@ -5,7 +5,6 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
-import { Field, Select } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { useCan, useMe } from '../session/session.tsx';
@@ -47,22 +46,19 @@ export function CheckAccess({ rules }: { readonly rules: AccessRules }) {
     ...HOST_PERMISSIONS,
   ];
   const user = users.find(({ id }) => id === (selectedId ?? me?.userId)) ?? users[0];
+  const userNames = new Map(users.map(({ id, name }) => [id, name]));
   const verdict = user === undefined ? undefined : checkAccess(user, permission, rules);
   const names = { name: user?.name ?? '', role: user === undefined ? '' : shell(`roles.${user.role}`) };
   return (
     <Panel title={t('check')}>
       <div className="space-y-3">
-        <Field label={t('person')}>
-          {(control) => (
-            <Select {...control} value={user?.id} onChange={(event) => setSelectedId(event.target.value)}>
-              {users.map(({ id, name }) => (
-                <option key={id} value={id}>
-                  {name}
-                </option>
-              ))}
-            </Select>
-          )}
-        </Field>
+        <SelectField
+          label={t('person')}
+          value={user?.id ?? ''}
+          values={[...userNames.keys()]}
+          name={(id) => userNames.get(id) ?? id}
+          onChange={setSelectedId}
+        />
         <SelectField
           label={t('wish')}
           value={permission}

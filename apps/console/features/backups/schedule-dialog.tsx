@@ -7,7 +7,7 @@ import type { BackupScheduleView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { Checkbox, Field, Select, TextArea, TextField } from '../../ui/controls/field.tsx';
+import { Checkbox, Field, Select, TextAreaField, TextField } from '../../ui/controls/field.tsx';
 import { Form } from '../../ui/controls/form.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -182,17 +182,15 @@ function DestinationFields({ form, change, hasKey }: SectionProps & { readonly h
               <summary className="inline-block rounded-sm text-xs text-muted underline-offset-2 hover:underline">
                 {t('ownAuthority')}
               </summary>
-              <Field label={t('fields.caPem')} hint={t('caHint')} className="mt-2">
-                {(control) => (
-                  <TextArea
-                    {...control}
-                    mono
-                    rows={4}
-                    value={form.caPem}
-                    onChange={(event) => change({ caPem: event.target.value })}
-                  />
-                )}
-              </Field>
+              <TextAreaField
+                label={t('fields.caPem')}
+                hint={t('caHint')}
+                className="mt-2"
+
+                rows={4}
+                value={form.caPem}
+                onChange={(text) => change({ caPem: text })}
+              />
             </details>
           </>
         )}

@@ -8,7 +8,7 @@ import { useTranslations } from 'use-intl';
 import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { useRows } from '../../live/live.tsx';
 import type { FormPart } from '../../navigation/pages.ts';
-import { Field, TextArea } from '../../ui/controls/field.tsx';
+import { TextAreaField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import type { FieldErrors } from './field-errors.ts';
@@ -86,20 +86,17 @@ export function AdvancedFields({ form, change, errors, text, mark }: AdvancedFie
   const join = useSummary();
   const hasError = (...keys: readonly (keyof ServiceForm)[]) => keys.some((key) => errors[key] !== undefined);
   const area = (key: 'constraints' | 'labels', example: string) => (
-    <Field label={t(`fields.${key}`)} hint={t(`hints.${key}`)} error={errors[key]} {...mark(key)}>
-      {(control) => (
-        <TextArea
-          {...control}
-          mono
-          rows={3}
-          example={example}
-          value={form[key]}
-          onChange={(event) => {
-            change({ [key]: event.target.value });
-          }}
-        />
-      )}
-    </Field>
+    <TextAreaField
+      label={t(`fields.${key}`)}
+      hint={t(`hints.${key}`)}
+      error={errors[key]}
+      {...mark(key)}
+
+      rows={3}
+      example={example}
+      value={form[key]}
+      onChange={(text) => change({ [key]: text })}
+    />
   );
   return (
     <Panel title={t('more')} isFlush>

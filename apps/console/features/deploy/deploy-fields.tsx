@@ -7,7 +7,7 @@ import { isDeepEqual } from '@skep/kernel/deep-equal';
 
 import { nameFromImage, type ServiceForm } from '../../edit/service/service-form.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
-import { Field, Stepper, TextArea, TextField } from '../../ui/controls/field.tsx';
+import { StepperField, TextAreaField, TextField } from '../../ui/controls/field.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { AdvancedFields, type ChangeMark, type TextKey } from './advanced-fields.tsx';
 import type { FieldErrors } from './field-errors.ts';
@@ -90,20 +90,18 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
               </div>
             </fieldset>
             {form.mode === 'replicated' ? (
-              <Field label={s('replicas')} error={errors.replicas} {...mark('replicas')}>
-                {(control) => (
-                  <Stepper
-                    id={control.id}
-                    label={s('replicas')}
-                    lessLabel={s('fewer')}
-                    moreLabel={s('moreReplicas')}
-                    value={form.replicas}
-                    onChange={(replicas) => {
-                      change({ replicas });
-                    }}
-                  />
-                )}
-              </Field>
+              <StepperField
+                label={s('replicas')}
+                error={errors.replicas}
+                {...mark('replicas')}
+
+                lessLabel={s('fewer')}
+                moreLabel={s('moreReplicas')}
+                value={form.replicas}
+                onChange={(replicas) => {
+                  change({ replicas });
+                }}
+              />
             ) : null}
             <p className="-mt-3 basis-full text-xs text-muted">{t('hints.mode')}</p>
           </div>
@@ -114,20 +112,17 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
               change({ ports });
             }}
           />
-          <Field label={t('fields.env')} hint={t('hints.env')} error={errors.env} {...mark('env')}>
-            {(control) => (
-              <TextArea
-                {...control}
-                mono
-                rows={4}
-                example="LOG_LEVEL=info"
-                value={form.env}
-                onChange={(event) => {
-                  change({ env: event.target.value });
-                }}
-              />
-            )}
-          </Field>
+          <TextAreaField
+            label={t('fields.env')}
+            hint={t('hints.env')}
+            error={errors.env}
+            {...mark('env')}
+
+            rows={4}
+            example="LOG_LEVEL=info"
+            value={form.env}
+            onChange={(text) => change({ env: text })}
+          />
         </div>
       </Panel>
       <AdvancedFields form={form} change={change} errors={errors} text={text} mark={mark} />

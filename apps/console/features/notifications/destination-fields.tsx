@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import type { NotificationChannelView } from '@skep/contract';
 
-import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { SECURITY_MODES, withSecurity, type ChannelForm } from './channel-form.ts';
 
@@ -18,11 +18,7 @@ type TextKey = Exclude<keyof ChannelForm, 'form' | 'security' | 'minSeverity' | 
 
 /** Returns the props that bind a text input to a form field. */
 function bindText({ form, onChange }: DestinationProps, name: TextKey) {
-  return {
-    value: form[name],
-    onChange: (event: { readonly target: { readonly value: string } }) =>
-      onChange({ ...form, [name]: event.target.value }),
-  };
+  return { value: form[name], onChange: (text: string) => onChange({ ...form, [name]: text }) };
 }
 
 export function WebhookFields(props: DestinationProps) {
@@ -30,27 +26,21 @@ export function WebhookFields(props: DestinationProps) {
   const hasStoredSecret = props.channel?.destination.type === 'webhook';
   return (
     <>
-      <Field label={t('url')} hint={t(hasStoredSecret ? 'urlKept' : 'urlHint')}>
-        {(control) => (
-          <TextInput
-            {...control}
-            {...bindText(props, 'url')}
-            mono
-            example="https://hooks.example.com/services/…"
-          />
-        )}
-      </Field>
+      <TextField
+        label={t('url')}
+        hint={t(hasStoredSecret ? 'urlKept' : 'urlHint')}
+        {...bindText(props, 'url')}
+        mono
+        example="https://hooks.example.com/services/…"
+      />
       {props.form.form === 'json' ? (
-        <Field label={t('signWith')} hint={t('signWithHint')}>
-          {(control) => (
-            <TextInput
-              {...control}
-              {...bindText(props, 'signingKey')}
-              type="password"
-              autoComplete="new-password"
-            />
-          )}
-        </Field>
+        <TextField
+          label={t('signWith')}
+          hint={t('signWithHint')}
+          {...bindText(props, 'signingKey')}
+          type="password"
+          autoComplete="new-password"
+        />
       ) : null}
     </>
   );
@@ -63,14 +53,8 @@ export function MailFields(props: DestinationProps) {
   return (
     <>
       <div className="grid gap-4 sm:grid-cols-[1fr_80px_120px]">
-        <Field label={t('host')}>
-          {(control) => (
-            <TextInput {...control} {...bindText(props, 'host')} mono example="mail.example.com" />
-          )}
-        </Field>
-        <Field label={t('port')}>
-          {(control) => <TextInput {...control} {...bindText(props, 'port')} mono inputMode="numeric" />}
-        </Field>
+        <TextField label={t('host')} {...bindText(props, 'host')} mono example="mail.example.com" />
+        <TextField label={t('port')} {...bindText(props, 'port')} mono inputMode="numeric" />
         <SelectField
           label={t('security')}
           value={form.security}
@@ -80,26 +64,22 @@ export function MailFields(props: DestinationProps) {
         />
       </div>
       <div className="grid gap-4 sm:grid-cols-2">
-        <Field label={t('username')} hint={t('usernameHint')}>
-          {(control) => <TextInput {...control} {...bindText(props, 'username')} />}
-        </Field>
-        <Field label={t('password')} hint={hasStoredSecret ? t('passwordKept') : undefined}>
-          {(control) => (
-            <TextInput
-              {...control}
-              {...bindText(props, 'password')}
-              type="password"
-              autoComplete="new-password"
-            />
-          )}
-        </Field>
+        <TextField label={t('username')} hint={t('usernameHint')} {...bindText(props, 'username')} />
+        <TextField
+          label={t('password')}
+          hint={hasStoredSecret ? t('passwordKept') : undefined}
+          {...bindText(props, 'password')}
+          type="password"
+          autoComplete="new-password"
+        />
       </div>
-      <Field label={t('from')}>
-        {(control) => <TextInput {...control} {...bindText(props, 'from')} example="skep@example.com" />}
-      </Field>
-      <Field label={t('recipients')} hint={t('recipientsHint')}>
-        {(control) => <TextInput {...control} {...bindText(props, 'to')} example="ops@example.com" />}
-      </Field>
+      <TextField label={t('from')} {...bindText(props, 'from')} example="skep@example.com" />
+      <TextField
+        label={t('recipients')}
+        hint={t('recipientsHint')}
+        {...bindText(props, 'to')}
+        example="ops@example.com"
+      />
     </>
   );
 }

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { Checkbox, Field, TextArea } from '../../ui/controls/field.tsx';
+import { Checkbox, Field, TextAreaField } from '../../ui/controls/field.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 
 export interface PayloadValue {
@@ -50,18 +50,16 @@ export function PayloadValueFields({ kind, value, onFile }: PayloadValueFieldsPr
   return (
     <>
       {file === undefined ? (
-        <Field
+        <TextAreaField
           label={t('value')}
           aside={
             <span className="text-xs text-muted">
               <Bytes value={bytes.length} />
             </span>
           }
-        >
-          {(control) => (
-            <TextArea {...control} mono value={text} onChange={(event) => setText(event.target.value)} />
-          )}
-        </Field>
+          value={text}
+          onChange={setText}
+        />
       ) : (
         <p className="flex items-center gap-3 rounded-sm border border-line bg-bg px-3 py-2">
           <code className="min-w-0 flex-1 truncate">{file.name}</code>

@@ -10,7 +10,7 @@ import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { useWaitForRevision } from '../../live/live.tsx';
-import { Field, Stepper } from '../../ui/controls/field.tsx';
+import { StepperField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -130,18 +130,14 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
         </div>
       )}
       {verb === 'scale' ? (
-        <Field label={t('bulkReplicas')}>
-          {(control) => (
-            <Stepper
-              id={control.id}
-              label={t('bulkReplicas')}
-              lessLabel={t('fewer')}
-              moreLabel={t('moreReplicas')}
-              value={replicas}
-              onChange={setReplicas}
-            />
-          )}
-        </Field>
+        <StepperField
+          label={t('bulkReplicas')}
+
+          lessLabel={t('fewer')}
+          moreLabel={t('moreReplicas')}
+          value={replicas}
+          onChange={setReplicas}
+        />
       ) : null}
       <div
         aria-live="polite"

@@ -10,7 +10,7 @@ import { useWaitForRevision } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { updateOrder } from '../../live/update-order.ts';
 import { routes } from '../../navigation/routes.ts';
-import { Field, Stepper, TextField } from '../../ui/controls/field.tsx';
+import { StepperField, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog, type ActionDialogProps } from '../../ui/dialogs/action-dialog.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isServicePage } from './is-service-page.ts';
@@ -78,18 +78,14 @@ function ScaleDialog({ service, onClose }: DialogProps) {
         offerScaleUndo(change);
       }}
     >
-      <Field label={t('replicas')}>
-        {(control) => (
-          <Stepper
-            id={control.id}
-            label={t('replicas')}
-            lessLabel={t('fewer')}
-            moreLabel={t('moreReplicas')}
-            value={replicas}
-            onChange={setReplicas}
-          />
-        )}
-      </Field>
+      <StepperField
+        label={t('replicas')}
+
+        lessLabel={t('fewer')}
+        moreLabel={t('moreReplicas')}
+        value={replicas}
+        onChange={setReplicas}
+      />
       <PlanSection planned={planned} />
     </ServiceActionDialog>
   );

@@ -8,7 +8,7 @@ import type { UpgradePlanView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
-import { Checkbox, Field, Stepper, TextField } from '../../ui/controls/field.tsx';
+import { Checkbox, Field, StepperField, TextField } from '../../ui/controls/field.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
@@ -226,20 +226,17 @@ function RolloutOptions({ options, onChange }: RolloutOptionsProps) {
   const t = useTranslations('upgrade');
   return (
     <div className="grid gap-4 sm:grid-cols-2">
-      <Field label={t('parallel')} hint={t('parallelHint')}>
-        {({ id }) => (
-          <Stepper
-            id={id}
-            label={t('parallel')}
-            value={options.parallel}
-            min={1}
-            max={100}
-            lessLabel={t('fewer')}
-            moreLabel={t('moreAtOnce')}
-            onChange={(parallel) => onChange({ ...options, parallel })}
-          />
-        )}
-      </Field>
+      <StepperField
+        label={t('parallel')}
+        hint={t('parallelHint')}
+
+        value={options.parallel}
+        min={1}
+        max={100}
+        lessLabel={t('fewer')}
+        moreLabel={t('moreAtOnce')}
+        onChange={(parallel) => onChange({ ...options, parallel })}
+      />
       <TextField
         label={t('monitor')}
         hint={t('monitorHint')}

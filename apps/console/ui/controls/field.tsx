@@ -9,7 +9,6 @@ import {
   type ReactNode,
   type Ref,
   type SelectHTMLAttributes,
-  type TextareaHTMLAttributes,
 } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -120,20 +119,29 @@ export function TextField({
   );
 }
 
-interface TextAreaProps extends TextareaHTMLAttributes<HTMLTextAreaElement>, ExampleProps {
-  readonly mono?: boolean;
+interface TextAreaFieldProps extends Omit<FieldProps, 'children'>, ExampleProps {
+  readonly rows?: number;
+  readonly value: string;
+  readonly onChange: (text: string) => void;
 }
 
-export function TextArea({ mono = false, className, example, ...rest }: TextAreaProps) {
-  const hint = useExample(example);
+/** A labelled multi-line input in a monospace font. */
+export function TextAreaField({ rows = 6, example, value, onChange, ...field }: TextAreaFieldProps) {
+  const placeholder = useExample(example);
   return (
-    <textarea
-      spellCheck={false}
-      rows={6}
-      {...hint}
-      {...rest}
-      className={clsx(CONTROL, 'resize-y py-1.5', mono && 'font-mono text-code', className)}
-    />
+    <Field {...field}>
+      {(control) => (
+        <textarea
+          {...control}
+          {...placeholder}
+          spellCheck={false}
+          rows={rows}
+          value={value}
+          onChange={(event) => onChange(event.target.value)}
+          className={clsx(CONTROL, 'resize-y py-1.5 font-mono text-code')}
+        />
+      )}
+    </Field>
   );
 }
 
@@ -176,9 +184,7 @@ export function Checkbox({ label, hint, checked, onChange }: CheckboxProps) {
   );
 }
 
-interface StepperProps {
-  readonly id?: string;
-  readonly label: string;
+interface StepperFieldProps extends Omit<FieldProps, 'children'> {
   readonly value: number;
   readonly onChange: (value: number) => void;
   readonly min?: number;
@@ -187,65 +193,58 @@ interface StepperProps {
   readonly moreLabel: string;
 }
 
-/** Shows a number input with decrement and increment buttons. */
-export function Stepper({
-  id,
-  label,
-  value,
-  onChange,
-  min = 0,
-  max = 100_000,
-  lessLabel,
-  moreLabel,
-}: StepperProps) {
+/** Shows a labelled number input with decrement and increment buttons. */
+export function StepperField(props: StepperFieldProps) {
+  const { value, onChange, min = 0, max = 100_000, lessLabel, moreLabel, ...field } = props;
   const clamp = (next: number) =>
     Math.min(max, Math.max(min, Number.isFinite(next) ? Math.trunc(next) : min));
   // Keep the raw text while the user types, so that a cleared field stays empty.
   const [typed, setTyped] = useState<string>();
+  const stepTo = (next: number) => {
+    setTyped(undefined);
+    onChange(clamp(next));
+  };
   const step = 'flex w-8 items-center justify-center text-muted hover:bg-raised hover:text-text';
   return (
-    <div className="inline-flex h-8 overflow-hidden rounded-sm border border-control/70 bg-bg focus-within:border-accent">
-      <button
-        type="button"
-        aria-label={lessLabel}
-        data-control=""
-        className={clsx(step, 'border-r border-line')}
-        onClick={() => {
-          setTyped(undefined);
-          onChange(clamp(value - 1));
-        }}
-      >
-        <Minus size={14} />
-      </button>
-      <input
-        id={id}
-        inputMode="numeric"
-        aria-label={id === undefined ? label : undefined}
-        value={typed ?? String(value)}
-        onChange={(event) => {
-          const digits = event.target.value.replace(/\D/g, '');
-          setTyped(digits);
-          if (digits !== '') {
-            onChange(clamp(Number(digits)));
-          }
-        }}
-        onBlur={() => {
-          setTyped(undefined);
-        }}
-        className="w-14 bg-transparent text-center font-mono text-code figures focus-visible:outline-offset-[-2px]"
-      />
-      <button
-        type="button"
-        aria-label={moreLabel}
-        data-control=""
-        className={clsx(step, 'border-l border-line')}
-        onClick={() => {
-          setTyped(undefined);
-          onChange(clamp(value + 1));
-        }}
-      >
-        <Plus size={14} />
-      </button>
-    </div>
+    <Field {...field}>
+      {({ id }) => (
+        <div className="inline-flex h-8 overflow-hidden rounded-sm border border-control/70 bg-bg focus-within:border-accent">
+          <button
+            type="button"
+            aria-label={lessLabel}
+            data-control=""
+            className={clsx(step, 'border-r border-line')}
+            onClick={() => stepTo(value - 1)}
+          >
+            <Minus size={14} />
+          </button>
+          <input
+            id={id}
+            inputMode="numeric"
+            value={typed ?? String(value)}
+            onChange={(event) => {
+              const digits = event.target.value.replace(/\D/g, '');
+              setTyped(digits);
+              if (digits !== '') {
+                onChange(clamp(Number(digits)));
+              }
+            }}
+            onBlur={() => {
+              setTyped(undefined);
+            }}
+            className="w-14 bg-transparent text-center font-mono text-code figures focus-visible:outline-offset-[-2px]"
+          />
+          <button
+            type="button"
+            aria-label={moreLabel}
+            data-control=""
+            className={clsx(step, 'border-l border-line')}
+            onClick={() => stepTo(value + 1)}
+          >
+            <Plus size={14} />
+          </button>
+        </div>
+      )}
+    </Field>
   );
 }

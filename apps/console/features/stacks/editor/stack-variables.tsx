@@ -4,7 +4,7 @@ import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { variablesOf } from '../../../edit/files/variables.ts';
-import { Field, TextInput } from '../../../ui/controls/field.tsx';
+import { TextField } from '../../../ui/controls/field.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
 
 type Values = Readonly<Record<string, string>>;
@@ -45,21 +45,18 @@ export function StackVariables({
     <Panel title={t('variables')}>
       <div className="space-y-3">
         {variables.map(({ name, fallback }) => (
-          <Field key={name} label={<code>{name}</code>} hint={hintOf(name, fallback)}>
-            {(control) => (
-              <TextInput
-                {...control}
-                mono
-                placeholder={environment[name] === undefined ? (fallback ?? '') : ''}
-                value={values[name] ?? ''}
-                onChange={(event) => {
-                  const { [name]: _gone, ...others } = values;
-                  const text = event.target.value;
-                  onChange(text === '' ? others : { ...others, [name]: text });
-                }}
-              />
-            )}
-          </Field>
+          <TextField
+            key={name}
+            label={<code>{name}</code>}
+            hint={hintOf(name, fallback)}
+            mono
+            placeholder={environment[name] === undefined ? (fallback ?? '') : ''}
+            value={values[name] ?? ''}
+            onChange={(text) => {
+              const { [name]: _gone, ...others } = values;
+              onChange(text === '' ? others : { ...others, [name]: text });
+            }}
+          />
         ))}
       </div>
     </Panel>

@@ -7,7 +7,8 @@ import { isGenerated, type TemplateParameter } from '@skep/templates';
 
 import { useRows } from '../../../live/live.tsx';
 import { CopyButton } from '../../../ui/controls/copy.tsx';
-import { Field, Select, TextInput } from '../../../ui/controls/field.tsx';
+import { TextField } from '../../../ui/controls/field.tsx';
+import { SelectField } from '../../../ui/controls/select-field.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
 
 interface TemplateQuestionsProps {
@@ -42,43 +43,29 @@ export function TemplateQuestions(props: TemplateQuestionsProps) {
       <div ref={list} className="space-y-3">
         {visible.map(({ name, kind, ask, example }) => {
           const value = values[name] ?? '';
-          return (
-            <Field
+          const field = {
+            label: ask[locale],
+            error: tries > 0 && value.trim() === '' ? t('missing') : undefined,
+            value,
+            onChange: (text: string) => onAnswer(name, text),
+          };
+          return kind === 'node' ? (
+            <SelectField
               key={name}
-              label={ask[locale]}
+              {...field}
+              values={[...new Set([value, ...hosts])].sort()}
+              name={(host) => host}
+            />
+          ) : (
+            <TextField
+              key={name}
+              {...field}
               hint={kind === 'password' ? t('passwordHint') : undefined}
-              error={tries > 0 && value.trim() === '' ? t('missing') : undefined}
               aside={kind === 'password' ? <CopyButton text={value} /> : undefined}
-            >
-              {(control) =>
-                kind === 'node' ? (
-                  <Select
-                    {...control}
-                    value={value}
-                    onChange={(event) => {
-                      onAnswer(name, event.target.value);
-                    }}
-                  >
-                    {[...new Set([value, ...hosts])].sort().map((host) => (
-                      <option key={host} value={host}>
-                        {host}
-                      </option>
-                    ))}
-                  </Select>
-                ) : (
-                  <TextInput
-                    {...control}
-                    mono
-                    example={example}
-                    inputMode={kind === 'port' ? 'numeric' : 'text'}
-                    value={value}
-                    onChange={(event) => {
-                      onAnswer(name, event.target.value);
-                    }}
-                  />
-                )
-              }
-            </Field>
+              mono
+              example={example}
+              inputMode={kind === 'port' ? 'numeric' : 'text'}
+            />
           );
         })}
       </div>

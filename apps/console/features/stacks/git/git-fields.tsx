@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { useRows } from '../../../live/live.tsx';
-import { Checkbox, Field, Select, TextArea, TextField } from '../../../ui/controls/field.tsx';
+import { Checkbox, Field, Select, TextAreaField, TextField } from '../../../ui/controls/field.tsx';
 import { SelectField } from '../../../ui/controls/select-field.tsx';
 import { useDuration } from '../../../ui/format/quantity.tsx';
 import { POLL_INTERVALS_MS, type GitForm } from './git-form.ts';
@@ -62,19 +62,17 @@ export function GitFields({ form, onChange, errors, storedVariables }: GitFields
           onChange={(secret) => change({ secret })}
         />
       </div>
-      <Field label={t('paths')} hint={t('pathsHint')} error={errors['paths']}>
-        {(control) => (
-          <TextArea
-            {...control}
-            mono
-            rows={2}
-            example="deploy/compose.yaml"
-            value={form.paths}
-            onChange={(event) => change({ paths: event.target.value })}
-          />
-        )}
-      </Field>
-      <Field
+      <TextAreaField
+        label={t('paths')}
+        hint={t('pathsHint')}
+        error={errors['paths']}
+
+        rows={2}
+        example="deploy/compose.yaml"
+        value={form.paths}
+        onChange={(text) => change({ paths: text })}
+      />
+      <TextAreaField
         label={t('variables')}
         hint={
           storedVariables.length === 0
@@ -82,18 +80,12 @@ export function GitFields({ form, onChange, errors, storedVariables }: GitFields
             : t('variablesKept', { names: storedVariables.join(', ') })
         }
         error={errors['variables']}
-      >
-        {(control) => (
-          <TextArea
-            {...control}
-            mono
-            rows={2}
-            example="TAG=1.4"
-            value={form.variables}
-            onChange={(event) => change({ variables: event.target.value })}
-          />
-        )}
-      </Field>
+
+        rows={2}
+        example="TAG=1.4"
+        value={form.variables}
+        onChange={(text) => change({ variables: text })}
+      />
       <Field label={t('every')} className="max-w-72">
         {(control) => (
           <Select
