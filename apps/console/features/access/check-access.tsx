@@ -50,30 +50,28 @@ export function CheckAccess({ rules }: { readonly rules: AccessRules }) {
   const verdict = user === undefined ? undefined : checkAccess(user, permission, rules);
   const names = { name: user?.name ?? '', role: user === undefined ? '' : shell(`roles.${user.role}`) };
   return (
-    <Panel title={t('check')}>
-      <div className="space-y-3">
-        <SelectField
-          label={t('person')}
-          value={user?.id ?? ''}
-          values={[...userNames.keys()]}
-          name={(id) => userNames.get(id) ?? id}
-          onChange={setSelectedId}
-        />
-        <SelectField
-          label={t('wish')}
-          value={permission}
-          values={permissions}
-          name={(each) => t(`may.${each}`)}
-          onChange={setPermission}
-        />
-        {verdict === undefined ? null : (
-          <Banner tone={verdict.kind === 'allowed' ? 'ok' : 'off'} role="status">
-            {verdict.kind === 'refused'
-              ? t('refused', { ...names, needs: shell(`roles.${verdict.needs}`) })
-              : t(verdict.kind, names)}
-          </Banner>
-        )}
-      </div>
+    <Panel title={t('check')} isSpaced>
+      <SelectField
+        label={t('person')}
+        value={user?.id ?? ''}
+        values={[...userNames.keys()]}
+        name={(id) => userNames.get(id) ?? id}
+        onChange={setSelectedId}
+      />
+      <SelectField
+        label={t('wish')}
+        value={permission}
+        values={permissions}
+        name={(each) => t(`may.${each}`)}
+        onChange={setPermission}
+      />
+      {verdict === undefined ? null : (
+        <Banner tone={verdict.kind === 'allowed' ? 'ok' : 'off'} role="status">
+          {verdict.kind === 'refused'
+            ? t('refused', { ...names, needs: shell(`roles.${verdict.needs}`) })
+            : t(verdict.kind, names)}
+        </Banner>
+      )}
     </Panel>
   );
 }

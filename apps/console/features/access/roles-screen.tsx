@@ -132,31 +132,30 @@ function HostPermissions({ granted }: { readonly granted: AccessRules['deployerP
           {t('change')}
         </Button>
       }
+      isSpaced
     >
-      <div className="space-y-3">
-        <p className="text-muted">{t('rightsText')}</p>
-        {granted === undefined ? <Banner tone="warn">{t('rightsOpen')}</Banner> : null}
-        <ul className="space-y-2">
-          {HOST_PERMISSIONS.map((permission) => {
-            const isGranted = grantedHostPermissions(granted).includes(permission);
-            return (
-              <li key={permission} className="flex items-start gap-2">
-                <StateGlyph
-                  glyph={isGranted ? 'complete' : 'stopped'}
-                  family={isGranted ? 'ok' : 'off'}
-                  className="mt-1"
-                />
-                <span className="min-w-0">
-                  {t(`may.${permission}`)}
-                  <span className="block text-xs text-muted">
-                    <code>{permission}</code> · {isGranted ? t('given') : t('notGiven')}
-                  </span>
+      <p className="text-muted">{t('rightsText')}</p>
+      {granted === undefined ? <Banner tone="warn">{t('rightsOpen')}</Banner> : null}
+      <ul className="space-y-2">
+        {HOST_PERMISSIONS.map((permission) => {
+          const isGranted = grantedHostPermissions(granted).includes(permission);
+          return (
+            <li key={permission} className="flex items-start gap-2">
+              <StateGlyph
+                glyph={isGranted ? 'complete' : 'stopped'}
+                family={isGranted ? 'ok' : 'off'}
+                className="mt-1"
+              />
+              <span className="min-w-0">
+                {t(`may.${permission}`)}
+                <span className="block text-xs text-muted">
+                  <code>{permission}</code> · {isGranted ? t('given') : t('notGiven')}
                 </span>
-              </li>
-            );
-          })}
-        </ul>
-      </div>
+              </span>
+            </li>
+          );
+        })}
+      </ul>
       {isChanging ? (
         <Suspense>
           <HostPermissionsDialog granted={granted} onClose={() => setChanging(false)} />

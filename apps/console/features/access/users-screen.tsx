@@ -78,11 +78,7 @@ export function UsersScreen() {
             </Empty>
           }
         >
-          {enableMutation.error === undefined ? null : (
-            <div className="p-4 sm:px-6">
-              <InlineProblem error={enableMutation.error} />
-            </div>
-          )}
+          <InlineProblem error={enableMutation.error} padding="p-4 sm:px-6" />
 
           <DataTable
             label={t('parts.users')}

@@ -125,23 +125,21 @@ function AutolockPanel({ isOn }: { readonly isOn: boolean }) {
       ]
     : [['on', write ?? read]];
   return (
-    <Panel title={t('lock')}>
-      <div className="space-y-3">
-        <StateBadge
-          state={
-            isOn
-              ? { family: 'ok', glyph: 'complete', label: 'manager.locking' }
-              : { family: 'off', glyph: 'stopped', label: 'manager.notLocking' }
-          }
-        />
-        <p className="text-muted">{t('lockText')}</p>
-        <div className="flex flex-wrap gap-2">
-          {actions.map(([verb, blocked]) => (
-            <Button key={verb} blocked={blocked} onClick={() => setAction(verb)}>
-              {t(`lockVerbs.${verb}`)}
-            </Button>
-          ))}
-        </div>
+    <Panel title={t('lock')} isSpaced>
+      <StateBadge
+        state={
+          isOn
+            ? { family: 'ok', glyph: 'complete', label: 'manager.locking' }
+            : { family: 'off', glyph: 'stopped', label: 'manager.notLocking' }
+        }
+      />
+      <p className="text-muted">{t('lockText')}</p>
+      <div className="flex flex-wrap gap-2">
+        {actions.map(([verb, blocked]) => (
+          <Button key={verb} blocked={blocked} onClick={() => setAction(verb)}>
+            {t(`lockVerbs.${verb}`)}
+          </Button>
+        ))}
       </div>
       {action === undefined ? null : (
         <Suspense>
@@ -158,17 +156,15 @@ function JoinTokensPanel() {
   const blocked = useBlocked('joinToken.read');
   const [isOpen, setOpen] = useState(false);
   return (
-    <Panel title={t('tokens')}>
-      <div className="space-y-3">
-        <p className="text-muted">{t('tokensText')}</p>
-        <div className="flex flex-wrap gap-2">
-          <Button blocked={blocked} onClick={() => setOpen(true)}>
-            {t('showTokens')}
-          </Button>
-          <LinkButton href={routes.addNode()} tone="ghost">
-            {t('addNode')}
-          </LinkButton>
-        </div>
+    <Panel title={t('tokens')} isSpaced>
+      <p className="text-muted">{t('tokensText')}</p>
+      <div className="flex flex-wrap gap-2">
+        <Button blocked={blocked} onClick={() => setOpen(true)}>
+          {t('showTokens')}
+        </Button>
+        <LinkButton href={routes.addNode()} tone="ghost">
+          {t('addNode')}
+        </LinkButton>
       </div>
       {isOpen ? (
         <Suspense>
@@ -186,28 +182,26 @@ function RootCertificate({ ca }: { readonly ca: ClusterView['ca'] }) {
     certificate === undefined ? [] : [certificate.expiresAtMs],
   );
   return (
-    <Panel title={t('authority')}>
-      <div className="space-y-3">
-        <p className="text-muted">{t('authorityText')}</p>
-        <Facts>
-          {ca.expiresAtMs === undefined ? null : (
-            <Fact name={t('end')}>{format.dateTime(ca.expiresAtMs, { dateStyle: 'long' })}</Fact>
-          )}
-          {expiries.length === 0 ? null : (
-            <Fact name={t('nodeEnd')}>
-              {format.dateTime(Math.min(...expiries), { dateStyle: 'long' })}
-              <span className="block text-xs text-muted">{t('renewed')}</span>
-            </Fact>
-          )}
-        </Facts>
-        <CopyField hasVisibleLabel label={t('fingerprint')} text={ca.fingerprint} />
-        <CopyField
-          hasVisibleLabel
-          label={t('certificate')}
-          text={ca.certificatePem}
-          shown={`${ca.certificatePem.split('\n', 1)[0] ?? ''} …`}
-        />
-      </div>
+    <Panel title={t('authority')} isSpaced>
+      <p className="text-muted">{t('authorityText')}</p>
+      <Facts>
+        {ca.expiresAtMs === undefined ? null : (
+          <Fact name={t('end')}>{format.dateTime(ca.expiresAtMs, { dateStyle: 'long' })}</Fact>
+        )}
+        {expiries.length === 0 ? null : (
+          <Fact name={t('nodeEnd')}>
+            {format.dateTime(Math.min(...expiries), { dateStyle: 'long' })}
+            <span className="block text-xs text-muted">{t('renewed')}</span>
+          </Fact>
+        )}
+      </Facts>
+      <CopyField hasVisibleLabel label={t('fingerprint')} text={ca.fingerprint} />
+      <CopyField
+        hasVisibleLabel
+        label={t('certificate')}
+        text={ca.certificatePem}
+        shown={`${ca.certificatePem.split('\n', 1)[0] ?? ''} …`}
+      />
     </Panel>
   );
 }

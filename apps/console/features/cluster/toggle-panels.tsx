@@ -36,15 +36,13 @@ function TogglePanel({ setting, t, isEnabled, state, children }: TogglePanelProp
     },
   }));
   return (
-    <Panel title={t('title')}>
-      <div className="space-y-3">
-        <StateBadge state={state} />
-        <p className="text-muted">{isEnabled ? t('enabledText') : t('disabledText')}</p>
-        {children}
-        <Button blocked={blocked} onClick={() => toggle.open(!isEnabled)}>
-          {isEnabled ? t('disable') : t('enable')}
-        </Button>
-      </div>
+    <Panel title={t('title')} isSpaced>
+      <StateBadge state={state} />
+      <p className="text-muted">{isEnabled ? t('enabledText') : t('disabledText')}</p>
+      {children}
+      <Button blocked={blocked} onClick={() => toggle.open(!isEnabled)}>
+        {isEnabled ? t('disable') : t('enable')}
+      </Button>
       {toggle.dialog}
     </Panel>
   );

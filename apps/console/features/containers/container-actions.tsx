@@ -52,11 +52,7 @@ export function ContainerActions({ onDone, children }: ContainerActionsProps) {
   );
   return (
     <ActionsContext value={actions}>
-      {startMutation.error === undefined ? null : (
-        <div className="px-4 pt-4 sm:px-6">
-          <InlineProblem error={startMutation.error} />
-        </div>
-      )}
+      <InlineProblem error={startMutation.error} padding="px-4 pt-4 sm:px-6" />
       {children}
       {dialog === undefined ? null : (
         <Suspense>

@@ -8,7 +8,7 @@ import { routes } from '../../navigation/routes.ts';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { Bytes, RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
+import { Banner, Fact, FactsPanel, Panel } from '../../ui/layout/panel.tsx';
 import { ContainerOwner } from './container-owner.tsx';
 
 /** Shows a container's details, resource usage, networks, ports and mounts. */
@@ -29,44 +29,42 @@ export function ContainerFacts({ container }: { readonly container: ContainerVie
         <Banner tone="off">{t('ofService', { service: container.task.serviceName })}</Banner>
       )}
       <div className="grid items-start gap-4 lg:grid-cols-2">
-        <Panel title={t('overview')}>
-          <Facts>
-            <Fact name={t('id')}>
-              <code>{id.slice(0, 12)}</code>
-              <CopyButton text={id} className="-my-1.5" />
+        <FactsPanel title={t('overview')}>
+          <Fact name={t('id')}>
+            <code>{id.slice(0, 12)}</code>
+            <CopyButton text={id} className="-my-1.5" />
+          </Fact>
+          <Fact name={t('owner')}>
+            <ContainerOwner container={container} />
+          </Fact>
+          <Fact name={t('image')}>
+            <code className="break-all">{image}</code>
+          </Fact>
+          <Fact name={t('command')}>
+            <code className="break-all">{command.join(' ')}</code>
+          </Fact>
+          <Fact name={t('created')}>
+            <RelTime atMs={container.createdAtMs} />
+          </Fact>
+          {startedAtMs === undefined ? null : (
+            <Fact name={t('started')}>
+              <RelTime atMs={startedAtMs} />
             </Fact>
-            <Fact name={t('owner')}>
-              <ContainerOwner container={container} />
+          )}
+          {container.state !== 'exited' || finishedAtMs === undefined ? null : (
+            <Fact name={t('ended')}>
+              <RelTime atMs={finishedAtMs} /> {t('withCode', { code: container.exitCode })}
             </Fact>
-            <Fact name={t('image')}>
-              <code className="break-all">{image}</code>
+          )}
+          {memoryBytes === undefined ? null : (
+            <Fact name={t('memory')}>
+              <Bytes value={memoryBytes} />
             </Fact>
-            <Fact name={t('command')}>
-              <code className="break-all">{command.join(' ')}</code>
-            </Fact>
-            <Fact name={t('created')}>
-              <RelTime atMs={container.createdAtMs} />
-            </Fact>
-            {startedAtMs === undefined ? null : (
-              <Fact name={t('started')}>
-                <RelTime atMs={startedAtMs} />
-              </Fact>
-            )}
-            {container.state !== 'exited' || finishedAtMs === undefined ? null : (
-              <Fact name={t('ended')}>
-                <RelTime atMs={finishedAtMs} /> {t('withCode', { code: container.exitCode })}
-              </Fact>
-            )}
-            {memoryBytes === undefined ? null : (
-              <Fact name={t('memory')}>
-                <Bytes value={memoryBytes} />
-              </Fact>
-            )}
-            {cpuSecondsTotal === undefined ? null : (
-              <Fact name={t('cpuTime')}>{duration(cpuSecondsTotal * 1_000)}</Fact>
-            )}
-          </Facts>
-        </Panel>
+          )}
+          {cpuSecondsTotal === undefined ? null : (
+            <Fact name={t('cpuTime')}>{duration(cpuSecondsTotal * 1_000)}</Fact>
+          )}
+        </FactsPanel>
         <div className="space-y-4">
           <ConnectionsPanel container={container} />
           {labels.length === 0 ? null : (
@@ -91,45 +89,43 @@ function ConnectionsPanel({ container }: { readonly container: ContainerView }) 
   const t = useTranslations('containers');
   const { networks, ports, mounts, nodeId } = container;
   return (
-    <Panel title={t('reach')}>
-      <Facts>
-        <Fact name={t('networks')}>{networks.length === 0 ? t('none') : networks.join(', ')}</Fact>
-        <Fact name={t('ports')}>
-          {ports.length === 0 ? (
-            t('none')
-          ) : (
-            <ul className="mono">
-              {ports.map(({ hostIp, publishedPort, targetPort, protocol }) => (
-                <li key={`${hostIp} ${String(publishedPort)} ${String(targetPort)} ${protocol}`}>
-                  {hostIp === '' ? '' : `${hostIp}:`}
-                  {publishedPort} → {targetPort}/{protocol}
-                </li>
-              ))}
-            </ul>
-          )}
-        </Fact>
-        <Fact name={t('mounts')}>
-          {mounts.length === 0 ? (
-            t('none')
-          ) : (
-            <ul className="mono space-y-0.5 break-all">
-              {mounts.map(({ type, source, target, isReadOnly }) => (
-                <li key={target}>
-                  {type === 'volume' ? (
-                    <EntityLink href={routes.volume({ name: source, node: nodeId })}>{source}</EntityLink>
-                  ) : type === 'bind' ? (
-                    source
-                  ) : (
-                    'tmpfs'
-                  )}{' '}
-                  → {target}
-                  {isReadOnly ? <span className="text-muted"> {t('readOnly')}</span> : null}
-                </li>
-              ))}
-            </ul>
-          )}
-        </Fact>
-      </Facts>
-    </Panel>
+    <FactsPanel title={t('reach')}>
+      <Fact name={t('networks')}>{networks.length === 0 ? t('none') : networks.join(', ')}</Fact>
+      <Fact name={t('ports')}>
+        {ports.length === 0 ? (
+          t('none')
+        ) : (
+          <ul className="mono">
+            {ports.map(({ hostIp, publishedPort, targetPort, protocol }) => (
+              <li key={`${hostIp} ${String(publishedPort)} ${String(targetPort)} ${protocol}`}>
+                {hostIp === '' ? '' : `${hostIp}:`}
+                {publishedPort} → {targetPort}/{protocol}
+              </li>
+            ))}
+          </ul>
+        )}
+      </Fact>
+      <Fact name={t('mounts')}>
+        {mounts.length === 0 ? (
+          t('none')
+        ) : (
+          <ul className="mono space-y-0.5 break-all">
+            {mounts.map(({ type, source, target, isReadOnly }) => (
+              <li key={target}>
+                {type === 'volume' ? (
+                  <EntityLink href={routes.volume({ name: source, node: nodeId })}>{source}</EntityLink>
+                ) : type === 'bind' ? (
+                  source
+                ) : (
+                  'tmpfs'
+                )}{' '}
+                → {target}
+                {isReadOnly ? <span className="text-muted"> {t('readOnly')}</span> : null}
+              </li>
+            ))}
+          </ul>
+        )}
+      </Fact>
+    </FactsPanel>
   );
 }

@@ -158,41 +158,39 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
       </fieldset>
       <div className="min-w-0 space-y-4 lg:sticky lg:top-4">
         {deployed === undefined ? (
-          <Panel title={t('plan')}>
-            <div className="space-y-3">
-              <div
-                aria-live="polite"
-                aria-busy={planQuery.isLoading}
-                className={planQuery.isLoading ? 'opacity-60' : ''}
-              >
-                {errors.length > 0 ? (
-                  <p className="text-muted">
-                    {form.image.trim() === '' ? t('planEmpty') : t('planErrors', { count: errors.length })}
-                  </p>
-                ) : null}
-                {planQuery.data === undefined ? null : <PlanPanel plan={planQuery.data} />}
-                {errors.length === 0 && planQuery.data === undefined && planQuery.error === undefined ? (
-                  <p className="text-muted">{t('planning')}</p>
-                ) : null}
-                {errors.length === 0 ? <InlineProblem error={planQuery.error} /> : null}
-              </div>
-              {isSubmitted && errors.length > 0 ? (
-                <p role="alert" className="font-medium text-bad">
-                  {t('planErrors', { count: errors.length })}
+          <Panel title={t('plan')} isSpaced>
+            <div
+              aria-live="polite"
+              aria-busy={planQuery.isLoading}
+              className={planQuery.isLoading ? 'opacity-60' : ''}
+            >
+              {errors.length > 0 ? (
+                <p className="text-muted">
+                  {form.image.trim() === '' ? t('planEmpty') : t('planErrors', { count: errors.length })}
                 </p>
               ) : null}
-              <InlineProblem error={action.error} />
-              <Button
-                type="submit"
-                tone="primary"
-                busy={action.isBusy}
-                blocked={blocked}
-                className="h-9! w-full"
-              >
-                {form.mode === 'global' ? t('applyGlobal') : t('apply', { count: form.replicas })}
-              </Button>
-              <CliEquivalent command={serviceCreateCommand(spec)} />
+              {planQuery.data === undefined ? null : <PlanPanel plan={planQuery.data} />}
+              {errors.length === 0 && planQuery.data === undefined && planQuery.error === undefined ? (
+                <p className="text-muted">{t('planning')}</p>
+              ) : null}
+              {errors.length === 0 ? <InlineProblem error={planQuery.error} /> : null}
             </div>
+            {isSubmitted && errors.length > 0 ? (
+              <p role="alert" className="font-medium text-bad">
+                {t('planErrors', { count: errors.length })}
+              </p>
+            ) : null}
+            <InlineProblem error={action.error} />
+            <Button
+              type="submit"
+              tone="primary"
+              busy={action.isBusy}
+              blocked={blocked}
+              className="h-9! w-full"
+            >
+              {form.mode === 'global' ? t('applyGlobal') : t('apply', { count: form.replicas })}
+            </Button>
+            <CliEquivalent command={serviceCreateCommand(spec)} />
           </Panel>
         ) : (
           <Suspense fallback={<Loading rows={3} />}>

@@ -180,44 +180,42 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
         />
       </div>
       <div className="min-w-0 space-y-4 lg:sticky lg:top-4">
-        <Panel title={t('plan')}>
-          <div className="space-y-3">
-            <div
-              aria-live="polite"
-              aria-busy={planQuery.isLoading}
-              className={planQuery.isLoading ? 'opacity-60' : ''}
-            >
-              {text === undefined ? null : <p className="text-muted">{text}</p>}
-              {text === undefined && planQuery.data !== undefined ? (
-                <>
-                  <PlanPanel plan={planQuery.data} />
-                  <PlanDuration plan={planQuery.data} />
-                </>
-              ) : null}
-              {text === undefined ? <InlineProblem error={planQuery.error} /> : null}
-            </div>
-            <InlineProblem error={action.error} />
-            <Button
-              type="submit"
-              tone="primary"
-              className="h-9! w-full"
-              busy={action.isBusy || planQuery.isLoading}
-              blocked={blocked ?? reason}
-            >
-              {t('applyChanges')}
-            </Button>
-            <details>
-              <summary className="inline-block rounded-sm text-xs text-muted underline-offset-2 hover:underline">
-                {t('request')}
-              </summary>
-              <div className="mt-2">
-                <CopyField
-                  label={t('request')}
-                  text={`PATCH /api/v1/services/${service.spec.name}\n${JSON.stringify(patch, null, 2)}`}
-                />
-              </div>
-            </details>
+        <Panel title={t('plan')} isSpaced>
+          <div
+            aria-live="polite"
+            aria-busy={planQuery.isLoading}
+            className={planQuery.isLoading ? 'opacity-60' : ''}
+          >
+            {text === undefined ? null : <p className="text-muted">{text}</p>}
+            {text === undefined && planQuery.data !== undefined ? (
+              <>
+                <PlanPanel plan={planQuery.data} />
+                <PlanDuration plan={planQuery.data} />
+              </>
+            ) : null}
+            {text === undefined ? <InlineProblem error={planQuery.error} /> : null}
           </div>
+          <InlineProblem error={action.error} />
+          <Button
+            type="submit"
+            tone="primary"
+            className="h-9! w-full"
+            busy={action.isBusy || planQuery.isLoading}
+            blocked={blocked ?? reason}
+          >
+            {t('applyChanges')}
+          </Button>
+          <details>
+            <summary className="inline-block rounded-sm text-xs text-muted underline-offset-2 hover:underline">
+              {t('request')}
+            </summary>
+            <div className="mt-2">
+              <CopyField
+                label={t('request')}
+                text={`PATCH /api/v1/services/${service.spec.name}\n${JSON.stringify(patch, null, 2)}`}
+              />
+            </div>
+          </details>
         </Panel>
       </div>
     </form>

@@ -29,28 +29,26 @@ export function Rollout({ name, onAnother }: { readonly name: string; readonly o
   }
   const progress = s('tasksOf', { healthy: summary.healthy, desired: summary.desired });
   return (
-    <Panel title={t('rollout')}>
-      <div className="space-y-3">
-        <div className="flex items-baseline justify-between gap-3">
-          <span className="text-md font-semibold">{name}</span>
-          <StateBadge state={summary.state} />
-        </div>
-        <SlotBar slots={summary.bar} label={progress} size="large" />
-        <p className="figures">{progress}</p>
-        <LiveRegion text={t('running', { healthy: summary.healthy, desired: summary.desired })} />
-        {summary.culprit === undefined ? null : (
-          <Banner tone="bad" role="status">
-            {cause(summary)}
-          </Banner>
-        )}
-        <PortsCell service={service} />
-        <div className="flex flex-wrap gap-2">
-          <LinkButton href={routes.service({ name })} tone="primary">
-            {t('open')}
-          </LinkButton>
-          <LinkButton href={routes.service({ name, tab: 'logs' })}>{s('logs')}</LinkButton>
-          <Button onClick={onAnother}>{t('another')}</Button>
-        </div>
+    <Panel title={t('rollout')} isSpaced>
+      <div className="flex items-baseline justify-between gap-3">
+        <span className="text-md font-semibold">{name}</span>
+        <StateBadge state={summary.state} />
+      </div>
+      <SlotBar slots={summary.bar} label={progress} size="large" />
+      <p className="figures">{progress}</p>
+      <LiveRegion text={t('running', { healthy: summary.healthy, desired: summary.desired })} />
+      {summary.culprit === undefined ? null : (
+        <Banner tone="bad" role="status">
+          {cause(summary)}
+        </Banner>
+      )}
+      <PortsCell service={service} />
+      <div className="flex flex-wrap gap-2">
+        <LinkButton href={routes.service({ name })} tone="primary">
+          {t('open')}
+        </LinkButton>
+        <LinkButton href={routes.service({ name, tab: 'logs' })}>{s('logs')}</LinkButton>
+        <Button onClick={onAnother}>{t('another')}</Button>
       </div>
     </Panel>
   );

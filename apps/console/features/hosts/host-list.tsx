@@ -70,11 +70,7 @@ export function HostList({ query, errorTitle, ...screen }: HostListProps) {
   }
   return (
     <>
-      {error === undefined ? null : (
-        <div className="px-4 pb-3 sm:px-6">
-          <InlineProblem error={error} />
-        </div>
-      )}
+      <InlineProblem error={error} padding="px-4 pb-3 sm:px-6" />
       <MissingNodes missing={data.missing} />
       <ListScreen
         {...screen}

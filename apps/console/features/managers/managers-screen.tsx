@@ -172,11 +172,7 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
   };
   return (
     <>
-      {transferMutation.error === undefined ? null : (
-        <div className="px-4 sm:px-6">
-          <InlineProblem error={transferMutation.error} />
-        </div>
-      )}
+      <InlineProblem error={transferMutation.error} padding="px-4 sm:px-6" />
       <DataTable
         label={t('title')}
         columns={columns}

@@ -18,7 +18,7 @@ import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { Form } from '../../ui/controls/form.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
+import { Banner, Fact, FactsPanel, Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { PASSWORD_LENGTH_MIN } from '../session/password-length.ts';
 import { useMe } from '../session/session.tsx';
@@ -82,12 +82,10 @@ export function MeScreen() {
           </div>
         </Panel>
         <div className="space-y-4">
-          <Panel title={t('account')}>
-            <Facts>
-              <Fact name={t('name')}>{me?.name ?? ''}</Fact>
-              <Fact name={t('role')}>{me === undefined ? '' : shell(`roles.${me.role}`)}</Fact>
-            </Facts>
-          </Panel>
+          <FactsPanel title={t('account')}>
+            <Fact name={t('name')}>{me?.name ?? ''}</Fact>
+            <Fact name={t('role')}>{me === undefined ? '' : shell(`roles.${me.role}`)}</Fact>
+          </FactsPanel>
           {me?.via === 'session' ? <Password /> : null}
         </div>
         <Panel title={t('keyboard')} className="lg:col-span-2">

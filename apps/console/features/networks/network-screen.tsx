@@ -15,7 +15,7 @@ import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
-import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
+import { Fact, FactsPanel, Panel } from '../../ui/layout/panel.tsx';
 import { MembersTable } from './members-table.tsx';
 import { addressesOn, membersOf, publishedPorts, type PublishedPort } from './network-members.ts';
 
@@ -124,30 +124,28 @@ function NetworkFacts({ network }: { readonly network: NetworkRow }) {
     spec.driverOpts?.['encrypted'] === undefined ? '' : t('encrypted'),
   ].filter((part) => part !== '');
   return (
-    <Panel title={t('overview')}>
-      <Facts>
-        <Fact name={t('id')}>
-          <code>{network.id}</code>
-          <CopyButton text={network.id} className="-my-1.5" />
+    <FactsPanel title={t('overview')}>
+      <Fact name={t('id')}>
+        <code>{network.id}</code>
+        <CopyButton text={network.id} className="-my-1.5" />
+      </Fact>
+      <Fact name={t('driver')}>{spec.driver ?? 'overlay'}</Fact>
+      <Fact name={t('subnet')}>
+        <code>{ipam.map(({ subnet }) => subnet).join(', ')}</code>
+      </Fact>
+      <Fact name={t('gateway')}>
+        <code>{ipam.map(({ gateway }) => gateway).join(', ')}</code>
+      </Fact>
+      {vni === undefined ? null : (
+        <Fact name="VNI">
+          <code>{vni}</code>
         </Fact>
-        <Fact name={t('driver')}>{spec.driver ?? 'overlay'}</Fact>
-        <Fact name={t('subnet')}>
-          <code>{ipam.map(({ subnet }) => subnet).join(', ')}</code>
-        </Fact>
-        <Fact name={t('gateway')}>
-          <code>{ipam.map(({ gateway }) => gateway).join(', ')}</code>
-        </Fact>
-        {vni === undefined ? null : (
-          <Fact name="VNI">
-            <code>{vni}</code>
-          </Fact>
-        )}
-        {options.length === 0 ? null : <Fact name={t('options')}>{options.join(', ')}</Fact>}
-        <Fact name={t('created')}>
-          <RelTime atMs={network.createdAtMs} />
-        </Fact>
-      </Facts>
-    </Panel>
+      )}
+      {options.length === 0 ? null : <Fact name={t('options')}>{options.join(', ')}</Fact>}
+      <Fact name={t('created')}>
+        <RelTime atMs={network.createdAtMs} />
+      </Fact>
+    </FactsPanel>
   );
 }
 

@@ -57,63 +57,58 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
     }
   });
   return (
-    <Panel title={t('labels')}>
-      <div className="space-y-3">
-        {labels.length === 0 ? <p className="text-muted">{t('noLabels')}</p> : null}
-        <ul className="flex flex-wrap gap-1.5">
-          {labels.map(([key, value]) => (
-            <li
-              key={key}
-              className="inline-flex h-6 items-center rounded-sm border border-line bg-raised pl-2"
+    <Panel title={t('labels')} isSpaced>
+      {labels.length === 0 ? <p className="text-muted">{t('noLabels')}</p> : null}
+      <ul className="flex flex-wrap gap-1.5">
+        {labels.map(([key, value]) => (
+          <li key={key} className="inline-flex h-6 items-center rounded-sm border border-line bg-raised pl-2">
+            <code>
+              {key}
+              <span className="text-muted">=</span>
+              {value}
+            </code>
+            <IconButton
+              label={t('removeLabel', { key })}
+              blocked={blocked}
+              className="size-6! min-h-0!"
+              onClick={() => void requestChange.run({ [key]: null })}
             >
-              <code>
-                {key}
-                <span className="text-muted">=</span>
-                {value}
-              </code>
-              <IconButton
-                label={t('removeLabel', { key })}
-                blocked={blocked}
-                className="size-6! min-h-0!"
-                onClick={() => void requestChange.run({ [key]: null })}
-              >
-                <X size={12} />
-              </IconButton>
-            </li>
-          ))}
-        </ul>
-        <Form
-          className="flex items-end gap-2"
-          canSubmit={blocked === undefined}
-          onSubmit={() => void requestChange.run(text)}
+              <X size={12} />
+            </IconButton>
+          </li>
+        ))}
+      </ul>
+      <Form
+        className="flex items-end gap-2"
+        canSubmit={blocked === undefined}
+        onSubmit={() => void requestChange.run(text)}
+      >
+        <Field label={t('addLabel')} className="flex-1">
+          {(control) => (
+            <TextInput
+              {...control}
+              mono
+              example="zone=east"
+              value={text}
+              onChange={(event) => {
+                setText(event.target.value);
+              }}
+            />
+          )}
+        </Field>
+        <Button
+          type="submit"
+          blocked={blocked}
+          busy={requestChange.isBusy}
+          icon={<Plus size={14} />}
+          className="h-8!"
         >
-          <Field label={t('addLabel')} className="flex-1">
-            {(control) => (
-              <TextInput
-                {...control}
-                mono
-                example="zone=east"
-                value={text}
-                onChange={(event) => {
-                  setText(event.target.value);
-                }}
-              />
-            )}
-          </Field>
-          <Button
-            type="submit"
-            blocked={blocked}
-            busy={requestChange.isBusy}
-            icon={<Plus size={14} />}
-            className="h-8!"
-          >
-            {t('add')}
-          </Button>
-        </Form>
-        <InlineProblem
-          error={requestChange.error ?? (pendingChange === undefined ? action.error : undefined)}
-        />
-      </div>
+          {t('add')}
+        </Button>
+      </Form>
+      <InlineProblem
+        error={requestChange.error ?? (pendingChange === undefined ? action.error : undefined)}
+      />
       {pendingChange === undefined ? null : (
         <Suspense>
           <LabelDialog

@@ -17,7 +17,7 @@ import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { Bytes, Cpus, RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
-import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
+import { Banner, Fact, FactsPanel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { certificateStatus } from './certificate-status.ts';
@@ -174,72 +174,68 @@ function Overview({ node }: { readonly node: NodeRow }) {
       </Suspense>
       <NodeUsageGauges node={node} />
       <div className="grid items-start gap-4 lg:grid-cols-2">
-        <Panel title={t('machine')}>
-          <Facts>
-            <Fact name={t('id')}>
-              <code>{node.id}</code>
-              <CopyButton text={node.id} className="-my-1.5" />
-            </Fact>
-            <Fact name={t('address')}>
-              <code>{node.status.addr}</code>
-            </Fact>
-            <Fact name={t('platform')}>
-              {[node.description?.platform.os, node.description?.platform.architecture]
-                .filter((part) => part !== undefined)
-                .join(' / ')}
-            </Fact>
-            {node.description === undefined ? null : (
-              <>
-                <Fact name={t('cpu')}>
-                  <Cpus nanos={node.description.resources.nanoCpus} />
-                </Fact>
-                <Fact name={t('memory')}>
-                  <Bytes value={node.description.resources.memoryBytes} />
-                </Fact>
-                <Fact name={t('version')}>
-                  <code>{node.description.engine.version}</code>
-                </Fact>
-              </>
-            )}
-            <Fact name={t('onHost')}>
-              <span className="flex flex-wrap gap-x-3">
-                {(['containers', 'volumes', 'images'] as const).map((kind) => (
-                  <EntityLink key={kind} href={routes[kind]({ q: `node:${nodeName(node)}` })}>
-                    {shell(`entries.${kind}`)}
-                  </EntityLink>
-                ))}
-              </span>
-            </Fact>
-            <Fact name={t('joined')}>
-              <RelTime atMs={node.createdAtMs} />
-            </Fact>
-          </Facts>
-        </Panel>
+        <FactsPanel title={t('machine')}>
+          <Fact name={t('id')}>
+            <code>{node.id}</code>
+            <CopyButton text={node.id} className="-my-1.5" />
+          </Fact>
+          <Fact name={t('address')}>
+            <code>{node.status.addr}</code>
+          </Fact>
+          <Fact name={t('platform')}>
+            {[node.description?.platform.os, node.description?.platform.architecture]
+              .filter((part) => part !== undefined)
+              .join(' / ')}
+          </Fact>
+          {node.description === undefined ? null : (
+            <>
+              <Fact name={t('cpu')}>
+                <Cpus nanos={node.description.resources.nanoCpus} />
+              </Fact>
+              <Fact name={t('memory')}>
+                <Bytes value={node.description.resources.memoryBytes} />
+              </Fact>
+              <Fact name={t('version')}>
+                <code>{node.description.engine.version}</code>
+              </Fact>
+            </>
+          )}
+          <Fact name={t('onHost')}>
+            <span className="flex flex-wrap gap-x-3">
+              {(['containers', 'volumes', 'images'] as const).map((kind) => (
+                <EntityLink key={kind} href={routes[kind]({ q: `node:${nodeName(node)}` })}>
+                  {shell(`entries.${kind}`)}
+                </EntityLink>
+              ))}
+            </span>
+          </Fact>
+          <Fact name={t('joined')}>
+            <RelTime atMs={node.createdAtMs} />
+          </Fact>
+        </FactsPanel>
         <div className="space-y-4">
           <NodeLabels node={node} />
           {node.certificate === undefined && node.manager === undefined ? null : (
-            <Panel title={t('trust')}>
-              <Facts>
-                {node.manager === undefined ? null : (
-                  <>
-                    <Fact name={t('reachability')}>{t(`reach.${node.manager.reachability}`)}</Fact>
-                    <Fact name={t('managerAddress')}>
-                      <code>{node.manager.addr}</code>
-                    </Fact>
-                  </>
-                )}
-                {node.certificate === undefined ? null : (
-                  <>
-                    <Fact name={t('certificateEnds')}>
-                      <CertificateExpiry certificate={node.certificate} />
-                    </Fact>
-                    <Fact name={t('fingerprint')}>
-                      <code className="break-all">{node.certificate.fingerprint}</code>
-                    </Fact>
-                  </>
-                )}
-              </Facts>
-            </Panel>
+            <FactsPanel title={t('trust')}>
+              {node.manager === undefined ? null : (
+                <>
+                  <Fact name={t('reachability')}>{t(`reach.${node.manager.reachability}`)}</Fact>
+                  <Fact name={t('managerAddress')}>
+                    <code>{node.manager.addr}</code>
+                  </Fact>
+                </>
+              )}
+              {node.certificate === undefined ? null : (
+                <>
+                  <Fact name={t('certificateEnds')}>
+                    <CertificateExpiry certificate={node.certificate} />
+                  </Fact>
+                  <Fact name={t('fingerprint')}>
+                    <code className="break-all">{node.certificate.fingerprint}</code>
+                  </Fact>
+                </>
+              )}
+            </FactsPanel>
           )}
         </div>
       </div>

@@ -104,11 +104,7 @@ export function NotificationsScreen() {
       >
         <p className="px-4 py-3 text-muted sm:px-6">{t('text')}</p>
         <div aria-live="polite" className="px-4 sm:px-6">
-          {test.error === undefined ? null : (
-            <div className="pb-3">
-              <InlineProblem error={test.error} />
-            </div>
-          )}
+          <InlineProblem error={test.error} padding="pb-3" />
           {tested === undefined ? null : (
             <div className="pb-3">
               <Banner tone="ok">{t('tested', { name: tested })}</Banner>

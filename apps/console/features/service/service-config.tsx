@@ -1,6 +1,5 @@
 'use client';
 
-import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { EnvironmentFacts, MountFacts, EmptyFact } from '../../components/cluster/spec-facts.tsx';
@@ -8,7 +7,7 @@ import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { MASK, Masked } from '../../ui/controls/masked.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
-import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
+import { Fact, FactsPanel } from '../../ui/layout/panel.tsx';
 
 export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('service');
@@ -21,7 +20,7 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
   );
   return (
     <div className="grid items-start gap-4 px-4 py-4 sm:px-6 lg:grid-cols-2">
-      <Section title={t('sections.command')}>
+      <FactsPanel title={t('sections.command')}>
         <Fact name={t('image')}>
           <code>{container.image}</code>
         </Fact>
@@ -34,12 +33,12 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
         <Fact name={t('user')}>{container.user ?? <FromImage />}</Fact>
         <Fact name={t('directory')}>{container.dir ?? <FromImage />}</Fact>
         <Fact name={t('stopGrace')}>{duration((container.stopGracePeriodNs ?? 10e9) / 1e6)}</Fact>
-      </Section>
-      <Section title={t('sections.environment')}>
+      </FactsPanel>
+      <FactsPanel title={t('sections.environment')}>
         {(container.env ?? []).length === 0 ? <EmptyFact /> : null}
         <EnvironmentFacts env={container.env} />
-      </Section>
-      <Section title={t('sections.ports')}>
+      </FactsPanel>
+      <FactsPanel title={t('sections.ports')}>
         {(spec.endpoint?.ports ?? []).length === 0 ? <EmptyFact /> : null}
         {(spec.endpoint?.ports ?? []).map((port) => (
           <Fact
@@ -58,26 +57,18 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
           </Fact>
         ))}
         <Fact name={t('networks')}>{networkNames.length === 0 ? t('nothing') : networkNames.join(', ')}</Fact>
-      </Section>
+      </FactsPanel>
       <HealthSection health={container.healthcheck} />
       <StorageSections container={container} />
-      <Section title={t('sections.labels')}>
+      <FactsPanel title={t('sections.labels')}>
         {Object.keys(spec.labels ?? {}).length === 0 ? <EmptyFact /> : null}
         {Object.entries(spec.labels ?? {}).map(([key, value]) => (
           <Fact key={key} name={<code className="break-all">{key}</code>}>
             <code className="break-all">{value}</code>
           </Fact>
         ))}
-      </Section>
+      </FactsPanel>
     </div>
-  );
-}
-
-function Section({ title, children }: { readonly title: string; readonly children: ReactNode }) {
-  return (
-    <Panel title={title}>
-      <Facts>{children}</Facts>
-    </Panel>
   );
 }
 
@@ -105,7 +96,7 @@ function HealthSection({ health }: { readonly health: Container['healthcheck'] }
   const t = useTranslations('service');
   const duration = useDuration();
   return (
-    <Section title={t('sections.health')}>
+    <FactsPanel title={t('sections.health')}>
       {health?.test === undefined || health.test.length === 0 ? (
         <Fact name={t('test')}>
           <FromImage />
@@ -120,7 +111,7 @@ function HealthSection({ health }: { readonly health: Container['healthcheck'] }
           <Fact name={t('retries')}>{health.retries ?? 3}</Fact>
         </>
       )}
-    </Section>
+    </FactsPanel>
   );
 }
 
@@ -128,11 +119,11 @@ function StorageSections({ container }: { readonly container: Container }) {
   const t = useTranslations('service');
   return (
     <>
-      <Section title={t('sections.storage')}>
+      <FactsPanel title={t('sections.storage')}>
         {(container.mounts ?? []).length === 0 ? <EmptyFact /> : null}
         <MountFacts mounts={container.mounts} />
-      </Section>
-      <Section title={t('sections.payloads')}>
+      </FactsPanel>
+      <FactsPanel title={t('sections.payloads')}>
         {(container.secrets ?? []).length + (container.configs ?? []).length === 0 ? <EmptyFact /> : null}
         {(container.secrets ?? []).map((secret) => (
           <Fact key={secret.secretId} name={t('secret')}>
@@ -144,7 +135,7 @@ function StorageSections({ container }: { readonly container: Container }) {
             <code>{config.configName}</code> → <code>{config.file.name}</code>
           </Fact>
         ))}
-      </Section>
+      </FactsPanel>
     </>
   );
 }

@@ -103,28 +103,26 @@ export function TextEditor(props: TextEditorProps) {
           />
         </div>
       </Panel>
-      <Panel title={d('plan')} className="lg:sticky lg:top-4">
-        <div className="space-y-3">
-          <div
-            aria-live="polite"
-            aria-busy={planQuery.isLoading}
-            className={planQuery.isLoading ? 'space-y-3 opacity-60' : 'space-y-3'}
-          >
-            {isEdited ? null : <p className="text-muted">{t('yamlUntouched')}</p>}
-            {plan === undefined ? null : <PlanPanel plan={plan} onGo={goTo} />}
-            <InlineProblem error={planQuery.error} />
-          </div>
-          <InlineProblem error={action.error} />
-          <Button
-            tone="primary"
-            className="h-9! w-full"
-            blocked={blocked ?? (isEdited ? undefined : d('nothingChanged'))}
-            busy={action.isBusy || planQuery.isLoading}
-            onClick={() => void apply()}
-          >
-            {d('applyChanges')}
-          </Button>
+      <Panel title={d('plan')} className="lg:sticky lg:top-4" isSpaced>
+        <div
+          aria-live="polite"
+          aria-busy={planQuery.isLoading}
+          className={planQuery.isLoading ? 'space-y-3 opacity-60' : 'space-y-3'}
+        >
+          {isEdited ? null : <p className="text-muted">{t('yamlUntouched')}</p>}
+          {plan === undefined ? null : <PlanPanel plan={plan} onGo={goTo} />}
+          <InlineProblem error={planQuery.error} />
         </div>
+        <InlineProblem error={action.error} />
+        <Button
+          tone="primary"
+          className="h-9! w-full"
+          blocked={blocked ?? (isEdited ? undefined : d('nothingChanged'))}
+          busy={action.isBusy || planQuery.isLoading}
+          onClick={() => void apply()}
+        >
+          {d('applyChanges')}
+        </Button>
       </Panel>
     </div>
   );

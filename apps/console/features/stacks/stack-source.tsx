@@ -13,7 +13,7 @@ import { download } from '../../ui/browser/download.ts';
 import { IconButton, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { MaskedValue } from '../../ui/controls/masked-value.tsx';
-import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
+import { Fact, FactsPanel, Panel } from '../../ui/layout/panel.tsx';
 import { Empty, Pending } from '../../ui/layout/states.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { StackDrift } from './stack-drift.tsx';
@@ -66,15 +66,13 @@ export function StackSource({ name, revision, services }: StackSourceProps) {
         />
       </div>
       {variables.length === 0 ? null : (
-        <Panel title={t('variables')}>
-          <Facts>
-            {variables.map(([variable, value]) => (
-              <Fact key={variable} name={<code>{variable}</code>}>
-                <MaskedValue name={variable} value={value} />
-              </Fact>
-            ))}
-          </Facts>
-        </Panel>
+        <FactsPanel title={t('variables')}>
+          {variables.map(([variable, value]) => (
+            <Fact key={variable} name={<code>{variable}</code>}>
+              <MaskedValue name={variable} value={value} />
+            </Fact>
+          ))}
+        </FactsPanel>
       )}
     </div>
   );

@@ -8,7 +8,7 @@ import { EnvironmentFacts, MountFacts } from '../../components/cluster/spec-fact
 import type { TaskRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
-import { Facts, Panel } from '../../ui/layout/panel.tsx';
+import { FactsPanel } from '../../ui/layout/panel.tsx';
 
 /** Shows the environment and mounts that a task was created with, which can differ from its service's current spec. */
 export function TaskSpec({ task }: { readonly task: TaskRow }) {
@@ -26,18 +26,14 @@ export function TaskSpec({ task }: { readonly task: TaskRow }) {
   return (
     <>
       {env.length === 0 ? null : (
-        <Panel title={s('environment')} actions={toConfig}>
-          <Facts>
-            <EnvironmentFacts env={env} />
-          </Facts>
-        </Panel>
+        <FactsPanel title={s('environment')} actions={toConfig}>
+          <EnvironmentFacts env={env} />
+        </FactsPanel>
       )}
       {mounts.length === 0 ? null : (
-        <Panel title={s('storage')} actions={env.length === 0 ? toConfig : null}>
-          <Facts>
-            <MountFacts mounts={mounts} node={task.nodeId} />
-          </Facts>
-        </Panel>
+        <FactsPanel title={s('storage')} actions={env.length === 0 ? toConfig : null}>
+          <MountFacts mounts={mounts} node={task.nodeId} />
+        </FactsPanel>
       )}
     </>
   );

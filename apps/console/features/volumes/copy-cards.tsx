@@ -32,36 +32,35 @@ export function CopyCards({ copies, actionsOf }: CopyCardsProps) {
               <EntityLink href={routes.volume({ name, node: nodeId })}>{t('copyOn', { node })}</EntityLink>
             }
             actions={<StateBadge state={copyState(copy)} className="pr-2" />}
+            isSpaced
           >
-            <div className="space-y-3">
-              <Facts>
-                <Fact name={v('node')}>
-                  <CopyNode copy={copy} />
-                </Fact>
-                <Fact name={v('usedBy')}>
-                  <CopyUsers copy={copy} isExpanded />
-                </Fact>
-                {host === undefined ? null : (
-                  <>
-                    <Fact name={v('size')}>
-                      <VolumeSize volume={host} isExpanded />
-                    </Fact>
-                    <Fact name={v('created')}>
-                      <RelTime atMs={host.createdAtMs} />
-                    </Fact>
-                  </>
-                )}
-                <Fact name={t('lastBackup')}>
-                  <LastBackup copy={copy} />
-                </Fact>
-              </Facts>
-              {placement?.hasData === false ? <p className="text-muted">{t('emptyCopy')}</p> : null}
-              {placement?.stale === undefined ? null : (
-                <p className="text-muted">{t(`stale.${placement.stale.reason}`)}</p>
+            <Facts>
+              <Fact name={v('node')}>
+                <CopyNode copy={copy} />
+              </Fact>
+              <Fact name={v('usedBy')}>
+                <CopyUsers copy={copy} isExpanded />
+              </Fact>
+              {host === undefined ? null : (
+                <>
+                  <Fact name={v('size')}>
+                    <VolumeSize volume={host} isExpanded />
+                  </Fact>
+                  <Fact name={v('created')}>
+                    <RelTime atMs={host.createdAtMs} />
+                  </Fact>
+                </>
               )}
-              <div className="flex flex-wrap gap-2">
-                <CopyButtons actions={actionsOf(copy)} />
-              </div>
+              <Fact name={t('lastBackup')}>
+                <LastBackup copy={copy} />
+              </Fact>
+            </Facts>
+            {placement?.hasData === false ? <p className="text-muted">{t('emptyCopy')}</p> : null}
+            {placement?.stale === undefined ? null : (
+              <p className="text-muted">{t(`stale.${placement.stale.reason}`)}</p>
+            )}
+            <div className="flex flex-wrap gap-2">
+              <CopyButtons actions={actionsOf(copy)} />
             </div>
           </Panel>
         );

@@ -11,9 +11,18 @@ interface PanelProps {
   readonly children: ReactNode;
   readonly className?: string;
   readonly isFlush?: boolean;
+  /** Adds vertical space between the children. */
+  readonly isSpaced?: boolean;
 }
 
-export function Panel({ title, actions, children, className, isFlush = false }: PanelProps) {
+export function Panel({
+  title,
+  actions,
+  children,
+  className,
+  isFlush = false,
+  isSpaced = false,
+}: PanelProps) {
   return (
     <section className={clsx('min-w-0 rounded-md border border-line bg-surface', className)}>
       {title === undefined ? null : (
@@ -23,7 +32,9 @@ export function Panel({ title, actions, children, className, isFlush = false }: 
         </header>
       )}
       {/* `--edge` aligns flush content, such as tables, with the title. */}
-      <div className={clsx('[--edge:1rem]', !isFlush && 'px-4 py-3')}>{children}</div>
+      <div className={clsx('[--edge:1rem]', !isFlush && 'px-4 py-3', isSpaced && 'space-y-3')}>
+        {children}
+      </div>
     </section>
   );
 }
@@ -79,5 +90,14 @@ export function Fact({ name, children }: { readonly name: ReactNode; readonly ch
       <dt>{name}</dt>
       <dd className="min-w-0 break-words">{children}</dd>
     </>
+  );
+}
+
+/** A panel whose children are {@link Fact} entries. */
+export function FactsPanel({ children, ...panel }: PanelProps) {
+  return (
+    <Panel {...panel}>
+      <Facts>{children}</Facts>
+    </Panel>
   );
 }

@@ -41,19 +41,21 @@ export function useProblemText(): (problem: Problem) => string {
 
 interface InlineProblemProps {
   readonly error: unknown;
+  /** The class of a wrapper for spacing, which is absent without an error. */
+  readonly padding?: string;
   /** Messages by code that override the general ones. */
   readonly messages?: Readonly<Record<string, string>>;
 }
 
 /** Shows a request's error next to the control that sent it. */
-export function InlineProblem({ error, messages = {} }: InlineProblemProps) {
+export function InlineProblem({ error, padding, messages = {} }: InlineProblemProps) {
   const text = useProblemText();
   if (error === undefined) {
     return null;
   }
   const problem = toProblem(error);
   const fields = problem.errors ?? [];
-  return (
+  const alert = (
     <div role="alert" className="tinted tone-bad flex gap-2 rounded-sm border px-3 py-2">
       <StateGlyph glyph="failed" family="bad" className="mt-1" />
       <div className="min-w-0 break-words">
@@ -70,4 +72,5 @@ export function InlineProblem({ error, messages = {} }: InlineProblemProps) {
       </div>
     </div>
   );
+  return padding === undefined ? alert : <div className={padding}>{alert}</div>;
 }

@@ -83,12 +83,10 @@ export function JoinMethods({ role, token, onRotated }: JoinMethodsProps) {
       {method === 'host' ? (
         <>
           <Install kind={installMethodOf(nodes)} />
-          <Panel title={t('command')} actions={reveal}>
-            <div className="space-y-3">
-              <p className="text-muted">{t('commandText')}</p>
-              <CopyField label={t('command')} text={command} shown={shown(command)} />
-              <Rotate role={role} onRotated={onRotated} />
-            </div>
+          <Panel title={t('command')} actions={reveal} isSpaced>
+            <p className="text-muted">{t('commandText')}</p>
+            <CopyField label={t('command')} text={command} shown={shown(command)} />
+            <Rotate role={role} onRotated={onRotated} />
           </Panel>
         </>
       ) : null}
@@ -101,15 +99,13 @@ export function JoinMethods({ role, token, onRotated }: JoinMethodsProps) {
 function Install({ kind }: { readonly kind: InstallMethod }) {
   const t = useTranslations('join');
   return (
-    <Panel title={t('install')}>
-      <div className="space-y-3">
-        <p className="text-muted">
-          {kind === 'source' ? t.rich('installText', { code }) : t('installPackage')}
-        </p>
-        {INSTALL[kind].map(({ key, command }) => (
-          <CopyField key={key} hasVisibleLabel label={t(key)} text={command} />
-        ))}
-      </div>
+    <Panel title={t('install')} isSpaced>
+      <p className="text-muted">
+        {kind === 'source' ? t.rich('installText', { code }) : t('installPackage')}
+      </p>
+      {INSTALL[kind].map(({ key, command }) => (
+        <CopyField key={key} hasVisibleLabel label={t(key)} text={command} />
+      ))}
     </Panel>
   );
 }
@@ -137,14 +133,12 @@ function Rotate({ role, onRotated }: Omit<JoinMethodsProps, 'token'>) {
 function SshInstructions({ role }: { readonly role: Role }) {
   const t = useTranslations('join');
   return (
-    <Panel title={t('ssh')}>
-      <div className="space-y-3">
-        <p className="text-muted">{t.rich('sshText', { code })}</p>
-        <CopyField
-          label={t('ssh')}
-          text={`swarm node add ${role === 'manager' ? '--manager ' : ''}ssh://root@HOST`}
-        />
-      </div>
+    <Panel title={t('ssh')} isSpaced>
+      <p className="text-muted">{t.rich('sshText', { code })}</p>
+      <CopyField
+        label={t('ssh')}
+        text={`swarm node add ${role === 'manager' ? '--manager ' : ''}ssh://root@HOST`}
+      />
     </Panel>
   );
 }
@@ -161,20 +155,18 @@ function CloudInitInstructions({ command, shown, reveal }: CloudInitInstructions
   const isInvalid = url.trim() !== '' && !isHttpUrl(url.trim());
   const text = cloudConfig(command, isInvalid ? '' : url.trim());
   return (
-    <Panel title={t('cloud')} actions={reveal}>
-      <div className="space-y-3">
-        <p className="text-muted">{t('cloudText')}</p>
-        <TextField
-          label={t('packageUrl')}
-          hint={t('packageUrlHint')}
-          error={isInvalid ? t('packageUrlWrong') : undefined}
-          mono
-          example="https://files.example.org/skep_amd64.deb"
-          value={url}
-          onChange={setUrl}
-        />
-        {isInvalid ? null : <CopyField label={t('cloud')} text={text} shown={shown(text)} />}
-      </div>
+    <Panel title={t('cloud')} actions={reveal} isSpaced>
+      <p className="text-muted">{t('cloudText')}</p>
+      <TextField
+        label={t('packageUrl')}
+        hint={t('packageUrlHint')}
+        error={isInvalid ? t('packageUrlWrong') : undefined}
+        mono
+        example="https://files.example.org/skep_amd64.deb"
+        value={url}
+        onChange={setUrl}
+      />
+      {isInvalid ? null : <CopyField label={t('cloud')} text={text} shown={shown(text)} />}
     </Panel>
   );
 }

@@ -179,30 +179,28 @@ export function StackEditor(props: StackEditorProps) {
             onChange({ ...value, variables });
           }}
         />
-        <Panel title={t('plan')}>
-          <div className="space-y-3">
-            <PlanResult plan={plan} hasName={hasName} waitsFor={waitsFor} onGo={goTo} />
-            {isReset || plan.query.data?.actions.some(isDrifted) === true ? (
-              <Checkbox label={r('reset')} hint={r('resetHint')} checked={isReset} onChange={setReset} />
-            ) : null}
-            <TextField
-              label={r('why')}
-              hint={r('whyHint')}
-              maxLength={1000}
-              value={value.message ?? ''}
-              onChange={(text) => onChange({ ...value, message: text })}
-            />
-            {plan.hasDeployError ? null : <InlineProblem error={action.error} />}
-            <Button
-              tone="primary"
-              className="h-9! w-full"
-              blocked={blocked}
-              busy={action.isBusy || plan.query.isLoading}
-              onClick={() => void apply()}
-            >
-              {isNameFixed ? t('redeploy') : t('deploy')}
-            </Button>
-          </div>
+        <Panel title={t('plan')} isSpaced>
+          <PlanResult plan={plan} hasName={hasName} waitsFor={waitsFor} onGo={goTo} />
+          {isReset || plan.query.data?.actions.some(isDrifted) === true ? (
+            <Checkbox label={r('reset')} hint={r('resetHint')} checked={isReset} onChange={setReset} />
+          ) : null}
+          <TextField
+            label={r('why')}
+            hint={r('whyHint')}
+            maxLength={1000}
+            value={value.message ?? ''}
+            onChange={(text) => onChange({ ...value, message: text })}
+          />
+          {plan.hasDeployError ? null : <InlineProblem error={action.error} />}
+          <Button
+            tone="primary"
+            className="h-9! w-full"
+            blocked={blocked}
+            busy={action.isBusy || plan.query.isLoading}
+            onClick={() => void apply()}
+          >
+            {isNameFixed ? t('redeploy') : t('deploy')}
+          </Button>
         </Panel>
       </div>
     </div>

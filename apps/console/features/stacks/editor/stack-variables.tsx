@@ -42,23 +42,21 @@ export function StackVariables({
         : t('fallback', { value: fallback })
       : t('fromFile');
   return (
-    <Panel title={t('variables')}>
-      <div className="space-y-3">
-        {variables.map(({ name, fallback }) => (
-          <TextField
-            key={name}
-            label={<code>{name}</code>}
-            hint={hintOf(name, fallback)}
-            mono
-            placeholder={environment[name] === undefined ? (fallback ?? '') : ''}
-            value={values[name] ?? ''}
-            onChange={(text) => {
-              const { [name]: _gone, ...others } = values;
-              onChange(text === '' ? others : { ...others, [name]: text });
-            }}
-          />
-        ))}
-      </div>
+    <Panel title={t('variables')} isSpaced>
+      {variables.map(({ name, fallback }) => (
+        <TextField
+          key={name}
+          label={<code>{name}</code>}
+          hint={hintOf(name, fallback)}
+          mono
+          placeholder={environment[name] === undefined ? (fallback ?? '') : ''}
+          value={values[name] ?? ''}
+          onChange={(text) => {
+            const { [name]: _gone, ...others } = values;
+            onChange(text === '' ? others : { ...others, [name]: text });
+          }}
+        />
+      ))}
     </Panel>
   );
 }

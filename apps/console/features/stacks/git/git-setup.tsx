@@ -78,35 +78,33 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
         <GitFields form={form} onChange={setForm} errors={errors} storedVariables={view?.variables ?? []} />
       </div>
       <div className="min-w-0 lg:sticky lg:top-4">
-        <Panel title={p('title')}>
-          <div className="space-y-3">
-            <div aria-live="polite" aria-busy={plan.isLoading} className="space-y-3">
-              {planned === undefined ? (
-                <p className="text-muted">
-                  {plan.isLoading ? t('reading') : t(isSameSource ? 'sameSource' : 'planText')}
-                </p>
-              ) : (
-                <PlanPanel plan={planned} />
-              )}
-              <InlineProblem error={error} />
-            </div>
-            <InlineProblem error={action.error} />
-            <div className="flex flex-wrap gap-2">
-              {isSameSource ? null : (
-                <Button type="submit" busy={plan.isLoading} blocked={missing}>
-                  {t('showPlan')}
-                </Button>
-              )}
-              <Button
-                tone="primary"
-                busy={action.isBusy}
-                blocked={blockedReason()}
-                onClick={() => void action.run()}
-              >
-                {view === undefined ? t('follow') : t('save')}
+        <Panel title={p('title')} isSpaced>
+          <div aria-live="polite" aria-busy={plan.isLoading} className="space-y-3">
+            {planned === undefined ? (
+              <p className="text-muted">
+                {plan.isLoading ? t('reading') : t(isSameSource ? 'sameSource' : 'planText')}
+              </p>
+            ) : (
+              <PlanPanel plan={planned} />
+            )}
+            <InlineProblem error={error} />
+          </div>
+          <InlineProblem error={action.error} />
+          <div className="flex flex-wrap gap-2">
+            {isSameSource ? null : (
+              <Button type="submit" busy={plan.isLoading} blocked={missing}>
+                {t('showPlan')}
               </Button>
-              {onCancel === undefined ? null : <Button onClick={onCancel}>{c('cancel')}</Button>}
-            </div>
+            )}
+            <Button
+              tone="primary"
+              busy={action.isBusy}
+              blocked={blockedReason()}
+              onClick={() => void action.run()}
+            >
+              {view === undefined ? t('follow') : t('save')}
+            </Button>
+            {onCancel === undefined ? null : <Button onClick={onCancel}>{c('cancel')}</Button>}
           </div>
         </Panel>
       </div>

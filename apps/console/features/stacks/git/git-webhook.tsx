@@ -36,40 +36,29 @@ export function GitWebhook({ name, path, onChanged }: GitWebhookProps) {
   });
   const address = created?.path ?? path;
   return (
-    <Panel title={t('webhook')}>
-      <div className="space-y-3">
-        <p className="text-muted">{t('webhookText')}</p>
+    <Panel title={t('webhook')} isSpaced>
+      <p className="text-muted">{t('webhookText')}</p>
+      {address === undefined ? null : (
+        <CopyField hasVisibleLabel label={t('webhookAddress')} text={`${window.location.origin}${address}`} />
+      )}
+      {created === undefined ? null : (
+        <>
+          <Banner tone="warn" role="status">
+            {t('once')}
+          </Banner>
+          <CopyField hasVisibleLabel label={t('webhookSecret')} text={created.secret} />
+        </>
+      )}
+      <InlineProblem error={action.error} />
+      <div className="flex flex-wrap gap-2">
+        <Button busy={action.isBusy} blocked={blocked} onClick={() => void action.run(true)}>
+          {address === undefined ? t('makeWebhook') : t('newSecret')}
+        </Button>
         {address === undefined ? null : (
-          <CopyField
-            hasVisibleLabel
-            label={t('webhookAddress')}
-            text={`${window.location.origin}${address}`}
-          />
-        )}
-        {created === undefined ? null : (
-          <>
-            <Banner tone="warn" role="status">
-              {t('once')}
-            </Banner>
-            <CopyField hasVisibleLabel label={t('webhookSecret')} text={created.secret} />
-          </>
-        )}
-        <InlineProblem error={action.error} />
-        <div className="flex flex-wrap gap-2">
-          <Button busy={action.isBusy} blocked={blocked} onClick={() => void action.run(true)}>
-            {address === undefined ? t('makeWebhook') : t('newSecret')}
+          <Button tone="danger" busy={action.isBusy} blocked={blocked} onClick={() => void action.run(false)}>
+            {t('endWebhook')}
           </Button>
-          {address === undefined ? null : (
-            <Button
-              tone="danger"
-              busy={action.isBusy}
-              blocked={blocked}
-              onClick={() => void action.run(false)}
-            >
-              {t('endWebhook')}
-            </Button>
-          )}
-        </div>
+        )}
       </div>
     </Panel>
   );

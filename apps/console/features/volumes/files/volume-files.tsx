@@ -131,11 +131,7 @@ function Files({ volume }: { readonly volume: VolumeView }) {
           {t('uploading', { name: uploadingName })}
         </p>
       )}
-      {upload.error === undefined ? null : (
-        <div className="p-4">
-          <InlineProblem error={upload.error} />
-        </div>
-      )}
+      <InlineProblem error={upload.error} padding="p-4" />
       {query.error !== undefined || folder === undefined ? (
         <Pending query={query} errorTitle={t('unread')} rows={4} />
       ) : folder.items.length === 0 ? (

@@ -130,15 +130,13 @@ function ResumeBackups({ sinceMs, lost, onDone }: ResumeBackupsProps) {
     },
   }));
   return (
-    <Panel title={t('inRecovery')}>
-      <div className="space-y-3">
-        <p className="text-muted">
-          {t('inRecoveryText')} {t('restoredAt')} <RelTime atMs={sinceMs} />
-        </p>
-        <Button blocked={blocked} onClick={() => resumption.open()}>
-          {t('resume')}
-        </Button>
-      </div>
+    <Panel title={t('inRecovery')} isSpaced>
+      <p className="text-muted">
+        {t('inRecoveryText')} {t('restoredAt')} <RelTime atMs={sinceMs} />
+      </p>
+      <Button blocked={blocked} onClick={() => resumption.open()}>
+        {t('resume')}
+      </Button>
       {resumption.dialog}
     </Panel>
   );
