@@ -1,6 +1,7 @@
 'use client';
 
 import clsx from 'clsx';
+import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract';
@@ -237,5 +238,20 @@ function UnchangedList({ actions }: { readonly actions: readonly PlanAction[] })
         ))}
       </ul>
     </details>
+  );
+}
+
+interface PlanRegionProps {
+  readonly isLoading: boolean;
+  readonly className?: string;
+  readonly children: ReactNode;
+}
+
+/** A live region for a plan, dimmed while the next plan is loading. */
+export function PlanRegion({ isLoading, className, children }: PlanRegionProps) {
+  return (
+    <div aria-live="polite" aria-busy={isLoading} className={clsx(className, isLoading && 'opacity-60')}>
+      {children}
+    </div>
   );
 }

@@ -9,23 +9,21 @@ import type { Plan } from '@skep/contract';
 import { call, useSyncedCall } from '../../api/call.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { currentData, useMutation } from '../../api/use-request.ts';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { PlanPanel, PlanRegion } from '../../components/changes/plan-panel.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
-import { useDraft } from '../../edit/drafts/use-draft.ts';
 import { EMPTY_FORM, toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
-import { useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { useMe } from '../session/session.tsx';
+import { useUserDraft } from '../session/use-user-draft.ts';
 import { serviceCreateCommand } from './create-command.ts';
 import { DeployFields } from './deploy-fields.tsx';
-import { fieldErrorsOf, focusFirstError } from './field-errors.ts';
+import { focusFirstError, useFieldErrors } from './field-errors.ts';
 
 const EditScreen = lazy(() => import('./edit-screen.tsx').then((module) => ({ default: module.EditScreen })));
 const Rollout = lazy(() => import('./rollout.tsx').then((module) => ({ default: module.Rollout })));
@@ -48,12 +46,7 @@ export function DeployScreen() {
 function NewServiceScreen() {
   const t = useTranslations('deploy');
   const s = useTranslations('services');
-  const me = useMe();
-  const cluster = useRows('cluster')[0];
-  const draft = useDraft<ServiceForm>(
-    `${cluster?.id ?? ''}/${me?.name ?? ''}/deploy`,
-    cluster === undefined ? undefined : EMPTY_FORM,
-  );
+  const draft = useUserDraft<ServiceForm>('deploy', EMPTY_FORM);
   const [deployed, setDeployed] = useState<string>();
   return (
     <Page title={t('title')} crumbs={[{ label: s('title'), href: routes.services() }]} width="reading">
@@ -107,14 +100,8 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
     await syncedCall('createService', { body: spec });
     return true;
   });
-  const serverErrors = [planQuery.error, action.error].flatMap((error) =>
-    error === undefined ? [] : (toProblem(error).errors ?? []),
-  );
-  const fieldErrors = fieldErrorsOf(
-    [...serverErrors, ...(planQuery.data?.blockers ?? [])],
-    errors.filter((error) => isSubmitted || error.code !== 'missing'),
-    (error) => t(`errors.${error.code}`, { detail: error.detail }),
-  );
+  const shownErrors = errors.filter((error) => isSubmitted || error.code !== 'missing');
+  const fieldErrors = useFieldErrors(shownErrors, planQuery, action.error);
 
   const submit = async () => {
     setSubmitted(true);
@@ -159,11 +146,7 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
       <div className="min-w-0 space-y-4 lg:sticky lg:top-4">
         {deployed === undefined ? (
           <Panel title={t('plan')} isSpaced>
-            <div
-              aria-live="polite"
-              aria-busy={planQuery.isLoading}
-              className={planQuery.isLoading ? 'opacity-60' : ''}
-            >
+            <PlanRegion isLoading={planQuery.isLoading}>
               {errors.length > 0 ? (
                 <p className="text-muted">
                   {form.image.trim() === '' ? t('planEmpty') : t('planErrors', { count: errors.length })}
@@ -174,7 +157,7 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
                 <p className="text-muted">{t('planning')}</p>
               ) : null}
               {errors.length === 0 ? <InlineProblem error={planQuery.error} /> : null}
-            </div>
+            </PlanRegion>
             {isSubmitted && errors.length > 0 ? (
               <p role="alert" className="font-medium text-bad">
                 {t('planErrors', { count: errors.length })}

@@ -11,10 +11,9 @@ import { call, useSyncedCall } from '../../api/call.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { PlanDuration } from '../../components/changes/plan-duration.tsx';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { PlanPanel, PlanRegion } from '../../components/changes/plan-panel.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { applyPatch, diffPatch, type Patch } from '../../edit/changes/patch.ts';
-import { useDraft } from '../../edit/drafts/use-draft.ts';
 import { fromSpec } from '../../edit/service/form-from-spec.ts';
 import { prefilledFields } from '../../edit/service/prefill.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
@@ -23,16 +22,16 @@ import { useIsLoaded, useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
-import { CopyField } from '../../ui/controls/copy.tsx';
+import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { Empty, Loading } from '../../ui/layout/states.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { useMe } from '../session/session.tsx';
+import { useUserDraft } from '../session/use-user-draft.ts';
 import { ConcurrentChanges, type EditorState } from './concurrent-changes.tsx';
 import { DeployFields } from './deploy-fields.tsx';
-import { fieldErrorsOf, focusFirstError } from './field-errors.ts';
+import { focusFirstError, useFieldErrors } from './field-errors.ts';
 
 const PLAN_DEBOUNCE_MS = 400;
 
@@ -74,8 +73,6 @@ function useForm(service: ServiceRow): ServiceForm {
 }
 
 function ServiceEditor({ service }: { readonly service: ServiceRow }) {
-  const me = useMe();
-  const cluster = useRows('cluster')[0];
   const live = useForm(service);
   const search = useSearchParams();
   const [proposed] = useState(() => prefilledFields(search));
@@ -86,10 +83,7 @@ function ServiceEditor({ service }: { readonly service: ServiceRow }) {
   }));
   // Values proposed in the URL get a separate draft, so that they do not conflict with an earlier draft.
   const suffix = Object.keys(proposed).length === 0 ? '' : `/${JSON.stringify(proposed)}`;
-  const draft = useDraft<EditorState>(
-    `${cluster?.id ?? ''}/${me?.name ?? ''}/service/${service.id}${suffix}`,
-    cluster === undefined ? undefined : initial,
-  );
+  const draft = useUserDraft<EditorState>(`service/${service.id}${suffix}`, initial);
   return (
     <>
       {draft.restoredAtMs === undefined ? null : (
@@ -141,12 +135,7 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
     });
     return true;
   });
-  const serverErrors = [planQuery.error, action.error].flatMap((error) =>
-    error === undefined ? [] : (toProblem(error).errors ?? []),
-  );
-  const fieldErrors = fieldErrorsOf([...serverErrors, ...(planQuery.data?.blockers ?? [])], errors, (error) =>
-    t(`errors.${error.code}`, { detail: error.detail }),
-  );
+  const fieldErrors = useFieldErrors(errors, planQuery, action.error);
   const reason = isChanged ? undefined : t('nothingChanged');
   const text = reason ?? (errors.length > 0 ? t('planErrors', { count: errors.length }) : undefined);
   const submit = async (formElement: HTMLFormElement) => {
@@ -181,11 +170,7 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
       </div>
       <div className="min-w-0 space-y-4 lg:sticky lg:top-4">
         <Panel title={t('plan')} isSpaced>
-          <div
-            aria-live="polite"
-            aria-busy={planQuery.isLoading}
-            className={planQuery.isLoading ? 'opacity-60' : ''}
-          >
+          <PlanRegion isLoading={planQuery.isLoading}>
             {text === undefined ? null : <p className="text-muted">{text}</p>}
             {text === undefined && planQuery.data !== undefined ? (
               <>
@@ -194,7 +179,7 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
               </>
             ) : null}
             {text === undefined ? <InlineProblem error={planQuery.error} /> : null}
-          </div>
+          </PlanRegion>
           <InlineProblem error={action.error} />
           <Button
             type="submit"
@@ -205,17 +190,10 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
           >
             {t('applyChanges')}
           </Button>
-          <details>
-            <summary className="inline-block rounded-sm text-xs text-muted underline-offset-2 hover:underline">
-              {t('request')}
-            </summary>
-            <div className="mt-2">
-              <CopyField
-                label={t('request')}
-                text={`PATCH /api/v1/services/${service.spec.name}\n${JSON.stringify(patch, null, 2)}`}
-              />
-            </div>
-          </details>
+          <CliEquivalent
+            label={t('request')}
+            command={`PATCH /api/v1/services/${service.spec.name}\n${JSON.stringify(patch, null, 2)}`}
+          />
         </Panel>
       </div>
     </form>

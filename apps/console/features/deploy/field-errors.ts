@@ -1,20 +1,26 @@
-import type { FieldProblem } from '@skep/contract';
+import { useTranslations } from 'use-intl';
 
+import type { Plan } from '@skep/contract';
+
+import type { QueryResult } from '../../api/use-request.ts';
 import { fieldOfPath, type FormError, type FormField } from '../../edit/service/service-form.ts';
+import { toProblem } from '../../ui/status/problem.tsx';
 
 export type FieldErrors = Partial<Record<FormField, string>>;
 
 /** Maps client-side and server-side validation errors to form fields. */
-export function fieldErrorsOf(
-  problems: readonly FieldProblem[],
+export function useFieldErrors(
   clientErrors: readonly FormError[],
-  formatError: (error: FormError) => string,
+  plan: QueryResult<Plan>,
+  submitError: unknown,
 ): FieldErrors {
+  const t = useTranslations('deploy');
+  const serverErrors = [plan.error, submitError].flatMap((error) => toProblem(error).errors ?? []);
   const fields: FieldErrors = {};
   for (const error of clientErrors) {
-    fields[error.field] ??= formatError(error);
+    fields[error.field] ??= t(`errors.${error.code}`, { detail: error.detail });
   }
-  for (const problem of problems) {
+  for (const problem of [...serverErrors, ...(plan.data?.blockers ?? [])]) {
     const field = fieldOfPath(problem.path);
     if (field !== undefined) {
       fields[field] ??= problem.message;

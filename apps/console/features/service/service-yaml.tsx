@@ -8,8 +8,6 @@ import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
-import { useDraft } from '../../edit/drafts/use-draft.ts';
-import { useRows } from '../../live/live.tsx';
 import { stackOf, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { download } from '../../ui/browser/download.ts';
@@ -18,7 +16,7 @@ import { CopyButton } from '../../ui/controls/copy.tsx';
 import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { Pending } from '../../ui/layout/states.tsx';
 import { useForbidden } from '../session/blocked.ts';
-import { useMe } from '../session/session.tsx';
+import { useUserDraft } from '../session/use-user-draft.ts';
 import { TextEditor, type TextDraft } from './text-editor.tsx';
 
 /** Tab that shows a service as a Compose file. It is editable with the `service.write` permission. */
@@ -26,8 +24,6 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('service');
   const s = useTranslations('stacks');
   const forbidden = useForbidden('service.write');
-  const me = useMe();
-  const cluster = useRows('cluster')[0];
   const { name } = service.spec;
   const { data, error, reload } = useQuery(`${service.id} ${String(service.version)}`, (signal) =>
     call('exportService', { params: { service: service.id }, signal }),
@@ -37,10 +33,7 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
     () => (live === undefined ? undefined : { text: live, from: live }),
     [live],
   );
-  const draft = useDraft<TextDraft>(
-    `${cluster?.id ?? ''}/${me?.name ?? ''}/service/${service.id}/text`,
-    cluster === undefined ? undefined : base,
-  );
+  const draft = useUserDraft<TextDraft>(`service/${service.id}/text`, base);
   if (live === undefined || draft.value === undefined) {
     return <Pending query={{ error, reload }} errorTitle={t('yamlFailed')} />;
   }

@@ -9,7 +9,7 @@ import type { ResponseOf } from '@skep/contract';
 import { call, useSyncedCall } from '../../api/call.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { PlanPanel, PlanRegion } from '../../components/changes/plan-panel.tsx';
 import { YamlEditor, type YamlEditorHandle } from '../../components/changes/yaml-editor.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -66,7 +66,7 @@ export function TextEditor(props: TextEditorProps) {
   const goTo = (line: number, column: number) => editor.current?.goTo(line, column);
   const action = useMutation(async ({ version, spec }: ResponseOf<'planService'>) => {
     if (spec === undefined) {
-      return false;
+      return;
     }
     // The version check rejects the update if the service changed after the plan, which is then recomputed.
     await syncedCall('putService', {
@@ -74,7 +74,8 @@ export function TextEditor(props: TextEditorProps) {
       query: { version },
       body: spec,
     });
-    return true;
+    onDone();
+    router.push(routes.service({ name: service.spec.name }));
   });
   const apply = async () => {
     if (plan === undefined || planQuery.isLoading || action.isBusy || blocked !== undefined) {
@@ -83,9 +84,8 @@ export function TextEditor(props: TextEditorProps) {
     const [first] = plan.blockers;
     if (first !== undefined) {
       goTo(first.line ?? 1, first.column ?? 1);
-    } else if ((await action.run(plan)) === true) {
-      onDone();
-      router.push(routes.service({ name: service.spec.name }));
+    } else {
+      await action.run(plan);
     }
   };
   return (
@@ -104,15 +104,11 @@ export function TextEditor(props: TextEditorProps) {
         </div>
       </Panel>
       <Panel title={d('plan')} className="lg:sticky lg:top-4" isSpaced>
-        <div
-          aria-live="polite"
-          aria-busy={planQuery.isLoading}
-          className={planQuery.isLoading ? 'space-y-3 opacity-60' : 'space-y-3'}
-        >
+        <PlanRegion isLoading={planQuery.isLoading} className="space-y-3">
           {isEdited ? null : <p className="text-muted">{t('yamlUntouched')}</p>}
           {plan === undefined ? null : <PlanPanel plan={plan} onGo={goTo} />}
           <InlineProblem error={planQuery.error} />
-        </div>
+        </PlanRegion>
         <InlineProblem error={action.error} />
         <Button
           tone="primary"

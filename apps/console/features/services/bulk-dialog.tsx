@@ -8,7 +8,7 @@ import type { SummarisedService } from '@skep/reasons';
 import { call } from '../../api/call.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { PlanPanel, PlanRegion } from '../../components/changes/plan-panel.tsx';
 import { useWaitForRevision } from '../../live/live.tsx';
 import { StepperField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -139,17 +139,13 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
           onChange={setReplicas}
         />
       ) : null}
-      <div
-        aria-live="polite"
-        aria-busy={planQuery.isLoading}
-        className={planQuery.isLoading ? 'opacity-60' : ''}
-      >
+      <PlanRegion isLoading={planQuery.isLoading}>
         {plan === undefined ? (
           <p className="text-muted">{forbidden ?? pendingReason}</p>
         ) : (
           <PlanPanel plan={plan} />
         )}
-      </div>
+      </PlanRegion>
     </ActionDialog>
   );
 }

@@ -4,16 +4,16 @@ import { useTranslations } from 'use-intl';
 
 import { CopyField } from './copy.tsx';
 
-/** Shows the CLI equivalent of a form or dialog, collapsed by default. */
-export function CliEquivalent({ command }: { readonly command: string }) {
+/** Shows the CLI command or API request for a form or dialog, collapsed by default. */
+export function CliEquivalent({ command, label }: { readonly command: string; readonly label?: string }) {
   const t = useTranslations('plan');
   return (
     <details>
       <summary className="inline-block rounded-sm text-xs text-muted underline-offset-2 hover:underline">
-        {t('cli')}
+        {label ?? t('cli')}
       </summary>
       <div className="mt-2">
-        <CopyField label={t('cli')} text={command} />
+        <CopyField label={label ?? t('cli')} text={command} />
       </div>
     </details>
   );

@@ -9,14 +9,13 @@ import type { StackSourceView } from '@skep/contract';
 import { call } from '../../../api/call.ts';
 import { useQuery } from '../../../api/use-request.ts';
 import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
-import { useDraft } from '../../../edit/drafts/use-draft.ts';
 import { useRows } from '../../../live/live.tsx';
 import { principalName } from '../../../live/principal-name.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { Page, Tabs } from '../../../ui/layout/page.tsx';
 import { Banner } from '../../../ui/layout/panel.tsx';
 import { ErrorState, Loading } from '../../../ui/layout/states.tsx';
-import { useMe } from '../../session/session.tsx';
+import { useUserDraft } from '../../session/use-user-draft.ts';
 import { StackEditor } from './stack-editor.tsx';
 import type { StackDraft } from './use-stack-plan.ts';
 
@@ -88,7 +87,6 @@ interface YamlStackProps {
 function YamlStack({ from, isRunning }: YamlStackProps) {
   const t = useTranslations('stackEditor');
   const s = useTranslations('stacks');
-  const me = useMe();
   const cluster = useRows('cluster')[0];
   const current = useRows('stacks').find((stack) => stack.name === from);
   const [openedRevision, setOpenedRevision] = useState<number>();
@@ -112,10 +110,7 @@ function YamlStack({ from, isRunning }: YamlStackProps) {
   if (openedRevision === undefined && query.data !== undefined && current !== undefined) {
     setOpenedRevision(query.data.revision ?? current.revision);
   }
-  const draft = useDraft<StackDraft>(
-    `${cluster?.id ?? ''}/${me?.name ?? ''}/stack/${from}${isRunning ? '/running' : ''}`,
-    cluster === undefined ? undefined : base,
-  );
+  const draft = useUserDraft<StackDraft>(`stack/${from}${isRunning ? '/running' : ''}`, base);
   if (query.error !== undefined && query.data === undefined) {
     return <ErrorState title={s('sourceFailed')} error={query.error} onRetry={query.reload} />;
   }

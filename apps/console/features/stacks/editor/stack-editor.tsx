@@ -8,7 +8,7 @@ import { useTranslations } from 'use-intl';
 import { useSyncedCall } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';
 import { PlanDuration } from '../../../components/changes/plan-duration.tsx';
-import { PlanPanel, Diagnostics, isDrifted } from '../../../components/changes/plan-panel.tsx';
+import { Diagnostics, isDrifted, PlanPanel, PlanRegion } from '../../../components/changes/plan-panel.tsx';
 import { YamlEditor, type YamlEditorHandle } from '../../../components/changes/yaml-editor.tsx';
 import { routes } from '../../../navigation/routes.ts';
 import { pickFiles } from '../../../ui/browser/pick-files.ts';
@@ -220,11 +220,7 @@ function PlanResult({ plan, hasName, waitsFor, onGo }: PlanResultProps) {
   const { query, blockers, isTooLarge } = plan;
   const isClear = blockers.length === 0;
   return (
-    <div
-      aria-live="polite"
-      aria-busy={query.isLoading}
-      className={query.isLoading ? 'space-y-3 opacity-60' : 'space-y-3'}
-    >
+    <PlanRegion isLoading={query.isLoading} className="space-y-3">
       {hasName ? null : <p className="text-muted">{t('planNeedsName')}</p>}
       {waitsFor === undefined ? null : <p className="text-muted">{waitsFor.text}</p>}
       {isTooLarge ? <p className="font-medium text-bad">{t('tooLarge')}</p> : null}
@@ -243,6 +239,6 @@ function PlanResult({ plan, hasName, waitsFor, onGo }: PlanResultProps) {
           <Diagnostics diagnostics={query.data?.warnings ?? []} family="warn" onGo={onGo} />
         </>
       )}
-    </div>
+    </PlanRegion>
   );
 }
