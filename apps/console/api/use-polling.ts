@@ -1,6 +1,6 @@
 'use client';
 
-import { useCallback, useEffect, useRef, useState } from 'react';
+import { useCallback, useEffect, useEffectEvent, useState } from 'react';
 
 /** The last successful response of a polling query, and the error of the last attempt. */
 export interface PollingResult<T> {
@@ -23,10 +23,10 @@ export function usePolling<T>(
     {},
   );
   const [reloadCount, setReloadCount] = useState(0);
-  const latest = useRef({ fetcher, intervalMs });
-  useEffect(() => {
-    latest.current = { fetcher, intervalMs };
-  });
+  const fetchData = useEffectEvent(fetcher);
+  const delayAfter = useEffectEvent((data: T | undefined) =>
+    typeof intervalMs === 'number' ? intervalMs : intervalMs(data),
+  );
   useEffect(() => {
     if (key === undefined) {
       return undefined;
@@ -36,16 +36,14 @@ export function usePolling<T>(
     let timer: ReturnType<typeof setTimeout> | undefined;
     let isDue = false;
     const scheduleNext = (data: T | undefined) => {
-      const interval = latest.current.intervalMs;
-      const delayMs = typeof interval === 'number' ? interval : interval(data);
       timer = setTimeout(() => {
         isDue = true;
         pollIfVisible();
-      }, delayMs);
+      }, delayAfter(data));
     };
     const poll = () => {
       isDue = false;
-      latest.current.fetcher(signal).then(
+      fetchData(signal).then(
         (data) => {
           if (!signal.aborted) {
             setState({ key, data });

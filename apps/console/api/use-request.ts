@@ -1,6 +1,6 @@
 'use client';
 
-import { useCallback, useEffect, useRef, useState } from 'react';
+import { useCallback, useEffect, useEffectEvent, useRef, useState } from 'react';
 
 /** The state of a query. `data` keeps the previous response while a new one is loading. */
 export interface QueryResult<T> {
@@ -31,16 +31,13 @@ export function useQuery<T>(
     key: undefined,
   });
   const [reloadCount, setReloadCount] = useState(0);
-  const latest = useRef(fetcher);
-  useEffect(() => {
-    latest.current = fetcher;
-  });
+  const fetchData = useEffectEvent(fetcher);
   useEffect(() => {
     if (key === undefined) {
       return undefined;
     }
     const controller = new AbortController();
-    latest.current(controller.signal).then(
+    fetchData(controller.signal).then(
       (data) => {
         if (!controller.signal.aborted) {
           setState({ key, data });

@@ -1,7 +1,15 @@
 'use client';
 
 import clsx from 'clsx';
-import { useCallback, useEffect, useLayoutEffect, useRef, useState, type CSSProperties } from 'react';
+import {
+  useCallback,
+  useEffect,
+  useEffectEvent,
+  useLayoutEffect,
+  useRef,
+  useState,
+  type CSSProperties,
+} from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Level } from '../../logs/histogram.ts';
@@ -105,21 +113,16 @@ export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollo
   }, [shown, isFollowing, stopFollowing, updateWindow, lines.length]);
 
   // The histogram and notices appear later and shrink the list, which would hide its last lines.
-  const onResize = useRef<() => void>(() => undefined);
-  useLayoutEffect(() => {
-    onResize.current = () => {
-      const element = box.current;
-      if (element !== null && isFollowing && !hasScrolledUp(element, followedAt.current) && !isSelecting()) {
-        element.scrollTop = endOf(element);
-        followedAt.current = element.scrollTop;
-      }
-      updateWindow();
-    };
-  }, [isFollowing, updateWindow]);
+  const onResize = useEffectEvent(() => {
+    const element = box.current;
+    if (element !== null && isFollowing && !hasScrolledUp(element, followedAt.current) && !isSelecting()) {
+      element.scrollTop = endOf(element);
+      followedAt.current = element.scrollTop;
+    }
+    updateWindow();
+  });
   useEffect(() => {
-    const observer = new ResizeObserver(() => {
-      onResize.current();
-    });
+    const observer = new ResizeObserver(onResize);
     if (box.current !== null) {
       observer.observe(box.current);
     }

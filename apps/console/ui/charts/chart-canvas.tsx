@@ -1,6 +1,6 @@
 'use client';
 
-import { useEffect, useRef } from 'react';
+import { useEffect, useEffectEvent, useRef } from 'react';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 
@@ -31,10 +31,9 @@ export function ChartCanvas({ data, formatValue, formatTime, onStep }: ChartCanv
   const box = useRef<HTMLDivElement>(null);
   /** Preserves the crosshair position when the data changes. */
   const crosshair = useRef(NO_CROSSHAIR);
-  const latest = useRef({ formatValue, formatTime, onStep });
-  useEffect(() => {
-    latest.current = { formatValue, formatTime, onStep };
-  });
+  const valueText = useEffectEvent(formatValue);
+  const timeText = useEffectEvent(formatTime);
+  const reportStep = useEffectEvent(onStep);
   useEffect(() => {
     const host = box.current;
     if (host === null) {
@@ -53,11 +52,9 @@ export function ChartCanvas({ data, formatValue, formatTime, onStep }: ChartCanv
       plot = new uPlot(
         optionsOf(data, host, {
           crosshair: crosshair.current,
-          formatValue: (value) => latest.current.formatValue(value),
-          formatTime: (atMs) => latest.current.formatTime(atMs),
-          onStep: (step) => {
-            latest.current.onStep(step);
-          },
+          formatValue: valueText,
+          formatTime: timeText,
+          onStep: reportStep,
         }),
         toColumns(data),
         host.querySelector<HTMLElement>('[data-plot]') ?? host,
