@@ -1,7 +1,7 @@
 'use client';
 
 import { Check } from 'lucide-react';
-import { Suspense, lazy, useState } from 'react';
+import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Permission } from '@skep/contract';
@@ -10,6 +10,7 @@ import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
 import { SectionPage } from '../../navigation/section-page.tsx';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { Pending } from '../../ui/layout/states.tsx';
@@ -25,8 +26,8 @@ import {
   type AccessRules,
 } from './permissions.ts';
 
-const HostPermissionsDialog = lazy(() =>
-  import('./host-permissions-dialog.tsx').then((module) => ({ default: module.HostPermissionsDialog })),
+const HostPermissionsDialog = lazyDialog(
+  async () => (await import('./host-permissions-dialog.tsx')).HostPermissionsDialog,
 );
 
 /** Page with the permission matrix of all roles and an access check for one user. */
@@ -156,11 +157,7 @@ function HostPermissions({ granted }: { readonly granted: AccessRules['deployerP
           );
         })}
       </ul>
-      {isChanging ? (
-        <Suspense>
-          <HostPermissionsDialog granted={granted} onClose={() => setChanging(false)} />
-        </Suspense>
-      ) : null}
+      {isChanging ? <HostPermissionsDialog granted={granted} onClose={() => setChanging(false)} /> : null}
     </Panel>
   );
 }

@@ -1,7 +1,7 @@
 'use client';
 
 import { Plus } from 'lucide-react';
-import { Suspense, lazy, useMemo, useState } from 'react';
+import { useMemo, useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import type { ResponseOf } from '@skep/contract';
@@ -9,6 +9,7 @@ import type { ResponseOf } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { MutedTime } from '../../ui/format/quantity.tsx';
@@ -17,9 +18,7 @@ import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { curlCommand } from './curl.ts';
 
-const CreateToken = lazy(() =>
-  import('./create-token.tsx').then((module) => ({ default: module.CreateToken })),
-);
+const CreateToken = lazyDialog(async () => (await import('./create-token.tsx')).CreateToken);
 
 type Token = ResponseOf<'listTokens'>['items'][number];
 
@@ -92,17 +91,15 @@ export function TokensScreen() {
           )}
         />
       </QueryFrame>
-      <Suspense>
-        {isCreating ? (
-          <CreateToken
-            onClose={() => {
-              setCreating(false);
-              query.reload();
-            }}
-          />
-        ) : null}
-        {removal.dialog}
-      </Suspense>
+      {isCreating ? (
+        <CreateToken
+          onClose={() => {
+            setCreating(false);
+            query.reload();
+          }}
+        />
+      ) : null}
+      {removal.dialog}
     </SectionPage>
   );
 }

@@ -1,7 +1,7 @@
 'use client';
 
 import { Plus } from 'lucide-react';
-import { Suspense, lazy, useMemo, useState, type ReactNode } from 'react';
+import { useMemo, useState, type ReactNode } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
 import type { UserView } from '@skep/contract';
@@ -9,6 +9,7 @@ import type { UserView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
 import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
@@ -21,8 +22,8 @@ import { useMe } from '../session/session.tsx';
 import { UserMenu, type UserAction } from './user-menu.tsx';
 import { isLastAdministrator, userState } from './users.ts';
 
-const CreateUser = lazy(() => import('./create-user.tsx').then((module) => ({ default: module.CreateUser })));
-const UserDialog = lazy(() => import('./user-dialog.tsx').then((module) => ({ default: module.UserDialog })));
+const CreateUser = lazyDialog(async () => (await import('./create-user.tsx')).CreateUser);
+const UserDialog = lazyDialog(async () => (await import('./user-dialog.tsx')).UserDialog);
 
 interface OpenDialog {
   readonly verb: Exclude<UserAction, 'enable'>;
@@ -92,25 +93,23 @@ export function UsersScreen() {
           />
         </QueryFrame>
       </Allowed>
-      <Suspense>
-        {isCreating ? (
-          <CreateUser
-            onClose={() => {
-              setCreating(false);
-              query.reload();
-            }}
-          />
-        ) : null}
-        {dialog === undefined ? null : (
-          <UserDialog
-            {...dialog}
-            onClose={() => {
-              setDialog(undefined);
-              query.reload();
-            }}
-          />
-        )}
-      </Suspense>
+      {isCreating ? (
+        <CreateUser
+          onClose={() => {
+            setCreating(false);
+            query.reload();
+          }}
+        />
+      ) : null}
+      {dialog === undefined ? null : (
+        <UserDialog
+          {...dialog}
+          onClose={() => {
+            setDialog(undefined);
+            query.reload();
+          }}
+        />
+      )}
     </SectionPage>
   );
 }

@@ -1,7 +1,7 @@
 'use client';
 
 import { Archive, CalendarClock, ShieldCheck } from 'lucide-react';
-import { Suspense, lazy, useMemo, useState } from 'react';
+import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { BackupScheduleView } from '@skep/contract';
@@ -12,6 +12,7 @@ import { usePolling } from '../../api/use-polling.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
@@ -24,12 +25,8 @@ import { BackupJobStatus, IncompleteBanner } from './backup-job-status.tsx';
 import { LatestBackupPanel, SchedulePanel } from './backup-panels.tsx';
 import { backupState, bytesOf, failedParts, isValid, type Backup } from './backup-state.ts';
 
-const RemoveBackup = lazy(() =>
-  import('./remove-backup.tsx').then((module) => ({ default: module.RemoveBackup })),
-);
-const ScheduleDialog = lazy(() =>
-  import('./schedule-dialog.tsx').then((module) => ({ default: module.ScheduleDialog })),
-);
+const RemoveBackup = lazyDialog(async () => (await import('./remove-backup.tsx')).RemoveBackup);
+const ScheduleDialog = lazyDialog(async () => (await import('./schedule-dialog.tsx')).ScheduleDialog);
 
 interface Backups {
   readonly schedule: BackupScheduleView | null;
@@ -127,22 +124,20 @@ export function BackupsScreen() {
           <BackupsTable backups={items} blocked={jobBlocked} onCheck={check} onDelete={setDeleted} />
         </div>
       </QueryFrame>
-      <Suspense>
-        {isEditing ? (
-          <ScheduleDialog
-            schedule={schedule}
-            onClose={() => setEditing(false)}
-            onSaved={() => {
-              setEditing(false);
-              reload();
-            }}
-          />
-        ) : null}
-        {deleted === undefined ? null : (
-          <RemoveBackup name={deleted} onClose={() => setDeleted(undefined)} onDone={reload} />
-        )}
-        {unscheduling.dialog}
-      </Suspense>
+      {isEditing ? (
+        <ScheduleDialog
+          schedule={schedule}
+          onClose={() => setEditing(false)}
+          onSaved={() => {
+            setEditing(false);
+            reload();
+          }}
+        />
+      ) : null}
+      {deleted === undefined ? null : (
+        <RemoveBackup name={deleted} onClose={() => setDeleted(undefined)} onDone={reload} />
+      )}
+      {unscheduling.dialog}
     </SectionPage>
   );
 }

@@ -1,6 +1,6 @@
 'use client';
 
-import { Suspense, lazy, useState, type ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import type { ClusterView } from '@skep/contract';
@@ -8,6 +8,7 @@ import type { ClusterView } from '@skep/contract';
 import { useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
@@ -17,11 +18,9 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { ValueMasking, VolumeFailover } from './toggle-panels.tsx';
 
-const ClusterDialog = lazy(() =>
-  import('./cluster-dialog.tsx').then((module) => ({ default: module.ClusterDialog })),
-);
-const JoinTokens = lazy(() => import('./join-tokens.tsx').then((module) => ({ default: module.JoinTokens })));
-const LockDialog = lazy(() => import('./lock-dialog.tsx').then((module) => ({ default: module.LockDialog })));
+const ClusterDialog = lazyDialog(async () => (await import('./cluster-dialog.tsx')).ClusterDialog);
+const JoinTokens = lazyDialog(async () => (await import('./join-tokens.tsx')).JoinTokens);
+const LockDialog = lazyDialog(async () => (await import('./lock-dialog.tsx')).LockDialog);
 
 const NS_PER_MS = 1e6;
 
@@ -100,11 +99,7 @@ function Settings({ spec }: { readonly spec: ClusterView['spec'] }) {
           {t('texts.heartbeatSeconds')}
         </Setting>
       </dl>
-      {isChanging ? (
-        <Suspense>
-          <ClusterDialog spec={spec} onClose={() => setChanging(false)} />
-        </Suspense>
-      ) : null}
+      {isChanging ? <ClusterDialog spec={spec} onClose={() => setChanging(false)} /> : null}
     </Panel>
   );
 }
@@ -141,11 +136,7 @@ function AutolockPanel({ isOn }: { readonly isOn: boolean }) {
           </Button>
         ))}
       </div>
-      {action === undefined ? null : (
-        <Suspense>
-          <LockDialog mode={action} onClose={() => setAction(undefined)} />
-        </Suspense>
-      )}
+      {action === undefined ? null : <LockDialog mode={action} onClose={() => setAction(undefined)} />}
     </Panel>
   );
 }
@@ -166,11 +157,7 @@ function JoinTokensPanel() {
           {t('addNode')}
         </LinkButton>
       </div>
-      {isOpen ? (
-        <Suspense>
-          <JoinTokens onClose={() => setOpen(false)} />
-        </Suspense>
-      ) : null}
+      {isOpen ? <JoinTokens onClose={() => setOpen(false)} /> : null}
     </Panel>
   );
 }

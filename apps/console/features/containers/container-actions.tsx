@@ -1,7 +1,7 @@
 'use client';
 
 import { Ellipsis, Play, RotateCw, Square, SquareTerminal, Trash2 } from 'lucide-react';
-import { Suspense, createContext, lazy, useContext, useMemo, useState, type ReactNode } from 'react';
+import { createContext, useContext, useMemo, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ContainerView } from '@skep/contract';
@@ -9,6 +9,7 @@ import type { ContainerView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { sendDockRequest } from '../../components/dock/dock-requests.ts';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -16,9 +17,7 @@ import { useBlocked } from '../session/blocked.ts';
 import type { ContainerAction } from './container-dialog.tsx';
 import { isUp, shellNameOf } from './container-state.ts';
 
-const ContainerDialog = lazy(() =>
-  import('./container-dialog.tsx').then((module) => ({ default: module.ContainerDialog })),
-);
+const ContainerDialog = lazyDialog(async () => (await import('./container-dialog.tsx')).ContainerDialog);
 
 interface Actions {
   readonly confirm: (verb: ContainerAction, container: ContainerView) => void;
@@ -55,13 +54,11 @@ export function ContainerActions({ onDone, children }: ContainerActionsProps) {
       <InlineProblem error={startMutation.error} padding="px-4 pt-4 sm:px-6" />
       {children}
       {dialog === undefined ? null : (
-        <Suspense>
-          <ContainerDialog
-            {...dialog}
-            onClose={() => setDialog(undefined)}
-            onDone={() => onDone(dialog.verb)}
-          />
-        </Suspense>
+        <ContainerDialog
+          {...dialog}
+          onClose={() => setDialog(undefined)}
+          onDone={() => onDone(dialog.verb)}
+        />
       )}
     </ActionsContext>
   );

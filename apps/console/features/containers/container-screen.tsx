@@ -1,7 +1,7 @@
 'use client';
 
 import { useRouter, useSearchParams } from 'next/navigation';
-import { Suspense, lazy } from 'react';
+import { Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ContainerView, MissingNode, ResponseOf } from '@skep/contract';
@@ -12,6 +12,7 @@ import type { QueryResult } from '../../api/use-request.ts';
 import { RemovedBanner } from '../../components/cluster/absent.tsx';
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { Page, Tabs } from '../../ui/layout/page.tsx';
@@ -24,13 +25,9 @@ import { ContainerActions, ContainerMenu } from './container-actions.tsx';
 import { ContainerFacts } from './container-facts.tsx';
 import { containerState } from './container-state.ts';
 
-const ContainerLogs = lazy(() =>
-  import('./container-logs.tsx').then((module) => ({ default: module.ContainerLogs })),
-);
+const ContainerLogs = lazyNamed(async () => (await import('./container-logs.tsx')).ContainerLogs);
 
-const ContainerShell = lazy(() =>
-  import('./container-shell.tsx').then((module) => ({ default: module.ContainerShell })),
-);
+const ContainerShell = lazyNamed(async () => (await import('./container-shell.tsx')).ContainerShell);
 
 const POLL_INTERVAL_MS = 5_000;
 const TABS = ['overview', 'logs', 'shell'] as const;

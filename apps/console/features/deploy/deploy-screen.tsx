@@ -1,7 +1,7 @@
 'use client';
 
 import { useSearchParams } from 'next/navigation';
-import { Suspense, lazy, useEffect, useMemo, useRef, useState } from 'react';
+import { Suspense, useEffect, useMemo, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Plan } from '@skep/contract';
@@ -13,6 +13,7 @@ import { PlanPanel, PlanRegion } from '../../components/changes/plan-panel.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { EMPTY_FORM, toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
 import { routes } from '../../navigation/routes.ts';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Page } from '../../ui/layout/page.tsx';
@@ -25,8 +26,8 @@ import { serviceCreateCommand } from './create-command.ts';
 import { DeployFields } from './deploy-fields.tsx';
 import { focusFirstError, useFieldErrors } from './field-errors.ts';
 
-const EditScreen = lazy(() => import('./edit-screen.tsx').then((module) => ({ default: module.EditScreen })));
-const Rollout = lazy(() => import('./rollout.tsx').then((module) => ({ default: module.Rollout })));
+const EditScreen = lazyNamed(async () => (await import('./edit-screen.tsx')).EditScreen);
+const Rollout = lazyNamed(async () => (await import('./rollout.tsx')).Rollout);
 
 const PLAN_DEBOUNCE_MS = 400;
 

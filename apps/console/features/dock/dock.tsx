@@ -2,7 +2,7 @@
 
 import clsx from 'clsx';
 import { ChevronDown, Pencil, X } from 'lucide-react';
-import { Suspense, lazy, useLayoutEffect, useRef, useState } from 'react';
+import { Suspense, useLayoutEffect, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { DOCK_KEY, onDockRequest, takeDockRequests } from '../../components/dock/dock-requests.ts';
@@ -18,6 +18,7 @@ import {
   type DockState,
 } from '../../components/dock/dock-tabs.ts';
 import type { ShellState } from '../../terminal/exec-session.ts';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
@@ -29,12 +30,8 @@ import { DockTabList } from './dock-tab-list.tsx';
 import { TypeAheadBuffer } from './type-ahead-buffer.tsx';
 import { useDockFocus } from './use-dock-focus.ts';
 
-const TaskShell = lazy(() =>
-  import('../task/task-shell.tsx').then((module) => ({ default: module.TaskShell })),
-);
-const PinnedLogs = lazy(() =>
-  import('../logs/pinned-logs.tsx').then((module) => ({ default: module.PinnedLogs })),
-);
+const TaskShell = lazyNamed(async () => (await import('../task/task-shell.tsx')).TaskShell);
+const PinnedLogs = lazyNamed(async () => (await import('../logs/pinned-logs.tsx')).PinnedLogs);
 
 /** Holds the dock state. It persists across reloads and applies queued open requests. */
 function useDock(): readonly [DockState, (change: (dock: DockState) => DockState) => void] {

@@ -1,16 +1,15 @@
 'use client';
 
 import { Eraser } from 'lucide-react';
-import { Suspense, lazy, useState } from 'react';
+import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { PruneItem } from '@skep/contract';
 
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 
-const PruneDialog = lazy(() =>
-  import('./prune-dialog.tsx').then((module) => ({ default: module.PruneDialog })),
-);
+const PruneDialog = lazyDialog(async () => (await import('./prune-dialog.tsx')).PruneDialog);
 
 interface PruneButtonProps {
   /** Resource kind that is selected initially. */
@@ -27,11 +26,7 @@ export function PruneButton({ kind, onDone }: PruneButtonProps) {
       <Button icon={<Eraser size={14} />} onClick={() => setOpen(true)}>
         {t('prune')}
       </Button>
-      {isOpen ? (
-        <Suspense>
-          <PruneDialog kind={kind} onClose={() => setOpen(false)} onDone={onDone} />
-        </Suspense>
-      ) : null}
+      {isOpen ? <PruneDialog kind={kind} onClose={() => setOpen(false)} onDone={onDone} /> : null}
     </>
   );
 }

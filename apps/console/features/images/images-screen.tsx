@@ -1,7 +1,7 @@
 'use client';
 
 import { Download, Forward } from 'lucide-react';
-import { Suspense, lazy, useCallback, useMemo, useState } from 'react';
+import { useCallback, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ImageView } from '@skep/contract';
@@ -9,6 +9,7 @@ import type { ImageView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { usePolling } from '../../api/use-polling.ts';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { Bytes, MutedTime } from '../../ui/format/quantity.tsx';
 import { Page } from '../../ui/layout/page.tsx';
@@ -25,10 +26,8 @@ import { hasImageNote, ImageNote } from './image-note.tsx';
 import { imageTitle, shortImageId } from './image-title.ts';
 import type { ImageSource } from './pull-dialog.tsx';
 
-const PullDialog = lazy(() => import('./pull-dialog.tsx').then((module) => ({ default: module.PullDialog })));
-const RemoveImage = lazy(() =>
-  import('./remove-image.tsx').then((module) => ({ default: module.RemoveImage })),
-);
+const PullDialog = lazyDialog(async () => (await import('./pull-dialog.tsx')).PullDialog);
+const RemoveImage = lazyDialog(async () => (await import('./remove-image.tsx')).RemoveImage);
 
 const FACETS = ['node'];
 const NONE: readonly ImageView[] = [];
@@ -156,18 +155,12 @@ export function ImagesScreen() {
           )}
         />
       </HostList>
-      <Suspense>
-        {pullTarget === undefined ? null : (
-          <PullDialog {...pullTarget} onClose={() => setPullTarget(undefined)} onDone={query.reload} />
-        )}
-        {removeTarget === undefined ? null : (
-          <RemoveImage
-            image={removeTarget}
-            onClose={() => setRemoveTarget(undefined)}
-            onDone={query.reload}
-          />
-        )}
-      </Suspense>
+      {pullTarget === undefined ? null : (
+        <PullDialog {...pullTarget} onClose={() => setPullTarget(undefined)} onDone={query.reload} />
+      )}
+      {removeTarget === undefined ? null : (
+        <RemoveImage image={removeTarget} onClose={() => setRemoveTarget(undefined)} onDone={query.reload} />
+      )}
     </Page>
   );
 }

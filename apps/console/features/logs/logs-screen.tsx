@@ -1,12 +1,13 @@
 'use client';
 
 import { useSearchParams } from 'next/navigation';
-import { Suspense, lazy, useMemo, useState } from 'react';
+import { Suspense, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useIsLoaded } from '../../live/live.tsx';
 import type { TimeRange } from '../../logs/histogram.ts';
 import { parseLogSettings, parseList, toLogQuery, type LogSettings } from '../../logs/settings.ts';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { replaceQuery, useQueryState } from '../../ui/browser/query-state.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
@@ -18,9 +19,7 @@ import { ALL, NAMES_MAX, isTruncated, isSpan, rangeOf, type Sources, type Source
 import { TimePicker } from './time-picker.tsx';
 import { useAvailableSources, useSelection } from './use-selection.ts';
 
-const LogViewer = lazy(() =>
-  import('../../components/logs/log-viewer.tsx').then((module) => ({ default: module.LogViewer })),
-);
+const LogViewer = lazyNamed(async () => (await import('../../components/logs/log-viewer.tsx')).LogViewer);
 
 /** Page that merges the logs of the selected sources. The URL holds the complete state, so it can be shared. */
 export function LogsScreen() {

@@ -1,7 +1,7 @@
 'use client';
 
 import { Crown, Trash2 } from 'lucide-react';
-import { Suspense, lazy, useMemo, useState } from 'react';
+import { Suspense, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { RaftView } from '@skep/contract';
@@ -11,6 +11,7 @@ import { usePolling } from '../../api/use-polling.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { SectionPage } from '../../navigation/section-page.tsx';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
@@ -30,7 +31,7 @@ import {
   type Member,
 } from './manager-state.ts';
 
-const Recovery = lazy(() => import('./recovery.tsx').then((module) => ({ default: module.Recovery })));
+const Recovery = lazyNamed(async () => (await import('./recovery.tsx')).Recovery);
 
 const POLL_INTERVAL_MS = 2_000;
 

@@ -1,6 +1,6 @@
 'use client';
 
-import { Suspense, lazy, useDeferredValue, useMemo } from 'react';
+import { Suspense, useDeferredValue, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { isActive, occupiesNode, taskStateAt } from '@skep/reasons';
@@ -8,6 +8,7 @@ import { isActive, occupiesNode, taskStateAt } from '@skep/reasons';
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { useIsLoaded, useLive, useRows, useThrottledTasks } from '../../live/live.tsx';
 import type { NodeRow, TaskRow } from '../../live/rows.ts';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Select } from '../../ui/controls/field.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
@@ -24,7 +25,7 @@ import { COLOURS, matchesView, isColourBy, type MapView } from './tiles.ts';
 import { UnplacedTray } from './unplaced-tray.tsx';
 import { useMapView } from './use-map-view.ts';
 
-const MapTable = lazy(() => import('./map-table.tsx').then((module) => ({ default: module.MapTable })));
+const MapTable = lazyNamed(async () => (await import('./map-table.tsx')).MapTable);
 
 /** Page that shows the tasks of each node as tiles or as a table. */
 export function MapScreen() {

@@ -1,7 +1,7 @@
 'use client';
 
 import { Plus } from 'lucide-react';
-import { Suspense, lazy, useMemo, useState } from 'react';
+import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useSyncedCall } from '../../api/call.ts';
@@ -9,6 +9,7 @@ import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { stackOf, type NetworkRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { MutedTime } from '../../ui/format/quantity.tsx';
@@ -21,9 +22,7 @@ import { DataTable, RowCard, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isAttached } from './network-members.ts';
 
-const CreateNetwork = lazy(() =>
-  import('./create-network.tsx').then((module) => ({ default: module.CreateNetwork })),
-);
+const CreateNetwork = lazyDialog(async () => (await import('./create-network.tsx')).CreateNetwork);
 
 interface NetworkItem {
   readonly network: NetworkRow;
@@ -114,10 +113,8 @@ export function NetworksScreen() {
           )}
         />
       </ListScreen>
-      <Suspense>
-        {isCreating ? <CreateNetwork onClose={() => setCreating(false)} /> : null}
-        {removal.dialog}
-      </Suspense>
+      {isCreating ? <CreateNetwork onClose={() => setCreating(false)} /> : null}
+      {removal.dialog}
     </Page>
   );
 }

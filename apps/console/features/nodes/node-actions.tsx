@@ -1,16 +1,17 @@
 'use client';
 
 import { ArrowDown, ArrowUp, Crown, Ellipsis, PauseCircle, PlayCircle, Trash2, Waves } from 'lucide-react';
-import { createContext, lazy, Suspense, useCallback, useContext, useState, type ReactNode } from 'react';
+import { createContext, useCallback, useContext, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { nodeName, type NodeRow } from '../../live/rows.ts';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import type { NodeAction } from './node-dialog.tsx';
 
-const NodeDialog = lazy(() => import('./node-dialog.tsx').then((module) => ({ default: module.NodeDialog })));
+const NodeDialog = lazyDialog(async () => (await import('./node-dialog.tsx')).NodeDialog);
 
 interface OpenDialog {
   readonly verb: NodeAction;
@@ -26,14 +27,12 @@ export function NodeActions({ children }: { readonly children: ReactNode }) {
     <OpenDialogContext value={openDialog}>
       {children}
       {dialog === undefined ? null : (
-        <Suspense>
-          <NodeDialog
-            {...dialog}
-            onClose={() => {
-              setDialog(undefined);
-            }}
-          />
-        </Suspense>
+        <NodeDialog
+          {...dialog}
+          onClose={() => {
+            setDialog(undefined);
+          }}
+        />
       )}
     </OpenDialogContext>
   );

@@ -1,13 +1,14 @@
 'use client';
 
 import { Plus, X } from 'lucide-react';
-import { Suspense, lazy, useState } from 'react';
+import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useSyncedCall } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
 import { Form } from '../../ui/controls/form.tsx';
@@ -17,9 +18,7 @@ import { useBlocked } from '../session/blocked.ts';
 import type { LabelChange } from '../undo/inverse.ts';
 import { offerUndo } from '../undo/offer.ts';
 
-const LabelDialog = lazy(() =>
-  import('./label-dialog.tsx').then((module) => ({ default: module.LabelDialog })),
-);
+const LabelDialog = lazyDialog(async () => (await import('./label-dialog.tsx')).LabelDialog);
 
 /** Panel that edits a node's labels. Each label is patched separately, so concurrent changes are preserved. */
 export function NodeLabels({ node }: { readonly node: NodeRow }) {
@@ -110,17 +109,15 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
         error={requestChange.error ?? (pendingChange === undefined ? action.error : undefined)}
       />
       {pendingChange === undefined ? null : (
-        <Suspense>
-          <LabelDialog
-            node={node}
-            change={pendingChange}
-            action={action}
-            onClose={() => {
-              setPendingChange(undefined);
-              action.clear();
-            }}
-          />
-        </Suspense>
+        <LabelDialog
+          node={node}
+          change={pendingChange}
+          action={action}
+          onClose={() => {
+            setPendingChange(undefined);
+            action.clear();
+          }}
+        />
       )}
     </Panel>
   );

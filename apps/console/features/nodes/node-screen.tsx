@@ -1,7 +1,7 @@
 'use client';
 
 import { useSearchParams } from 'next/navigation';
-import { Suspense, lazy, useMemo } from 'react';
+import { Suspense, useMemo } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { conditionFindings, isEnded, nodeState } from '@skep/reasons';
@@ -12,6 +12,7 @@ import { useNow } from '../../live/clock.ts';
 import { useIsLoaded, useRows, useTasksOf } from '../../live/live.tsx';
 import { findNode, nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
@@ -25,18 +26,10 @@ import { NodeActions, NodeMenu, NodeActionButton, RoleName } from './node-action
 import { NodeLabels } from './node-labels.tsx';
 import { NodeUsageGauges } from './node-usage-gauges.tsx';
 
-const TasksTab = lazy(() =>
-  import('../../components/tasks/tasks-table.tsx').then((module) => ({ default: module.TasksTab })),
-);
-const EventsTab = lazy(() =>
-  import('../history/events-tab.tsx').then((module) => ({ default: module.EventsTab })),
-);
-const NodeVolumes = lazy(() =>
-  import('../volumes/node-volumes.tsx').then((module) => ({ default: module.NodeVolumes })),
-);
-const UsageCharts = lazy(() =>
-  import('../usage/usage-charts.tsx').then((module) => ({ default: module.UsageCharts })),
-);
+const TasksTab = lazyNamed(async () => (await import('../../components/tasks/tasks-table.tsx')).TasksTab);
+const EventsTab = lazyNamed(async () => (await import('../history/events-tab.tsx')).EventsTab);
+const NodeVolumes = lazyNamed(async () => (await import('../volumes/node-volumes.tsx')).NodeVolumes);
+const UsageCharts = lazyNamed(async () => (await import('../usage/usage-charts.tsx')).UsageCharts);
 
 const TABS = ['overview', 'tasks', 'metrics', 'events'] as const;
 

@@ -1,7 +1,7 @@
 'use client';
 
 import { Pencil, Plus } from 'lucide-react';
-import { Suspense, lazy, useMemo, useState } from 'react';
+import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { NotificationChannelView } from '@skep/contract';
@@ -9,6 +9,7 @@ import type { NotificationChannelView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
@@ -19,9 +20,7 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
-const ChannelDialog = lazy(() =>
-  import('./channel-dialog.tsx').then((module) => ({ default: module.ChannelDialog })),
-);
+const ChannelDialog = lazyDialog(async () => (await import('./channel-dialog.tsx')).ChannelDialog);
 
 const FAILING = { family: 'bad', glyph: 'failed', label: 'outcome.failed' } as const;
 
@@ -137,20 +136,18 @@ export function NotificationsScreen() {
           )}
         />
       </QueryFrame>
-      <Suspense>
-        {isAdding || editing !== undefined ? (
-          <ChannelDialog
-            channel={editing}
-            names={channels.map(({ name }) => name)}
-            onClose={close}
-            onSaved={() => {
-              close();
-              query.reload();
-            }}
-          />
-        ) : null}
-        {removal.dialog}
-      </Suspense>
+      {isAdding || editing !== undefined ? (
+        <ChannelDialog
+          channel={editing}
+          names={channels.map(({ name }) => name)}
+          onClose={close}
+          onSaved={() => {
+            close();
+            query.reload();
+          }}
+        />
+      ) : null}
+      {removal.dialog}
     </SectionPage>
   );
 }

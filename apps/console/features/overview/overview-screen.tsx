@@ -1,7 +1,7 @@
 'use client';
 
 import { Plus, ServerCog } from 'lucide-react';
-import { Suspense, lazy } from 'react';
+import { Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { faultTolerance, problemsOf, verdictOf } from '@skep/reasons';
@@ -10,6 +10,7 @@ import { EventLines } from '../../components/events/event-line.tsx';
 import { useEvents } from '../../components/events/use-events.ts';
 import { useCluster, useIsLoaded } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
@@ -53,12 +54,8 @@ function RecentEvents() {
   );
 }
 
-const RecoveryNotice = lazy(() =>
-  import('../volumes/recovery-notice.tsx').then((module) => ({ default: module.RecoveryNotice })),
-);
-const UsageCharts = lazy(() =>
-  import('../usage/usage-charts.tsx').then((module) => ({ default: module.UsageCharts })),
-);
+const RecoveryNotice = lazyNamed(async () => (await import('../volumes/recovery-notice.tsx')).RecoveryNotice);
+const UsageCharts = lazyNamed(async () => (await import('../usage/usage-charts.tsx')).UsageCharts);
 
 /** Page that shows the cluster's health, problems, running updates and recent events. */
 export function OverviewScreen() {

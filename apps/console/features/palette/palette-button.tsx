@@ -4,15 +4,14 @@ import { Search } from 'lucide-react';
 import { Suspense, lazy, useCallback, useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
 import { isShortcut } from '../../ui/keyboard/keyboard.ts';
 import type { PaletteCommand } from './command-dialog.tsx';
 
 const loadPalette = () => import('./palette.tsx').then((module) => ({ default: module.Palette }));
 const Palette = lazy(loadPalette);
-const CommandDialog = lazy(() =>
-  import('./command-dialog.tsx').then((module) => ({ default: module.CommandDialog })),
-);
+const CommandDialog = lazyDialog(async () => (await import('./command-dialog.tsx')).CommandDialog);
 
 /** Button that opens the command palette, also by Ctrl+K or Cmd+K. It preloads the palette on hover or focus. */
 export function PaletteButton() {
@@ -60,14 +59,12 @@ export function PaletteButton() {
         </Suspense>
       ) : null}
       {command === undefined ? null : (
-        <Suspense>
-          <CommandDialog
-            command={command}
-            onClose={() => {
-              setCommand(undefined);
-            }}
-          />
-        </Suspense>
+        <CommandDialog
+          command={command}
+          onClose={() => {
+            setCommand(undefined);
+          }}
+        />
       )}
     </>
   );

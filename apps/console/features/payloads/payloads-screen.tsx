@@ -1,13 +1,14 @@
 'use client';
 
 import { Layers, Plus, RefreshCw } from 'lucide-react';
-import { Suspense, lazy, useMemo, useState } from 'react';
+import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useSyncedCall } from '../../api/call.ts';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { stackOf, type ConfigRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { Page, Tabs } from '../../ui/layout/page.tsx';
@@ -26,19 +27,11 @@ import {
   type VersionedPayload,
 } from './versions.ts';
 
-const ConfigDialog = lazy(() =>
-  import('./config-dialog.tsx').then((module) => ({ default: module.ConfigDialog })),
-);
-const CreatePayload = lazy(() =>
-  import('./create-payload.tsx').then((module) => ({ default: module.CreatePayload })),
-);
+const ConfigDialog = lazyDialog(async () => (await import('./config-dialog.tsx')).ConfigDialog);
+const CreatePayload = lazyDialog(async () => (await import('./create-payload.tsx')).CreatePayload);
 
-const RotateDialog = lazy(() =>
-  import('./rotate-dialog.tsx').then((module) => ({ default: module.RotateDialog })),
-);
-const VersionsDialog = lazy(() =>
-  import('./versions-dialog.tsx').then((module) => ({ default: module.VersionsDialog })),
-);
+const RotateDialog = lazyDialog(async () => (await import('./rotate-dialog.tsx')).RotateDialog);
+const VersionsDialog = lazyDialog(async () => (await import('./versions-dialog.tsx')).VersionsDialog);
 
 function fieldsOf(line: VersionedPayload): FilterFields {
   const { name, labels } = line.payload.spec;
@@ -171,19 +164,15 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
           />
         </ListScreen>
       </div>
-      <Suspense>
-        {isCreating ? <CreatePayload kind={kind} onClose={() => setCreating(false)} /> : null}
-        {reading === undefined ? null : (
-          <ConfigDialog config={reading} onClose={() => setReading(undefined)} />
-        )}
-        {line === undefined || opened?.dialog !== 'rotate' ? null : (
-          <RotateDialog kind={kind} line={line} onClose={() => setOpened(undefined)} />
-        )}
-        {line === undefined || opened?.dialog !== 'versions' ? null : (
-          <VersionsDialog kind={kind} line={line} onClose={() => setOpened(undefined)} />
-        )}
-        {removal.dialog}
-      </Suspense>
+      {isCreating ? <CreatePayload kind={kind} onClose={() => setCreating(false)} /> : null}
+      {reading === undefined ? null : <ConfigDialog config={reading} onClose={() => setReading(undefined)} />}
+      {line === undefined || opened?.dialog !== 'rotate' ? null : (
+        <RotateDialog kind={kind} line={line} onClose={() => setOpened(undefined)} />
+      )}
+      {line === undefined || opened?.dialog !== 'versions' ? null : (
+        <VersionsDialog kind={kind} line={line} onClose={() => setOpened(undefined)} />
+      )}
+      {removal.dialog}
     </Page>
   );
 }

@@ -1,7 +1,7 @@
 'use client';
 
 import { KeyRound, Pencil, Plus } from 'lucide-react';
-import { Suspense, lazy, useMemo, useState } from 'react';
+import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { RegistryLoginView } from '@skep/contract';
@@ -12,6 +12,7 @@ import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
@@ -21,8 +22,8 @@ import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { formatScope } from './registry-scope.ts';
 
-const CredentialsDialog = lazy(() =>
-  import('./credentials-dialog.tsx').then((module) => ({ default: module.CredentialsDialog })),
+const CredentialsDialog = lazyDialog(
+  async () => (await import('./credentials-dialog.tsx')).CredentialsDialog,
 );
 
 interface CredentialsItem {
@@ -128,22 +129,20 @@ export function RegistriesScreen() {
           )}
         />
       </QueryFrame>
-      <Suspense>
-        {isOpen ? (
-          <CredentialsDialog
-            place={editing === undefined ? requestedRegistry : formatScope(editing)}
-            isAddressFixed={editing !== undefined}
-            username={editing?.username ?? ''}
-            helper={editing?.helper ?? ''}
-            onClose={close}
-            onSaved={() => {
-              close();
-              query.reload();
-            }}
-          />
-        ) : null}
-        {removal.dialog}
-      </Suspense>
+      {isOpen ? (
+        <CredentialsDialog
+          place={editing === undefined ? requestedRegistry : formatScope(editing)}
+          isAddressFixed={editing !== undefined}
+          username={editing?.username ?? ''}
+          helper={editing?.helper ?? ''}
+          onClose={close}
+          onSaved={() => {
+            close();
+            query.reload();
+          }}
+        />
+      ) : null}
+      {removal.dialog}
     </SectionPage>
   );
 }

@@ -1,7 +1,7 @@
 'use client';
 
 import clsx from 'clsx';
-import { Suspense, lazy } from 'react';
+import { Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { taskState, type ServiceSummary, type Slot } from '@skep/reasons';
@@ -16,6 +16,7 @@ import { useNodeOf } from '../../live/live.tsx';
 import { nodeName, taskName, type ServiceRow, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { routes } from '../../navigation/routes.ts';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { Bytes, Cpus, RelTime, useDuration } from '../../ui/format/quantity.tsx';
@@ -29,9 +30,7 @@ import { WhyDetails } from '../task/why-card.tsx';
 import { RolloutStrip } from './rollout/rollout-strip.tsx';
 import { UpdatePolicy } from './rollout/update-policy.tsx';
 
-const ServiceDrift = lazy(() =>
-  import('./service-drift.tsx').then((module) => ({ default: module.ServiceDrift })),
-);
+const ServiceDrift = lazyNamed(async () => (await import('./service-drift.tsx')).ServiceDrift);
 
 const HISTORY_DOTS = 5;
 const SLOTS_MAX = 120;

@@ -3,7 +3,7 @@
 import clsx from 'clsx';
 import { Ellipsis, ImageUp, ListOrdered, Scaling } from 'lucide-react';
 import { useRouter, useSearchParams } from 'next/navigation';
-import { lazy, Suspense } from 'react';
+import { Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
@@ -13,6 +13,7 @@ import { PortsCell } from '../../components/cluster/service-cells.tsx';
 import { useConnection, useIsLoaded, useRows, useSummary } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { Button, IconButton, LinkButton } from '../../ui/controls/button.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
@@ -24,28 +25,14 @@ import { ServiceActions, useServiceDialog, useServiceEntries } from '../services
 import { useServiceShell } from '../services/service-shell.ts';
 import { ServiceOverview } from './service-overview.tsx';
 
-const LogViewer = lazy(() =>
-  import('../../components/logs/log-viewer.tsx').then((module) => ({ default: module.LogViewer })),
-);
-const ServiceConfig = lazy(() =>
-  import('./service-config.tsx').then((module) => ({ default: module.ServiceConfig })),
-);
-const EventsTab = lazy(() =>
-  import('../history/events-tab.tsx').then((module) => ({ default: module.EventsTab })),
-);
-const TasksTab = lazy(() =>
-  import('../../components/tasks/tasks-table.tsx').then((module) => ({ default: module.TasksTab })),
-);
-const ServiceVersions = lazy(() =>
-  import('./service-versions.tsx').then((module) => ({ default: module.ServiceVersions })),
-);
-const ServiceYaml = lazy(() =>
-  import('./service-yaml.tsx').then((module) => ({ default: module.ServiceYaml })),
-);
+const LogViewer = lazyNamed(async () => (await import('../../components/logs/log-viewer.tsx')).LogViewer);
+const ServiceConfig = lazyNamed(async () => (await import('./service-config.tsx')).ServiceConfig);
+const EventsTab = lazyNamed(async () => (await import('../history/events-tab.tsx')).EventsTab);
+const TasksTab = lazyNamed(async () => (await import('../../components/tasks/tasks-table.tsx')).TasksTab);
+const ServiceVersions = lazyNamed(async () => (await import('./service-versions.tsx')).ServiceVersions);
+const ServiceYaml = lazyNamed(async () => (await import('./service-yaml.tsx')).ServiceYaml);
 
-const UsageCharts = lazy(() =>
-  import('../usage/usage-charts.tsx').then((module) => ({ default: module.UsageCharts })),
-);
+const UsageCharts = lazyNamed(async () => (await import('../usage/usage-charts.tsx')).UsageCharts);
 
 const TABS = ['overview', 'tasks', 'logs', 'metrics', 'versions', 'config', 'yaml', 'events'] as const;
 type TabKey = (typeof TABS)[number];

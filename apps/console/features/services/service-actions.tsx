@@ -11,18 +11,17 @@ import {
   type LucideIcon,
 } from 'lucide-react';
 import { useRouter } from 'next/navigation';
-import { createContext, lazy, Suspense, useCallback, useContext, useState, type ReactNode } from 'react';
+import { createContext, useCallback, useContext, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import type { MenuEntry } from '../../ui/popups/menu-list.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import type { ServiceAction } from './service-dialogs.tsx';
 
-const ServiceDialog = lazy(() =>
-  import('./service-dialogs.tsx').then((module) => ({ default: module.ServiceDialog })),
-);
+const ServiceDialog = lazyDialog(async () => (await import('./service-dialogs.tsx')).ServiceDialog);
 
 interface OpenDialog {
   readonly verb: ServiceAction;
@@ -46,14 +45,12 @@ export function ServiceActions({ children }: { readonly children: ReactNode }) {
     <OpenDialogContext value={openDialog}>
       {children}
       {dialog === undefined ? null : (
-        <Suspense>
-          <ServiceDialog
-            {...dialog}
-            onClose={() => {
-              setDialog(undefined);
-            }}
-          />
-        </Suspense>
+        <ServiceDialog
+          {...dialog}
+          onClose={() => {
+            setDialog(undefined);
+          }}
+        />
       )}
     </OpenDialogContext>
   );

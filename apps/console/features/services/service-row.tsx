@@ -2,7 +2,7 @@
 
 import { Ellipsis, SquareTerminal, Terminal } from 'lucide-react';
 import { useRouter } from 'next/navigation';
-import { Suspense, lazy, memo } from 'react';
+import { memo, Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { SummarisedService } from '@skep/reasons';
@@ -11,6 +11,7 @@ import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
@@ -21,7 +22,7 @@ import { TasksStepper } from './scale/scale-stepper.tsx';
 import { useServiceEntries } from './service-actions.tsx';
 import { runningTask, useServiceShell } from './service-shell.ts';
 
-const ScaleNote = lazy(() => import('./scale-note.tsx').then((module) => ({ default: module.ScaleNote })));
+const ScaleNote = lazyNamed(async () => (await import('./scale-note.tsx')).ScaleNote);
 
 export const RowActions = memo(function RowActions({ row }: { readonly row: SummarisedService }) {
   const t = useTranslations('services');

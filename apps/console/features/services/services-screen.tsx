@@ -2,7 +2,7 @@
 
 import { Plus } from 'lucide-react';
 import { useRouter } from 'next/navigation';
-import { Suspense, lazy, useCallback, useMemo, useState } from 'react';
+import { useCallback, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ServiceUsage, UsageTrend } from '@skep/contract';
@@ -17,6 +17,7 @@ import { UsedCpus, UsedMemory } from '../../components/cluster/usage-gauges.tsx'
 import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
 import { useIsLoaded, useSummaries } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
@@ -38,7 +39,7 @@ import { ServiceActions, useServiceDialog } from './service-actions.tsx';
 import { RowActions, ServiceCard, StepsNote } from './service-row.tsx';
 import { useServiceShell } from './service-shell.ts';
 
-const BulkDialog = lazy(() => import('./bulk-dialog.tsx').then((module) => ({ default: module.BulkDialog })));
+const BulkDialog = lazyDialog(async () => (await import('./bulk-dialog.tsx')).BulkDialog);
 
 /** Page that lists the services, with row and bulk actions. */
 export function ServicesScreen() {
@@ -295,14 +296,12 @@ function Services() {
         )}
       </ListScreen>
       {bulk === undefined ? null : (
-        <Suspense>
-          <BulkDialog
-            {...bulk}
-            onClose={() => {
-              setBulk(undefined);
-            }}
-          />
-        </Suspense>
+        <BulkDialog
+          {...bulk}
+          onClose={() => {
+            setBulk(undefined);
+          }}
+        />
       )}
     </Page>
   );

@@ -1,13 +1,14 @@
 'use client';
 
 import { usePathname, useRouter } from 'next/navigation';
-import { Suspense, lazy, useEffect, useState, type ReactNode } from 'react';
+import { Suspense, useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { DOCK_KEY, sendDockRequest, onDockRequest } from '../../components/dock/dock-requests.ts';
 import { useConnection } from '../../live/live.tsx';
 import { PAGE_LIST } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';
+import { lazyDialog, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { TypeAheadBuffer } from '../dock/type-ahead-buffer.tsx';
@@ -21,7 +22,7 @@ import { Navigation } from './navigation.tsx';
 import { BottomBar } from './phone-bar.tsx';
 import { SystemBars } from './system-bars.tsx';
 
-const Dock = lazy(() => import('../dock/dock.tsx').then((module) => ({ default: module.Dock })));
+const Dock = lazyNamed(async () => (await import('../dock/dock.tsx')).Dock);
 
 /** Mounts the dock below the page. It is loaded on the first request. */
 function LazyDock() {
@@ -52,13 +53,9 @@ function LazyDock() {
   ) : null;
 }
 
-const SignInDialog = lazy(() =>
-  import('../session/sign-in-dialog.tsx').then((module) => ({ default: module.SignInDialog })),
-);
+const SignInDialog = lazyDialog(async () => (await import('../session/sign-in-dialog.tsx')).SignInDialog);
 
-const ShortcutsDialog = lazy(() =>
-  import('../me/shortcuts-dialog.tsx').then((module) => ({ default: module.ShortcutsDialog })),
-);
+const ShortcutsDialog = lazyDialog(async () => (await import('../me/shortcuts-dialog.tsx')).ShortcutsDialog);
 
 /** Delay that lets the page finish loading first. */
 const PRELOAD_DELAY_MS = 2_000;
@@ -147,16 +144,8 @@ export function Frame({ children }: { readonly children: ReactNode }) {
         <LazyDock />
       </div>
       <BottomBar />
-      {isSignInOpen ? (
-        <Suspense>
-          <SignInDialog />
-        </Suspense>
-      ) : null}
-      {isShowingKeys ? (
-        <Suspense>
-          <ShortcutsDialog onClose={() => setShowingKeys(false)} />
-        </Suspense>
-      ) : null}
+      {isSignInOpen ? <SignInDialog /> : null}
+      {isShowingKeys ? <ShortcutsDialog onClose={() => setShowingKeys(false)} /> : null}
     </div>
   );
 }

@@ -1,6 +1,6 @@
 'use client';
 
-import { Suspense, lazy, useState } from 'react';
+import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Plan, PlanAction } from '@skep/contract';
@@ -8,14 +8,13 @@ import type { Plan, PlanAction } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { Changes } from '../../components/changes/plan-panel.tsx';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
-const DeployRevision = lazy(() =>
-  import('./deploy-revision.tsx').then((module) => ({ default: module.DeployRevision })),
-);
+const DeployRevision = lazyDialog(async () => (await import('./deploy-revision.tsx')).DeployRevision);
 
 interface StackDriftProps {
   readonly name: string;
@@ -65,11 +64,9 @@ export function StackDrift({ name, revision, state }: StackDriftProps) {
           ))}
         </ul>
       </Banner>
-      <Suspense>
-        {isOpen ? (
-          <DeployRevision name={name} revision={revision} current={revision} onClose={() => setOpen(false)} />
-        ) : null}
-      </Suspense>
+      {isOpen ? (
+        <DeployRevision name={name} revision={revision} current={revision} onClose={() => setOpen(false)} />
+      ) : null}
     </>
   );
 }

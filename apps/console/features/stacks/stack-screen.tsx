@@ -2,7 +2,7 @@
 
 import { FilePen, Trash2 } from 'lucide-react';
 import { useRouter, useSearchParams } from 'next/navigation';
-import { Suspense, lazy } from 'react';
+import { Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { SummarisedService } from '@skep/reasons';
@@ -15,6 +15,7 @@ import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { principalName } from '../../live/principal-name.ts';
 import { stackOf } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
@@ -25,13 +26,9 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useStacks, type StackSummary } from './stacks-screen.tsx';
 
-const StackGit = lazy(() => import('./git/stack-git.tsx').then((module) => ({ default: module.StackGit })));
-const StackRevisions = lazy(() =>
-  import('./stack-revisions.tsx').then((module) => ({ default: module.StackRevisions })),
-);
-const StackSource = lazy(() =>
-  import('./stack-source.tsx').then((module) => ({ default: module.StackSource })),
-);
+const StackGit = lazyNamed(async () => (await import('./git/stack-git.tsx')).StackGit);
+const StackRevisions = lazyNamed(async () => (await import('./stack-revisions.tsx')).StackRevisions);
+const StackSource = lazyNamed(async () => (await import('./stack-source.tsx')).StackSource);
 
 const TABS = ['services', 'source', 'revisions', 'git'] as const;
 type TabKey = (typeof TABS)[number];

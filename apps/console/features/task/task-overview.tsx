@@ -1,6 +1,6 @@
 'use client';
 
-import { Suspense, lazy } from 'react';
+import { Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { isEnded, slotKeyOf, slotsOf, taskState, type Slot } from '@skep/reasons';
@@ -14,6 +14,7 @@ import { useNodeOf, useRow, useRows, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { routes } from '../../navigation/routes.ts';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
@@ -23,8 +24,8 @@ import { useExitNotes } from './exit-notes.ts';
 import { Lifecycle } from './lifecycle.tsx';
 import { LoopCard, WhyCard } from './why-card.tsx';
 
-const TaskSpec = lazy(() => import('./task-spec.tsx').then((module) => ({ default: module.TaskSpec })));
-const TaskProbes = lazy(() => import('./task-probes.tsx').then((module) => ({ default: module.TaskProbes })));
+const TaskSpec = lazyNamed(async () => (await import('./task-spec.tsx')).TaskSpec);
+const TaskProbes = lazyNamed(async () => (await import('./task-probes.tsx')).TaskProbes);
 
 /** Tab that shows a task's state, failure reason, placement and spec. */
 export function TaskOverview({ task }: { readonly task: TaskRow }) {

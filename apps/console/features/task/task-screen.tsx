@@ -2,7 +2,7 @@
 
 import { LayoutGrid } from 'lucide-react';
 import { useSearchParams } from 'next/navigation';
-import { Suspense, lazy, useState } from 'react';
+import { Suspense, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { isEnded } from '@skep/reasons';
@@ -13,6 +13,7 @@ import { useIsLoaded, useRemovedRow, useRow, useTasksOf } from '../../live/live.
 import { shellName, taskName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { routes } from '../../navigation/routes.ts';
+import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
@@ -22,15 +23,11 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { TaskOverview } from './task-overview.tsx';
 
-const LogViewer = lazy(() =>
-  import('../../components/logs/log-viewer.tsx').then((module) => ({ default: module.LogViewer })),
-);
+const LogViewer = lazyNamed(async () => (await import('../../components/logs/log-viewer.tsx')).LogViewer);
 
-const TaskShell = lazy(() => import('./task-shell.tsx').then((module) => ({ default: module.TaskShell })));
+const TaskShell = lazyNamed(async () => (await import('./task-shell.tsx')).TaskShell);
 
-const UsageCharts = lazy(() =>
-  import('../usage/usage-charts.tsx').then((module) => ({ default: module.UsageCharts })),
-);
+const UsageCharts = lazyNamed(async () => (await import('../usage/usage-charts.tsx')).UsageCharts);
 
 const TABS = ['overview', 'logs', 'metrics', 'shell'] as const;
 

@@ -1,7 +1,7 @@
 'use client';
 
 import { CircleFadingArrowUp, Play } from 'lucide-react';
-import { Suspense, lazy, useMemo, useState } from 'react';
+import { useMemo, useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import type { UpgradeView } from '@skep/contract';
@@ -12,6 +12,7 @@ import { useUpgrade } from '../../api/use-upgrade.ts';
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { SectionPage } from '../../navigation/section-page.tsx';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
@@ -24,9 +25,7 @@ import { useBlocked } from '../session/blocked.ts';
 import { UpgradeProgress } from './upgrade-progress.tsx';
 import { isUpgradeActive, nodeLines, versionsOf, type NodeLine } from './upgrade-state.ts';
 
-const UpgradeDialog = lazy(() =>
-  import('./upgrade-dialog.tsx').then((module) => ({ default: module.UpgradeDialog })),
-);
+const UpgradeDialog = lazyDialog(async () => (await import('./upgrade-dialog.tsx')).UpgradeDialog);
 
 /** Page that shows the version of every node and the running upgrade. */
 export function UpgradeScreen() {
@@ -117,18 +116,16 @@ export function UpgradeScreen() {
           card={(line) => <NodeCard line={line} />}
         />
       </div>
-      <Suspense>
-        {isStarting ? (
-          <UpgradeDialog
-            onClose={() => setStarting(false)}
-            onStarted={() => {
-              setStarting(false);
-              reload();
-            }}
-          />
-        ) : null}
-        {cancellation.dialog}
-      </Suspense>
+      {isStarting ? (
+        <UpgradeDialog
+          onClose={() => setStarting(false)}
+          onStarted={() => {
+            setStarting(false);
+            reload();
+          }}
+        />
+      ) : null}
+      {cancellation.dialog}
     </SectionPage>
   );
 }

@@ -1,19 +1,18 @@
 'use client';
 
-import { Suspense, lazy, useState, type ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { VolumePlacementView } from '@skep/contract';
 import { isNodeLocal } from '@skep/model/volume-storage';
 
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isForgettable, isNodeLost, otherCopies, type VolumeCopy } from './copies.ts';
 import type { CopyActionKind } from './copy-dialogs.tsx';
 
-const CopyDialog = lazy(() =>
-  import('./copy-dialogs.tsx').then((module) => ({ default: module.CopyDialog })),
-);
+const CopyDialog = lazyDialog(async () => (await import('./copy-dialogs.tsx')).CopyDialog);
 
 export interface CopyAction {
   readonly key: CopyActionKind;
@@ -80,14 +79,12 @@ export function useCopyActions(
       })),
     dialog:
       open === undefined ? null : (
-        <Suspense>
-          <CopyDialog
-            {...open}
-            others={otherCopies(open.copy, placements)}
-            onClose={() => setOpen(undefined)}
-            onDone={() => onDone(open.verb, open.copy)}
-          />
-        </Suspense>
+        <CopyDialog
+          {...open}
+          others={otherCopies(open.copy, placements)}
+          onClose={() => setOpen(undefined)}
+          onDone={() => onDone(open.verb, open.copy)}
+        />
       ),
   };
 }

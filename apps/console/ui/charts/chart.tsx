@@ -2,10 +2,11 @@
 
 import clsx from 'clsx';
 import Link from 'next/link';
-import { Suspense, lazy, useState } from 'react';
+import { Suspense, useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { download } from '../browser/download.ts';
+import { lazyNamed } from '../browser/lazy.tsx';
 import { Button } from '../controls/button.tsx';
 import { scaleBytes } from '../format/quantity.tsx';
 import { Panel } from '../layout/panel.tsx';
@@ -22,9 +23,7 @@ import {
 import { seriesStyle } from './series.tsx';
 
 /** uPlot is loaded lazily with the first chart. */
-const ChartCanvas = lazy(() =>
-  import('./chart-canvas.tsx').then((module) => ({ default: module.ChartCanvas })),
-);
+const ChartCanvas = lazyNamed(async () => (await import('./chart-canvas.tsx')).ChartCanvas);
 
 const DAY_MS = 86_400_000;
 /** The width of a mark's touch target, as a share of the chart's width on a phone. */

@@ -1,12 +1,11 @@
 'use client';
 
-import { Suspense, lazy, useState, type ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 
+import { lazyDialog } from '../browser/lazy.tsx';
 import type { ConfirmRemovalProps } from './confirm-removal.tsx';
 
-const ConfirmRemoval = lazy(() =>
-  import('./confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
-);
+const ConfirmRemoval = lazyDialog(async () => (await import('./confirm-removal.tsx')).ConfirmRemoval);
 
 interface Confirmation<A extends readonly unknown[]> {
   readonly open: (...args: A) => void;
@@ -23,9 +22,7 @@ export function useConfirmation<A extends readonly unknown[]>(
     open: (...args) => setOpened(args),
     dialog:
       opened === undefined ? null : (
-        <Suspense>
-          <ConfirmRemoval {...describe(...opened)} onClose={() => setOpened(undefined)} />
-        </Suspense>
+        <ConfirmRemoval {...describe(...opened)} onClose={() => setOpened(undefined)} />
       ),
   };
 }

@@ -1,7 +1,7 @@
 'use client';
 
 import { useSearchParams } from 'next/navigation';
-import { Suspense, lazy, useMemo, useState } from 'react';
+import { Suspense, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { StackSourceView } from '@skep/contract';
@@ -12,6 +12,7 @@ import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
 import { useRows } from '../../../live/live.tsx';
 import { principalName } from '../../../live/principal-name.ts';
 import { routes } from '../../../navigation/routes.ts';
+import { lazyNamed } from '../../../ui/browser/lazy.tsx';
 import { Page, Tabs } from '../../../ui/layout/page.tsx';
 import { Banner } from '../../../ui/layout/panel.tsx';
 import { ErrorState, Loading } from '../../../ui/layout/states.tsx';
@@ -19,13 +20,9 @@ import { useUserDraft } from '../../session/use-user-draft.ts';
 import { StackEditor } from './stack-editor.tsx';
 import type { StackDraft } from './use-stack-plan.ts';
 
-const NewGitStack = lazy(() =>
-  import('../git/new-git-stack.tsx').then((module) => ({ default: module.NewGitStack })),
-);
+const NewGitStack = lazyNamed(async () => (await import('../git/new-git-stack.tsx')).NewGitStack);
 
-const NewTemplateStack = lazy(() =>
-  import('./new-template-stack.tsx').then((module) => ({ default: module.NewTemplateStack })),
-);
+const NewTemplateStack = lazyNamed(async () => (await import('./new-template-stack.tsx')).NewTemplateStack);
 
 const STARTER = `services:
   web:

@@ -1,7 +1,7 @@
 'use client';
 
 import { FolderGit2, RefreshCw } from 'lucide-react';
-import { Suspense, lazy, useState } from 'react';
+import { Suspense, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { StackGitView } from '@skep/contract';
@@ -12,6 +12,7 @@ import { useMutation } from '../../../api/use-request.ts';
 import { principalName } from '../../../live/principal-name.ts';
 import type { StackRow } from '../../../live/rows.ts';
 import { routes } from '../../../navigation/routes.ts';
+import { lazyNamed } from '../../../ui/browser/lazy.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
 import { CopyButton } from '../../../ui/controls/copy.tsx';
 import { useConfirmation } from '../../../ui/dialogs/use-confirmation.tsx';
@@ -23,7 +24,7 @@ import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { GitWebhook } from './git-webhook.tsx';
 
-const GitSetup = lazy(() => import('./git-setup.tsx').then((module) => ({ default: module.GitSetup })));
+const GitSetup = lazyNamed(async () => (await import('./git-setup.tsx')).GitSetup);
 
 /** Poll interval for the time of the manager's last sync. */
 const POLL_INTERVAL_MS = 10_000;

@@ -1,13 +1,14 @@
 'use client';
 
 import { Download, FileText, Folder, Link2, Upload } from 'lucide-react';
-import { Suspense, lazy, useEffect, useMemo, useRef, useState } from 'react';
+import { useEffect, useMemo, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { VolumeFileView, VolumeView } from '@skep/contract';
 
 import { call, operationUrl } from '../../../api/call.ts';
 import { useMutation, useQuery } from '../../../api/use-request.ts';
+import { lazyDialog } from '../../../ui/browser/lazy.tsx';
 import { pickFiles } from '../../../ui/browser/pick-files.ts';
 import { useQueryState } from '../../../ui/browser/query-state.ts';
 import { Button } from '../../../ui/controls/button.tsx';
@@ -20,9 +21,7 @@ import { Allowed } from '../../session/allowed.tsx';
 import { useBlocked, useForbidden } from '../../session/blocked.ts';
 import { joinPath, formatMode, breadcrumbsOf } from './volume-paths.ts';
 
-const ReplaceFiles = lazy(() =>
-  import('./replace-files.tsx').then((module) => ({ default: module.ReplaceFiles })),
-);
+const ReplaceFiles = lazyDialog(async () => (await import('./replace-files.tsx')).ReplaceFiles);
 
 const ICONS = { file: FileText, folder: Folder, link: Link2, other: FileText } as const;
 
@@ -159,15 +158,13 @@ function Files({ volume }: { readonly volume: VolumeView }) {
         </>
       )}
       {pendingFiles.length === 0 ? null : (
-        <Suspense>
-          <ReplaceFiles
-            names={pendingFiles
-              .map((file) => file.name)
-              .filter((each) => folder?.items.some((item) => item.name === each))}
-            onClose={() => setPendingFiles([])}
-            onReplace={() => void upload.run(pendingFiles)}
-          />
-        </Suspense>
+        <ReplaceFiles
+          names={pendingFiles
+            .map((file) => file.name)
+            .filter((each) => folder?.items.some((item) => item.name === each))}
+          onClose={() => setPendingFiles([])}
+          onReplace={() => void upload.run(pendingFiles)}
+        />
       )}
     </Panel>
   );
