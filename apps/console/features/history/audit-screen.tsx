@@ -12,6 +12,7 @@ import { useMutation, useQuery } from '../../api/use-request.ts';
 import { useConnection } from '../../live/live.tsx';
 import { principalName } from '../../live/principal-name.ts';
 import { routes } from '../../navigation/routes.ts';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
 import { Page } from '../../ui/layout/page.tsx';
@@ -24,8 +25,9 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { AuditExport } from './audit-export.tsx';
 import { useAuditFormatter, type AuditFormatter } from './audit-formatter.ts';
-import { RevertDialog } from './revert-dialog.tsx';
 import { revertibleOf, type AuditEntry } from './revertible.ts';
+
+const RevertDialog = lazyDialog(async () => (await import('./revert-dialog.tsx')).RevertDialog);
 
 const PAGE_SIZE = 200;
 
