@@ -17,6 +17,6 @@ export function PlanDuration({ plan }: { readonly plan: Plan }) {
   const duration = useDuration();
   const minMs = minPlanMs(plan.actions, useRows('services'));
   return minMs < SHOWN_MS_MIN || plan.blockers.length > 0 ? null : (
-    <p className="mt-2 text-muted figures">{t('least', { least: duration(minMs) })}</p>
+    <p className="mt-2 text-muted figures">{t('minDuration', { duration: duration(minMs) })}</p>
   );
 }

@@ -194,7 +194,7 @@ export function PlanPanel({ plan, onGo }: PlanPanelProps) {
       {changed.length === 0 && plan.blockers.length === 0 ? (
         <p className="flex items-center gap-2 text-muted">
           <StateGlyph glyph="complete" family="ok" />
-          {t('nothing')}
+          {t('noChanges')}
         </p>
       ) : (
         <ul>
@@ -228,7 +228,7 @@ function UnchangedList({ actions }: { readonly actions: readonly PlanAction[] })
   return (
     <details className="text-xs text-muted">
       <summary className="inline-block rounded-sm underline-offset-2 hover:underline">
-        {t('kept', { count: actions.length })}
+        {t('unchanged', { count: actions.length })}
       </summary>
       <ul className="mt-1 ml-5 space-y-0.5">
         {actions.map(({ kind, name }) => (

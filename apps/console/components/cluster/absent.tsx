@@ -39,7 +39,7 @@ export function RemovedBanner({ name, actions }: { readonly name: string; readon
   const t = useTranslations('common');
   return (
     <Banner tone="off" role="status" actions={actions}>
-      {t('gone', { name })}
+      {t('removed', { name })}
     </Banner>
   );
 }

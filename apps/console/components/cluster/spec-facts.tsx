@@ -13,7 +13,7 @@ type Container = ServiceRow['spec']['task']['container'];
 export function EmptyFact() {
   const t = useTranslations('service');
   return (
-    <Fact name={<span className="text-muted">{t('nothing')}</span>}>
+    <Fact name={<span className="text-muted">{t('none')}</span>}>
       <span />
     </Fact>
   );

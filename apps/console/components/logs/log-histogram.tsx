@@ -150,7 +150,7 @@ export function LogHistogram({ histogram, selection, onSelect }: LogHistogramPro
                 onSelect(undefined);
               }}
             >
-              {t('wholeTime')}
+              {t('resetZoom')}
             </Button>
           </span>
         )}

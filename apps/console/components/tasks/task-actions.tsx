@@ -26,7 +26,7 @@ export function TaskActions({ task, name }: { readonly task: TaskRow; readonly n
       </IconButton>
       <IconButton
         label={t('shellOf', { name })}
-        blocked={task.status.state === 'running' ? undefined : t('shellNot')}
+        blocked={task.status.state === 'running' ? undefined : t('shellNeedsRunning')}
         onClick={() => {
           sendDockRequest({ kind: 'shell', taskId: task.id, name: shellName(task, node) });
         }}

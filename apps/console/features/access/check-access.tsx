@@ -52,23 +52,23 @@ export function CheckAccess({ rules }: { readonly rules: AccessRules }) {
   return (
     <Panel title={t('check')} isSpaced>
       <SelectField
-        label={t('person')}
+        label={t('user')}
         value={user?.id ?? ''}
         values={[...userNames.keys()]}
         name={(id) => userNames.get(id) ?? id}
         onChange={setSelectedId}
       />
       <SelectField
-        label={t('wish')}
+        label={t('action')}
         value={permission}
         values={permissions}
-        name={(each) => t(`may.${each}`)}
+        name={(each) => t(`permissions.${each}`)}
         onChange={setPermission}
       />
       {verdict === undefined ? null : (
         <Banner tone={verdict.kind === 'allowed' ? 'ok' : 'off'} role="status">
           {verdict.kind === 'refused'
-            ? t('refused', { ...names, needs: shell(`roles.${verdict.needs}`) })
+            ? t('denied', { ...names, needs: shell(`roles.${verdict.needs}`) })
             : t(verdict.kind, names)}
         </Banner>
       )}

@@ -44,7 +44,7 @@ export function CreateToken({ onClose }: { readonly onClose: () => void }) {
         title={t('createdTitle', { name })}
         footer={
           <Button tone="primary" onClick={onClose}>
-            {t('kept')}
+            {t('tokenSaved')}
           </Button>
         }
       >
@@ -53,13 +53,13 @@ export function CreateToken({ onClose }: { readonly onClose: () => void }) {
           <CopyField label={t('copyToken')} text={token} />
           <CopyField
             hasVisibleLabel
-            label={t('tryIt')}
+            label={t('exampleRequest')}
             text={curlCommand(window.location.origin, '/services', [`-H "Authorization: Bearer ${token}"`])}
           />
           {caCommand === undefined ? null : (
             <CopyField
               hasVisibleLabel
-              label={t('saveAuthority')}
+              label={t('saveCa')}
               text={caCommand}
               shown={caCommand.replace(/\n[^]*/, ' …')}
             />

@@ -50,7 +50,7 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
         title={t('linkTitle', { name })}
         footer={
           <Button tone="primary" onClick={onClose}>
-            {t('sent')}
+            {t('linkCopied')}
           </Button>
         }
       >

@@ -25,8 +25,8 @@ export function HostPermissionsDialog({ granted, onClose }: HostPermissionsDialo
   });
   return (
     <ActionDialog
-      title={t('rights')}
-      description={t('rightsKeep')}
+      title={t('hostPermissions')}
+      description={t('hostPermissionsHint')}
       confirm={t('save')}
       action={action}
       command={`swarm update --deployer-permissions ${selected.length === 0 ? 'none' : selected.join(',')}`}
@@ -35,7 +35,7 @@ export function HostPermissionsDialog({ granted, onClose }: HostPermissionsDialo
       {HOST_PERMISSIONS.map((permission) => (
         <Checkbox
           key={permission}
-          label={t(`may.${permission}`)}
+          label={t(`permissions.${permission}`)}
           hint={t(`risk.${permission}`)}
           checked={selected.includes(permission)}
           onChange={(isGranted) => {

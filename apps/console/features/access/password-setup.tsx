@@ -33,11 +33,11 @@ export function usePasswordSetup(): PasswordSetup {
     fields: (
       <>
         <SelectField
-          label={t('way')}
-          hint={t(`wayText.${method}`)}
+          label={t('passwordMethod')}
+          hint={t(`passwordMethodText.${method}`)}
           value={method}
           values={METHODS}
-          name={(each) => t(`ways.${each}`)}
+          name={(each) => t(`passwordMethods.${each}`)}
           onChange={setMethod}
         />
         {isTyped ? (

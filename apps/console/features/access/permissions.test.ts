@@ -16,7 +16,7 @@ const roles = Role.options.map((role) => ({ role, permissions: [...ROLE_PERMISSI
 
 test('roles and host permissions match the model, and every permission has a label', () => {
   expect([ROLES, HOST_PERMISSIONS]).toEqual([Role.options, HostPermission.options]);
-  const actual = Object.entries(messages.roles.may).flatMap(([kind, verbs]) =>
+  const actual = Object.entries(messages.roles.permissions).flatMap(([kind, verbs]) =>
     Object.keys(verbs).map((verb) => `${kind}.${verb}`),
   );
   expect(actual.toSorted()).toEqual([...PERMISSIONS, ...HostPermission.options].toSorted());

@@ -68,7 +68,7 @@ function RoleTable({ rules }: { readonly rules: AccessRules }) {
         <thead>
           <tr className="border-b border-line text-xs text-muted">
             <th scope="col" className="px-4 py-2 text-start font-medium">
-              {t('deed')}
+              {t('permission')}
             </th>
             {ROLES.map((role) => (
               <th key={role} scope="col" className="px-2 py-2 font-medium">
@@ -100,7 +100,7 @@ function PermissionRow({
   return (
     <tr className="hover:bg-raised">
       <th scope="row" className="px-4 py-1 text-start font-normal">
-        {t(`may.${permission}`)}
+        {t(`permissions.${permission}`)}
       </th>
       {ROLES.map((role) => {
         const isHeld = hasPermission(role, permission, rules);
@@ -127,16 +127,16 @@ function HostPermissions({ granted }: { readonly granted: AccessRules['deployerP
   const [isChanging, setChanging] = useState(false);
   return (
     <Panel
-      title={t('rights')}
+      title={t('hostPermissions')}
       actions={
         <Button blocked={blocked} onClick={() => setChanging(true)}>
-          {t('change')}
+          {t('edit')}
         </Button>
       }
       isSpaced
     >
-      <p className="text-muted">{t('rightsText')}</p>
-      {granted === undefined ? <Banner tone="warn">{t('rightsOpen')}</Banner> : null}
+      <p className="text-muted">{t('hostPermissionsText')}</p>
+      {granted === undefined ? <Banner tone="warn">{t('hostPermissionsUnset')}</Banner> : null}
       <ul className="space-y-2">
         {HOST_PERMISSIONS.map((permission) => {
           const isGranted = grantedHostPermissions(granted).includes(permission);
@@ -148,9 +148,9 @@ function HostPermissions({ granted }: { readonly granted: AccessRules['deployerP
                 className="mt-1"
               />
               <span className="min-w-0">
-                {t(`may.${permission}`)}
+                {t(`permissions.${permission}`)}
                 <span className="block text-xs text-muted">
-                  <code>{permission}</code> · {isGranted ? t('given') : t('notGiven')}
+                  <code>{permission}</code> · {isGranted ? t('granted') : t('notGranted')}
                 </span>
               </span>
             </li>

@@ -140,7 +140,7 @@ function useColumns(): readonly Column<Token>[] {
       },
       {
         key: 'ends',
-        header: t('ends'),
+        header: t('expires'),
         width: '160px',
         cell: (token) => format.dateTime(token.expiresAtMs, { dateStyle: 'medium' }),
         sort: (token) => token.expiresAtMs,

@@ -92,12 +92,12 @@ function PasswordDialog({ user, onClose }: Props) {
               busy={action.isBusy}
               blocked={passwordSetup.missing}
             >
-              {passwordSetup.password === undefined ? t('makeLink') : t('setPassword')}
+              {passwordSetup.password === undefined ? t('createLink') : t('setPassword')}
             </Button>
           </>
         ) : (
           <Button tone="primary" onClick={onClose}>
-            {t('sent')}
+            {t('linkCopied')}
           </Button>
         )
       }
@@ -146,8 +146,8 @@ function RevokeDialog({ verb, user, onClose }: Props & { readonly verb: RevokeAc
   const isSelf = me?.userId === user.id;
   return (
     <ConfirmRemoval
-      title={t(`ends.${verb}`, { name: user.name })}
-      text={isSelf ? t(`ownText.${verb}`) : t(`endText.${verb}`)}
+      title={t(`revokeTitle.${verb}`, { name: user.name })}
+      text={isSelf ? t(`revokeSelfText.${verb}`) : t(`revokeText.${verb}`)}
       command={`${COMMANDS[verb]} ${user.name}`}
       confirm={t(`verbs.${verb}`)}
       onClose={onClose}

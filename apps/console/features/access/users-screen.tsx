@@ -67,7 +67,7 @@ export function UsersScreen() {
         </Button>
       }
     >
-      <Allowed title={t('hidden')} forbidden={forbidden}>
+      <Allowed title={t('forbidden')} forbidden={forbidden}>
         <QueryFrame
           query={query}
           errorTitle={t('failed')}

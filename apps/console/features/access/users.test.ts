@@ -27,10 +27,10 @@ test('the last administrator is the only enabled user with the admin role', () =
 });
 
 test.each([
-  [{}, 'person.enabled'],
-  [{ linkExpiresAtMs: 9 }, 'person.invited'],
-  [{ linkExpiresAtMs: 9, signedInAtMs: 3 }, 'person.enabled'],
-  [{ linkExpiresAtMs: 9, disabled: true }, 'person.disabled'],
+  [{}, 'user.enabled'],
+  [{ linkExpiresAtMs: 9 }, 'user.invited'],
+  [{ linkExpiresAtMs: 9, signedInAtMs: 3 }, 'user.enabled'],
+  [{ linkExpiresAtMs: 9, disabled: true }, 'user.disabled'],
 ])('%j is %s', (overrides, label) => {
   expect(userState(user('ann', overrides)).label).toBe(label);
 });

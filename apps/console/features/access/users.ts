@@ -13,11 +13,11 @@ export function isLastAdministrator(user: UserView, users: readonly UserView[]):
 /** Returns a user's status. `invited` means that the user has a password link and has never signed in. */
 export function userState(user: UserView): ViewState {
   if (user.disabled === true) {
-    return { family: 'off', glyph: 'stopped', label: 'person.disabled' };
+    return { family: 'off', glyph: 'stopped', label: 'user.disabled' };
   }
   return user.linkExpiresAtMs !== undefined && user.signedInAtMs === undefined
-    ? { family: 'wait', glyph: 'pending', label: 'person.invited' }
-    : { family: 'ok', glyph: 'running', label: 'person.enabled' };
+    ? { family: 'wait', glyph: 'pending', label: 'user.invited' }
+    : { family: 'ok', glyph: 'running', label: 'user.enabled' };
 }
 
 /** Builds the URL of the page that redeems a one-time password link. */

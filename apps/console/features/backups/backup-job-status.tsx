@@ -65,7 +65,7 @@ function JobBanner({ job }: { readonly job: BackupJobView }) {
   ) : (
     <Banner tone="ok" role="status">
       <p className="font-semibold">{t(`jobs.${type}.completed`)}</p>
-      <p className="break-words text-muted">{t('holds', { name: backup.name, list })}</p>
+      <p className="break-words text-muted">{t('contains', { name: backup.name, list })}</p>
     </Banner>
   );
 }

@@ -33,10 +33,10 @@ export function SchedulePanel({ schedule, blocked, onChange, onEnd }: SchedulePa
       actions={
         <>
           <Button blocked={blocked} onClick={onChange}>
-            {t('change')}
+            {t('edit')}
           </Button>
           <Button tone="ghost" blocked={blocked} onClick={onEnd}>
-            {t('end')}
+            {t('disable')}
           </Button>
         </>
       }
@@ -53,11 +53,11 @@ function ScheduleFacts({ schedule }: { readonly schedule: BackupScheduleView }) 
   const { destination, frequency, retention, volumes = 'none', images, nextAtMs } = schedule;
   const retentionRules = RETENTION_RULES.flatMap((rule) => {
     const count = retention[rule];
-    return count === undefined ? [] : [t(`kept.${rule}`, { count })];
+    return count === undefined ? [] : [t(`retained.${rule}`, { count })];
   });
   return (
     <Facts>
-      <Fact name={t('when')}>
+      <Fact name={t('frequency')}>
         {frequency.type === 'daily'
           ? t('everyDay', { at: frequency.at, zone: frequency.timeZone })
           : t('every', { time: duration(frequency.intervalMs) })}
@@ -65,7 +65,7 @@ function ScheduleFacts({ schedule }: { readonly schedule: BackupScheduleView }) 
       <Fact name={t('next')}>
         <NextTime atMs={nextAtMs} />
       </Fact>
-      <Fact name={t('place')}>
+      <Fact name={t('destination')}>
         <code className="break-all">
           {destination.type === 'folder'
             ? destination.path
@@ -75,7 +75,7 @@ function ScheduleFacts({ schedule }: { readonly schedule: BackupScheduleView }) 
           <span className="block text-xs break-all text-muted">{destination.endpoint}</span>
         )}
       </Fact>
-      <Fact name={t('keep')}>{format.list(retentionRules)}</Fact>
+      <Fact name={t('retention')}>{format.list(retentionRules)}</Fact>
       <Fact name={t('volumes')}>
         {Array.isArray(volumes) ? volumes.join(', ') : t(`volumeChoices.${volumes}`)}
       </Fact>
@@ -117,7 +117,7 @@ export function LatestBackupPanel({ backup, blocked, isBusy, onCheck }: LatestBa
   if (backup === undefined) {
     return (
       <Panel title={t('newest')}>
-        <p className="text-muted">{t('noneGood')}</p>
+        <p className="text-muted">{t('noValidBackup')}</p>
       </Panel>
     );
   }
@@ -137,10 +137,10 @@ export function LatestBackupPanel({ backup, blocked, isBusy, onCheck }: LatestBa
       }
     >
       <Facts>
-        <Fact name={t('ended')}>
+        <Fact name={t('created')}>
           <RelTime atMs={backup.endedAtMs} />
         </Fact>
-        <Fact name={t('inIt')}>{list.length === 0 ? '–' : format.list(list)}</Fact>
+        <Fact name={t('contentsLabel')}>{list.length === 0 ? '–' : format.list(list)}</Fact>
         <Fact name={t('lastCheck')}>
           {backup.checkedAtMs === undefined ? '–' : <RelTime atMs={backup.checkedAtMs} />}
         </Fact>

@@ -67,9 +67,9 @@ export function BackupsScreen() {
   const jobBlocked =
     blocked ?? (schedule === undefined ? t('needsSchedule') : job.isBusy ? t('jobBusy') : undefined);
   const unscheduling = useConfirmation(() => ({
-    title: t('endTitle'),
-    text: t('endText'),
-    confirm: t('end'),
+    title: t('disableTitle'),
+    text: t('disableText'),
+    confirm: t('disable'),
     command: 'swarm backup unschedule',
     act: async () => {
       await call('removeBackupSchedule');
@@ -93,7 +93,7 @@ export function BackupsScreen() {
     >
       <QueryFrame
         query={{ data, error, reload }}
-        errorTitle={t('unread')}
+        errorTitle={t('failed')}
         rows={4}
         isEmpty={schedule === undefined && items.length === 0}
         empty={
@@ -162,7 +162,7 @@ function PrimaryAction({ hasSchedule, blocked, isBusy, onSet, onBackup }: Primar
       busy={isBusy}
       onClick={hasSchedule ? onBackup : onSet}
     >
-      {isBusy ? t('making') : t(hasSchedule ? 'make' : 'setSchedule')}
+      {isBusy ? t('backingUp') : t(hasSchedule ? 'backUpNow' : 'setSchedule')}
     </Button>
   );
 }
@@ -219,12 +219,12 @@ function BackupsTable({ backups, blocked, onCheck, onDelete }: BackupsTableProps
     return (
       backup.error ??
       (backup.isKeptForVolumes === true
-        ? t('keptFor', { list: volumeNames })
+        ? t('retainedFor', { list: volumeNames })
         : failedParts(backup).join('; '))
     );
   };
   return backups.length === 0 ? (
-    <p className="px-4 text-muted sm:px-6">{t('firstAwaited')}</p>
+    <p className="px-4 text-muted sm:px-6">{t('firstPending')}</p>
   ) : (
     <DataTable
       label={t('title')}
@@ -268,7 +268,7 @@ function useColumns(): readonly Column<Backup>[] {
       },
       {
         key: 'made',
-        header: t('ended'),
+        header: t('created'),
         width: '110px',
         cell: ({ endedAtMs }) => <RelTime atMs={endedAtMs} />,
         sort: ({ endedAtMs }) => endedAtMs,
@@ -292,7 +292,7 @@ function useColumns(): readonly Column<Backup>[] {
       })),
       {
         key: 'place',
-        header: t('place'),
+        header: t('destination'),
         width: '220px',
         hideBelow: 'xl',
         cell: ({ destination }) => <code className="text-muted">{destination}</code>,
@@ -300,7 +300,7 @@ function useColumns(): readonly Column<Backup>[] {
       },
       {
         key: 'manager',
-        header: t('madeBy'),
+        header: t('manager'),
         width: '120px',
         hideBelow: '2xl',
         cell: ({ nodeId }) => {

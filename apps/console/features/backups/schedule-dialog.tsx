@@ -52,9 +52,9 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
       width="wide"
       onClose={onClose}
       isModal={isTouched}
-      title={schedule === undefined ? t('setSchedule') : t('changeSchedule')}
+      title={schedule === undefined ? t('setSchedule') : t('editSchedule')}
       description={t('scheduleText')}
-      confirm={action.isBusy ? t('trying') : t('save')}
+      confirm={action.isBusy ? t('testing') : t('save')}
       blocked={missing === undefined ? undefined : t(`missing.${missing}`)}
       busy={action.isBusy}
       onConfirm={{ form: 'schedule' }}
@@ -68,7 +68,7 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
         <DestinationFields form={form} change={change} hasKey={schedule?.destination.type === 's3'} />
         <TimingFields form={form} change={change} />
         <ContentFields form={form} change={change} />
-        <Group title={t('keep')} hint={t('keepHint')}>
+        <Group title={t('retention')} hint={t('retentionHint')}>
           <div className="grid grid-cols-2 gap-4 sm:grid-cols-4">
             {RETENTION_RULES.map((rule) => (
               <TextField
@@ -83,7 +83,7 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
         </Group>
         <TextField
           label={t('passphrase')}
-          hint={schedule === undefined ? t('passphraseHint') : t('passphraseStays')}
+          hint={schedule === undefined ? t('passphraseHint') : t('passphraseUnchangedHint')}
           type="password"
           autoComplete="new-password"
           value={form.passphrase}
@@ -129,7 +129,7 @@ function DestinationFields({ form, change, hasKey }: SectionProps & { readonly h
     />
   );
   return (
-    <Group title={t('place')}>
+    <Group title={t('destination')}>
       <div className="space-y-4">
         <div className="grid gap-4 sm:grid-cols-[220px_1fr]">
           <Field label={t('kind')}>
@@ -140,7 +140,7 @@ function DestinationFields({ form, change, hasKey }: SectionProps & { readonly h
                 value={form.type}
                 onChange={(event) => change({ type: event.target.value === 's3' ? 's3' : 'folder' })}
               >
-                <option value="folder">{t('folder')}</option>
+                <option value="folder">{t('directory')}</option>
                 <option value="s3">{t('bucket')}</option>
               </Select>
             )}
@@ -169,7 +169,7 @@ function DestinationFields({ form, change, hasKey }: SectionProps & { readonly h
               {text('accessKeyId')}
               {text('secretAccessKey', {
                 type: 'password',
-                ...(hasKey ? { hint: t('secretAgain') } : {}),
+                ...(hasKey ? { hint: t('secretHint') } : {}),
               })}
             </div>
             <Checkbox
@@ -180,7 +180,7 @@ function DestinationFields({ form, change, hasKey }: SectionProps & { readonly h
             />
             <details>
               <summary className="inline-block rounded-sm text-xs text-muted underline-offset-2 hover:underline">
-                {t('ownAuthority')}
+                {t('customCa')}
               </summary>
               <TextAreaField
                 label={t('fields.caPem')}
@@ -239,7 +239,7 @@ function TimingFields({ form, change }: SectionProps) {
     <Group title={t('schedule')}>
       <div className="grid gap-4 sm:grid-cols-[220px_1fr_1fr]">
         <SelectField
-          label={t('rhythm')}
+          label={t('frequencyType')}
           value={form.rhythm}
           values={['daily', 'interval'] as const}
           name={(rhythm) => t(rhythm)}

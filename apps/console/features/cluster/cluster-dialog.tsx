@@ -34,7 +34,7 @@ export function ClusterDialog({ spec, onClose }: ClusterDialogProps) {
     patch === undefined
       ? t('unchanged')
       : invalid.length > 0
-        ? t('wrong', { count: invalid.length })
+        ? t('invalidFields', { count: invalid.length })
         : undefined;
   return (
     <ActionDialog
@@ -48,15 +48,15 @@ export function ClusterDialog({ spec, onClose }: ClusterDialogProps) {
       {FIELDS.map((field) => (
         <TextField
           key={field}
-          label={t(`typed.${field}`)}
+          label={t(`inputLabels.${field}`)}
           hint={t(`texts.${field}`)}
           isDirty={form[field] !== base[field]}
           error={
             !invalid.includes(field)
               ? undefined
               : field === 'name'
-                ? t('nameWrong')
-                : t(field === 'history' ? 'wholeBetween' : 'between', LIMITS[field])
+                ? t('nameInvalid')
+                : t(field === 'history' ? 'integerRange' : 'numberRange', LIMITS[field])
           }
           inputMode={field === 'name' ? 'text' : 'decimal'}
           className={field === 'name' ? '' : 'max-w-32'}

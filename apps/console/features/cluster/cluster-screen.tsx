@@ -78,7 +78,7 @@ function Settings({ spec }: { readonly spec: ClusterView['spec'] }) {
       title={t('settings')}
       actions={
         <Button blocked={blocked} onClick={() => setChanging(true)}>
-          {t('change')}
+          {t('edit')}
         </Button>
       }
     >
@@ -124,8 +124,8 @@ function AutolockPanel({ isOn }: { readonly isOn: boolean }) {
       <StateBadge
         state={
           isOn
-            ? { family: 'ok', glyph: 'complete', label: 'manager.locking' }
-            : { family: 'off', glyph: 'stopped', label: 'manager.notLocking' }
+            ? { family: 'ok', glyph: 'complete', label: 'manager.autolockEnabled' }
+            : { family: 'off', glyph: 'stopped', label: 'manager.autolockDisabled' }
         }
       />
       <p className="text-muted">{t('lockText')}</p>
@@ -169,14 +169,14 @@ function RootCertificate({ ca }: { readonly ca: ClusterView['ca'] }) {
     certificate === undefined ? [] : [certificate.expiresAtMs],
   );
   return (
-    <Panel title={t('authority')} isSpaced>
-      <p className="text-muted">{t('authorityText')}</p>
+    <Panel title={t('rootCa')} isSpaced>
+      <p className="text-muted">{t('rootCaText')}</p>
       <Facts>
         {ca.expiresAtMs === undefined ? null : (
-          <Fact name={t('end')}>{format.dateTime(ca.expiresAtMs, { dateStyle: 'long' })}</Fact>
+          <Fact name={t('expires')}>{format.dateTime(ca.expiresAtMs, { dateStyle: 'long' })}</Fact>
         )}
         {expiries.length === 0 ? null : (
-          <Fact name={t('nodeEnd')}>
+          <Fact name={t('nodeExpiry')}>
             {format.dateTime(Math.min(...expiries), { dateStyle: 'long' })}
             <span className="block text-xs text-muted">{t('renewed')}</span>
           </Fact>

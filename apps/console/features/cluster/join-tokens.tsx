@@ -46,10 +46,10 @@ export function JoinTokens({ onClose }: { readonly onClose: () => void }) {
                   <Button
                     blocked={blocked}
                     busy={rotateMutation.isBusy}
-                    aria-label={t('replaceOf', { role: n(`roles.${role}`) })}
+                    aria-label={t('rotateOf', { role: n(`roles.${role}`) })}
                     onClick={() => void rotateMutation.run(role)}
                   >
-                    {t('replace')}
+                    {t('rotate')}
                   </Button>
                 </div>
                 <CopyField label={n(`roles.${role}`)} text={joinCommand(query.data?.[role] ?? '', nodes)} />

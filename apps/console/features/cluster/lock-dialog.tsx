@@ -84,8 +84,8 @@ function KeyDialog({
       isModal
       title={t('key')}
       footer={
-        <Button tone="primary" blocked={isConfirmed ? undefined : t('proofFirst')} onClick={onClose}>
-          {t('kept')}
+        <Button tone="primary" blocked={isConfirmed ? undefined : t('confirmKeyRequired')} onClick={onClose}>
+          {t('keySaved')}
         </Button>
       }
     >
@@ -94,8 +94,8 @@ function KeyDialog({
         <CopyField label={t('key')} text={key} />
         {mode === 'show' ? null : (
           <TextField
-            label={t('proof', { count: PROOF_LENGTH })}
-            hint={t('proofHint')}
+            label={t('confirmKey', { count: PROOF_LENGTH })}
+            hint={t('confirmKeyHint')}
             mono
             className="max-w-32"
             value={proof}

@@ -41,7 +41,7 @@ export function ContainerDialog({ verb, container, onClose, onDone }: ContainerD
   const { name, node } = container;
   return (
     <ConfirmRemoval
-      title={t(`ask.${verb}`, { name, node })}
+      title={t(`confirmTitle.${verb}`, { name, node })}
       text={verb === 'remove' && isUp(container) ? t('explain.removeRunning') : t(`explain.${verb}`)}
       // The command must run on the container's node.
       command={`${commandOf(verb, container)}   # ${node}`}

@@ -52,7 +52,7 @@ export function ContainerFacts({ container }: { readonly container: ContainerVie
             </Fact>
           )}
           {container.state !== 'exited' || finishedAtMs === undefined ? null : (
-            <Fact name={t('ended')}>
+            <Fact name={t('exited')}>
               <RelTime atMs={finishedAtMs} /> {t('withCode', { code: container.exitCode })}
             </Fact>
           )}
@@ -89,7 +89,7 @@ function ConnectionsPanel({ container }: { readonly container: ContainerView }) 
   const t = useTranslations('containers');
   const { networks, ports, mounts, nodeId } = container;
   return (
-    <FactsPanel title={t('reach')}>
+    <FactsPanel title={t('connections')}>
       <Fact name={t('networks')}>{networks.length === 0 ? t('none') : networks.join(', ')}</Fact>
       <Fact name={t('ports')}>
         {ports.length === 0 ? (

@@ -24,7 +24,7 @@ export function ContainerLogs({ container }: { readonly container: ContainerView
         select={EMPTY_SELECTOR}
         path={`/nodes/${encodeURIComponent(nodeId)}/containers/${encodeURIComponent(name)}/logs/stream`}
         name={name}
-        emptyHint={t('silent')}
+        emptyHint={t('noOutput')}
       />
     </PageFill>
   );

@@ -25,5 +25,5 @@ export function ContainerOwner({ container }: { readonly container: ContainerVie
       </EntityLink>
     );
   }
-  return <span className="text-muted">{t('plain')}</span>;
+  return <span className="text-muted">{t('standalone')}</span>;
 }

@@ -50,7 +50,7 @@ export function ContainerScreen() {
   const crumbs = [{ label: t('title'), href: routes.containers() }];
   if (container === undefined) {
     return (
-      <Page title={id.slice(0, 12)} heading={t('one')} crumbs={crumbs}>
+      <Page title={id.slice(0, 12)} heading={t('container')} crumbs={crumbs}>
         <ContainerFallback query={query} isNamed={id !== '' && node !== ''} />
       </Page>
     );

@@ -10,7 +10,7 @@ test.each([
   [{ ...running, health: 'starting' }, 'go', 'container.checking'],
   [{ ...running, health: 'unhealthy' }, 'bad', 'container.unhealthy'],
   [{ ...running, state: 'created' }, 'wait', 'container.created'],
-  [{ ...running, state: 'created', error: 'no such program' }, 'bad', 'container.refused'],
+  [{ ...running, state: 'created', error: 'no such program' }, 'bad', 'container.startFailed'],
   [exited, 'off', 'container.completed'],
   [{ ...exited, exitCode: 143 }, 'off', 'container.stopped'],
   [{ ...exited, exitCode: 137, isOomKilled: true }, 'bad', 'container.outOfMemory'],

@@ -26,7 +26,7 @@ export function containerState(
     case 'created':
       return error === undefined
         ? { family: 'wait', glyph: 'pending', label: 'container.created' }
-        : { family: 'bad', glyph: 'rejected', label: 'container.refused' };
+        : { family: 'bad', glyph: 'rejected', label: 'container.startFailed' };
     case 'exited':
     case 'dead':
       if (isOomKilled) {

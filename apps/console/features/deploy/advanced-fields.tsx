@@ -99,7 +99,7 @@ export function AdvancedFields({ form, change, errors, text, mark }: AdvancedFie
     />
   );
   return (
-    <Panel title={t('more')} isFlush>
+    <Panel title={t('advanced')} isFlush>
       <Section
         part="resources"
         title={t('sections.resources')}

@@ -64,20 +64,20 @@ export function ConcurrentChanges({ service, live, value, onChange }: Concurrent
                 {t('rebase')}
               </Button>
               <LinkButton href={routes.service({ name: service.spec.name, tab: 'versions' })}>
-                {t('meanwhileView')}
+                {t('viewChange')}
               </LinkButton>
             </>
           }
         >
           <p className="font-semibold break-words">
             {editors === undefined
-              ? t('meanwhile', { fields })
-              : t('meanwhileBy', { who: editors.who, fields })}{' '}
+              ? t('concurrentChange', { fields })
+              : t('concurrentChangeBy', { who: editors.who, fields })}{' '}
             <span aria-live="off" className="font-normal text-muted">
               <RelTime atMs={editors?.lastMs ?? service.updatedAtMs} />
             </span>
           </p>
-          <p className="text-muted">{t('meanwhileText')}</p>
+          <p className="text-muted">{t('concurrentChangeText')}</p>
         </Banner>
       )}
       {conflicts.length === 0 ? null : (

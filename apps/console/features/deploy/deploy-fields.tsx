@@ -33,7 +33,7 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
     aside:
       base !== undefined && isDirty(key) ? (
         <IconButton
-          label={t('fieldBack')}
+          label={t('revertField')}
           className="-my-1.5"
           onClick={() => {
             onChange({ ...form, [key]: base[key] });
@@ -56,7 +56,7 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
   );
   return (
     <>
-      <Panel title={t('essentials')}>
+      <Panel title={t('general')}>
         <div className="space-y-4">
           {text('image', { mono: true, example: 'nginx:alpine' })}
           <TextField
@@ -95,7 +95,7 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
                 error={errors.replicas}
                 {...mark('replicas')}
 
-                lessLabel={s('fewer')}
+                lessLabel={s('fewerReplicas')}
                 moreLabel={s('moreReplicas')}
                 value={form.replicas}
                 onChange={(replicas) => {

@@ -49,7 +49,7 @@ export function AuditExport() {
       {truncated === undefined ? null : (
         <>
           <p role="status" className="min-w-0 text-muted">
-            {t.rich('exportCut', {
+            {t.rich('exportTruncated', {
               count: PAGES_MAX * PAGE_SIZE,
               time: () => <DateTime atMs={truncated.rest.reachedMs} />,
             })}

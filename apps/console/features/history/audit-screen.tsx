@@ -50,7 +50,7 @@ export function AuditScreen() {
     <Page title={t('audit')} actions={first.data === undefined ? undefined : <AuditExport />}>
       {isDown && first.data === undefined ? (
         <div className="px-4 sm:px-6">
-          <Banner tone="warn" role="status" actions={<Button onClick={first.reload}>{t('askAgain')}</Button>}>
+          <Banner tone="warn" role="status" actions={<Button onClick={first.reload}>{t('retry')}</Button>}>
             <p className="font-semibold">{t('databaseDown')}</p>
             <p className="text-muted">{t('databaseDownText')}</p>
           </Banner>
@@ -81,7 +81,7 @@ function useColumns(formatter: AuditFormatter): readonly Column<AuditEntry>[] {
     () => [
       {
         key: 'at',
-        header: t('when'),
+        header: t('time'),
         width: '130px',
         cell: (entry) => <MutedTime atMs={entry.atMs} />,
       },

@@ -85,7 +85,7 @@ export function EventsScreen() {
         query={{ ...history, data: events }}
         errorTitle={t('eventsFailed')}
         isEmpty={events?.length === 0}
-        empty={<Empty title={t(minSeverity === 'all' ? 'noEvents' : 'noneSoGrave')} />}
+        empty={<Empty title={t(minSeverity === 'all' ? 'noEvents' : 'noEventsAtSeverity')} />}
       >
         {shown.length === 0 ? (
           <NoMatch filter={filter} onClear={() => setFilter('')} />

@@ -131,7 +131,7 @@ function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
   return (
     <RevertFrame name={name} onClose={onClose} action={action} blocked={blocked ?? reason}>
       {isEmpty ? <p>{t('revertNothing')}</p> : null}
-      {kept.length === 0 ? null : <p>{t('revertKept', { fields: kept.join(', ') })}</p>}
+      {kept.length === 0 ? null : <p>{t('revertSkipped', { fields: kept.join(', ') })}</p>}
       {isEmpty || plan.data === undefined ? null : <PlanPanel plan={plan.data} />}
       <InlineProblem error={plan.error ?? action.error} />
     </RevertFrame>

@@ -34,7 +34,7 @@ export function MissingBanner({ missing }: MissingProps) {
         {missing.slice(0, NODES_SHOWN_MAX).map(({ nodeId, node, code, reason }) => (
           <li key={nodeId} className="break-words">
             <NodeLink name={node} id={nodeId} className="text-text" />{' '}
-            {code === 'failed' ? reason : t(`why.${code}`)}
+            {code === 'failed' ? reason : t(`missingReason.${code}`)}
           </li>
         ))}
         {hiddenCount > 0 ? <li>{t('more', { count: hiddenCount })}</li> : null}
@@ -76,7 +76,7 @@ export function HostList({ query, errorTitle, ...screen }: HostListProps) {
         {...screen}
         note={
           data.next === undefined ? null : (
-            <p className="px-4 pb-3 text-muted sm:px-6">{t('cut', { count: screen.list.total })}</p>
+            <p className="px-4 pb-3 text-muted sm:px-6">{t('truncated', { count: screen.list.total })}</p>
           )
         }
       />

@@ -19,7 +19,7 @@ export function NodeFailures({ results }: NodeResultsProps) {
   }
   return (
     <div role="alert" className="tinted tone-bad rounded-sm border px-3 py-2">
-      <p className="font-medium">{t('notDone', { count: failed.length })}</p>
+      <p className="font-medium">{t('removeFailed', { count: failed.length })}</p>
       <ul className="mt-1 space-y-0.5">
         {failed.map(({ nodeId, node, about, error }) => (
           <li key={`${nodeId} ${about ?? ''}`} className="flex gap-2">

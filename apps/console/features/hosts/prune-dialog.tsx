@@ -51,7 +51,8 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
   // Named volumes probably hold data, so their removal needs a typed confirmation.
   const [typed, setTyped] = useState('');
   const namedCount = isNamed ? items.filter((item) => item.kind === 'volume').length : 0;
-  const unconfirmed = namedCount > 0 && typed.trim() !== String(namedCount) ? t('proofFirst') : undefined;
+  const unconfirmed =
+    namedCount > 0 && typed.trim() !== String(namedCount) ? t('confirmCountRequired') : undefined;
   const action = useMutation(async () => {
     const names = new Map(items.map((item) => [`${item.nodeId} ${item.id}`, item.name]));
     const done: (Results[number] & { readonly id: string })[] = [];
@@ -116,8 +117,8 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
         ))}
         {namedCount === 0 ? null : (
           <TextField
-            label={t.rich('proof', { count: namedCount, code: (chunks) => <code>{chunks}</code> })}
-            hint={t('proofHint')}
+            label={t.rich('confirmCount', { count: namedCount, code: (chunks) => <code>{chunks}</code> })}
+            hint={t('confirmCountHint')}
             mono
             inputMode="numeric"
             className="max-w-32"

@@ -22,7 +22,7 @@ export function ImageNote({ image, isExpanded = false }: ImageNoteProps) {
   const { nodes, ambiguousTags = [] } = image;
   const node = nodes.length === 1 ? nodes[0]?.node : undefined;
   const text = [
-    ...(isLocalOnly(image) ? [node === undefined ? t('inNoRegistry') : t('onlyHere', { node })] : []),
+    ...(isLocalOnly(image) ? [node === undefined ? t('inNoRegistry') : t('onlyOnNode', { node })] : []),
     ...(ambiguousTags.length > 0 ? [t('ambiguous', { tags: ambiguousTags.join(', ') })] : []),
   ].join(' ');
   return (

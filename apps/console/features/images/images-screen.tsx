@@ -79,8 +79,8 @@ export function ImagesScreen() {
     const source = sourceOf(image);
     return (
       <IconButton
-        label={t(source === undefined ? 'pullOf' : 'bringOf', { name: imageTitle(image) })}
-        blocked={blocked ?? (image.tags.length === 0 ? t('nameless') : undefined)}
+        label={t(source === undefined ? 'pullOf' : 'copyOf', { name: imageTitle(image) })}
+        blocked={blocked ?? (image.tags.length === 0 ? t('untagged') : undefined)}
         onClick={() => setPullTarget({ image: image.tags[0] ?? '', source })}
       >
         {source === undefined ? <Download size={14} /> : <Forward size={14} />}

@@ -19,12 +19,12 @@ export function NodePicker({ nodes, selected, onChange }: NodePickerProps) {
   return (
     <fieldset>
       <legend className="mb-1 flex w-full items-center justify-between font-medium">
-        {t('onWhich')}
+        {t('nodes')}
         <Button
           tone="ghost"
           onClick={() => onChange(areAllSelected ? new Set() : new Set(nodes.map(({ id }) => id)))}
         >
-          {areAllSelected ? t('chooseNone') : t('chooseAll')}
+          {areAllSelected ? t('selectNone') : t('selectAll')}
         </Button>
       </legend>
       <div className="grid max-h-48 gap-1 overflow-y-auto sm:grid-cols-2">

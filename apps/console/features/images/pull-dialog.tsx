@@ -78,9 +78,9 @@ export function PullDialog({ image: initialImage, source, onClose, onDone }: Pul
   return (
     <ActionDialog
       isForm
-      title={source === undefined ? t('pull') : t('bring')}
-      description={source === undefined ? t('pullText') : t('bringText')}
-      confirm={source !== undefined ? t('bringNow') : isFinished ? t('pullAgain') : t('pullNow')}
+      title={source === undefined ? t('pull') : t('copy')}
+      description={source === undefined ? t('pullText') : t('copyText')}
+      confirm={source !== undefined ? t('copyNow') : isFinished ? t('pullAgain') : t('pullNow')}
       cancel={action.isBusy || isFinished ? c('close') : c('cancel')}
       blocked={missing}
       action={action}
@@ -100,7 +100,7 @@ export function PullDialog({ image: initialImage, source, onClose, onDone }: Pul
       ) : null}
       {action.isBusy && pulls.length === 0 ? (
         <p role="status" className="text-muted">
-          {t('pullBegins')}
+          {t('pullStarting')}
         </p>
       ) : null}
       {pulls.length === 0 ? null : (
@@ -112,7 +112,7 @@ export function PullDialog({ image: initialImage, source, onClose, onDone }: Pul
             ))}
         </ul>
       )}
-      {action.isBusy ? <p className="text-xs text-muted">{t('pullGoesOn')}</p> : null}
+      {action.isBusy ? <p className="text-xs text-muted">{t('pullContinues')}</p> : null}
     </ActionDialog>
   );
 }

@@ -29,7 +29,7 @@ export function SourcePicker({ selected, available, onChange }: SourcePickerProp
   return (
     <div className="flex min-w-0 flex-wrap items-center gap-1.5">
       {picked.length === 0 ? null : (
-        <ul aria-label={t('chosen')} className="contents">
+        <ul aria-label={t('sources')} className="contents">
           {picked.map(({ kind, name }) => {
             const isGone = name !== ALL && !available[kind].includes(name);
             const shown = name === ALL ? t('allServices') : name;
@@ -177,7 +177,7 @@ function SourceCombobox({ field, options, onAdd }: SourceComboboxProps) {
           role="status"
           className="absolute inset-x-0 top-full z-20 mt-1 rounded-md border border-line bg-surface px-3 py-2 text-muted shadow-float"
         >
-          {t('nothing')}
+          {t('noResults')}
         </p>
       ) : null}
     </div>

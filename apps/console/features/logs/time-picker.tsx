@@ -50,7 +50,7 @@ export function TimePicker({ span, between, onSpan, onBetween }: TimePickerProps
             {t(`last.${each}`)}
           </option>
         ))}
-        <option value={BETWEEN}>{t('between')}</option>
+        <option value={BETWEEN}>{t('customRange')}</option>
       </Select>
       {between === undefined ? null : (
         <>

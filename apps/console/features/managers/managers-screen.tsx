@@ -91,7 +91,7 @@ function QuorumSummary({ raft }: { readonly raft: RaftView }) {
   const quorum = quorumStatusOf(raft);
   return (
     <p className="text-md font-medium">
-      {raft.hasQuorum ? t('strength', { ...quorum }) : t('lost', { ...quorum })}
+      {raft.hasQuorum ? t('quorumSummary', { ...quorum }) : t('quorumLost', { ...quorum })}
     </p>
   );
 }
@@ -103,7 +103,7 @@ function RecoveryToggle({ raft }: { readonly raft: RaftView }) {
   return (
     <div className="space-y-3 px-4 sm:px-6">
       <Button tone="ghost" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-        {t('ifLost')}
+        {t('showRecovery')}
       </Button>
       {isOpen ? (
         <Suspense>
@@ -155,16 +155,16 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
     ) : (
       <Button
         tone="ghost"
-        aria-label={t('leadOf', { name: member.name })}
+        aria-label={t('makeLeaderOf', { name: member.name })}
         blocked={
           transferBlocked ??
-          (member.isLeader ? t('leadsAlready') : member.role === 'learner' ? t('learnsStill') : undefined)
+          (member.isLeader ? t('alreadyLeader') : member.role === 'learner' ? t('stillLearner') : undefined)
         }
         busy={transferMutation.isBusy}
         icon={<Crown size={14} />}
         onClick={() => void transferMutation.run(member)}
       >
-        {t('lead')}
+        {t('makeLeader')}
       </Button>
     );
   const logLine = ({ nodeId }: Member) => {

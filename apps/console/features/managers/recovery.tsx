@@ -27,21 +27,21 @@ export function Recovery({ raft }: { readonly raft: RaftView }) {
   return (
     <Panel title={t('title')}>
       <ol className="list-decimal space-y-5 pl-5 marker:font-semibold marker:text-muted">
-        <Step title={t('back')} command={COMMANDS.back}>
+        <Step title={t('restart')} command={COMMANDS.back}>
           {missing.length === 0
-            ? t('backText')
-            : t('backNamed', { names: format.list(missing.map(({ name }) => name)) })}
+            ? t('restartText')
+            : t('restartNamed', { names: format.list(missing.map(({ name }) => name)) })}
         </Step>
         <Step title={t('choose')} command={COMMANDS.compare}>
           {t('chooseText', { name: local?.name ?? raft.nodeId, index: raft.appliedIndex })}{' '}
           <ManagerLinks managers={managers} />
         </Step>
-        <Step title={t('off')}>{t('offText')}</Step>
-        <Step title={t('begin')} command={COMMANDS.begin}>
-          <Banner tone="warn">{t('beginText')}</Banner>
+        <Step title={t('keepOffline')}>{t('keepOfflineText')}</Step>
+        <Step title={t('forceNewCluster')} command={COMMANDS.begin}>
+          <Banner tone="warn">{t('forceNewClusterText')}</Banner>
         </Step>
-        <Step title={t('grow')} command={COMMANDS.grow}>
-          {t('growText')}
+        <Step title={t('addManagers')} command={COMMANDS.grow}>
+          {t('addManagersText')}
         </Step>
       </ol>
     </Panel>

@@ -54,14 +54,14 @@ export function Legend({ by }: { readonly by: ColourBy }) {
       {by === 'cpu' || by === 'memory' ? <Scale by={by} /> : null}
       {by === 'version' ? (
         <>
-          <Sample step={ON_VERSION}>{t('onVersion')}</Sample>
-          <Sample step={OFF_VERSION}>{t('offVersion')}</Sample>
+          <Sample step={ON_VERSION}>{t('currentRevision')}</Sample>
+          <Sample step={OFF_VERSION}>{t('earlierRevision')}</Sample>
         </>
       ) : null}
       {by === 'service' ? <li>{t('byService')}</li> : null}
       <li className="inline-flex items-center gap-1.5">
         <span aria-hidden="true" className="h-3 w-0.5 rounded-full bg-text" />
-        {t('notch')}
+        {t('reserved')}
       </li>
     </ul>
   );

@@ -153,7 +153,7 @@ function TaskCount({ view, nodes }: { readonly view: MapView; readonly nodes: nu
     const active = tasks.filter((task) => isActive(task)).length;
     const stopping = tasks.length - active;
     return (
-      <span className="text-muted figures">{t('tally', { tasks: active, nodes, former: stopping })}</span>
+      <span className="text-muted figures">{t('counts', { tasks: active, nodes, former: stopping })}</span>
     );
   }
   const shown = tasks.filter((task) => {

@@ -39,7 +39,7 @@ export function MeScreen() {
   return (
     <Page title={t('title')} width="reading">
       <div className="grid items-start gap-4 px-4 sm:px-6 lg:grid-cols-2">
-        <Panel title={t('look')}>
+        <Panel title={t('appearance')}>
           <div className="space-y-4">
             <SelectField
               className="max-w-64"

@@ -33,12 +33,16 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
         header: t('address'),
         width: '170px',
         cell: ({ address }) =>
-          address === undefined ? <span className="text-muted">{t('ofTasks')}</span> : <code>{address}</code>,
+          address === undefined ? (
+            <span className="text-muted">{t('dnsRoundRobin')}</span>
+          ) : (
+            <code>{address}</code>
+          ),
         sort: ({ address }) => address ?? '',
       },
       {
         key: 'beyond',
-        header: t('beyond'),
+        header: t('otherNetworks'),
         width: '380px',
         hideBelow: 'lg',
         // Truncated to one line. The other network's page has the full list.

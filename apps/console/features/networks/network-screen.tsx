@@ -167,11 +167,11 @@ function Ports({ ports }: { readonly ports: readonly PublishedPort[] }) {
               → <ServiceLink name={service.spec.name} />
               <code>:{port.targetPort}</code>{' '}
               <span className="text-muted">
-                {port.publishMode === 'ingress' ? t('onEveryNode') : t('onItsNodes')}
+                {port.publishMode === 'ingress' ? t('ingressMode') : t('hostMode')}
               </span>
               {conflicts.length === 0 ? null : (
                 <p className="text-warn">
-                  {t('rivals', { names: conflicts.map(({ spec }) => spec.name).join(', ') })}
+                  {t('portConflicts', { names: conflicts.map(({ spec }) => spec.name).join(', ') })}
                 </p>
               )}
             </li>

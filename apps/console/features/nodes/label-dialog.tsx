@@ -45,11 +45,11 @@ export function LabelDialog({ node, change, action, onClose }: LabelDialogProps)
       onClose={onClose}
     >
       <Services
-        title={t('ceases')}
+        title={t('evicted')}
         services={evicted}
         outcomeOf={({ isGlobal, hasOthers }) => (isGlobal ? 'stops' : hasOthers ? 'moves' : 'strands')}
       />
-      <Services title={t('begins')} services={admitted} outcomeOf={() => 'starts'} />
+      <Services title={t('admitted')} services={admitted} outcomeOf={() => 'starts'} />
     </ActionDialog>
   );
 }

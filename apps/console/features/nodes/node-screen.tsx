@@ -156,7 +156,8 @@ function Overview({ node }: { readonly node: NodeRow }) {
       {state.family === 'bad' ? (
         <Banner tone="bad">
           <p className="font-semibold">
-            {t('silent')} {node.status.sinceMs === undefined ? null : <RelTime atMs={node.status.sinceMs} />}
+            {t('notResponding')}{' '}
+            {node.status.sinceMs === undefined ? null : <RelTime atMs={node.status.sinceMs} />}
           </p>
           <p className="text-muted">{node.status.message ?? ''}</p>
         </Banner>
@@ -167,7 +168,7 @@ function Overview({ node }: { readonly node: NodeRow }) {
       </Suspense>
       <NodeUsageGauges node={node} />
       <div className="grid items-start gap-4 lg:grid-cols-2">
-        <FactsPanel title={t('machine')}>
+        <FactsPanel title={t('host')}>
           <Fact name={t('id')}>
             <code>{node.id}</code>
             <CopyButton text={node.id} className="-my-1.5" />
@@ -209,10 +210,10 @@ function Overview({ node }: { readonly node: NodeRow }) {
         <div className="space-y-4">
           <NodeLabels node={node} />
           {node.certificate === undefined && node.manager === undefined ? null : (
-            <FactsPanel title={t('trust')}>
+            <FactsPanel title={t('membership')}>
               {node.manager === undefined ? null : (
                 <>
-                  <Fact name={t('reachability')}>{t(`reach.${node.manager.reachability}`)}</Fact>
+                  <Fact name={t('reachability')}>{t(`reachabilityStates.${node.manager.reachability}`)}</Fact>
                   <Fact name={t('managerAddress')}>
                     <code>{node.manager.addr}</code>
                   </Fact>
@@ -220,7 +221,7 @@ function Overview({ node }: { readonly node: NodeRow }) {
               )}
               {node.certificate === undefined ? null : (
                 <>
-                  <Fact name={t('certificateEnds')}>
+                  <Fact name={t('certificateExpires')}>
                     <CertificateExpiry certificate={node.certificate} />
                   </Fact>
                   <Fact name={t('fingerprint')}>

@@ -64,10 +64,10 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
         onChange={(text) => set({ name: text })}
       />
       <SelectField
-        label={t('form')}
+        label={t('type')}
         value={form.form}
         values={CHANNEL_TYPES}
-        name={(each) => t(`forms.${each}`)}
+        name={(each) => t(`types.${each}`)}
         onChange={(each) => set({ form: each })}
       />
       {form.form === 'email' ? (
@@ -76,11 +76,11 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
         <WebhookFields form={form} channel={channel} onChange={setForm} />
       )}
       <SelectField
-        label={t('least')}
-        hint={t(`leastHints.${form.minSeverity}`)}
+        label={t('minSeverity')}
+        hint={t(`severityHints.${form.minSeverity}`)}
         value={form.minSeverity}
         values={SEVERITIES}
-        name={(each) => t(`leasts.${each}`)}
+        name={(each) => t(`severities.${each}`)}
         onChange={(minSeverity) => set({ minSeverity })}
       />
       <SelectField

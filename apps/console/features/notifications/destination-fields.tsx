@@ -28,15 +28,15 @@ export function WebhookFields(props: DestinationProps) {
     <>
       <TextField
         label={t('url')}
-        hint={t(hasStoredSecret ? 'urlKept' : 'urlHint')}
+        hint={t(hasStoredSecret ? 'urlUnchangedHint' : 'urlHint')}
         {...bindText(props, 'url')}
         mono
         example="https://hooks.example.com/services/…"
       />
       {props.form.form === 'json' ? (
         <TextField
-          label={t('signWith')}
-          hint={t('signWithHint')}
+          label={t('signingKey')}
+          hint={t('signingKeyHint')}
           {...bindText(props, 'signingKey')}
           type="password"
           autoComplete="new-password"
@@ -59,7 +59,7 @@ export function MailFields(props: DestinationProps) {
           label={t('security')}
           value={form.security}
           values={SECURITY_MODES}
-          name={(each) => t(`securities.${each}`)}
+          name={(each) => t(`securityModes.${each}`)}
           onChange={(security) => onChange(withSecurity(form, security))}
         />
       </div>
@@ -67,7 +67,7 @@ export function MailFields(props: DestinationProps) {
         <TextField label={t('username')} hint={t('usernameHint')} {...bindText(props, 'username')} />
         <TextField
           label={t('password')}
-          hint={hasStoredSecret ? t('passwordKept') : undefined}
+          hint={hasStoredSecret ? t('passwordUnchangedHint') : undefined}
           {...bindText(props, 'password')}
           type="password"
           autoComplete="new-password"

@@ -68,7 +68,7 @@ export function NotificationsScreen() {
         {t('test')}
       </Button>
       <IconButton
-        label={t('changeOf', { name: channel.name })}
+        label={t('editOf', { name: channel.name })}
         blocked={blocked}
         onClick={() => setEditing(channel)}
       >
@@ -172,7 +172,9 @@ function DeliveryStatus({ channel }: { readonly channel: NotificationChannelView
   }
   return (
     <span className="text-muted">
-      {sentAtMs === undefined ? t('quiet') : t.rich('arrives', { age: () => <RelTime atMs={sentAtMs} /> })}
+      {sentAtMs === undefined
+        ? t('neverSent')
+        : t.rich('lastDelivered', { age: () => <RelTime atMs={sentAtMs} /> })}
     </span>
   );
 }
@@ -188,13 +190,13 @@ function useColumns(): readonly Column<NotificationChannelView>[] {
         cell: ({ name }) => <span className="font-medium">{name}</span>,
         sort: ({ name }) => name,
       },
-      { key: 'to', header: t('to'), cell: (channel) => <Destination channel={channel} /> },
+      { key: 'to', header: t('destination'), cell: (channel) => <Destination channel={channel} /> },
       {
         key: 'least',
-        header: t('least'),
+        header: t('minSeverity'),
         width: '220px',
         hideBelow: 'md',
-        cell: ({ minSeverity }) => <span className="text-muted">{t(`leasts.${minSeverity}`)}</span>,
+        cell: ({ minSeverity }) => <span className="text-muted">{t(`severities.${minSeverity}`)}</span>,
       },
       { key: 'state', header: t('state'), cell: (channel) => <DeliveryStatus channel={channel} /> },
     ],

@@ -74,7 +74,7 @@ export function OverviewScreen() {
   const headline = !isLoaded
     ? t('title')
     : verdict.servicesDown + verdict.servicesDegraded + verdict.nodesDown === 0 && cluster.quorum
-      ? t('allWell', { services: verdict.services, nodes: verdict.nodes })
+      ? t('allHealthy', { services: verdict.services, nodes: verdict.nodes })
       : [
           cluster.quorum ? '' : t('noQuorum'),
           verdict.servicesDown > 0 ? t('servicesDown', { count: verdict.servicesDown }) : '',

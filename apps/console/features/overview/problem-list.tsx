@@ -88,7 +88,7 @@ export function ProblemList({ problems }: { readonly problems: readonly Problem[
     return (
       <p className="flex items-center gap-2 px-4 py-6 text-muted">
         <StateGlyph glyph="complete" family="ok" />
-        {t('nothing')}
+        {t('noProblems')}
       </p>
     );
   }

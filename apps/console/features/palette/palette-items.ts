@@ -130,7 +130,7 @@ function useServiceActions(onCommand: CommandHandler): readonly PaletteItem[] {
       services.flatMap((service) => {
         const { id, spec, previousSpec } = service;
         const common = { category: 'action', isHere: spec.name === currentName } as const;
-        const scaleBlocked = spec.mode.type === 'replicated' ? blocked : s('scaleNot');
+        const scaleBlocked = spec.mode.type === 'replicated' ? blocked : s('notScalable');
         const rollbackBlocked = previousSpec === undefined ? s('rollbackNone') : blocked;
         return [
           open(

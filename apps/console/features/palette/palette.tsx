@@ -141,7 +141,7 @@ export function Palette({ initialQuery, onClose, onCommand }: PaletteProps) {
               </li>
             ))}
           </ul>
-          {matches.length === 0 ? <p className="px-4 pb-4 text-muted">{t('nothing')}</p> : null}
+          {matches.length === 0 ? <p className="px-4 pb-4 text-muted">{t('noResults')}</p> : null}
           <p className="flex flex-wrap gap-x-4 gap-y-1 border-t border-line px-4 py-2 text-xs text-muted max-sm:hidden">
             {Object.entries(PREFIXES).map(([prefix, category]) => (
               <span key={prefix}>

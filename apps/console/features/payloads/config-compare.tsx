@@ -63,7 +63,7 @@ function Difference({
   }
   const [one, other] = [textOfBase64(before), textOfBase64(after)];
   return one === undefined || other === undefined ? (
-    <p className="text-muted">{t('otherBinary')}</p>
+    <p className="text-muted">{t('differentBinary')}</p>
   ) : (
     <TextDiff label={t('compare')} before={one} after={other} />
   );

@@ -99,7 +99,7 @@ function RotateForm({ kind, line, onClose, currentData, error }: RotateFormProps
     >
       {kind === 'config' && text === undefined ? (
         <p>
-          {currentData === undefined ? t('unread') : t('binary')} {t('replacesAll')}
+          {currentData === undefined ? t('loadFailed') : t('binary')} {t('replacesAll')}
         </p>
       ) : null}
       <InlineProblem error={error} />

@@ -69,7 +69,7 @@ export function SecretCompare({ line }: { readonly line: VersionedPayload }) {
         >
           {t('compareNow')}
         </Button>
-        <span role="status">{isSame === undefined ? null : t(isSame ? 'same' : 'other')}</span>
+        <span role="status">{isSame === undefined ? null : t(isSame ? 'same' : 'different')}</span>
       </div>
       <InlineProblem error={action.error} />
     </form>

@@ -92,7 +92,7 @@ export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
               setMoving(outdated);
             }}
           >
-            {t('moveAll', { count: outdated.length })}
+            {t('updateAll', { count: outdated.length })}
           </Button>
         )}
         {isComparing && kind === 'config' ? <ConfigCompare line={line} /> : null}

@@ -14,7 +14,7 @@ const METHODS = ['password', 'helper'] as const;
 
 interface CredentialsDialogProps {
   /** Initial registry address. */
-  readonly place: string;
+  readonly scope: string;
   /** Existing credentials cannot move to another registry. */
   readonly isAddressFixed: boolean;
   readonly username: string;
@@ -25,7 +25,7 @@ interface CredentialsDialogProps {
 
 /** Dialog that sets or replaces the cluster's credentials for a registry. */
 export function CredentialsDialog({
-  place,
+  scope,
   isAddressFixed,
   username,
   helper,
@@ -33,7 +33,7 @@ export function CredentialsDialog({
   onSaved,
 }: CredentialsDialogProps) {
   const t = useTranslations('registries');
-  const [address, setAddress] = useState(place);
+  const [address, setAddress] = useState(scope);
   const [method, setMethod] = useState<(typeof METHODS)[number]>(helper === '' ? 'password' : 'helper');
   const [user, setUser] = useState(username);
   const [password, setPassword] = useState('');
@@ -62,7 +62,7 @@ export function CredentialsDialog({
   return (
     <ActionDialog
       isForm
-      title={place === '' ? t('add') : t('setTitle', { place })}
+      title={scope === '' ? t('add') : t('setTitle', { scope })}
       description={t('setText')}
       isModal={password !== ''}
       confirm={t('save')}
@@ -74,18 +74,18 @@ export function CredentialsDialog({
         label={t('registry')}
         hint={t('addressHint')}
         mono
-        autoFocus={place === ''}
+        autoFocus={scope === ''}
         example="registry.example.com"
         readOnly={isAddressFixed}
         value={address}
         onChange={setAddress}
       />
       <SelectField
-        label={t('way')}
-        hint={t(`wayText.${method}`)}
+        label={t('method')}
+        hint={t(`methodText.${method}`)}
         value={method}
         values={METHODS}
-        name={(each) => t(`ways.${each}`)}
+        name={(each) => t(`methods.${each}`)}
         onChange={setMethod}
       />
       {method === 'helper' ? (
@@ -107,7 +107,7 @@ export function CredentialsDialog({
         <div className="grid gap-4 sm:grid-cols-2">
           <TextField
             label={t('username')}
-            autoFocus={place !== '' && username === ''}
+            autoFocus={scope !== '' && username === ''}
             value={user}
             onChange={setUser}
           />

@@ -17,7 +17,7 @@ export function CredentialsLink({ task }: { readonly task: TaskRow }) {
   const registry = AUTH_FAILURE_CODES.has(reason?.code) ? reason?.params?.['registry'] : undefined;
   return registry === undefined || !canLogIn ? null : (
     <LinkButton tone="primary" href={routes.registries({ login: registry })}>
-      {t('logInTo', { registry })}
+      {t('addFor', { registry })}
     </LinkButton>
   );
 }

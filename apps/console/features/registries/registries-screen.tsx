@@ -60,7 +60,7 @@ export function RegistriesScreen() {
     setRequestedRegistry('');
   };
   const removal = useConfirmation((target: RegistryLoginView) => ({
-    title: t('removeTitle', { place: formatScope(target) }),
+    title: t('removeTitle', { scope: formatScope(target) }),
     text: t('removeText'),
     command: `swarm registry logout ${formatScope(target)}`,
     act: async () => {
@@ -72,7 +72,7 @@ export function RegistriesScreen() {
     <>
       {login.serviceId === undefined ? (
         <IconButton
-          label={t('changeOf', { place: formatScope(login) })}
+          label={t('editOf', { scope: formatScope(login) })}
           blocked={blocked}
           onClick={() => setEditing(login)}
         >
@@ -80,7 +80,7 @@ export function RegistriesScreen() {
         </IconButton>
       ) : null}
       <RemoveButton
-        label={t('removeOf', { place: formatScope(login) })}
+        label={t('removeOf', { scope: formatScope(login) })}
         blocked={blocked}
         onClick={() => removal.open(login)}
       />
@@ -131,7 +131,7 @@ export function RegistriesScreen() {
       </QueryFrame>
       {isOpen ? (
         <CredentialsDialog
-          place={editing === undefined ? requestedRegistry : formatScope(editing)}
+          scope={editing === undefined ? requestedRegistry : formatScope(editing)}
           isAddressFixed={editing !== undefined}
           username={editing?.username ?? ''}
           helper={editing?.helper ?? ''}
@@ -205,7 +205,7 @@ function useColumns(): readonly Column<CredentialsItem>[] {
       },
       {
         key: 'set',
-        header: t('set'),
+        header: t('updated'),
         width: '130px',
         hideBelow: 'md',
         cell: ({ login }) => <MutedTime atMs={login.createdAtMs} />,

@@ -56,7 +56,7 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
             <span className="text-muted">{t(`publish.${port.publishMode}`)}</span>
           </Fact>
         ))}
-        <Fact name={t('networks')}>{networkNames.length === 0 ? t('nothing') : networkNames.join(', ')}</Fact>
+        <Fact name={t('networks')}>{networkNames.length === 0 ? t('none') : networkNames.join(', ')}</Fact>
       </FactsPanel>
       <HealthSection health={container.healthcheck} />
       <StorageSections container={container} />

@@ -46,13 +46,13 @@ export function ServiceDrift({ service, stack }: ServiceDriftProps) {
       {drift.kind === 'unnamed' ? null : (
         <details>
           <summary className="inline-block rounded-sm text-muted underline-offset-2 hover:underline">
-            {t('what')}
+            {t('showDifferences')}
           </summary>
           <Changes changes={drift.changes} />
         </details>
       )}
       <LinkButton href={routes.stack({ name: stack, tab: 'source' })} className="mt-2">
-        {t('toText')}
+        {t('openSource')}
       </LinkButton>
     </Banner>
   );

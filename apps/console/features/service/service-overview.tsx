@@ -96,7 +96,7 @@ export function ServiceOverview({ service, summary }: ServiceOverviewProps) {
           <Slots summary={summary} />
         </Panel>
         <div className="min-w-0 space-y-4">
-          <Panel title={t('runs')}>
+          <Panel title={t('details')}>
             <RunFacts service={service} summary={summary} />
           </Panel>
           {summary.stack === undefined ? null : (
@@ -234,7 +234,7 @@ function RunFacts({ service, summary }: ServiceOverviewProps) {
         </Fact>
       )}
       <Fact name={t('reserved')}>
-        <Amounts {...resources?.reservations} none={t('nothing')} />
+        <Amounts {...resources?.reservations} none={t('none')} />
       </Fact>
       <Fact name={t('limits')}>
         <Amounts {...resources?.limits} none={t('noLimit')} />

@@ -50,7 +50,7 @@ export function ServiceVersions({ service }: { readonly service: ServiceRow }) {
   if (query.data === undefined) {
     return toProblem(query.error).code === 'unavailable' ? (
       <div className="px-4 py-4 sm:px-6">
-        <Banner tone="warn" role="status" actions={<Button onClick={query.reload}>{t('askAgain')}</Button>}>
+        <Banner tone="warn" role="status" actions={<Button onClick={query.reload}>{t('retry')}</Button>}>
           <p className="font-semibold">{t('databaseDown')}</p>
           <p className="text-muted">{t('databaseDownText')}</p>
         </Banner>
@@ -174,12 +174,12 @@ function VersionLine({ revision, before, isFirst, isCurrent, onRollback, onCompa
           </span>
         ) : (
           <Button
-            aria-label={t('backTo', { version: revisionNumber(revision) })}
+            aria-label={t('rollbackTo', { version: revisionNumber(revision) })}
             icon={<History size={14} strokeWidth={1.75} />}
             blocked={operate}
             onClick={onRollback}
           >
-            {t('back')}
+            {t('rollback')}
           </Button>
         )}
       </span>
@@ -219,7 +219,7 @@ function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
       width="wide"
       title={t('dialog', { name: service.spec.name, version: revisionNumber(revision) })}
       description={t('dialogText')}
-      confirm={t('backTo', { version: revisionNumber(revision) })}
+      confirm={t('rollbackTo', { version: revisionNumber(revision) })}
       blocked={isBlocked ? (plan.isLoading ? p('planning') : t('planFailed')) : undefined}
       action={{ ...action, error: plan.error ?? action.error }}
       command={`swarm service rollback --revision ${String(revision.revision)} ${service.spec.name}`}

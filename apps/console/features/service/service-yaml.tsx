@@ -61,7 +61,7 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
       {isEdited && draft.restoredAtMs !== undefined ? <RestoredDraft savedAtMs={draft.restoredAtMs} /> : null}
       {isEdited && value.from !== live ? (
         <Banner tone="warn" role="status">
-          {t('yamlMeanwhile')}
+          {t('yamlConcurrentChange')}
         </Banner>
       ) : null}
       {forbidden === undefined ? (

@@ -38,7 +38,7 @@ export function BulkBar({ selected, onAction, onClear }: BulkBarProps) {
       </Button>
       <Button
         icon={<Scaling size={14} />}
-        blocked={isScalable ? operate : t('bulkScaleNot')}
+        blocked={isScalable ? operate : t('bulkNotScalable')}
         onClick={() => onAction('scale')}
       >
         {t('scale')}

@@ -63,7 +63,7 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
   // Shortcuts open the dialog even if its button is disabled, so check again.
   const isScalable = services.every(({ service }) => service.spec.mode.type === 'replicated');
   const blocked = useBlocked(verb === 'remove' ? 'service.write' : 'service.operate');
-  const forbidden = verb === 'scale' && !isScalable ? t('bulkScaleNot') : blocked;
+  const forbidden = verb === 'scale' && !isScalable ? t('bulkNotScalable') : blocked;
   const names = remaining.map(({ service }) => service.spec.name);
   const planQuery = usePlanQuery(
     verb === 'scale' && isScalable ? `${String(replicas)} ${names.join(' ')}` : undefined,
@@ -133,7 +133,7 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
         <StepperField
           label={t('bulkReplicas')}
 
-          lessLabel={t('fewer')}
+          lessLabel={t('fewerReplicas')}
           moreLabel={t('moreReplicas')}
           value={replicas}
           onChange={setReplicas}

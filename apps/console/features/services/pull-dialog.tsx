@@ -56,7 +56,7 @@ export function PullDialog({ service, onClose }: PullDialogProps) {
           {current === undefined ? null : (
             <>
               <StateGlyph glyph="complete" family="ok" />
-              {t('pullNothing')}
+              {t('pullUpToDate')}
             </>
           )}
         </p>

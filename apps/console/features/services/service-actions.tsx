@@ -64,7 +64,7 @@ export function useServiceEntries(service: ServiceRow): Readonly<Record<ServiceA
   const operate = useBlocked('service.operate');
   const write = useBlocked('service.write');
   const { spec, previousSpec } = service;
-  const scaleBlocked = spec.mode.type === 'replicated' ? operate : t('scaleNot');
+  const scaleBlocked = spec.mode.type === 'replicated' ? operate : t('notScalable');
   const rollbackBlocked = previousSpec === undefined ? t('rollbackNone') : operate;
   const entry = (key: ServiceAction | 'edit', Icon: LucideIcon, blocked: string | undefined) => ({
     key,

@@ -68,7 +68,7 @@ function ScaleDialog({ service, onClose }: DialogProps) {
       command={`swarm service scale ${name}=${String(replicas)}`}
       blocked={
         service.spec.mode.type !== 'replicated'
-          ? t('scaleNot')
+          ? t('notScalable')
           : replicas === current
             ? t('scaleSame', { replicas: current })
             : planned.pendingReason
@@ -81,7 +81,7 @@ function ScaleDialog({ service, onClose }: DialogProps) {
       <StepperField
         label={t('replicas')}
 
-        lessLabel={t('fewer')}
+        lessLabel={t('fewerReplicas')}
         moreLabel={t('moreReplicas')}
         value={replicas}
         onChange={setReplicas}

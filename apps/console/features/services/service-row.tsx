@@ -63,7 +63,7 @@ export const RowActions = memo(function RowActions({ row }: { readonly row: Summ
             label: t('shell'),
             shortcut: 'x',
             icon: <SquareTerminal size={14} />,
-            blocked: runningTask(summary) === undefined ? tasks('shellNot') : exec,
+            blocked: runningTask(summary) === undefined ? tasks('shellNeedsRunning') : exec,
             onSelect: () => openShell(summary),
           },
           scale,

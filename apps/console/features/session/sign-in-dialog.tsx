@@ -11,7 +11,7 @@ export function SignInDialog() {
   const t = useTranslations('session');
   const me = useMe();
   return (
-    <Dialog onClose={() => undefined} isModal title={t('again')} description={t('againHint')}>
+    <Dialog onClose={() => undefined} isModal title={t('signInAgain')} description={t('signInAgainHint')}>
       <SignInForm name={me?.name ?? ''} />
     </Dialog>
   );

@@ -44,7 +44,7 @@ export function SignInForm({ name = '', onDone }: { readonly name?: string; read
         value={password}
         onChange={setPassword}
       />
-      <InlineProblem error={action.error} messages={{ unauthenticated: t('refused') }} />
+      <InlineProblem error={action.error} messages={{ unauthenticated: t('invalidCredentials') }} />
       <Button type="submit" tone="primary" busy={action.isBusy} className="h-8! w-full">
         {t('signIn')}
       </Button>

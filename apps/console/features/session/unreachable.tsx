@@ -21,7 +21,7 @@ export function Unreachable() {
         <p>
           <ManagerLinks managers={rememberedManagers()} />
         </p>
-        <Button onClick={() => void signedIn()}>{t('tryNow')}</Button>
+        <Button onClick={() => void signedIn()}>{t('retryNow')}</Button>
       </div>
     </main>
   );

@@ -27,7 +27,11 @@ export function useNewPassword(): NewPassword {
         <TextField
           label={t('password')}
           hint={
-            password === '' ? t('passwordHint') : missing > 0 ? t('fewer', { count: missing }) : t('long')
+            password === ''
+              ? t('passwordHint')
+              : missing > 0
+                ? t('charactersMissing', { count: missing })
+                : t('longEnough')
           }
           name="password"
           type={isShown ? 'text' : 'password'}

@@ -39,7 +39,7 @@ export function SetupScreen() {
     return (
       <AuthLayout title={t('setupTitle')}>
         <div className="space-y-4">
-          <p>{t('alreadyReady')}</p>
+          <p>{t('alreadySetUp')}</p>
           <LinkButton href={state.kind === 'signed-in' ? routes.overview() : routes.login()} tone="primary">
             {t('signIn')}
           </LinkButton>
@@ -83,7 +83,7 @@ function CreateAdministrator({ token }: { readonly token: string }) {
       {hasNoToken || isTokenRejected ? (
         <div className="mb-4 space-y-3">
           <Banner tone="warn" role="alert">
-            {hasNoToken ? t('invalidSetup') : t('setupRefused')}
+            {hasNoToken ? t('invalidSetup') : t('setupRejected')}
           </Banner>
           <CopyField label={t('setupCommand')} text={NEW_LINK_COMMAND} />
         </div>
@@ -105,10 +105,16 @@ function CreateAdministrator({ token }: { readonly token: string }) {
           type="submit"
           tone="primary"
           busy={action.isBusy}
-          blocked={hasNoToken ? t('invalidSetup') : missing > 0 ? t('fewer', { count: missing }) : undefined}
+          blocked={
+            hasNoToken
+              ? t('invalidSetup')
+              : missing > 0
+                ? t('charactersMissing', { count: missing })
+                : undefined
+          }
           className="h-9! w-full"
         >
-          {t('toCluster')}
+          {t('createAndSignIn')}
         </Button>
       </Form>
     </AuthLayout>

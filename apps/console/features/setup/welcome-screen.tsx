@@ -49,14 +49,14 @@ export function WelcomeScreen() {
     token === ''
       ? t('welcomeNoToken')
       : newPassword.missing > 0
-        ? t('fewer', { count: newPassword.missing })
+        ? t('charactersMissing', { count: newPassword.missing })
         : undefined;
   return (
     <AuthLayout title={t('welcomeTitle')}>
       {token === '' || isRejected ? (
         <div className="mb-4">
           <Banner tone="warn" role="alert">
-            {isRejected ? t('welcomeRefused') : t('welcomeNoToken')}
+            {isRejected ? t('welcomeRejected') : t('welcomeNoToken')}
           </Banner>
         </div>
       ) : null}
@@ -71,7 +71,7 @@ export function WelcomeScreen() {
         {newPassword.fields}
         {isRejected ? null : <InlineProblem error={action.error} />}
         <Button type="submit" tone="primary" busy={action.isBusy} blocked={blocked} className="h-9! w-full">
-          {t('toConsole')}
+          {t('saveAndSignIn')}
         </Button>
       </Form>
     </AuthLayout>

@@ -67,7 +67,7 @@ export function ActivityDrawer({ seenIndex, onClose }: ActivityDrawerProps) {
         <Pending query={{ error, reload }} errorTitle={t('activityFailed')} rows={6} />
       ) : null}
       {data !== undefined && events.length === 0 ? (
-        <Empty title={t(scope === 'mine' ? 'nothingMine' : 'nothing')} />
+        <Empty title={t(scope === 'mine' ? 'noOwnActivity' : 'noActivity')} />
       ) : null}
       {unread.length > 0 ? <Section title={t('new')} events={unread} /> : null}
       {events.length > unread.length ? (

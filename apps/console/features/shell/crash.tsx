@@ -34,7 +34,7 @@ export function Crash({ error, onRetry }: { readonly error: Error; readonly onRe
         </pre>
         <div className="flex gap-2">
           <Button tone="primary" onClick={onRetry}>
-            {t('tryNow')}
+            {t('retryNow')}
           </Button>
           <CopyButton text={`${error.message}\n${error.stack ?? ''}`} />
         </div>

@@ -104,7 +104,7 @@ const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
       </div>
       <div className={clsx('border-t border-line p-2', !hasRoom && 'hidden')}>
         <IconButton
-          label={isRail ? t('widen') : t('narrow')}
+          label={isRail ? t('expandSidebar') : t('collapseSidebar')}
           onClick={() => {
             setPreferences({ navigation: isRail ? 'wide' : 'rail' });
           }}

@@ -49,13 +49,13 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
     });
     onClose();
   });
-  const confirmLabel = isRedeploy ? t('bringBack') : t('backTo', { revision });
+  const confirmLabel = isRedeploy ? t('redeploy') : t('rollbackTo', { revision });
   const pendingReason = plan.error === undefined ? p('planning') : t('planFailed');
   return (
     <ActionDialog
       width="wide"
-      title={isRedeploy ? t('againTitle', { name }) : t('dialog', { name, revision })}
-      description={isRedeploy ? t('againText', { revision }) : t('dialogText')}
+      title={isRedeploy ? t('redeployTitle', { name }) : t('dialog', { name, revision })}
+      description={isRedeploy ? t('redeployText', { revision }) : t('dialogText')}
       confirm={confirmLabel}
       blocked={
         planned === undefined ? pendingReason : planned.blockers.length > 0 ? t('planFailed') : undefined
@@ -64,7 +64,7 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
       command={`swarm stack rollback --revision ${String(revision)}${isReset ? ' --reset' : ''} ${name}`}
       onClose={onClose}
     >
-      {isFromGit ? <Banner tone="warn">{t('followsGit')}</Banner> : null}
+      {isFromGit ? <Banner tone="warn">{t('syncsFromGit')}</Banner> : null}
       <section aria-live="polite" aria-busy={plan.isLoading} className={plan.isLoading ? 'opacity-60' : ''}>
         {plan.data === undefined && plan.error === undefined ? (
           <p className="text-muted">{p('planning')}</p>
@@ -75,8 +75,8 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
         <Checkbox label={t('reset')} hint={t('resetHint')} checked={isReset} onChange={setReset} />
       )}
       <TextField
-        label={t('why')}
-        hint={t('whyHint')}
+        label={t('message')}
+        hint={t('messageHint')}
         maxLength={1000}
         value={message}
         onChange={setMessage}

@@ -44,7 +44,7 @@ export function RevisionText({ name, revision, current }: RevisionTextProps) {
             value={view}
             options={[
               { value: 'changes', label: t('againstCurrent', { current }) },
-              { value: 'text', label: t('wholeText') },
+              { value: 'text', label: t('fullFile') },
             ]}
             onChange={setView}
           />

@@ -53,7 +53,7 @@ export function StackDrift({ name, revision, state }: StackDriftProps) {
         role="status"
         actions={
           <Button blocked={blocked} onClick={() => setOpen(true)}>
-            {t('bringBack')}
+            {t('reset')}
           </Button>
         }
       >
@@ -77,7 +77,7 @@ function Difference({ action: { op, kind, name, changes } }: { readonly action: 
   return (
     <li>
       <span className="text-muted">{p(`kind.${kind}`)}</span> <code className="font-semibold">{name}</code>{' '}
-      {op === 'create' ? t('onlyInText') : op === 'remove' ? t('onlyRunning') : null}
+      {op === 'create' ? t('onlyInSource') : op === 'remove' ? t('onlyRunning') : null}
       <Changes changes={changes} />
     </li>
   );

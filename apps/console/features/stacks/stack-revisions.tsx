@@ -134,7 +134,7 @@ function HistoryUnavailable({ error, isOff, onRetry, before, onRollback }: Histo
           onRollback(before);
         }}
       >
-        {t('backTo', { revision: before })}
+        {t('rollbackTo', { revision: before })}
       </Button>
     );
   if (isOff) {
@@ -152,7 +152,7 @@ function HistoryUnavailable({ error, isOff, onRetry, before, onRollback }: Histo
         actions={
           <>
             {rollbackButton}
-            <Button onClick={onRetry}>{t('askAgain')}</Button>
+            <Button onClick={onRetry}>{t('retry')}</Button>
           </>
         }
       >
@@ -215,12 +215,12 @@ function RevisionLine({ revision: view, current, isOpen, onOpen, onRollback }: R
             </span>
           ) : (
             <Button
-              aria-label={t('backTo', { revision })}
+              aria-label={t('rollbackTo', { revision })}
               icon={<History size={14} strokeWidth={1.75} />}
               blocked={blocked}
               onClick={onRollback}
             >
-              {t('back')}
+              {t('rollback')}
             </Button>
           )}
         </span>

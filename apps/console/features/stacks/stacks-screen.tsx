@@ -197,7 +197,7 @@ function useColumns(): readonly Column<StackSummary>[] {
         width: '110px',
         cell: (line) =>
           line.stack === undefined ? (
-            <span className="text-muted">{t('noText')}</span>
+            <span className="text-muted">{t('noRevision')}</span>
           ) : (
             <code>#{line.stack.revision}</code>
           ),

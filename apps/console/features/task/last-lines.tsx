@@ -66,8 +66,8 @@ function ReadLines({ taskId }: { readonly taskId: string }) {
   }
   const { lines, problem, isGone } = tail;
   if (lines.length === 0) {
-    const problemMessage = problem === '' ? t('noLines') : t('noLinesWhy', { why: problem ?? '' });
-    const none = isGone === true ? t('linesGone') : t('silent');
+    const problemMessage = problem === '' ? t('logsFailed') : t('logsFailedReason', { why: problem ?? '' });
+    const none = isGone === true ? t('logsRemoved') : t('noOutput');
     return <p className="mt-2 text-xs text-muted">{problem === undefined ? none : problemMessage}</p>;
   }
   return (

@@ -23,7 +23,7 @@ export function Lifecycle({ task, state }: { readonly task: TaskRow; readonly st
   const hasEnded = isEnded(task);
   return (
     <div>
-      <ol className="relative flex overflow-x-auto" aria-label={l('life')}>
+      <ol className="relative flex overflow-x-auto" aria-label={l('lifecycle')}>
         {STEPS.map((step, index) => {
           const isPast = index < at || (index === at && hasEnded && state.family !== 'bad');
           const isCurrent = index === at && !hasEnded;

@@ -38,7 +38,7 @@ export function TaskOverview({ task }: { readonly task: TaskRow }) {
   const isExplained = hasProblem || task.status.state === 'complete';
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
-      <Panel title={t('life')}>
+      <Panel title={t('lifecycle')}>
         <Lifecycle task={task} state={stateOf(task, node)} />
       </Panel>
       {isExplained ? <WhyCard task={task} isBad={state.family === 'bad'} /> : null}
@@ -48,7 +48,7 @@ export function TaskOverview({ task }: { readonly task: TaskRow }) {
       {task.status.state === 'running' ? <TaskUsage task={task} /> : null}
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <div className="min-w-0 space-y-4">
-          <Panel title={t('where')}>
+          <Panel title={t('details')}>
             <TaskFacts task={task} isExitShown={isExplained} />
           </Panel>
           <Suspense>
@@ -155,7 +155,7 @@ function Attempts({ task, slot }: AttemptsProps) {
               state={stateOf(attempt, attempt.nodeId === undefined ? undefined : nodeOf(attempt.nodeId))}
             />
             {attempt.id === task.id ? (
-              <span className="text-xs text-muted">{t('thisOne')}</span>
+              <span className="text-xs text-muted">{t('thisTask')}</span>
             ) : (
               <EntityLink href={routes.task({ id: attempt.id })} className="mono">
                 {attempt.id.slice(0, 12)}

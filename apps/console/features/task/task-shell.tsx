@@ -89,7 +89,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
       >
         <span role="status" className={`inline-flex items-center gap-1.5 font-medium ${FAMILY_TEXT[family]}`}>
           <StateGlyph glyph={glyph} family={family} />
-          {t(state.phase === 'open' && state.isBack ? 'phase.back' : `phase.${state.phase}`, {
+          {t(state.phase === 'open' && state.isBack ? 'phase.reconnected' : `phase.${state.phase}`, {
             node: state.phase === 'open' ? state.node : '',
             code: state.phase === 'ended' ? state.code : 0,
           })}
@@ -103,7 +103,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
           tone={isOver ? 'primary' : 'plain'}
           icon={<Play size={14} strokeWidth={1.75} />}
         >
-          {t(isOver ? 'startAgain' : 'restart')}
+          {t(isOver ? 'newSession' : 'restart')}
         </Button>
         {isOver ? null : (
           <Button icon={<SquareX size={14} strokeWidth={1.75} />} onClick={end}>

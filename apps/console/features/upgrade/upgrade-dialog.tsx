@@ -80,19 +80,19 @@ export function UpgradeDialog({ onClose, onStarted }: UpgradeDialogProps) {
   const count = plan?.nodes.filter((node) => node.package !== undefined).length ?? 0;
   const blocked =
     plan === undefined
-      ? t('chooseFirst')
+      ? t('packagesMissing')
       : plan.blockers.length > 0
-        ? t('refused')
+        ? t('hasBlockers')
         : plan.missing.length > 0 && !options.skipMissing
-          ? t('missingFirst')
+          ? t('skipRequired')
           : undefined;
   return (
     <ConfirmDialog
       width="wide"
       isModal={uploadMutation.isBusy}
-      title={t('begin')}
-      description={t('beginText')}
-      confirm={plan === undefined ? t('begin') : t('start', { count })}
+      title={t('upgradeCluster')}
+      description={t('upgradeClusterText')}
+      confirm={plan === undefined ? t('upgradeCluster') : t('start', { count })}
       blocked={blocked}
       busy={startMutation.isBusy}
       onConfirm={() => void startMutation.run()}
@@ -159,16 +159,21 @@ function Files({ sendings: uploads }: { readonly sendings: readonly Upload[] }) 
               <span className="shrink-0 text-muted">
                 {uploaded === undefined ? (
                   <span role="status" className="figures">
-                    {t('sent', { percent })}
+                    {t('uploaded', { percent })}
                   </span>
                 ) : (
-                  t('isPackage', { version: uploaded.version, architecture: uploaded.architecture })
+                  t('packageInfo', { version: uploaded.version, architecture: uploaded.architecture })
                 )}{' '}
                 · <Bytes value={file.size} />
               </span>
             </p>
             {uploaded === undefined ? (
-              <ShareBar isProgress share={share} label={t('sent', { percent })} className="mt-1.5 h-1.5" />
+              <ShareBar
+                isProgress
+                share={share}
+                label={t('uploaded', { percent })}
+                className="mt-1.5 h-1.5"
+              />
             ) : null}
           </li>
         );
@@ -184,7 +189,7 @@ function Plan({ plan: { nodes, missing, blockers } }: { readonly plan: UpgradePl
     <section aria-label={t('plan')} className="space-y-3">
       {blockers.map((blocker) => (
         <Banner key={blocker} tone="bad" role="alert">
-          <p className="font-semibold">{t('cannotBegin')}</p>
+          <p className="font-semibold">{t('cannotStart')}</p>
           <p className="break-words">{blocker}</p>
         </Banner>
       ))}
@@ -195,7 +200,7 @@ function Plan({ plan: { nodes, missing, blockers } }: { readonly plan: UpgradePl
             <span className="w-6 text-right text-muted figures">{index + 1}</span>
             <span className="min-w-0 flex-1 truncate font-medium">{name}</span>
             {next === undefined ? (
-              <span className="text-muted">{t('asItIs', { version })}</span>
+              <span className="text-muted">{t('unchanged', { version })}</span>
             ) : (
               <code>
                 <span className="text-muted">{version}</span> → {next.version}
@@ -233,8 +238,8 @@ function RolloutOptions({ options, onChange }: RolloutOptionsProps) {
         value={options.parallel}
         min={1}
         max={100}
-        lessLabel={t('fewer')}
-        moreLabel={t('moreAtOnce')}
+        lessLabel={t('decreaseParallelism')}
+        moreLabel={t('increaseParallelism')}
         onChange={(parallel) => onChange({ ...options, parallel })}
       />
       <TextField

@@ -20,14 +20,14 @@ export function UpgradeProgress({ upgrade }: { readonly upgrade: UpgradeView }) 
       <div className="rounded-md border border-line bg-surface px-4 py-3">
         <div className="flex flex-wrap items-baseline justify-between gap-x-6 gap-y-1">
           <h2 className="text-md font-semibold">
-            {t(state === 'paused' ? 'stoppedTo' : 'upgradingTo', { version: packages[0]?.version ?? '' })}
+            {t(state === 'paused' ? 'stoppedTitle' : 'upgradingTo', { version: packages[0]?.version ?? '' })}
           </h2>
           <span className="text-muted">
             <span role="status" className="text-text figures">
               {label}
             </span>
             {' · '}
-            {t('begun')} <RelTime atMs={startedAtMs} />
+            {t('started')} <RelTime atMs={startedAtMs} />
           </span>
         </div>
         <SlotBar
@@ -55,12 +55,12 @@ function CurrentStep({ upgrade: { nodes, state } }: { readonly upgrade: UpgradeV
   return (
     <p className="text-muted">
       {state === 'paused'
-        ? t('nothingMoves')
+        ? t('pausedText')
         : preparing > 0
           ? t('preparing', { count: nodes.length - preparing, total: nodes.length })
           : names === ''
-            ? t('between')
-            : t('busyWith', { names })}
+            ? t('waitingForHealth')
+            : t('inProgress', { names })}
     </p>
   );
 }
@@ -78,8 +78,8 @@ function PausedBanner({ upgrade: { nodes } }: { readonly upgrade: UpgradeView })
           </div>
         ),
       )}
-      <p className="text-muted">{t(hasBegun ? 'othersRun' : 'nothingChanged')}</p>
-      <p className="text-muted">{t(hasBegun ? 'waysOnBegun' : 'waysOn')}</p>
+      <p className="text-muted">{t(hasBegun ? 'mixedVersions' : 'nothingChanged')}</p>
+      <p className="text-muted">{t(hasBegun ? 'nextStepsPartial' : 'nextSteps')}</p>
     </Banner>
   );
 }

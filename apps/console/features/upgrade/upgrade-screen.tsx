@@ -46,7 +46,7 @@ export function UpgradeScreen() {
     title: t('cancel'),
     text: t('cancelText'),
     confirm: t('cancel'),
-    cancel: t('goOn'),
+    cancel: t('keepUpgrade'),
     command: 'swarm upgrade cancel',
     act: async () => {
       await call('cancelUpgrade');
@@ -78,7 +78,7 @@ export function UpgradeScreen() {
               blocked={blocked}
               onClick={() => setStarting(true)}
             >
-              {isPaused ? t('otherPackages') : t('begin')}
+              {isPaused ? t('changePackages') : t('upgradeCluster')}
             </Button>
           )}
           {isPaused ? (
@@ -96,7 +96,7 @@ export function UpgradeScreen() {
       }
     >
       {error !== undefined && data === undefined ? (
-        <ErrorState title={t('unread')} error={error} onRetry={reload} />
+        <ErrorState title={t('failed')} error={error} onRetry={reload} />
       ) : null}
       <div className="space-y-4 py-4">
         <div className="space-y-4 px-4 sm:px-6">

@@ -43,7 +43,7 @@ test("lists the upgrade's nodes in order with their steps, then the skipped node
   ).toEqual([
     ['b', '2', undefined, 'upgrade.done', undefined],
     ['c', '1', '2', 'upgrade.failed', undefined],
-    ['a', '1', undefined, 'upgrade.leftOut', 'it is down'],
+    ['a', '1', undefined, 'upgrade.skipped', 'it is down'],
   ]);
 });
 

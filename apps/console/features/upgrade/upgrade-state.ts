@@ -79,7 +79,7 @@ export function nodeLines(nodes: readonly NodeRow[], upgrade: UpgradeView | unde
       version: versionOf(node),
       targetVersion: undefined,
       state: skipped.has(node.id)
-        ? { family: 'off', glyph: 'stopped', label: 'upgrade.leftOut' }
+        ? { family: 'off', glyph: 'stopped', label: 'upgrade.skipped' }
         : nodeState(node),
       sinceMs: undefined,
       reason: skipped.get(node.id),

@@ -41,11 +41,11 @@ export function Recommendation({
             memoryLimit: bytesText(memoryBytes?.limit?.recommended),
           })}
         >
-          {t('fillIn')}
+          {t('useInForm')}
         </LinkButton>
       }
     >
-      <p className="font-semibold">{t('proposal')}</p>
+      <p className="font-semibold">{t('recommendation')}</p>
       <ul>
         {cpus === undefined ? null : <Reason name={t('used.cpu')} proposal={cpus} amount={asCpus} />}
         {memoryBytes === undefined ? null : (
@@ -67,16 +67,16 @@ function Reason({ name, proposal, amount }: ReasonProps) {
   const { p95, peak, reservation, limit } = proposal;
   return (
     <li>
-      {t.rich('proposalWhy', { name, usual: () => amount(p95), peak: () => amount(peak) })}{' '}
+      {t.rich('recommendationReason', { name, usual: () => amount(p95), peak: () => amount(peak) })}{' '}
       {reservation === undefined
         ? null
-        : t.rich('proposalReserve', {
+        : t.rich('recommendedReservation', {
             now: () => amount(reservation.current ?? 0),
             proposed: () => amount(reservation.recommended),
           })}{' '}
       {limit === undefined
         ? null
-        : t.rich('proposalLimit', {
+        : t.rich('recommendedLimit', {
             now: () => amount(limit.current ?? 0),
             proposed: () => amount(limit.recommended),
           })}

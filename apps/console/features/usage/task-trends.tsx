@@ -30,8 +30,8 @@ export function TaskTrends({ service }: { readonly service: string }) {
   const cpusTop = maxValue(items.map(({ cpusUsed }) => cpusUsed));
   const memoryTop = maxValue(items.map(({ memoryUsedBytes }) => memoryUsedBytes));
   return (
-    <Panel title={t('sideBySide')}>
-      <p className="mb-3 text-xs text-muted">{t('sideBySideText')}</p>
+    <Panel title={t('byTask')}>
+      <p className="mb-3 text-xs text-muted">{t('byTaskText')}</p>
       <ul className="grid gap-x-6 gap-y-4 sm:grid-cols-2 lg:grid-cols-3 xl:grid-cols-4">
         {items.map(({ id, name, cpusUsed, memoryUsedBytes }) => (
           <li key={id} className="min-w-0">

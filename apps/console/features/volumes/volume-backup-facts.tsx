@@ -41,7 +41,7 @@ export function VolumeBackupFacts({ volume }: { readonly volume: Parameters<type
           <p className="flex items-baseline gap-2">
             <StateGlyph glyph="complete" family="ok" />
             <span>
-              {t('saved')} <RelTime atMs={backup.atMs} />
+              {t('backedUp')} <RelTime atMs={backup.atMs} />
               {backup.sizeBytes === undefined ? null : (
                 <>
                   {', '}
@@ -59,7 +59,7 @@ export function VolumeBackupFacts({ volume }: { readonly volume: Parameters<type
           <p className="flex items-baseline gap-2">
             <StateGlyph glyph="failed" family="bad" />
             <span>
-              {t('notSaved')} <RelTime atMs={backup.atMs} />
+              {t('backupFailed')} <RelTime atMs={backup.atMs} />
             </span>
           </p>
           <p className="break-words text-muted">{backup.error}</p>
@@ -69,20 +69,20 @@ export function VolumeBackupFacts({ volume }: { readonly volume: Parameters<type
     case 'next':
       return (
         <p>
-          {t('savedNext')} <DateTime atMs={backup.atMs} /> · {toBackups}
+          {t('inNextBackup')} <DateTime atMs={backup.atMs} /> · {toBackups}
         </p>
       );
     case 'elsewhere':
-      return <p>{t('elsewhere', { place: backup.place })}</p>;
+      return <p>{t('externalStorage', { location: backup.location })}</p>;
     case 'anonymous':
       return <p>{t('anonymousBackup')}</p>;
-    case 'left out':
+    case 'excluded':
     case 'no schedule':
       return (
         <div className="space-y-2">
           <p className="flex items-baseline gap-2">
             <StateGlyph glyph="attention" family="warn" />
-            <span>{backup.kind === 'left out' ? t('leftOut') : t('noSchedule')}</span>
+            <span>{backup.kind === 'excluded' ? t('excluded') : t('noSchedule')}</span>
           </p>
           {toBackups}
         </div>

@@ -30,8 +30,8 @@ test('reports a failure in the newest backup even if an older one has the volume
 test.each([
   ['no schedule', volume, null],
   ['next', volume, schedule],
-  ['left out', volume, { ...(schedule as object), volumes: ['other'] } as never],
-  ['left out', volume, { ...(schedule as object), volumes: undefined } as never],
+  ['excluded', volume, { ...(schedule as object), volumes: ['other'] } as never],
+  ['excluded', volume, { ...(schedule as object), volumes: undefined } as never],
   ['anonymous', { ...volume, isAnonymous: true }, schedule],
   ['elsewhere', { ...volume, mountedFrom: 'nfs :/share' }, schedule],
 ])('reports the status %s', (kind, target, backupSchedule) => {

@@ -11,10 +11,10 @@ export type VolumeBackup =
   /** The next backup will include it. */
   | { readonly kind: 'next'; readonly atMs: number }
   /** The schedule excludes it. */
-  | { readonly kind: 'left out' }
+  | { readonly kind: 'excluded' }
   | { readonly kind: 'no schedule' }
   /** Its data is on external storage, which backups do not cover. */
-  | { readonly kind: 'elsewhere'; readonly place: string }
+  | { readonly kind: 'elsewhere'; readonly location: string }
   /** Anonymous volumes are never backed up. */
   | { readonly kind: 'anonymous' };
 
@@ -24,7 +24,7 @@ export function volumeBackup(
   backups: readonly Backup[],
 ): VolumeBackup {
   if (volume.mountedFrom !== undefined) {
-    return { kind: 'elsewhere', place: volume.mountedFrom };
+    return { kind: 'elsewhere', location: volume.mountedFrom };
   }
   if (volume.isAnonymous) {
     return { kind: 'anonymous' };
@@ -34,7 +34,7 @@ export function volumeBackup(
   }
   const { volumes, nextAtMs } = schedule;
   if (volumes === undefined || (volumes !== 'all' && !volumes.includes(volume.name))) {
-    return { kind: 'left out' };
+    return { kind: 'excluded' };
   }
   for (const { endedAtMs, rev, error, volumes: saved = [] } of backups) {
     const found = saved.find(

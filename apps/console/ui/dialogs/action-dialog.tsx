@@ -65,7 +65,7 @@ export function ActionDialog(props: ActionDialogProps) {
   const form = useId();
   const [typed, setTyped] = useState('');
   const blocked =
-    dialog.blocked ?? (typeName === undefined || typed === typeName ? undefined : t('typeFirst'));
+    dialog.blocked ?? (typeName === undefined || typed === typeName ? undefined : t('nameRequired'));
   const run = () => void action.run();
   const content = (
     <>

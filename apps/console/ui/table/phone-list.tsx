@@ -113,7 +113,7 @@ function SelectBar({ selection, keys, isOpen, onOpen }: SelectBarProps) {
           onOpen(!isOpen);
         }}
       >
-        {t(isOpen ? 'selectEnd' : 'selectBegin')}
+        {t(isOpen ? 'cancelSelection' : 'select')}
       </Button>
     </div>
   );

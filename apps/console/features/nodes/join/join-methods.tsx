@@ -75,9 +75,9 @@ export function JoinMethods({ role, token, onRotated }: JoinMethodsProps) {
   return (
     <>
       <ViewSwitch
-        label={t('way')}
+        label={t('method')}
         value={method}
-        options={METHODS.map((value) => ({ value, label: t(`ways.${value}`) }))}
+        options={METHODS.map((value) => ({ value, label: t(`methods.${value}`) }))}
         onChange={setMethod}
       />
       {method === 'host' ? (
@@ -160,7 +160,7 @@ function CloudInitInstructions({ command, shown, reveal }: CloudInitInstructions
       <TextField
         label={t('packageUrl')}
         hint={t('packageUrlHint')}
-        error={isInvalid ? t('packageUrlWrong') : undefined}
+        error={isInvalid ? t('packageUrlInvalid') : undefined}
         mono
         example="https://files.example.org/skep_amd64.deb"
         value={url}

@@ -28,7 +28,7 @@ export function JoiningNodes({ token }: { readonly token: string }) {
   const joined = nodes.filter((node) => !initialIds.has(node.id));
   return (
     <div className="min-w-0 space-y-4">
-      <Panel title={t('arrivals')} isFlush>
+      <Panel title={t('joiningNodes')} isFlush>
         <ul aria-live="polite" className="divide-y divide-line/60">
           {joined.map((node) => (
             <JoiningNode key={node.id} node={node} />
@@ -118,7 +118,7 @@ function Help({ token, nodes, isNeeded }: HelpProps) {
             setOverride(!isOpen);
           }}
         >
-          {isOpen ? t('fold') : t('unfold')}
+          {isOpen ? t('hideChecklist') : t('showChecklist')}
         </Button>
       }
     >
@@ -144,7 +144,7 @@ function Checks({ token, nodes }: Omit<HelpProps, 'isNeeded'>) {
       ) : null}
       <Check text={t('clock')} name={t('clockShow')} command="date -u" />
       {digest === undefined ? null : (
-        <Check text={t.rich('authority', { code })} name={t('fingerprint')} command={digest} />
+        <Check text={t.rich('caMismatch', { code })} name={t('fingerprint')} command={digest} />
       )}
       <Check text={t.rich('portVxlan', { code })} name={t('doctor')} command="swarm doctor" />
       <Check

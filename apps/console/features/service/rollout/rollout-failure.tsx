@@ -46,7 +46,7 @@ export function RolloutFailureBanner({ report, culprit }: RolloutNoteProps) {
   return failure === undefined ? null : (
     <Banner tone="bad">
       <p className="font-semibold">
-        {t('rolloutFailed', { count: failure.count })} {t(`rolloutAllowed.${onFailure}`, { allowed })}
+        {t('rolloutFailed', { count: failure.count })} {t(`failurePolicy.${onFailure}`, { allowed })}
       </p>
       <FirstFailure failure={failure} culprit={culprit} />
     </Banner>
@@ -68,7 +68,7 @@ export function AutoRollbackBanner({
         </LinkButton>
       }
     >
-      <p className="font-semibold">{isFinished ? t('wentBack') : t('goesBack')}</p>
+      <p className="font-semibold">{isFinished ? t('autoRolledBack') : t('autoRollingBack')}</p>
       {cause === undefined ? null : <FirstFailure failure={cause} culprit={culprit} />}
     </Banner>
   );

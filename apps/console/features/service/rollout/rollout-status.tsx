@@ -53,7 +53,7 @@ export function RolloutStatus({
           {formatWait(wait)}
           {minRemainingMs === undefined
             ? null
-            : ` ${t('rolloutLeast', { left: duration(ceilToSeconds(minRemainingMs)) })}`}
+            : ` ${t('rolloutMinRemaining', { left: duration(ceilToSeconds(minRemainingMs)) })}`}
         </p>
       )}
       <p className="text-xs text-muted">

@@ -27,7 +27,7 @@ function endState({ isRollback, isAutomatic, failure }: RolloutReport): ViewStat
     return {
       family: 'warn',
       glyph: 'rolled-back',
-      label: isAutomatic ? 'rollout.wentBack' : 'rollout.rolledBack',
+      label: isAutomatic ? 'rollout.autoRolledBack' : 'rollout.rolledBack',
     };
   }
   return failure === undefined
@@ -81,8 +81,8 @@ function Rollout({ service, summary, report, nowMs }: RolloutProps) {
     elapsed: duration((isFinished ? completedAtMs : nowMs) - startedAtMs),
   });
   const announcements = [
-    t('rolloutSaid', { way: isRollback ? 'rollback' : 'update', ...counts }),
-    ...(isAutomatic ? [isFinished ? t('wentBack') : t('goesBack')] : []),
+    t('rolloutAnnouncement', { kind: isRollback ? 'rollback' : 'update', ...counts }),
+    ...(isAutomatic ? [isFinished ? t('autoRolledBack') : t('autoRollingBack')] : []),
     ...(failure === undefined ? [] : [t('rolloutFailed', { count: failure.count })]),
   ];
   return (

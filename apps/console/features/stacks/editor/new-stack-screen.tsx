@@ -52,12 +52,12 @@ export function NewStackScreen() {
       tabs={
         from === '' ? (
           <Tabs
-            label={t('ways')}
+            label={t('sources')}
             current={method}
             tabs={[
-              { key: 'yaml', label: t('wayYaml'), href: routes.newStack() },
-              { key: 'template', label: t('wayTemplate'), href: routes.newStack({ way: 'template' }) },
-              { key: 'git', label: t('wayGit'), href: routes.newStack({ way: 'git' }) },
+              { key: 'yaml', label: t('sourceYaml'), href: routes.newStack() },
+              { key: 'template', label: t('sourceTemplate'), href: routes.newStack({ way: 'template' }) },
+              { key: 'git', label: t('sourceGit'), href: routes.newStack({ way: 'git' }) },
             ]}
           />
         ) : undefined
@@ -119,10 +119,10 @@ function YamlStack({ from, isRunning }: YamlStackProps) {
         )}
         {current !== undefined && openedRevision !== undefined && current.revision > openedRevision ? (
           <Banner tone="warn" role="status">
-            {t('meanwhile', { name: principalName(current.deployedBy), revision: current.revision })}
+            {t('concurrentDeploy', { name: principalName(current.deployedBy), revision: current.revision })}
           </Banner>
         ) : null}
-        {current?.git === undefined ? null : <Banner tone="warn">{t('followsGit')}</Banner>}
+        {current?.git === undefined ? null : <Banner tone="warn">{t('syncsFromGit')}</Banner>}
       </div>
       {draft.value === undefined ? (
         <Loading />

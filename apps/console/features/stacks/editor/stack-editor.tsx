@@ -185,8 +185,8 @@ export function StackEditor(props: StackEditorProps) {
             <Checkbox label={r('reset')} hint={r('resetHint')} checked={isReset} onChange={setReset} />
           ) : null}
           <TextField
-            label={r('why')}
-            hint={r('whyHint')}
+            label={r('message')}
+            hint={r('messageHint')}
             maxLength={1000}
             value={value.message ?? ''}
             onChange={(text) => onChange({ ...value, message: text })}

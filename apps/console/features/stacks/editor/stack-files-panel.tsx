@@ -34,7 +34,7 @@ export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
             <code className="min-w-0 flex-1 break-all">{path}</code>
             <Bytes value={bytes.length} />
             <IconButton
-              label={t('leaveOut', { path })}
+              label={t('removeFile', { path })}
               onClick={() => {
                 files.remove(path);
               }}
@@ -74,7 +74,7 @@ export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
           <li key={name} className="flex gap-2">
             <StateGlyph glyph="failed" family="bad" className="mt-1" />
             <span className="min-w-0 break-words">
-              <code>{name}</code> {t(`refused.${why}`)}
+              <code>{name}</code> {t(`rejected.${why}`)}
             </span>
           </li>
         ))}

@@ -39,7 +39,7 @@ export function TemplateQuestions(props: TemplateQuestionsProps) {
     (firstEmpty ?? fields[0])?.focus();
   }, [tries]);
   return (
-    <Panel title={t('questions')}>
+    <Panel title={t('parameters')}>
       <div ref={list} className="space-y-3">
         {visible.map(({ name, kind, ask, example }) => {
           const value = values[name] ?? '';

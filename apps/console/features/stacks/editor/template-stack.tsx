@@ -50,9 +50,9 @@ export function TemplateStack({ template }: { readonly template: Template }) {
       <div className="space-y-3 px-4 pt-3 sm:px-6">
         <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
           <p className="min-w-0 flex-1 basis-72">{template.about[locale]}</p>
-          <LinkButton href={routes.newStack({ way: 'template' })}>{t('others')}</LinkButton>
+          <LinkButton href={routes.newStack({ way: 'template' })}>{t('allTemplates')}</LinkButton>
         </div>
-        {exists ? <Banner tone="warn">{t('isThere', { name: text.name.trim() })}</Banner> : null}
+        {exists ? <Banner tone="warn">{t('stackExists', { name: text.name.trim() })}</Banner> : null}
       </div>
       <StackEditor
         value={{ ...text, variables }}
@@ -61,7 +61,7 @@ export function TemplateStack({ template }: { readonly template: Template }) {
           missingParameters(template, variables).length === 0
             ? undefined
             : {
-                text: t('answerFirst'),
+                text: t('parametersMissing'),
                 onTry: () => {
                   setTries(tries + 1);
                 },

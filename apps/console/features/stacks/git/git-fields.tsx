@@ -77,7 +77,7 @@ export function GitFields({ form, onChange, errors, storedVariables }: GitFields
         hint={
           storedVariables.length === 0
             ? t('variablesHint')
-            : t('variablesKept', { names: storedVariables.join(', ') })
+            : t('variablesStored', { names: storedVariables.join(', ') })
         }
         error={errors['variables']}
 
@@ -86,7 +86,7 @@ export function GitFields({ form, onChange, errors, storedVariables }: GitFields
         value={form.variables}
         onChange={(text) => change({ variables: text })}
       />
-      <Field label={t('every')} className="max-w-72">
+      <Field label={t('pollInterval')} className="max-w-72">
         {(control) => (
           <Select
             {...control}
@@ -95,7 +95,7 @@ export function GitFields({ form, onChange, errors, storedVariables }: GitFields
           >
             {intervals.map((each) => (
               <option key={each} value={each}>
-                {each === 0 ? t('never') : t('everyPeriod', { period: duration(each) })}
+                {each === 0 ? t('manual') : t('everyPeriod', { period: duration(each) })}
               </option>
             ))}
           </Select>

@@ -64,7 +64,8 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
     }
     return planned.blockers.length > 0 ? t('planFailed') : undefined;
   };
-  const missing = name === '' ? t('nameFirst') : form.address.trim() === '' ? t('addressFirst') : undefined;
+  const missing =
+    name === '' ? t('nameMissing') : form.address.trim() === '' ? t('addressMissing') : undefined;
   const error = requestedSource === source ? plan.error : undefined;
   const errors = { ...byField(error), ...byField(action.error) };
   return (
@@ -102,7 +103,7 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
               blocked={blockedReason()}
               onClick={() => void action.run()}
             >
-              {view === undefined ? t('follow') : t('save')}
+              {view === undefined ? t('deployAndSync') : t('save')}
             </Button>
             {onCancel === undefined ? null : <Button onClick={onCancel}>{c('cancel')}</Button>}
           </div>

@@ -52,11 +52,11 @@ export function GitWebhook({ name, path, onChanged }: GitWebhookProps) {
       <InlineProblem error={action.error} />
       <div className="flex flex-wrap gap-2">
         <Button busy={action.isBusy} blocked={blocked} onClick={() => void action.run(true)}>
-          {address === undefined ? t('makeWebhook') : t('newSecret')}
+          {address === undefined ? t('createWebhook') : t('newSecret')}
         </Button>
         {address === undefined ? null : (
           <Button tone="danger" busy={action.isBusy} blocked={blocked} onClick={() => void action.run(false)}>
-            {t('endWebhook')}
+            {t('removeWebhook')}
           </Button>
         )}
       </div>

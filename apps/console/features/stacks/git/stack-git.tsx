@@ -107,7 +107,7 @@ function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps)
     text: t('stopText'),
     command: `swarm stack git --stop ${name}`,
     confirm: t('stop'),
-    cancel: t('keep'),
+    cancel: t('keepSyncing'),
     act: async () => {
       await syncedCall('removeStackGit', { params: { stack: name } });
       onReload();
@@ -120,7 +120,7 @@ function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps)
           <p className="font-semibold">{t('notDeployed')}</p>
           <p className="break-words whitespace-pre-line">{view.error.message}</p>
           <p className="text-xs text-muted">
-            {t('noticed')} <RelTime atMs={view.error.sinceMs} />
+            {t('detected')} <RelTime atMs={view.error.sinceMs} />
           </p>
         </Banner>
       )}
@@ -136,14 +136,14 @@ function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps)
               blocked={blocked}
               onClick={() => void syncMutation.run()}
             >
-              {t('look')}
+              {t('syncNow')}
             </Button>
           }
         >
           <Repository view={view} />
           <div className="mt-4 flex flex-wrap gap-2">
             <Button blocked={blocked} onClick={onChange}>
-              {t('change')}
+              {t('edit')}
             </Button>
             <Button tone="danger" blocked={blocked} onClick={() => stopping.open()}>
               {t('stop')}
@@ -189,7 +189,7 @@ function Repository({ view }: { readonly view: StackGitView }) {
           <CopyButton text={address} label={t('copyAddress')} className="-my-1" />
         </span>
       </Fact>
-      <Fact name={t('reference')}>{ref === undefined ? t('ownBranch') : <code>{ref}</code>}</Fact>
+      <Fact name={t('reference')}>{ref === undefined ? t('defaultBranch') : <code>{ref}</code>}</Fact>
       <Fact name={t('paths')}>
         <code className="break-all">{paths.join(', ')}</code>
       </Fact>
@@ -199,11 +199,13 @@ function Repository({ view }: { readonly view: StackGitView }) {
       <Fact name={t('deployed')}>
         <RelTime atMs={view.deployedAtMs} />
       </Fact>
-      <Fact name={t('looked')}>
-        {view.lastPollAtMs === undefined ? t('notYet') : <RelTime atMs={view.lastPollAtMs} />}
+      <Fact name={t('lastChecked')}>
+        {view.lastPollAtMs === undefined ? t('neverChecked') : <RelTime atMs={view.lastPollAtMs} />}
         <span className="text-muted">
           {' · '}
-          {pollIntervalMs === undefined ? t('never') : t('everyPeriod', { period: duration(pollIntervalMs) })}
+          {pollIntervalMs === undefined
+            ? t('manual')
+            : t('everyPeriod', { period: duration(pollIntervalMs) })}
         </span>
       </Fact>
       {secret === undefined ? null : (

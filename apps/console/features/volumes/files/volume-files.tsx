@@ -132,14 +132,14 @@ function Files({ volume }: { readonly volume: VolumeView }) {
       )}
       <InlineProblem error={upload.error} padding="p-4" />
       {query.error !== undefined || folder === undefined ? (
-        <Pending query={query} errorTitle={t('unread')} rows={4} />
+        <Pending query={query} errorTitle={t('listFailed')} rows={4} />
       ) : folder.items.length === 0 ? (
-        <p className="px-4 py-6 text-muted">{t('emptyFolder')}</p>
+        <p className="px-4 py-6 text-muted">{t('emptyDirectory')}</p>
       ) : (
         <>
           {folder.isTruncated ? (
             <div className="p-4">
-              <Banner tone="warn">{t('cut', { count: folder.items.length })}</Banner>
+              <Banner tone="warn">{t('truncated', { count: folder.items.length })}</Banner>
             </div>
           ) : null}
           <DataTable
