@@ -47,8 +47,8 @@ export interface EndedRollout {
 }
 
 /** Returns the rollouts that ended or paused since `before`. Ignores services that are not in `before`. */
-export function endedRollouts(before: Rollouts, now: Rollouts): readonly EndedRollout[] {
-  return [...now].flatMap(([service, rollout]) => {
+export function endedRollouts(before: Rollouts, current: Rollouts): readonly EndedRollout[] {
+  return [...current].flatMap(([service, rollout]) => {
     const action = rollout === undefined ? undefined : END_ACTIONS[rollout.state];
     if (rollout === undefined || action === undefined || !before.has(service)) {
       return [];

@@ -54,7 +54,7 @@ function FieldName({ path }: { readonly path: string }) {
     <span className="mono">{path}</span>
   ) : (
     <>
-      {t(`fields.${field.word}`)}
+      {t(`fields.${field.key}`)}
       {field.part === '' ? null : <span className="mono">{` ${field.part}`}</span>}
     </>
   );

@@ -7,9 +7,9 @@ import { useTranslations } from 'use-intl';
 import { diffParts, lineDiff, type DiffLine, type DiffPart } from '../../edit/changes/line-diff.ts';
 
 const LINE_STYLES = {
-  same: { sign: ' ', ground: '', tone: 'text-muted' },
-  added: { sign: '+', ground: 'tinted tone-ok', tone: 'text-ok' },
-  removed: { sign: '−', ground: 'tinted tone-bad', tone: 'text-bad' },
+  same: { sign: ' ', background: '', tone: 'text-muted' },
+  added: { sign: '+', background: 'tinted tone-ok', tone: 'text-ok' },
+  removed: { sign: '−', background: 'tinted tone-bad', tone: 'text-bad' },
 } as const;
 
 interface TextDiffProps {
@@ -56,11 +56,11 @@ function Part({ part }: { readonly part: DiffPart }) {
 
 function Line({ line: { op, text, before, after } }: { readonly line: DiffLine }) {
   const t = useTranslations('plan');
-  const { sign, ground, tone } = LINE_STYLES[op];
+  const { sign, background, tone } = LINE_STYLES[op];
   const number = 'w-(--digits) shrink-0 text-right text-muted select-none max-sm:hidden';
   const content = <span className="min-w-0 flex-1 break-words whitespace-pre-wrap">{text}</span>;
   return (
-    <div className={clsx('flex gap-2 px-2', ground)}>
+    <div className={clsx('flex gap-2 px-2', background)}>
       <span aria-hidden="true" className={number}>
         {before}
       </span>

@@ -217,7 +217,7 @@ export function ShareCell({ name, used, capacity }: ShareCellProps) {
   );
 }
 
-export function UsedCpus({ use: usage }: { readonly use: ServiceUsage['usage'] }) {
+export function UsedCpus({ usage }: { readonly usage: ServiceUsage['usage'] }) {
   return usage?.cpusUsed === undefined ? (
     <span className="text-muted">–</span>
   ) : (
@@ -225,7 +225,7 @@ export function UsedCpus({ use: usage }: { readonly use: ServiceUsage['usage'] }
   );
 }
 
-export function UsedMemory({ use: usage }: { readonly use: ServiceUsage['usage'] }) {
+export function UsedMemory({ usage }: { readonly usage: ServiceUsage['usage'] }) {
   return usage?.memoryUsedBytes === undefined ? (
     <span className="text-muted">–</span>
   ) : (

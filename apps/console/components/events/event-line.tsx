@@ -32,10 +32,10 @@ export function EventLines({ events, maxLines }: EventLinesProps) {
   const { time } = useReader();
   const dateHeading = useDateHeading();
   const lines = useMemo(() => groupEvents(events).slice(0, maxLines), [events, maxLines]);
-  return lines.map((folded, at) => (
-    <Fragment key={folded.key}>
-      {dateHeading(folded.event.atMs, lines[at - 1]?.event.atMs)}
-      <EventLine folded={folded} time={time} />
+  return lines.map((group, at) => (
+    <Fragment key={group.key}>
+      {dateHeading(group.event.atMs, lines[at - 1]?.event.atMs)}
+      <EventLine group={group} time={time} />
     </Fragment>
   ));
 }
@@ -57,12 +57,12 @@ function useDateHeading(): (atMs: number, newerMs: number | undefined) => ReactN
 }
 
 interface EventLineProps {
-  readonly folded: EventGroup;
+  readonly group: EventGroup;
   readonly time: (atMs: number) => string;
 }
 
 /** Shows an event's time, severity and message. A group also shows its count and first occurrence. */
-function EventLine({ folded: { event, message, events }, time }: EventLineProps) {
+function EventLine({ group: { event, message, events }, time }: EventLineProps) {
   const t = useTranslations('common');
   const [isOpen, setOpen] = useState(false);
   return (

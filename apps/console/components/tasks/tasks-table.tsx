@@ -65,7 +65,7 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
     [tasks, nodeOf, stateOf],
   );
   const fieldsOf = useCallback(
-    ({ task, node, state }: Row) => taskFilterFields(task, node, { state, word: stateLabel(state) }),
+    ({ task, node, state }: Row) => taskFilterFields(task, node, { state, stateLabel: stateLabel(state) }),
     [stateLabel],
   );
   const list = useFiltered(rows, fieldsOf, CHIP_FIELDS);
@@ -172,7 +172,7 @@ function useColumns(usage: Usage<TaskUsage>): readonly Column<Row>[] {
         width: '84px',
         align: 'end',
         hideBelow: 'md',
-        cell: ({ task }) => (isEnded(task) ? null : <UsedCpus use={usage.of(task.id)?.usage} />),
+        cell: ({ task }) => (isEnded(task) ? null : <UsedCpus usage={usage.of(task.id)?.usage} />),
         sort: ({ task }) => usage.of(task.id)?.usage?.cpusUsed ?? -1,
       },
       {
@@ -181,7 +181,7 @@ function useColumns(usage: Usage<TaskUsage>): readonly Column<Row>[] {
         width: '84px',
         align: 'end',
         hideBelow: 'md',
-        cell: ({ task }) => (isEnded(task) ? null : <UsedMemory use={usage.of(task.id)?.usage} />),
+        cell: ({ task }) => (isEnded(task) ? null : <UsedMemory usage={usage.of(task.id)?.usage} />),
         sort: ({ task }) => usage.of(task.id)?.usage?.memoryUsedBytes ?? -1,
       },
       {

@@ -13,8 +13,8 @@ test.each([
   ['endpoint.ports[0].publishedPort', 'ports', '[0].publishedPort'],
   ['update.order', 'update', 'order'],
   ['task.restart.condition', 'restart', 'condition'],
-])('labels %s as %s with the remainder %j', (path, word, part) => {
-  expect(fieldLabel(path)).toEqual({ word, part });
+])('labels %s as %s with the remainder %j', (path, key, part) => {
+  expect(fieldLabel(path)).toEqual({ key, part });
 });
 
 test.each(['', 'task', 'task.container', 'names', 'task.container.init', 'updates.order'])(

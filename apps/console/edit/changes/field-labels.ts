@@ -34,7 +34,7 @@ export const FIELD_LABELS = {
 export type FieldLabelKey = (typeof FIELD_LABELS)[keyof typeof FIELD_LABELS];
 
 export interface FieldLabel {
-  readonly word: FieldLabelKey;
+  readonly key: FieldLabelKey;
   /** The remainder of the path, such as `order` in the update policy. */
   readonly part: string;
 }
@@ -48,5 +48,5 @@ export function fieldLabel(path: string): FieldLabel | undefined {
   );
   return found === undefined
     ? undefined
-    : { word: found[1], part: path.slice(found[0].length).replace(/^\./, '') };
+    : { key: found[1], part: path.slice(found[0].length).replace(/^\./, '') };
 }

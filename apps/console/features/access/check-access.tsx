@@ -28,7 +28,7 @@ interface UserSummary {
 function useUsers(): readonly UserSummary[] {
   const me = useMe();
   const canSee = useCan('user.read');
-  const query = useQuery(canSee ? 'people' : undefined, (signal) => call('listUsers', { signal }));
+  const query = useQuery(canSee ? 'users' : undefined, (signal) => call('listUsers', { signal }));
   const self = me === undefined ? [] : [{ id: me.userId ?? '', name: me.name, role: me.role }];
   return query.data?.items ?? self;
 }
@@ -67,7 +67,7 @@ export function CheckAccess({ rules }: { readonly rules: AccessRules }) {
       />
       {verdict === undefined ? null : (
         <Banner tone={verdict.kind === 'allowed' ? 'ok' : 'off'} role="status">
-          {verdict.kind === 'refused'
+          {verdict.kind === 'denied'
             ? t('denied', { ...names, needs: shell(`roles.${verdict.needs}`) })
             : t(verdict.kind, names)}
         </Banner>

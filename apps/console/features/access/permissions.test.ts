@@ -55,15 +55,15 @@ test('deployers hold all host permissions when the setting is absent', () => {
 test('a denial names the lowest sufficient role, and a disabled user has no access', () => {
   const rules = { roles, deployerPermissions: ['host.paths' as const] };
   expect(checkAccess({ role: 'viewer' }, 'service.operate', rules)).toEqual({
-    kind: 'refused',
+    kind: 'denied',
     needs: 'operator',
   });
   expect(checkAccess({ role: 'viewer' }, 'host.paths', rules)).toEqual({
-    kind: 'refused',
+    kind: 'denied',
     needs: 'deployer',
   });
   expect(checkAccess({ role: 'deployer' }, 'host.network', rules)).toEqual({
-    kind: 'refused',
+    kind: 'denied',
     needs: 'admin',
   });
   expect(checkAccess({ role: 'admin', disabled: true }, 'node.read', rules)).toEqual({ kind: 'disabled' });

@@ -20,7 +20,7 @@ export interface AccessRules {
 export type AccessDecision =
   | { readonly kind: 'disabled' }
   | { readonly kind: 'allowed' }
-  | { readonly kind: 'refused'; readonly needs: Role };
+  | { readonly kind: 'denied'; readonly needs: Role };
 
 /** Returns the host permissions of deployers. They hold all of them while the setting is absent. */
 export function grantedHostPermissions(
@@ -57,7 +57,7 @@ export function checkAccess(
   }
   return hasPermission(user.role, permission, rules)
     ? { kind: 'allowed' }
-    : { kind: 'refused', needs: ROLES.find((role) => hasPermission(role, permission, rules)) ?? 'admin' };
+    : { kind: 'denied', needs: ROLES.find((role) => hasPermission(role, permission, rules)) ?? 'admin' };
 }
 
 /** Groups permissions by resource in table order, so `node.read` and `node.write` are adjacent. */

@@ -15,10 +15,10 @@ interface SchedulePanelProps {
   readonly schedule: BackupScheduleView | undefined;
   readonly blocked: string | undefined;
   readonly onChange: () => void;
-  readonly onEnd: () => void;
+  readonly onDisable: () => void;
 }
 
-export function SchedulePanel({ schedule, blocked, onChange, onEnd }: SchedulePanelProps) {
+export function SchedulePanel({ schedule, blocked, onChange, onDisable }: SchedulePanelProps) {
   const t = useTranslations('backups');
   if (schedule === undefined) {
     return (
@@ -35,7 +35,7 @@ export function SchedulePanel({ schedule, blocked, onChange, onEnd }: SchedulePa
           <Button blocked={blocked} onClick={onChange}>
             {t('edit')}
           </Button>
-          <Button tone="ghost" blocked={blocked} onClick={onEnd}>
+          <Button tone="ghost" blocked={blocked} onClick={onDisable}>
             {t('disable')}
           </Button>
         </>

@@ -112,7 +112,7 @@ export function BackupsScreen() {
               schedule={schedule}
               blocked={blocked}
               onChange={() => setEditing(true)}
-              onEnd={() => unscheduling.open()}
+              onDisable={() => unscheduling.open()}
             />
             <LatestBackupPanel
               backup={newest}

@@ -240,12 +240,12 @@ function TimingFields({ form, change }: SectionProps) {
       <div className="grid gap-4 sm:grid-cols-[220px_1fr_1fr]">
         <SelectField
           label={t('frequencyType')}
-          value={form.rhythm}
+          value={form.frequencyType}
           values={['daily', 'interval'] as const}
-          name={(rhythm) => t(rhythm)}
-          onChange={(rhythm) => change({ rhythm })}
+          name={(frequencyType) => t(frequencyType)}
+          onChange={(frequencyType) => change({ frequencyType })}
         />
-        {form.rhythm === 'daily' ? (
+        {form.frequencyType === 'daily' ? (
           <>
             <TextField
               label={t('fields.at')}

@@ -56,7 +56,7 @@ test('the default form needs a destination and a passphrase, and then passes API
   expect(firstMissingField({ ...withPath, type: 's3', endpoint: 'https://a', bucket: 'abc' }, true)).toBe(
     'key',
   );
-  expect(firstMissingField({ ...withPath, rhythm: 'interval', every: '0' }, true)).toBe('every');
+  expect(firstMissingField({ ...withPath, frequencyType: 'interval', every: '0' }, true)).toBe('every');
   expect(
     firstMissingField({ ...withPath, keep: { last: '', daily: '', weekly: '', monthly: ' ' } }, true),
   ).toBe('keep');

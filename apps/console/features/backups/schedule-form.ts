@@ -21,7 +21,7 @@ interface DestinationForm {
 }
 
 interface TimingForm {
-  readonly rhythm: 'daily' | 'interval';
+  readonly frequencyType: 'daily' | 'interval';
   readonly at: string;
   readonly timeZone: string;
   readonly every: string;
@@ -60,7 +60,7 @@ function destinationFormOf(destination: BackupScheduleView['destination'] | unde
 }
 
 function timingFormOf(frequency: BackupScheduleView['frequency'] | undefined, timeZone: string): TimingForm {
-  const defaults = { rhythm: 'daily', at: '03:30', timeZone, every: '6', unit: 'hours' } as const;
+  const defaults = { frequencyType: 'daily', at: '03:30', timeZone, every: '6', unit: 'hours' } as const;
   if (frequency?.type !== 'interval') {
     return frequency === undefined
       ? defaults
@@ -69,7 +69,12 @@ function timingFormOf(frequency: BackupScheduleView['frequency'] | undefined, ti
   const { intervalMs } = frequency;
   const units = Object.keys(UNITS_MS) as Unit[];
   const unit = units.find((each) => intervalMs % UNITS_MS[each] === 0) ?? 'minutes';
-  return { ...defaults, rhythm: 'interval', every: String(Math.round(intervalMs / UNITS_MS[unit])), unit };
+  return {
+    ...defaults,
+    frequencyType: 'interval',
+    every: String(Math.round(intervalMs / UNITS_MS[unit])),
+    unit,
+  };
 }
 
 /** Returns the form state of a schedule, or the defaults. Secrets are write-only, so they start empty. */
@@ -117,7 +122,7 @@ export function firstMissingField(
   if (form.type === 's3' && isBlank(form.accessKeyId, form.secretAccessKey)) {
     return 'key';
   }
-  if (form.rhythm === 'interval' && !(Number(form.every) > 0)) {
+  if (form.frequencyType === 'interval' && !(Number(form.every) > 0)) {
     return 'every';
   }
   if (Object.values(form.keep).every((count) => isBlank(count))) {
@@ -147,7 +152,7 @@ export function bodyOf(form: ScheduleForm): BodyOf<'putBackupSchedule'> {
             ...(form.isPathStyle ? { isPathStyle: true } : {}),
           },
     frequency:
-      form.rhythm === 'daily'
+      form.frequencyType === 'daily'
         ? { type: 'daily', at: form.at, timeZone: form.timeZone.trim() }
         : { type: 'interval', intervalMs: Math.round(Number(form.every) * UNITS_MS[form.unit]) },
     retention: Object.fromEntries(

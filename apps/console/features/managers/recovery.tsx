@@ -11,10 +11,10 @@ import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { ManagerLinks } from '../session/manager-links.tsx';
 
 const COMMANDS = {
-  back: 'systemctl start skep',
+  restart: 'systemctl start skep',
   compare: 'curl -s --unix-socket /run/skep/skep.sock http://x/api/v1/cluster/raft',
-  begin: 'swarm init --force-new-cluster',
-  grow: 'swarm join-token manager',
+  forceNewCluster: 'swarm init --force-new-cluster',
+  addManagers: 'swarm join-token manager',
 } as const;
 
 /** Shows the steps of `docs/runbooks/lost-majority.md` with this cluster's node names. */
@@ -27,7 +27,7 @@ export function Recovery({ raft }: { readonly raft: RaftView }) {
   return (
     <Panel title={t('title')}>
       <ol className="list-decimal space-y-5 pl-5 marker:font-semibold marker:text-muted">
-        <Step title={t('restart')} command={COMMANDS.back}>
+        <Step title={t('restart')} command={COMMANDS.restart}>
           {missing.length === 0
             ? t('restartText')
             : t('restartNamed', { names: format.list(missing.map(({ name }) => name)) })}
@@ -37,10 +37,10 @@ export function Recovery({ raft }: { readonly raft: RaftView }) {
           <ManagerLinks managers={managers} />
         </Step>
         <Step title={t('keepOffline')}>{t('keepOfflineText')}</Step>
-        <Step title={t('forceNewCluster')} command={COMMANDS.begin}>
+        <Step title={t('forceNewCluster')} command={COMMANDS.forceNewCluster}>
           <Banner tone="warn">{t('forceNewClusterText')}</Banner>
         </Step>
-        <Step title={t('addManagers')} command={COMMANDS.grow}>
+        <Step title={t('addManagers')} command={COMMANDS.addManagers}>
           {t('addManagersText')}
         </Step>
       </ol>

@@ -126,8 +126,8 @@ function TaskUsage({ id }: { readonly id: string }) {
   const usage = useTaskUsage('id', id).of(id)?.usage;
   return usage === undefined ? null : (
     <span className="inline-flex gap-4 max-sm:hidden">
-      <UsedCpus use={usage} />
-      <UsedMemory use={usage} />
+      <UsedCpus usage={usage} />
+      <UsedMemory usage={usage} />
     </span>
   );
 }

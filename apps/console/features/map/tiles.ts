@@ -134,7 +134,7 @@ export function matchesView(
 ): boolean {
   return (
     terms.length === 0 ||
-    matchesFilter(terms, taskFilterFields(task, node, { state, word: stateLabel(state) }), names)
+    matchesFilter(terms, taskFilterFields(task, node, { state, stateLabel: stateLabel(state) }), names)
   );
 }
 

@@ -36,16 +36,16 @@ export function parseLabel(text: string): LabelChange | undefined {
 /** Returns the services that a label change admits to a node or evicts from it, by the scheduler's rules. */
 export function labelEffect(node: NodeRow, change: LabelChange, cluster: Cluster): LabelEffect {
   const relabelled = withLabels(node, change);
-  const begins: AffectedService[] = [];
-  const ceases: AffectedService[] = [];
+  const admitted: AffectedService[] = [];
+  const evicted: AffectedService[] = [];
   for (const service of cluster.services) {
     const didMatch = matches(service, node);
     const willMatch = matches(service, relabelled);
     if (didMatch !== willMatch) {
-      (willMatch ? begins : ceases).push(toAffectedService(service, node, willMatch, cluster));
+      (willMatch ? admitted : evicted).push(toAffectedService(service, node, willMatch, cluster));
     }
   }
-  return { admitted: begins.toSorted(byTasks), evicted: ceases.toSorted(byTasks) };
+  return { admitted: admitted.toSorted(byTasks), evicted: evicted.toSorted(byTasks) };
 }
 
 /** Whether the change affects any service's constraints. */

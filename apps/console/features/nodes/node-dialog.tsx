@@ -64,21 +64,21 @@ export function NodeDialog({ verb, ...props }: NodeDialogProps) {
 
 function SimpleDialog({ verb, node, onClose }: NodeDialogProps<SimpleAction>) {
   const t = useTranslations('nodes');
-  const settled = useWaitForRevision();
+  const waitForRevision = useWaitForRevision();
   const nodes = useRows('nodes');
   const tasks = useTasksOf('node', node.id).filter((task) => !isEnded(task));
   const [isForced, setForced] = useState(false);
   const name = nodeName(node);
   const action = useMutation(async () => {
     const { rev } = await apply(verb, node, isForced);
-    await settled(rev);
+    await waitForRevision(rev);
     onClose();
     if (verb === 'pause' || verb === 'active') {
       const { availability: before } = node.spec;
       offerUndo({ name, change: { kind: 'availability', id: node.id, before, after: verb } });
     }
   });
-  const now = faultTolerance(nodes);
+  const current = faultTolerance(nodes);
   const after = verb === 'promote' ? faultToleranceWith(nodes, node) : faultToleranceWithout(nodes, node);
   const isDown = node.status.state === 'down';
   return (
@@ -101,9 +101,9 @@ function SimpleDialog({ verb, node, onClose }: NodeDialogProps<SimpleAction>) {
       {verb === 'promote' || verb === 'demote' ? (
         <p className="figures">
           {t('tolerance', {
-            before: now.managers,
+            before: current.managers,
             after: after.managers,
-            mayBefore: now.tolerance,
+            mayBefore: current.tolerance,
             mayAfter: after.tolerance,
           })}
         </p>

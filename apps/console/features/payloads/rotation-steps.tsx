@@ -56,7 +56,7 @@ export function useRotation({ kind, newestId, services }: RotationOptions): Rota
     return {
       key,
       name: service?.spec.name ?? key,
-      state: stepOf(kind, newestId, { service, wasGiven: updated.includes(key) }),
+      state: stepOf(kind, newestId, { service, wasUpdated: updated.includes(key) }),
     };
   });
   const { run, isBusy, error, clear } = useMutation(async (service: string) => {

@@ -46,8 +46,8 @@ test.each([
   ['stopped', service('a', 'pw', 'paused'), true],
   ['stopped', service('a', 'pw.1', 'rollback_started'), true],
   ['gone', undefined, true],
-] as const)('derives the step state %s', (state, row, wasGiven) => {
-  expect(stepOf('secret', 'pw', { service: row, wasGiven })).toBe(state);
+] as const)('derives the step state %s', (state, row, wasUpdated) => {
+  expect(stepOf('secret', 'pw', { service: row, wasUpdated })).toBe(state);
 });
 
 test('updates one service at a time and stops after a failed update', () => {

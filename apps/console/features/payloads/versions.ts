@@ -71,13 +71,13 @@ export type StepState = 'waiting' | 'updating' | 'done' | 'stopped' | 'gone';
 export function stepOf(
   kind: PayloadKind,
   newestId: string,
-  { service, wasGiven }: { readonly service: ServiceRow | undefined; readonly wasGiven: boolean },
+  { service, wasUpdated }: { readonly service: ServiceRow | undefined; readonly wasUpdated: boolean },
 ): StepState {
   if (service === undefined) {
     return 'gone';
   }
   if (!usesPayload(kind, newestId, service)) {
-    return wasGiven ? 'stopped' : 'waiting';
+    return wasUpdated ? 'stopped' : 'waiting';
   }
   const state = service.updateStatus?.state;
   if (state === 'paused' || state === 'rollback_paused') {

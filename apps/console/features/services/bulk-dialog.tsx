@@ -53,7 +53,7 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
   const c = useTranslations('common');
   const p = useTranslations('plan');
   const problemText = useProblemText();
-  const settled = useWaitForRevision();
+  const waitForRevision = useWaitForRevision();
   // Initially all services. After an attempt, those that failed.
   const [remaining, setRemaining] = useState(services);
   const [failures, setFailures] = useState<readonly Failure<SummarisedService>[]>([]);
@@ -91,7 +91,7 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
     const failed = await runForEach(remaining, async (each) => {
       latest = Math.max(latest, (await applyTo(verb, each, replicas)).rev);
     });
-    await settled(latest);
+    await waitForRevision(latest);
     setFailures(failed);
     setRemaining(failed.map(({ item }) => item));
     if (failed.length === 0) {

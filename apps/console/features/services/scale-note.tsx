@@ -23,7 +23,7 @@ export function ScaleNote({ service }: { readonly service: ServiceRow }) {
   const scaling = useScaling(service.id);
   const { id } = service;
   const { name } = service.spec;
-  if (scaling?.phase !== 'asking' && scaling?.phase !== 'refused') {
+  if (scaling?.phase !== 'confirming' && scaling?.phase !== 'failed') {
     return null;
   }
   const { target, phase, error } = scaling;
@@ -37,7 +37,7 @@ export function ScaleNote({ service }: { readonly service: ServiceRow }) {
       aria-label={t('scaleTitle', { name })}
       className="max-w-2xl space-y-2 py-1 text-sm text-text"
     >
-      {phase === 'refused' ? (
+      {phase === 'failed' ? (
         <>
           <InlineProblem error={error} />
           <Button onClick={close}>{c('close')}</Button>

@@ -38,11 +38,11 @@ interface ServiceActionDialogProps extends Omit<ActionDialogProps, 'action'> {
 /** Shared frame of the service dialogs: description, plan, equivalent CLI command and confirm button. */
 function ServiceActionDialog(props: ServiceActionDialogProps) {
   const { permission, act, onDone, onClose, ...dialog } = props;
-  const settled = useWaitForRevision();
+  const waitForRevision = useWaitForRevision();
   const blocked = useBlocked(permission) ?? props.blocked;
   const action = useMutation(async () => {
     const { rev } = await act();
-    await settled(rev);
+    await waitForRevision(rev);
     onClose();
     onDone?.();
   });

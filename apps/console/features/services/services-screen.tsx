@@ -111,7 +111,7 @@ function useColumns(
             <Sparkline values={trends.get(service.id)?.cpusUsed} className="h-4 w-10 shrink-0" />
             {/* A minimum width keeps the sparklines aligned. */}
             <span className="min-w-14 text-right">
-              <UsedCpus use={usage.of(service.id)?.usage} />
+              <UsedCpus usage={usage.of(service.id)?.usage} />
             </span>
           </span>
         ),
@@ -123,7 +123,7 @@ function useColumns(
         width: '78px',
         align: 'end',
         hideBelow: 'xl',
-        cell: ({ service }) => <UsedMemory use={usage.of(service.id)?.usage} />,
+        cell: ({ service }) => <UsedMemory usage={usage.of(service.id)?.usage} />,
         sort: ({ service }) => usage.of(service.id)?.usage?.memoryUsedBytes ?? -1,
       },
       {

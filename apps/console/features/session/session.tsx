@@ -12,7 +12,7 @@ type Bootstrap = ResponseOf<'getBootstrap'>;
 
 /** Authentication state at this manager. `unreachable` means that it does not respond. */
 export type SessionState =
-  | { readonly kind: 'asking' }
+  | { readonly kind: 'loading' }
   | { readonly kind: 'setup' }
   | { readonly kind: 'signed-out' }
   | { readonly kind: 'unreachable' }
@@ -53,7 +53,7 @@ async function fetchSession(): Promise<SessionResult> {
  */
 export function SessionProvider({ children }: { readonly children: ReactNode }) {
   const { client } = useLive();
-  const [state, setState] = useState<SessionState>({ kind: 'asking' });
+  const [state, setState] = useState<SessionState>({ kind: 'loading' });
   const [bootstrap, setBootstrap] = useState<Bootstrap>();
   const [isSignInOpen, setSignInOpen] = useState(false);
 

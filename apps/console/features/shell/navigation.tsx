@@ -56,8 +56,8 @@ const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
   const pathname = usePathname();
   const entries = useEntries();
   const { navigation } = usePreferences();
-  const hasRoom = useIsWide();
-  const isRail = !hasRoom || navigation === 'rail';
+  const isWide = useIsWide();
+  const isRail = !isWide || navigation === 'rail';
   return (
     <nav
       aria-label={t('navigation')}
@@ -102,7 +102,7 @@ const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
           </section>
         ))}
       </div>
-      <div className={clsx('border-t border-line p-2', !hasRoom && 'hidden')}>
+      <div className={clsx('border-t border-line p-2', !isWide && 'hidden')}>
         <IconButton
           label={isRail ? t('expandSidebar') : t('collapseSidebar')}
           onClick={() => {

@@ -35,9 +35,9 @@ export function useRolloutNotifications(): void {
   const format = useFormatter();
   const before = useRef<ReturnType<typeof rolloutsOf>>(new Map());
   useEffect(() => {
-    const now = rolloutsOf(services);
-    const ended = endedRollouts(before.current, now);
-    before.current = now;
+    const current = rolloutsOf(services);
+    const ended = endedRollouts(before.current, current);
+    before.current = current;
     if (tellRollouts && document.hidden && typeof Notification !== 'undefined') {
       const time = (atMs: number) => format.dateTime(atMs, { timeStyle: 'short', hourCycle: 'h23' });
       scheduleNotify(

@@ -58,7 +58,7 @@ function UndoToast({ offer }: { readonly offer: UndoOffer }) {
   const c = useTranslations('common');
   const services = useRows('services');
   const nodes = useRows('nodes');
-  const settled = useWaitForRevision();
+  const waitForRevision = useWaitForRevision();
   const [isHeld, setHeld] = useState(false);
   const [outcome, setOutcome] = useState<'undone' | 'gone' | 'changed'>();
   const describe = useDescribeChange();
@@ -70,7 +70,7 @@ function UndoToast({ offer }: { readonly offer: UndoOffer }) {
     }
     const version = [...services, ...nodes].find(({ id }) => id === inverse.id)?.version;
     const { rev } = await apply(inverse, version === undefined ? {} : { version });
-    await settled(rev);
+    await waitForRevision(rev);
     setOutcome('undone');
   });
   const isPaused = isHeld || action.isBusy || action.error !== undefined;

@@ -123,7 +123,7 @@ export function UpgradeDialog({ onClose, onStarted }: UpgradeDialogProps) {
         ) : (
           <Banner tone="warn">{t('needsHttps')}</Banner>
         )}
-        <Files sendings={uploads} />
+        <Files uploads={uploads} />
         <InlineProblem error={uploadMutation.error} />
         {plan === undefined ? null : (
           <>
@@ -145,7 +145,7 @@ export function UpgradeDialog({ onClose, onStarted }: UpgradeDialogProps) {
   );
 }
 
-function Files({ sendings: uploads }: { readonly sendings: readonly Upload[] }) {
+function Files({ uploads }: { readonly uploads: readonly Upload[] }) {
   const t = useTranslations('upgrade');
   const format = useFormatter();
   return uploads.length === 0 ? null : (

@@ -67,7 +67,9 @@ function CurrentStep({ upgrade: { nodes, state } }: { readonly upgrade: UpgradeV
 
 function PausedBanner({ upgrade: { nodes } }: { readonly upgrade: UpgradeView }) {
   const t = useTranslations('upgrade');
-  const hasBegun = nodes.some(({ step }) => step === 'installing' || step === 'watching' || step === 'done');
+  const hasStarted = nodes.some(
+    ({ step }) => step === 'installing' || step === 'watching' || step === 'done',
+  );
   return (
     <Banner tone="bad" role="alert">
       {nodes.map(({ nodeId, name, failure }) =>
@@ -78,8 +80,8 @@ function PausedBanner({ upgrade: { nodes } }: { readonly upgrade: UpgradeView })
           </div>
         ),
       )}
-      <p className="text-muted">{t(hasBegun ? 'mixedVersions' : 'nothingChanged')}</p>
-      <p className="text-muted">{t(hasBegun ? 'nextStepsPartial' : 'nextSteps')}</p>
+      <p className="text-muted">{t(hasStarted ? 'mixedVersions' : 'nothingChanged')}</p>
+      <p className="text-muted">{t(hasStarted ? 'nextStepsPartial' : 'nextSteps')}</p>
     </Banner>
   );
 }

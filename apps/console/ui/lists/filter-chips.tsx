@@ -80,5 +80,5 @@ function Chips({ chips, onFilter }: FilterChipsProps) {
 /** Shows common filter values with their counts. A click toggles the value in the filter. */
 export const FilterChips = memo(
   Chips,
-  (last, now) => last.onFilter === now.onFilter && areSameChips(last.chips, now.chips),
+  (last, next) => last.onFilter === next.onFilter && areSameChips(last.chips, next.chips),
 );

@@ -25,14 +25,14 @@ function scaleStateOf(service: ServiceRow | undefined): ScaleState | undefined {
  */
 export function ScaleProvider({ children }: { readonly children: ReactNode }) {
   const { store } = useLive();
-  const settled = useWaitForRevision();
+  const waitForRevision = useWaitForRevision();
   const steps = useMemo(
     () =>
       new ScaleSteps({
         stateOf: (id) => scaleStateOf(store.get('services', id) as unknown as ServiceRow | undefined),
         send: async (change) => {
           const { rev } = await sendScale(change);
-          await settled(rev);
+          await waitForRevision(rev);
           offerScaleUndo(change);
         },
         wait: (done) => {
@@ -42,7 +42,7 @@ export function ScaleProvider({ children }: { readonly children: ReactNode }) {
           };
         },
       }),
-    [store, settled],
+    [store, waitForRevision],
   );
   return <ScaleContext value={steps}>{children}</ScaleContext>;
 }

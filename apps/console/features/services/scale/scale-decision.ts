@@ -16,9 +16,9 @@ export interface ScaleState {
   readonly version: number;
 }
 
-/** The outcome after the last step. `refuse` means that the service was scaled concurrently. */
+/** The outcome after the last step. `reject` means that the service was scaled concurrently. */
 type Decision =
-  | { readonly act: 'nothing' | 'ask' | 'refuse' }
+  | { readonly act: 'nothing' | 'confirm' | 'reject' }
   | { readonly act: 'send'; readonly name: string; readonly version: number };
 
 export function applyStep({ before, target }: Steps, by: number): Steps {
@@ -40,10 +40,10 @@ export function decide(steps: Steps, current: ScaleState | undefined, isConfirme
     return { act: 'nothing' };
   }
   if (current.replicas !== before) {
-    return { act: 'refuse' };
+    return { act: 'reject' };
   }
   if (isLarge(steps) && !isConfirmed) {
-    return { act: 'ask' };
+    return { act: 'confirm' };
   }
   return { act: 'send', name: current.name, version: current.version };
 }

@@ -83,7 +83,7 @@ test('a large change waits for confirmation and accepts further steps', () => {
   endPause();
   expect([...steps.notices]).toEqual(['w']);
   steps.step('w', 1);
-  expect(steps.of('w')).toEqual({ before: 2, target: 5, phase: 'asking' });
+  expect(steps.of('w')).toEqual({ before: 2, target: 5, phase: 'confirming' });
   expect(sent).toEqual([]);
   steps.confirm('w');
   expect(sent).toEqual([{ id: 'w', name: 'web', before: 2, after: 5, version: 1 }]);
@@ -106,7 +106,7 @@ test('reports a failure, and the next step starts from the current count', async
   steps.step('w', 1);
   endPause();
   await refuse(error);
-  expect(steps.of('w')).toMatchObject({ phase: 'refused', error });
+  expect(steps.of('w')).toMatchObject({ phase: 'failed', error });
   expect(steps.targetOf('w')).toBeUndefined();
   steps.step('w', 1);
   expect(steps.of('w')).toEqual({ before: 10, target: 11, phase: 'collecting' });
@@ -118,6 +118,6 @@ test('reports a conflict instead of overwriting a concurrent scale', () => {
   web.replicas = 20;
   endPause();
   expect(sent).toEqual([]);
-  expect(steps.of('w')?.phase).toBe('refused');
+  expect(steps.of('w')?.phase).toBe('failed');
   expect(steps.of('w')?.error).toHaveProperty('problem.code', 'version_conflict');
 });

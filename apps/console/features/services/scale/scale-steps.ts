@@ -4,8 +4,8 @@ import { decide, applyStep, type ScaleState, type Steps } from './scale-decision
 
 /** A scale operation, from the first click until the service has the target count. */
 export interface Scaling extends Steps {
-  readonly phase: 'collecting' | 'asking' | 'sending' | 'refused';
-  /** Set in the `refused` phase. */
+  readonly phase: 'collecting' | 'confirming' | 'sending' | 'failed';
+  /** Set in the `failed` phase. */
   readonly error?: unknown;
 }
 
@@ -58,7 +58,7 @@ export class ScaleSteps {
   /** Returns the pending replica count, if any. */
   targetOf(id: string): number | undefined {
     const scaling = this.of(id);
-    return scaling?.phase === 'refused' ? undefined : scaling?.target;
+    return scaling?.phase === 'failed' ? undefined : scaling?.target;
   }
 
   step(id: string, by: number): void {
@@ -69,12 +69,12 @@ export class ScaleSteps {
     const { replicas } = current;
     const last = this.of(id);
     const from: Scaling =
-      last === undefined || last.phase === 'refused'
+      last === undefined || last.phase === 'failed'
         ? { before: replicas, target: replicas, phase: 'collecting' }
         : last;
     const scaling = { ...from, ...applyStep(from, by) };
     this.#latest = id;
-    if (scaling.phase === 'asking' && scaling.target === scaling.before) {
+    if (scaling.phase === 'confirming' && scaling.target === scaling.before) {
       this.drop(id);
       return;
     }
@@ -118,10 +118,10 @@ export class ScaleSteps {
       case 'nothing':
         this.#set(id, undefined);
         break;
-      case 'ask':
-        this.#set(id, { before, target, phase: 'asking' });
+      case 'confirm':
+        this.#set(id, { before, target, phase: 'confirming' });
         break;
-      case 'refuse':
+      case 'reject':
         this.#fail(id, new ApiError({ title: 'Conflict', status: 409, code: 'version_conflict' }));
         break;
       case 'send': {
@@ -152,7 +152,7 @@ export class ScaleSteps {
 
   #fail(id: string, error: unknown): void {
     const { before, target } = this.of(id) ?? { before: 0, target: 0 };
-    this.#set(id, { before, target, phase: 'refused', error });
+    this.#set(id, { before, target, phase: 'failed', error });
   }
 
   #set(id: string, scaling: Scaling | undefined): void {
@@ -162,7 +162,7 @@ export class ScaleSteps {
     } else {
       this.#scalings.set(id, scaling);
     }
-    const hasNotice = scaling?.phase === 'asking' || scaling?.phase === 'refused';
+    const hasNotice = scaling?.phase === 'confirming' || scaling?.phase === 'failed';
     if (hasNotice !== this.#notices.has(id)) {
       const others = [...this.#notices].filter((other) => other !== id);
       this.#notices = new Set(hasNotice ? [...others, id] : others);

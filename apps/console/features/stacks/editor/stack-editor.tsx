@@ -159,7 +159,7 @@ export function StackEditor(props: StackEditorProps) {
           <Button
             icon={<FolderOpen size={14} strokeWidth={1.75} />}
             onClick={() => {
-              void pickFiles({ isSeveral: true }).then(open);
+              void pickFiles({ multiple: true }).then(open);
             }}
           >
             {t('openFiles')}

@@ -55,7 +55,7 @@ export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
             <Button
               aria-label={t('chooseFor', { path })}
               onClick={() => {
-                void pickFiles({ isSeveral: path.endsWith('/') }).then((selected) =>
+                void pickFiles({ multiple: path.endsWith('/') }).then((selected) =>
                   files.attach(path, selected),
                 );
               }}

@@ -18,12 +18,12 @@ interface TemplateQuestionsProps {
   readonly exists: boolean;
   /** Number of deploy attempts. Each focuses the first empty field. Errors are hidden before the first. */
   readonly tries: number;
-  readonly onAnswer: (name: string, value: string) => void;
+  readonly onChange: (name: string, value: string) => void;
 }
 
 /** Panel with a template's parameters. Generated secrets are not shown. */
 export function TemplateQuestions(props: TemplateQuestionsProps) {
-  const { questions, values, exists, tries, onAnswer } = props;
+  const { questions, values, exists, tries, onChange } = props;
   const t = useTranslations('templates');
   const locale = useLocale();
   const visible = questions.filter(
@@ -47,7 +47,7 @@ export function TemplateQuestions(props: TemplateQuestionsProps) {
             label: ask[locale],
             error: tries > 0 && value.trim() === '' ? t('missing') : undefined,
             value,
-            onChange: (text: string) => onAnswer(name, text),
+            onChange: (text: string) => onChange(name, text),
           };
           return kind === 'node' ? (
             <SelectField

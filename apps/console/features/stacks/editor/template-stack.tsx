@@ -31,7 +31,7 @@ export function TemplateStack({ template }: { readonly template: Template }) {
   const stacks = useRows('stacks');
   const dataNode = defaultDataNode(useRows('nodes'));
   const [text, setText] = useState({ name: template.name, source: template.source });
-  const [answers, setAnswers] = useState<Values>(() =>
+  const [values, setValues] = useState<Values>(() =>
     defaultValues(template, { node: undefined, randomBytes }),
   );
   /** Number of deploy attempts with missing parameters. */
@@ -42,7 +42,7 @@ export function TemplateStack({ template }: { readonly template: Template }) {
   const generated = template.questions.filter(isGenerated).map(({ name }) => name);
   const variables: Values = {
     ...(hasNode && dataNode !== undefined ? { NODE: dataNode } : {}),
-    ...answers,
+    ...values,
     ...(exists ? Object.fromEntries(generated.map((name) => [name, UNCHANGED_SECRET])) : {}),
   };
   return (
@@ -71,9 +71,9 @@ export function TemplateStack({ template }: { readonly template: Template }) {
         onChange={({ variables: next, ...rest }) => {
           setText(rest);
           if (next !== variables) {
-            setAnswers({
+            setValues({
               ...next,
-              ...Object.fromEntries(generated.map((name) => [name, answers[name] ?? ''])),
+              ...Object.fromEntries(generated.map((name) => [name, values[name] ?? ''])),
             });
           }
         }}
@@ -84,8 +84,8 @@ export function TemplateStack({ template }: { readonly template: Template }) {
             values={variables}
             exists={exists}
             tries={tries}
-            onAnswer={(name, value) => {
-              setAnswers({ ...answers, [name]: value });
+            onChange={(name, value) => {
+              setValues({ ...values, [name]: value });
             }}
           />
         }

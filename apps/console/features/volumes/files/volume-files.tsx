@@ -65,7 +65,7 @@ function Files({ volume }: { readonly volume: VolumeView }) {
     }
   });
   const choose = async () => {
-    const files = await pickFiles({ isSeveral: true });
+    const files = await pickFiles({ multiple: true });
     if (files.some((file) => folder?.items.some((item) => item.name === file.name))) {
       setPendingFiles(files);
     } else if (files.length > 0) {
