@@ -67,10 +67,7 @@ export function imageRoutes(context: DockerApiContext): Route[] {
       if (!exchange.flag('force')) {
         await assertNotNeeded(context, name);
       }
-      const removal = await images.remove(name, {
-        force: exchange.flag('force'),
-        noPrune: exchange.flag('noprune'),
-      });
+      const removal = await images.remove(name, { force: exchange.flag('force') });
       exchange.sendJson(200, imageRemovalToDocker(removal));
     }),
     route('GET /distribution/{name*}/json', (exchange) => distribution(context, exchange)),

@@ -1,4 +1,5 @@
 import {
+  differs,
   filters,
   headers,
   honoured,
@@ -36,7 +37,14 @@ export const IMAGES: readonly Entry[] = [
   served('POST /images/load', query('quiet platform')),
   served('POST /images/{name*}/push', query('tag platform'), AUTH),
   served('POST /images/{name*}/tag', query('repo tag')),
-  served('DELETE /images/{name*}', query('force noprune', honoured('platforms', 'one platform'))),
+  served(
+    'DELETE /images/{name*}',
+    query(
+      'force',
+      differs('noprune', 'images have no parent images to keep, and unused layers are always deleted'),
+      honoured('platforms', 'one platform'),
+    ),
+  ),
   served(
     'GET /images/search',
     query(honoured('term limit', "searches this host's images, not a registry")),

@@ -170,6 +170,14 @@ test('a rejected field is found in any case and in any item, before the engine i
   expect(calls).toEqual([]);
 });
 
+test('noprune does not reach the engine, and is not listed as honoured', async () => {
+  const endpoint = 'DELETE /images/{name*}';
+  expect(rowsOf(endpoint).find(({ names }) => names.includes('noprune'))?.status).toBe('differs');
+  const { status, calls } = await probe(endpoint, { query: { noprune: '1' } });
+  expect(status).toBe(200);
+  expect(calls).toEqual((await probe(endpoint, {})).calls);
+});
+
 test('a struct of zero values is not set', async () => {
   const body = { TaskDefaults: { LogDriver: { Name: '', Options: null } } };
   expect((await probe('POST /swarm/update', { body })).status).toBe(200);

@@ -165,10 +165,7 @@ export interface ImageApi {
   history(ref: string): Promise<readonly ImageHistoryEntry[]>;
   /** `pushFormat` sets how the new name is pushed. The default is that of the name `ref`. */
   tag(ref: string, reference: string, pushFormat?: PushFormat): Promise<void>;
-  remove(
-    ref: string,
-    options?: { readonly force?: boolean; readonly noPrune?: boolean },
-  ): Promise<ImageRemoval>;
+  remove(ref: string, options?: { readonly force?: boolean }): Promise<ImageRemoval>;
   prune(options?: {
     /** Also prune tagged images that no container uses. */
     readonly all?: boolean;

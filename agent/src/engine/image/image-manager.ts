@@ -238,10 +238,7 @@ export class ImageManager implements ImageApi {
     this.#publish('tag', image.id, familiarReference(reference));
   }
 
-  async remove(
-    ref: string,
-    options: { readonly force?: boolean; readonly noPrune?: boolean } = {},
-  ): Promise<ImageRemoval> {
+  async remove(ref: string, options: { readonly force?: boolean } = {}): Promise<ImageRemoval> {
     const { images } = this.#context;
     const image = images.get(ref);
     const plan = planRemoval({
