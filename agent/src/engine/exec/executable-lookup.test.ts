@@ -24,6 +24,16 @@ describe('executable lookup', () => {
     expect(errorOf(['tool'], '/opt', ['PATH=.'])).toBeUndefined();
   });
 
+  test('skips a PATH entry that cannot be read', () => {
+    const find = (path: string): FoundFile | undefined => {
+      if (path.startsWith('/nfs/')) {
+        throw new Error('EACCES');
+      }
+      return FILES[path];
+    };
+    expect(checkExecutable({ args: ['sh'], cwd: '/', env: ['PATH=/nfs:/bin'], find })).toBeUndefined();
+  });
+
   test.each<[string[], string, string]>([
     [['nosuch'], '/', 'exec: "nosuch": executable file not found in $PATH'],
     [['tool'], '/', 'exec: "tool": executable file not found in $PATH'],

@@ -42,9 +42,14 @@ export function checkExecutable(lookup: ExecutableLookup): SwarmError | undefine
   }
   const during = 'exec';
   if (!name.includes('/')) {
-    const isFound = searchPath(lookup.env).some((entry) =>
-      isExecutable(find(posix.resolve(cwd, entry, name))),
-    );
+    const isFound = searchPath(lookup.env).some((entry) => {
+      try {
+        return isExecutable(find(posix.resolve(cwd, entry, name)));
+      } catch {
+        // Like a shell, skip a directory that cannot be read.
+        return false;
+      }
+    });
     return isFound ? undefined : executableError('missing', name, { during });
   }
   const file = find(posix.resolve(cwd, name));

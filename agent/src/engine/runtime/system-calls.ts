@@ -32,6 +32,9 @@ const O_PATH = 0o10000000;
 const O_CLOEXEC = 0o2000000;
 const RESOLVE_NO_MAGICLINKS = 0x02;
 const RESOLVE_IN_ROOT = 0x10;
+const MISSING_ERRNOS: readonly string[] = ['ENOENT', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG'];
+/** An attempt takes microseconds. */
+const OPEN_ATTEMPTS_MAX = 1000;
 
 /** The per-mount flags of statvfs(3), with their mount(8) names. */
 const MOUNT_FLAG_NAMES: readonly (readonly [number, string])[] = [
@@ -169,7 +172,8 @@ export function duplicate(fd: number): number {
 
 /**
  * Opens `path` as if `root` were `/` (openat2 with RESOLVE_IN_ROOT), so that `..` and symbolic links cannot escape.
- * Returns undefined if that fails.
+ * Returns undefined if the path resolves to no file.
+ * @throws SwarmError with `details.errno` for any other failure.
  */
 function openInRoot(root: string, path: string, flags: number): number | undefined {
   const rootFd = openSync(root, 'r');
@@ -177,8 +181,22 @@ function openInRoot(root: string, path: string, flags: number): number | undefin
     const how = Buffer.alloc(24);
     how.writeBigUInt64LE(BigInt(flags | O_CLOEXEC), 0);
     how.writeBigUInt64LE(BigInt(RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS), 16);
-    const fd = openat2(rootFd, path, how, how.length);
-    return fd < 0 ? undefined : fd;
+    for (let attempt = 1; ; attempt += 1) {
+      const fd = openat2(rootFd, path, how, how.length);
+      if (fd >= 0) {
+        return fd;
+      }
+      const errno = errnoName();
+      if (MISSING_ERRNOS.includes(errno)) {
+        return undefined;
+      }
+      // The kernel returns EAGAIN if a rename or mount anywhere on the host races with the resolution of `..`.
+      if (errno !== 'EAGAIN' || attempt === OPEN_ATTEMPTS_MAX) {
+        throw new SwarmError('internal', `failed to open ${path} in ${root}: ${errno}`, {
+          details: { errno },
+        });
+      }
+    }
   } finally {
     closeSync(rootFd);
   }
