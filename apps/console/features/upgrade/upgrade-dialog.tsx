@@ -107,7 +107,7 @@ export function UpgradeDialog({ onClose, onStarted }: UpgradeDialogProps) {
                 type="file"
                 autoFocus
                 multiple
-                accept=".deb,.gz,.tgz"
+                accept=".deb,.xz,.gz,.tgz"
                 className="w-full text-sm text-muted file:mr-3 file:h-7 file:rounded-sm file:border file:border-control/70 file:bg-surface file:px-2.5 file:text-text"
                 onChange={(event) => {
                   const files = [...(event.target.files ?? [])];

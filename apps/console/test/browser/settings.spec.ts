@@ -88,13 +88,15 @@ test('previews an upgrade, stops at a failed node, and resumes to completion', a
   faults,
 }) => {
   mkdirSync(join(folder, 'skep-0.2.0-linux-x64'));
-  const file = join(folder, 'skep-0.2.0-linux-x64.tar.gz');
-  expect(spawnSync('tar', ['-czf', file, '-C', folder, 'skep-0.2.0-linux-x64']).status).toBe(0);
+  const file = join(folder, 'skep-0.2.0-linux-x64.tar.xz');
+  expect(spawnSync('tar', ['-cJf', file, '-C', folder, 'skep-0.2.0-linux-x64']).status).toBe(0);
   manager.upgrades?.broken.add('worker-2');
   await openLive(page, '/settings/upgrade');
   await expect(page.getByRole('heading', { name: 'All 7 nodes run 0.1.0' })).toBeVisible();
   await page.getByRole('button', { name: 'Upgrade cluster' }).click();
   const dialog = page.getByRole('dialog');
+  // setInputFiles ignores the filter of the file picker.
+  await expect(dialog.getByLabel('Packages')).toHaveAttribute('accept', /\.xz\b/);
   await dialog.getByLabel('Packages').setInputFiles(file);
   await expect(dialog.getByText('0.2.0 for amd64')).toBeVisible();
   await expect(dialog.getByRole('listitem').last()).toContainText('manager-1');
