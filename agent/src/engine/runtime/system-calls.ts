@@ -32,7 +32,8 @@ const O_PATH = 0o10000000;
 const O_CLOEXEC = 0o2000000;
 const RESOLVE_NO_MAGICLINKS = 0x02;
 const RESOLVE_IN_ROOT = 0x10;
-const MISSING_ERRNOS: readonly string[] = ['ENOENT', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG'];
+/** With ENOSYS, so that containers with a numeric user still start before Linux 5.6, which added openat2. */
+const MISSING_ERRNOS: readonly string[] = ['ENOENT', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG', 'ENOSYS'];
 /** An attempt takes microseconds. */
 const OPEN_ATTEMPTS_MAX = 1000;
 
