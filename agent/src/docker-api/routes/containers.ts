@@ -105,7 +105,7 @@ async function descendantImages(
   references: readonly string[],
 ): Promise<ReadonlySet<string>> {
   const ids = new Set<string>();
-  const all = references.length === 0 ? [] : await images.list({ all: true });
+  const all = references.length === 0 ? [] : await images.list();
   for (const reference of references) {
     if (await images.has(reference)) {
       const ancestor = await images.inspect(reference);

@@ -83,7 +83,7 @@ async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<v
   if (legacyName !== undefined) {
     filters.set('reference', [...(filters.get('reference') ?? []), legacyName]);
   }
-  const images = await engine.images.list({ all: exchange.flag('all') });
+  const images = await engine.images.list();
   const counts = exchange.flag('shared-size') ? (await engine.diskUsage()).images : [];
   const shared = new Map(counts.map(({ id, sharedBytes }) => [id, sharedBytes]));
   const selected = await selectImages(images, filters, (ref) => engine.images.inspect(ref));

@@ -26,10 +26,11 @@ const UPDATABLE = fields(
 );
 
 const HOST_CONFIG = fields(
-  `Annotations AutoRemove Binds CapAdd CapDrop CgroupParent CgroupnsMode ConsoleSize DeviceCgroupRules Dns
-   DnsOptions DnsSearch ExtraHosts GroupAdd Init IpcMode Links MaskedPaths MemorySwappiness NetworkMode
+  `Annotations AutoRemove Binds CapAdd CapDrop CgroupParent CgroupnsMode ConsoleSize DeviceCgroupRules
+   ExtraHosts GroupAdd Init IpcMode Links MaskedPaths MemorySwappiness NetworkMode
    OomKillDisable OomScoreAdj PidMode Privileged PublishAllPorts ReadonlyPaths ReadonlyRootfs Runtime
    SecurityOpt ShmSize Sysctls Tmpfs UTSMode UsernsMode VolumeDriver VolumesFrom`,
+  honoured('Dns DnsOptions DnsSearch', 'except in the network modes `host` and `none`'),
   UPDATABLE,
   rejected('BlkioWeightDevice', 'use BlkioWeight, or a rate limit for the device'),
   rejected('IOMaximumIOps IOMaximumBandwidth', 'it requires Windows; use a rate limit for the device'),

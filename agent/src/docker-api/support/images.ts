@@ -19,7 +19,8 @@ export const IMAGES: readonly Entry[] = [
   served(
     'GET /images/json',
     query(
-      'all shared-size',
+      'shared-size',
+      noEffect('all', 'builds create no intermediate images'),
       honoured('filter', 'before API 1.41'),
       noEffect('digests', 'digests are always returned'),
       noEffect('manifests', 'containerd image store only'),

@@ -160,7 +160,7 @@ export interface ImageApi {
   ): Promise<{ readonly ids: readonly string[]; readonly isConfirmed: boolean }>;
   /** True when the reference or id is in the local store. */
   has(ref: string): Promise<boolean>;
-  list(options?: { readonly all?: boolean }): Promise<readonly ImageSummary[]>;
+  list(): Promise<readonly ImageSummary[]>;
   inspect(ref: string): Promise<ImageDetails>;
   history(ref: string): Promise<readonly ImageHistoryEntry[]>;
   /** `pushFormat` sets how the new name is pushed. The default is that of the name `ref`. */

@@ -2,9 +2,9 @@ import { fileURLToPath } from 'node:url';
 
 import { expect, onTestFinished, test } from 'vitest';
 
-import { SwarmdFixture, hasDockerCli } from './docker-api/testing/swarmd-fixture.ts';
+import { SwarmdFixture, hasDockerCli } from '../testing/swarmd-fixture.ts';
 
-const DNS_RESPONDER = fileURLToPath(new URL('network/testing/dns-responder.mjs', import.meta.url));
+const DNS_RESPONDER = fileURLToPath(new URL('../../network/testing/dns-responder.mjs', import.meta.url));
 /** The address of the fixture's host in its private network namespace. */
 const HOST_ADDRESS = '10.99.0.1';
 
