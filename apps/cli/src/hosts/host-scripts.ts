@@ -26,7 +26,7 @@ say() {
   printf '%s=%s\\n' "$1" "$2"
 }
 
-# $1: host:port. Silent when nothing here can tell.
+# $1: host:port. Prints nothing if the host has no tool for the check.
 reaches() {
   port=\${1##*:}
   host=\${1%:*}
@@ -82,7 +82,7 @@ fail() {
   echo "$*" >&2
   exit 1
 }
-# What a long output says of its failure: apt marks it.
+# Extracts the error from a long output. apt marks its error lines.
 reason() {
   grep '^E: ' "$1" || tail -n 5 "$1"
 }
@@ -100,7 +100,7 @@ log=$folder/log
 cat >"$folder/$name" || fail "cannot write the package to /var/tmp"
 [ "$(wc -c <"$folder/$name")" -eq "$size" ] || fail "the package upload is incomplete"
 
-# Other packages are never removed for it, and changed configuration stays. New servers often upgrade themselves first.
+# Never removes other packages, and keeps modified configuration. Automatic upgrades often hold the lock on a new server.
 with_apt() {
   DEBIAN_FRONTEND=noninteractive apt-get -y --no-remove -o DPkg::Lock::Timeout=300 \\
     -o Dpkg::Options::=--force-confold "$@" </dev/null >"$log" 2>&1
@@ -112,7 +112,7 @@ install_deb() {
     fail "apt-get: $(reason "$log")"
 }
 
-# install.sh names the command that brings what is missing.
+# install.sh prints the command that installs the missing dependencies.
 install_archive() {
   tar -xf "$folder/$name" -C "$folder" || fail "cannot extract the archive"
   set -- "$folder"/*/install.sh

@@ -6,7 +6,7 @@ import { isTaskCurrent } from '../tasks/spec-change.ts';
 /** Liveness: once the faults stop, every service reaches its desired state. Describes the first violation, if any. */
 export function convergenceProblem(tx: ReadTx): string | undefined {
   for (const service of tx.list('service')) {
-    const problem = service.pendingDelete === true ? 'is not gone' : problemOf(tx, service);
+    const problem = service.pendingDelete === true ? 'has not been removed' : problemOf(tx, service);
     if (problem !== undefined) {
       return `service ${service.spec.name} ${problem}`;
     }
@@ -15,7 +15,7 @@ export function convergenceProblem(tx: ReadTx): string | undefined {
     const isActive = TASK_STATE_ORDER[task.desiredState] <= TASK_STATE_ORDER.running;
     const hasEnded = TASK_STATE_ORDER[task.status.state] > TASK_STATE_ORDER.running;
     if (!isActive && !hasEnded && task.nodeId !== undefined) {
-      return `task ${task.id} is ${task.status.state} although wanted ${task.desiredState}`;
+      return `task ${task.id} is ${task.status.state} although its desired state is ${task.desiredState}`;
     }
     if (tx.get('service', task.serviceId) === undefined) {
       return `task ${task.id} has no service`;
@@ -24,7 +24,7 @@ export function convergenceProblem(tx: ReadTx): string | undefined {
   const network = tx
     .list('network')
     .find(({ pendingDelete, ipam }) => pendingDelete === true || ipam === undefined);
-  return network === undefined ? undefined : `network ${network.spec.name} is neither gone nor there`;
+  return network === undefined ? undefined : `network ${network.spec.name} is still being created or removed`;
 }
 
 function problemOf(tx: ReadTx, service: Service): string | undefined {
@@ -48,7 +48,7 @@ function problemOf(tx: ReadTx, service: Service): string | undefined {
   }
   const misplaced = running.find(({ nodeId }) => !fit.some(({ id }) => id === nodeId));
   if (misplaced !== undefined) {
-    return `runs on ${String(misplaced.nodeId)}, where it may not`;
+    return `runs on ${String(misplaced.nodeId)}, which is not eligible`;
   }
   const state = service.updateStatus?.state;
   if (state?.endsWith('paused') !== true && running.some((task) => !isTaskCurrent(service, task))) {

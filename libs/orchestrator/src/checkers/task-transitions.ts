@@ -17,7 +17,7 @@ export function checkTaskTransitions(events: readonly StoreEvent[]): void {
       fail(`went back from ${before.status.state} to ${after.status.state}`);
     }
     if (TASK_STATE_ORDER[after.desiredState] < TASK_STATE_ORDER[before.desiredState]) {
-      fail(`is wanted ${after.desiredState} after ${before.desiredState}`);
+      fail(`has the desired state ${after.desiredState} after ${before.desiredState}`);
     }
     if (before.nodeId !== undefined && before.nodeId !== after.nodeId) {
       fail(`moved from ${before.nodeId} to ${String(after.nodeId)}`);

@@ -111,7 +111,7 @@ export class UpdateParallelismChecker {
     if (parallelism > 0 && out.size > parallelism) {
       throw new Violation(
         'anytime_updatePolicyHolds',
-        `${String(out.size)} places of ${service.spec.name} are out of service, ${String(parallelism)} may be`,
+        `${String(out.size)} slots of ${service.spec.name} are unavailable; the limit is ${String(parallelism)}`,
       );
     }
   }
