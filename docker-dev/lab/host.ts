@@ -1,6 +1,17 @@
 import { spawn } from 'node:child_process';
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { setPriority } from 'node:os';
 
+import { readTextIfPresent } from '@skep/io/fs';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import { removeCgroup } from './cgroups.ts';
@@ -177,6 +188,27 @@ export class Host {
       .filter((pid) => innerPid(pid) === inner)
       .map(recordProcess)
       .find(isAlive);
+  }
+
+  /**
+   * Sets the nice value of the Raft thread, if the host runs a manager. Lab hosts share their CPUs, so on a saturated
+   * machine the thread can wait for an entire election timeout, which causes a failover.
+   */
+  setRaftNice(nice: number): void {
+    const { manager } = this;
+    if (manager === undefined) {
+      return;
+    }
+    const proc = `/proc/${String(manager.pid)}`;
+    for (const thread of readdirSync(`${proc}/task`)) {
+      if (readTextIfPresent(`${proc}/task/${thread}/comm`) === 'raft\n') {
+        setPriority(Number(thread), nice);
+      }
+    }
+    // With autogroups, a thread's value counts only within its session. See sched(7).
+    if (existsSync(`${proc}/autogroup`)) {
+      writeFileSync(`${proc}/autogroup`, String(nice));
+    }
   }
 
   async killAgent(): Promise<void> {

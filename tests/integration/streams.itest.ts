@@ -23,6 +23,8 @@ let container = '';
 let token = '';
 
 beforeAll(async () => {
+  // Streams pass through the leader, so a failover would end them.
+  fixture.lab.hosts.forEach((host) => host.setRaftNice(-15));
   const script = `yes € | head -n ${String(LINE.length)} | tr -d '\\n'; echo; exec sleep 3000`;
   await fixture.dockerOk(
     'h1',
@@ -36,6 +38,7 @@ beforeAll(async () => {
 }, 120_000);
 
 afterAll(async () => {
+  fixture.lab.hosts.forEach((host) => host.setRaftNice(0));
   rmSync(folder, { recursive: true });
   const tokens = await fixture.swarmOk('h1', 'token', 'ls', '--format', '{{.ID}} {{.Name}}');
   await fixture.swarmOk('h1', 'token', 'rm', /^(\S+) streams$/m.exec(tokens)?.[1] ?? '');
