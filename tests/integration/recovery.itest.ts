@@ -155,11 +155,12 @@ describe('auto-lock', () => {
       WAIT,
     );
     await fixture.swarmOk('h1', 'update', '--autolock', 'false');
-    await waitUntil(
-      'h2 is not locked',
-      async () => readFileSync(keyFile, 'utf8').includes('"isWrapped": false'),
-      WAIT,
-    );
+    // Each manager unwraps its key independently. One that crashes before that restarts locked.
+    for (const name of ['h1', 'h2', 'h3']) {
+      const file = join(fixture.lab.host(name).paths.dataRoot, 'raft/data-key.json');
+      const isUnwrapped = (): boolean => readFileSync(file, 'utf8').includes('"isWrapped": false');
+      await waitUntil(`${name} is not locked`, isUnwrapped, WAIT);
+    }
   });
 });
 
