@@ -1,6 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
-import { setTimeout as delay } from 'node:timers/promises';
 
+import { pollUntil } from '@skep/io/timers';
 import { SwarmError, parseProcStat, type ProcStat } from '@skep/kernel';
 
 /** Identifies a process. The start time guards against PID reuse. */
@@ -64,11 +64,7 @@ export async function waitUntil(
   condition: () => boolean | Promise<boolean>,
   { timeoutMs, everyMs = 25 }: { readonly timeoutMs: number; readonly everyMs?: number },
 ): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
-  while (!(await condition())) {
-    if (performance.now() > deadline) {
-      throw new SwarmError('deadline_exceeded', `${description}: timed out after ${String(timeoutMs)} ms`);
-    }
-    await delay(everyMs);
+  if (!(await pollUntil(condition, { timeoutMs, intervalMs: everyMs }))) {
+    throw new SwarmError('deadline_exceeded', `${description}: timed out after ${String(timeoutMs)} ms`);
   }
 }

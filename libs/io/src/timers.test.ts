@@ -2,7 +2,7 @@ import { getEventListeners } from 'node:events';
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import { DELAY_MAX_MS, processTimers, resolvesWithin, sleep, withTimeout } from './timers.ts';
+import { DELAY_MAX_MS, pollUntil, processTimers, resolvesWithin, sleep, withTimeout } from './timers.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -68,4 +68,27 @@ test('uses injected timers', async () => {
   const both = Promise.all([sleep(100, { timers }), resolvesWithin(never(), 100, timers)]);
   due.forEach((run) => run());
   expect(await both).toEqual([undefined, false]);
+});
+
+test('pollUntil checks at once, and then at the interval until the condition is met', async () => {
+  const checkedAtMs: number[] = [];
+  const startMs = performance.now();
+  const isMet = (): boolean => checkedAtMs.push(performance.now() - startMs) === 3;
+  const polled = pollUntil(isMet, { timeoutMs: 1000, intervalMs: 30 });
+  await vi.runAllTimersAsync();
+  expect(await polled).toBe(true);
+  expect(checkedAtMs).toEqual([0, 30, 60]);
+});
+
+test('pollUntil returns false after a last check at the timeout', async () => {
+  const isMet = vi.fn(() => false);
+  const polled = pollUntil(isMet, { timeoutMs: 100, intervalMs: 50 });
+  await vi.runAllTimersAsync();
+  expect(await polled).toBe(false);
+  expect(isMet).toHaveBeenCalledTimes(3);
+});
+
+test('pollUntil rejects with the error of the condition', async () => {
+  const polled = pollUntil(() => Promise.reject(new Error('crashed')), { timeoutMs: 100, intervalMs: 50 });
+  await expect(polled).rejects.toThrow('crashed');
 });

@@ -54,6 +54,21 @@ export function sleep(
   });
 }
 
+/** Checks a condition at once and then at an interval. Returns false if it is still not met after the timeout. */
+export async function pollUntil(
+  isMet: () => boolean | Promise<boolean>,
+  { timeoutMs, intervalMs }: { readonly timeoutMs: number; readonly intervalMs: number },
+): Promise<boolean> {
+  const deadlineMs = performance.now() + timeoutMs;
+  while (!(await isMet())) {
+    if (performance.now() >= deadlineMs) {
+      return false;
+    }
+    await sleep(intervalMs);
+  }
+  return true;
+}
+
 /** Returns whether `work` resolves within the timeout, and rejects if it rejects first. Does not cancel the work. */
 export async function resolvesWithin(
   work: Promise<unknown>,

@@ -16,10 +16,10 @@ import type { Logger } from 'pino';
 
 import { isDiskFull } from '@skep/io/fs';
 import { runChecked, spawn } from '@skep/io/process';
+import { pollUntil } from '@skep/io/timers';
 import { SwarmError, shellQuote } from '@skep/kernel';
 
 import { readFileOrEmpty } from '../../process/optional-files.ts';
-import { pollUntil } from '../../process/poll.ts';
 import { SEMI_SPACE_FLAG } from '../heap/heap-flags.ts';
 import { recordProcess, type ProcessRecord } from '../host/process-record.ts';
 import type { ServiceUser } from '../host/service-user.ts';

@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import type { Logger } from 'pino';
 
+import { pollUntil } from '@skep/io/timers';
 import { SwarmError, backoffMs } from '@skep/kernel';
 
 import type { AgentConfig } from '../../config.ts';
@@ -170,16 +171,18 @@ export class ManagerProcess {
    * timeout.
    */
   async waitReady(timeoutMs: number): Promise<void> {
-    const deadlineMs = performance.now() + timeoutMs;
-    while (!(await acceptsConnections(this.socketPath))) {
-      await this.assertStarts();
-      if (performance.now() > deadlineMs) {
-        throw new SwarmError(
-          'deadline_exceeded',
-          `the manager did not start within ${String(timeoutMs / 1000)} s: ${await this.lastLogLine()}`,
-        );
+    const isReady = async (): Promise<boolean> => {
+      if (await acceptsConnections(this.socketPath)) {
+        return true;
       }
-      await delay(50);
+      await this.assertStarts();
+      return false;
+    };
+    if (!(await pollUntil(isReady, { timeoutMs, intervalMs: 50 }))) {
+      throw new SwarmError(
+        'deadline_exceeded',
+        `the manager did not start within ${String(timeoutMs / 1000)} s: ${await this.lastLogLine()}`,
+      );
     }
   }
 
@@ -230,13 +233,11 @@ export class ManagerProcess {
       }
     };
     signal('SIGTERM');
-    const deadlineMs = performance.now() + STOP_GRACE_MS;
-    while (isProcessAlive(record)) {
-      if (performance.now() > deadlineMs) {
-        this.#options.log.warn({ pid: record.pid }, 'manager did not stop in time; killing it');
-        signal('SIGKILL');
-      }
-      await delay(25);
+    const hasExited = (): boolean => !isProcessAlive(record);
+    if (!(await pollUntil(hasExited, { timeoutMs: STOP_GRACE_MS, intervalMs: 25 }))) {
+      this.#options.log.warn({ pid: record.pid }, 'manager did not stop in time; killing it');
+      signal('SIGKILL');
+      await pollUntil(hasExited, { timeoutMs: Infinity, intervalMs: 25 });
     }
   }
 

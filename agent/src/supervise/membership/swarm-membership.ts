@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { pollUntil } from '@skep/io/timers';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { NodeRole } from '@skep/model';
 import type { Logger } from 'pino';
@@ -8,7 +9,6 @@ import type { Logger } from 'pino';
 import { joinWithToken } from '../../cluster/certificate-client.ts';
 import { generateKeyAndCsr } from '../../cluster/certificate-request.ts';
 import type { MembershipState } from '../../cluster/identity-store.ts';
-import { pollUntil } from '../../process/poll.ts';
 import type { Worker } from '../../worker/worker.ts';
 import { chooseAddresses, managerAddress } from '../address/address.ts';
 import type { ManagerProcess } from '../manager/manager-process.ts';

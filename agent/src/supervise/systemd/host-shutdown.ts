@@ -2,11 +2,11 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { runChecked } from '@skep/io/process';
+import { pollUntil } from '@skep/io/timers';
 import { parseProcStat } from '@skep/kernel';
 
 import type { ContainerApi } from '../../engine/api/container-api.ts';
 import { parseSignal } from '../../engine/state/signals.ts';
-import { pollUntil } from '../../process/poll.ts';
 import { isProcessAlive, recordProcess, type ProcessRecord } from '../host/process-record.ts';
 import type { SystemdNotifier } from './notifier.ts';
 

@@ -10,10 +10,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
+import { pollUntil } from '@skep/io/timers';
 import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
@@ -82,16 +82,13 @@ export async function journalOf(unit: string, boot = 0): Promise<string> {
 }
 
 export async function until(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
-  const end = performance.now() + TIMEOUT_MS;
-  while (!(await Promise.resolve(condition()).catch(() => false))) {
-    if (performance.now() > end) {
-      const journal = await journalOf('skep');
-      const manager = await journalOf('skep-manager');
-      throw new Error(
-        `timed out waiting for ${what}; swarmd log:\n${journal.slice(-5000)}\nmanager log:\n${manager.slice(-3000)}`,
-      );
-    }
-    await delay(250);
+  const isMet = (): Promise<boolean> => Promise.resolve(condition()).catch(() => false);
+  if (!(await pollUntil(isMet, { timeoutMs: TIMEOUT_MS, intervalMs: 250 }))) {
+    const journal = await journalOf('skep');
+    const manager = await journalOf('skep-manager');
+    throw new Error(
+      `timed out waiting for ${what}; swarmd log:\n${journal.slice(-5000)}\nmanager log:\n${manager.slice(-3000)}`,
+    );
   }
 }
 

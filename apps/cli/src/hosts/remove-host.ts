@@ -1,6 +1,5 @@
-import { setTimeout as delay } from 'node:timers/promises';
-
 import type { NodeView } from '@skep/contract';
+import { pollUntil } from '@skep/io/timers';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
@@ -162,16 +161,13 @@ async function drainAndDemote(
 }
 
 async function waitForDemotion(nodeId: string, { client }: Connection): Promise<void> {
-  const deadlineMs = performance.now() + DEMOTE_TIMEOUT_MS;
   const node = () => retryWhileNoLeader(() => client.call('getNode', { params: { node: nodeId } }));
-  while ((await node()).manager !== undefined) {
-    if (performance.now() > deadlineMs) {
-      throw new SwarmError(
-        'deadline_exceeded',
-        'timed out waiting for the manager to be demoted; run "swarm doctor" for details',
-      );
-    }
-    await delay(POLL_MS);
+  const isDemoted = async (): Promise<boolean> => (await node()).manager === undefined;
+  if (!(await pollUntil(isDemoted, { timeoutMs: DEMOTE_TIMEOUT_MS, intervalMs: POLL_MS }))) {
+    throw new SwarmError(
+      'deadline_exceeded',
+      'timed out waiting for the manager to be demoted; run "swarm doctor" for details',
+    );
   }
 }
 

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { runSync, spawn } from '@skep/io/process';
+import { pollUntil } from '@skep/io/timers';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 
 import type { ProgressLine } from '../terminal/progress-line.ts';
@@ -186,9 +187,7 @@ function kill(pid: number): void {
 }
 
 async function waitUntilExited(pid: number, timeoutMs = 10_000): Promise<void> {
-  for (const deadlineMs = performance.now() + timeoutMs; isAlive(pid) && performance.now() < deadlineMs;) {
-    await delay(POLL_MS);
-  }
+  await pollUntil(() => !isAlive(pid), { timeoutMs, intervalMs: POLL_MS });
 }
 
 /** Deletes all files of a machine, including its containers and volumes. */

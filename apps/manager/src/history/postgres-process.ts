@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import type { Logger } from 'pino';
 
 import { runChecked, spawn, type ChildProcess } from '@skep/io/process';
-import { processTimers, sleep } from '@skep/io/timers';
+import { pollUntil, processTimers, sleep } from '@skep/io/timers';
 import { SwarmError, errorMessage, every, parseProcStat } from '@skep/kernel';
 
 import { canConnect, type PostgresAddress } from './postgres-address.ts';
@@ -81,7 +81,8 @@ export class PostgresProcess {
     }
     const orphanPid = runningPostmaster(dataDir);
     if (orphanPid !== undefined) {
-      if (await waitForServer(this.address, UNRESPONSIVE_MS)) {
+      // A busy server may need several attempts.
+      if (await pollUntil(() => canConnect(this.address), { timeoutMs: UNRESPONSIVE_MS, intervalMs: 100 })) {
         this.#adopt(orphanPid);
         return;
       }
@@ -197,18 +198,6 @@ export class PostgresProcess {
   }
 }
 
-/** Reports whether the server accepts a connection before the timeout. A busy server may need several attempts. */
-async function waitForServer(address: PostgresAddress, withinMs: number): Promise<boolean> {
-  const deadlineMs = performance.now() + withinMs;
-  do {
-    if (await canConnect(address)) {
-      return true;
-    }
-    await sleep(100);
-  } while (performance.now() < deadlineMs);
-  return false;
-}
-
 /** Returns the directory with PostgreSQL's `bin`, `lib` and `share` for this machine. */
 export function postgresInstallation(): string {
   const here = createRequire(import.meta.url);
@@ -265,11 +254,7 @@ async function terminate(pid: number): Promise<void> {
     } catch {
       return;
     }
-    const deadlineMs = performance.now() + waitMs;
-    while (isAlive(pid) && performance.now() < deadlineMs) {
-      await sleep(10);
-    }
-    if (!isAlive(pid)) {
+    if (await pollUntil(() => !isAlive(pid), { timeoutMs: waitMs, intervalMs: 10 })) {
       return;
     }
   }

@@ -1,4 +1,4 @@
-import { sleep } from '@skep/io/timers';
+import { pollUntil } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
@@ -7,11 +7,8 @@ const FIRST_LEADER_TIMEOUT_MS = 30_000;
 
 /** Waits until the only member of a group is its leader. @throws SwarmError `unavailable` after 30 s. */
 export async function waitForLeadership(manager: Pick<ControlPlane, 'status'>): Promise<void> {
-  const deadlineMs = performance.now() + FIRST_LEADER_TIMEOUT_MS;
-  while (!manager.status().isLeader) {
-    if (performance.now() > deadlineMs) {
-      throw new SwarmError('unavailable', 'timed out waiting for the new cluster to elect a leader');
-    }
-    await sleep(10);
+  const isLeader = (): boolean => manager.status().isLeader;
+  if (!(await pollUntil(isLeader, { timeoutMs: FIRST_LEADER_TIMEOUT_MS, intervalMs: 10 }))) {
+    throw new SwarmError('unavailable', 'timed out waiting for the new cluster to elect a leader');
   }
 }

@@ -1,5 +1,6 @@
 import { MessageChannel, Worker } from 'node:worker_threads';
 
+import { pollUntil } from '@skep/io/timers';
 import { defaultClusterSpec, type ServiceSpec, type Task } from '@skep/model';
 import { createCluster } from '@skep/orchestrator/control/cluster';
 import { createService } from '@skep/orchestrator/control/service';
@@ -22,12 +23,8 @@ export interface Step {
 
 /** Polls until a condition holds. The condition must be cheap, because it runs on the measured thread. */
 export async function until(condition: () => boolean, what: string): Promise<void> {
-  const endMs = performance.now() + 300_000;
-  while (!condition()) {
-    if (performance.now() > endMs) {
-      throw new Error(`not within five minutes: ${what}`);
-    }
-    await new Promise((resolve) => setTimeout(resolve, 20));
+  if (!(await pollUntil(condition, { timeoutMs: 300_000, intervalMs: 20 }))) {
+    throw new Error(`timed out after 300 s waiting for ${what}`);
   }
 }
 

@@ -2,6 +2,7 @@ import { fork, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 
+import { pollUntil } from '@skep/io/timers';
 import { reservePort } from '@skep/kernel/testing';
 
 import type { RaftStartOptions, RaftStatus } from '../../driver/raft-handle.ts';
@@ -18,12 +19,8 @@ export async function callChild<T>(child: ChildProcess, command: object): Promis
 }
 
 export async function waitUntil(what: string, check: () => Promise<boolean>, everyMs = 50): Promise<void> {
-  const deadlineMs = Date.now() + 60_000;
-  while (!(await check())) {
-    if (Date.now() > deadlineMs) {
-      throw new Error(`not within a minute: ${what}`);
-    }
-    await new Promise((resolve) => setTimeout(resolve, everyMs));
+  if (!(await pollUntil(check, { timeoutMs: 60_000, intervalMs: everyMs }))) {
+    throw new Error(`timed out after 60 s waiting for ${what}`);
   }
 }
 
