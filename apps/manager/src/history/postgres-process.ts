@@ -25,6 +25,8 @@ export interface PostgresOptions {
 
 const USER = 'skep';
 const START_MS_MAX = 30_000;
+/** initdb syncs about a thousand files, which takes minutes on a slow disk. */
+const INITDB_MS_MAX = 300_000;
 /** A running server that does not respond for this long is restarted. */
 const UNRESPONSIVE_MS = 10_000;
 
@@ -124,7 +126,7 @@ export class PostgresProcess {
         this.#binary('initdb'),
         ['-D', dataDir, '-U', USER, '--auth=trust', '--encoding=UTF8', '--locale=C', '--no-instructions'],
         // On SIGTERM, initdb removes its partial output. A leftover PG_VERSION would pass for a complete database.
-        { ...this.#options.runAs, timeoutMs: START_MS_MAX, killSignal: 'SIGTERM', env: childEnvironment() },
+        { ...this.#options.runAs, timeoutMs: INITDB_MS_MAX, killSignal: 'SIGTERM', env: childEnvironment() },
       );
     } catch (error: unknown) {
       throw new SwarmError('unavailable', `failed to create the database: ${errorMessage(error)}`, {
