@@ -15,6 +15,7 @@ export {
   formatBackupDestination,
 } from './backup.ts';
 export { parseBackupHooks, type BackupHookSettings } from './backup-hooks.ts';
+export { BIND_PROPAGATIONS, isBindPropagation, type BindPropagation } from './bind-propagation.ts';
 export { BIND_RECURSIVE, bindRecursion } from './bind-recursive.ts';
 export { Cluster, ClusterSpec } from './cluster.ts';
 export { Config, ConfigSpec, CONFIG_BYTES_MAX } from './config.ts';

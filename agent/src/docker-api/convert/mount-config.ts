@@ -9,17 +9,15 @@ import {
   type DockerMount,
 } from '@skep/docker-api';
 import { SwarmError, defined } from '@skep/kernel';
+import { BIND_PROPAGATIONS, isBindPropagation } from '@skep/model';
 
-import type { BindMountConfig, MountConfig, TmpfsMountConfig } from '../../engine/api/container-config.ts';
+import type { MountConfig, TmpfsMountConfig } from '../../engine/api/container-config.ts';
 
-type Propagation = NonNullable<BindMountConfig['propagation']>;
-
-const PROPAGATIONS: readonly string[] = ['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'];
 /** All `-v` options, in mutually exclusive groups. */
 const EXCLUSIVE_OPTIONS: readonly (readonly string[])[] = [
   ['ro', 'rw'],
   ['z', 'Z'],
-  PROPAGATIONS,
+  BIND_PROPAGATIONS,
   ['consistent', 'cached', 'delegated'],
   ['nocopy'],
 ];
@@ -72,7 +70,7 @@ function parsePair(text: string, volumeDriver: string | undefined): MountConfig 
   const names = parseBindOptions(options, text);
   const common = { source, target, modeText: orOmit(options), readOnly: orOmit(names.includes('ro')) };
   if (source.startsWith('/')) {
-    const propagation = names.find((name): name is Propagation => PROPAGATIONS.includes(name));
+    const propagation = names.find(isBindPropagation);
     return defined({ type: 'bind', ...common, createSource: true, propagation });
   }
   if (!VOLUME_NAME.test(source)) {
@@ -189,8 +187,9 @@ function bindOf(mount: DockerMount, target: string, invalid: (reason: string) =>
   if (!mount.Source.startsWith('/')) {
     throw invalid(`invalid mount path: '${mount.Source}' mount path must be absolute`);
   }
-  if (options.Propagation && !PROPAGATIONS.includes(options.Propagation)) {
-    throw invalid(`invalid propagation mode: ${options.Propagation}`);
+  const propagation = orOmit(options.Propagation);
+  if (propagation !== undefined && !isBindPropagation(propagation)) {
+    throw invalid(`invalid propagation mode: ${propagation}`);
   }
   const submounts = submountsOf(options);
   return {
@@ -198,7 +197,7 @@ function bindOf(mount: DockerMount, target: string, invalid: (reason: string) =>
     source: mount.Source,
     target,
     ...(mount.ReadOnly === true ? { readOnly: true } : {}),
-    ...(options.Propagation ? { propagation: options.Propagation as Propagation } : {}),
+    ...(propagation === undefined ? {} : { propagation }),
     ...(options.NonRecursive === true ? { nonRecursive: true } : {}),
     ...(submounts === undefined ? {} : { submounts }),
     ...(options.CreateMountpoint === true ? { createSource: true } : {}),

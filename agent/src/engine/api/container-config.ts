@@ -1,3 +1,5 @@
+import type { BindPropagation } from '@skep/model';
+
 import type { DnsSettings, NetworkAttachment, PortPublication } from './network-provider.ts';
 
 /**
@@ -89,7 +91,7 @@ export interface BindMountConfig {
   readonly source: string;
   readonly target: string;
   readonly readOnly?: boolean;
-  readonly propagation?: 'private' | 'rprivate' | 'shared' | 'rshared' | 'slave' | 'rslave';
+  readonly propagation?: BindPropagation;
   /** Exclude mounts below the source. */
   readonly nonRecursive?: boolean;
   /**

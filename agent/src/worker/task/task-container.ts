@@ -2,7 +2,9 @@ import { SwarmError, defined } from '@skep/kernel';
 import {
   effectiveStopGraceNs,
   expandTemplate,
+  isBindPropagation,
   taskNameOf,
+  type BindPropagation,
   type ContainerSpec,
   type Mount,
   type Task,
@@ -23,15 +25,15 @@ import { injectedFilesOf, templateContextOf, type TaskNode, type Payloads } from
 const NS_PER_MS = 1_000_000;
 const NS_PER_SECOND = 1_000_000_000;
 
-const PROPAGATIONS = ['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'] as const;
-
-function propagationOf({ bind, target }: Mount): (typeof PROPAGATIONS)[number] | undefined {
+function propagationOf({ bind, target }: Mount): BindPropagation | undefined {
   const name = bind?.propagation ?? '';
-  const propagation = PROPAGATIONS.find((each) => each === name);
-  if (propagation === undefined && name !== '') {
+  if (name === '') {
+    return undefined;
+  }
+  if (!isBindPropagation(name)) {
     throw new SwarmError('invalid_argument', `mount ${target}: unknown propagation "${name}"`);
   }
-  return propagation;
+  return name;
 }
 
 function toBindMount(mount: Mount, target: string, source: string | undefined): MountConfig {

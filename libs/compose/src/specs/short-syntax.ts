@@ -1,5 +1,5 @@
 import { defined, fail, ok, parseIp, type Result } from '@skep/kernel';
-import { TmpfsOption, specificAddress, type Mount, type PortConfig } from '@skep/model';
+import { TmpfsOption, isBindPropagation, specificAddress, type Mount, type PortConfig } from '@skep/model';
 
 import { normalizePath } from '../files/stack-files.ts';
 
@@ -74,14 +74,6 @@ function portRange(text: string): number[] {
   return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 }
 
-const PROPAGATIONS: ReadonlySet<string> = new Set([
-  'private',
-  'rprivate',
-  'shared',
-  'rshared',
-  'slave',
-  'rslave',
-]);
 /** Options that have no effect on Linux or in a cluster. */
 const NO_OP_OPTIONS: ReadonlySet<string> = new Set([
   'rw',
@@ -104,7 +96,7 @@ export function parseShortVolume(text: string): Result<Mount> {
   }
   const readOnly = accessOfShort(text) === 'ro' ? { readOnly: true } : {};
   if (source !== undefined && isHostPath(source)) {
-    const propagation = options.find((option) => PROPAGATIONS.has(option));
+    const propagation = options.find(isBindPropagation);
     const bind = propagation === undefined ? {} : { bind: { propagation } };
     return ok({ type: 'bind', source, target, ...readOnly, ...bind });
   }
@@ -124,7 +116,7 @@ export const accessOfShort = (volume: string): 'ro' | 'rw' | undefined =>
 export const unknownOptions = (volume: string): string[] =>
   optionsOf(volume).filter(
     (option) =>
-      !['', 'ro', 'nocopy'].includes(option) && !NO_OP_OPTIONS.has(option) && !PROPAGATIONS.has(option),
+      !['', 'ro', 'nocopy'].includes(option) && !NO_OP_OPTIONS.has(option) && !isBindPropagation(option),
   );
 
 /** The normalized mount point of a volume in either syntax. */
