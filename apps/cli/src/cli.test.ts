@@ -123,6 +123,31 @@ describe('flags', () => {
     expect(applyTaskFlags(before, {})).toEqual(before);
   });
 
+  test.each([
+    ['the default driver', undefined, {}, { name: 'json-file', options: { 'max-size': '1m' } }],
+    [
+      'the current driver, and keeps its other options',
+      { name: 'local', options: { 'max-size': '9m', 'max-file': '2' } },
+      {},
+      { name: 'local', options: { 'max-size': '1m', 'max-file': '2' } },
+    ],
+    [
+      'a new driver, and drops the options of the old one',
+      { name: 'local', options: { 'max-file': '2' } },
+      { logDriver: 'json-file' },
+      { name: 'json-file', options: { 'max-size': '1m' } },
+    ],
+  ])('applies --log-opt to %s', (_name, logDriver, flags, expected) => {
+    const task = { container: { image: 'x' }, ...(logDriver && { logDriver }) };
+    expect(applyTaskFlags(task, { ...flags, logOpt: ['max-size=1m'] }).logDriver).toEqual(expected);
+  });
+
+  test('keeps the name of a published port', () => {
+    expect(parsePublishFlag('name=http,target=80')).toEqual([
+      { name: 'http', protocol: 'tcp', targetPort: 80, publishMode: 'ingress' },
+    ]);
+  });
+
   test('update policy', () => {
     expect(
       updateConfigOf(

@@ -168,6 +168,7 @@ export function parsePublishFlag(text: string): PortConfig[] {
   const published = parseNumber('--publish published', pairs['published']);
   const checked = PortConfig.safeParse(
     defined({
+      name: pairs['name'],
       protocol: pairs['protocol'] ?? 'tcp',
       targetPort: target,
       publishMode: pairs['mode'] ?? 'ingress',

@@ -59,9 +59,7 @@ export function registerCluster(program: Command): void {
       );
       print('To add a manager, run: swarm join-token manager');
       const setup = await connection.client.call('createSetupToken', {});
-      print(
-        `Console: https://${formatHostPort(nodeAddr, 8377)}/setup#token=${setup.token}  (single use, expires in 30 minutes)`,
-      );
+      print(`Console: ${setup.url}  (single use, expires in 30 minutes)`);
     });
   program
     .command('join <address>')

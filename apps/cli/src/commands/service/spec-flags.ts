@@ -155,12 +155,20 @@ export function applyTaskFlags(task: TaskSpec, flags: SpecFlags): TaskSpec {
       placement: override(task.placement, {
         maxReplicasPerNode: parseCount('--replicas-max-per-node', flags.replicasMaxPerNode),
       }),
-      logDriver:
-        flags.logDriver === undefined
-          ? undefined
-          : { name: flags.logDriver, options: keyValues(flags.logOpt) },
+      logDriver: logDriverPart(task, flags),
     }),
   };
+}
+
+/** `--log-driver` replaces the driver and all its options. `--log-opt` alone changes options of the current driver. */
+function logDriverPart({ logDriver }: TaskSpec, flags: SpecFlags): TaskSpec['logDriver'] {
+  const options = keyValues(flags.logOpt);
+  if (flags.logDriver !== undefined) {
+    return { name: flags.logDriver, options };
+  }
+  return Object.keys(options).length === 0
+    ? undefined
+    : { name: logDriver?.name ?? 'json-file', options: { ...logDriver?.options, ...options } };
 }
 
 function containerPart(task: TaskSpec, flags: SpecFlags): Partial<TaskSpec['container']> {
