@@ -41,7 +41,7 @@ async function simulate(
     Math.max(...snapshots.map((snapshot) => snapshot.filter(({ load }) => loads.includes(load)).length));
   return {
     results,
-    moments: snapshots,
+    snapshots,
     most: maxRunning,
     started: snapshots.map((snapshot) => snapshot.at(-1)?.id),
   };
@@ -51,7 +51,7 @@ test('fills the capacity for each kind of load, and never exceeds it', async () 
   const {
     results,
     most: maxRunning,
-    moments: snapshots,
+    snapshots,
   } = await simulate([...many('cluster', 6), ...many('normal', 6), ...many('background', 2)]);
   expect(results).toHaveLength(14);
   expect([maxRunning('cluster'), maxRunning('cluster', 'normal')]).toEqual([2, 4]);
@@ -69,7 +69,7 @@ test('background jobs use all CPUs when nothing else runs', async () => {
 });
 
 test('an exclusive job runs alone', async () => {
-  const { moments: snapshots } = await simulate([
+  const { snapshots } = await simulate([
     ...many('normal', 2),
     ...many('exclusive', 2),
     ...many('background', 3),

@@ -40,11 +40,11 @@ function aHost(status: 'created' | 'running') {
   });
   const hasEnded = () => sent.some((message) => message.t === 'stream' && message.end === true);
   const lines = () => sent.flatMap((message) => (message.t === 'stream' ? (message.lines ?? []) : []));
-  return { state, streams, isOver: hasEnded, lines };
+  return { state, streams, hasEnded, lines };
 }
 
 test('waits for a created container to start when following its logs', async () => {
-  const { state, streams, isOver: hasEnded, lines } = aHost('created');
+  const { state, streams, hasEnded, lines } = aHost('created');
   streams.open(1, LOGS);
   await new Promise((resolve) => setTimeout(resolve, 120));
   expect(hasEnded()).toBe(false);
@@ -54,7 +54,7 @@ test('waits for a created container to start when following its logs', async () 
 });
 
 test('returns the existing logs immediately when not following', async () => {
-  const { streams, isOver: hasEnded, lines } = aHost('created');
+  const { streams, hasEnded, lines } = aHost('created');
   streams.open(1, { ...LOGS, follow: false });
   await expect.poll(hasEnded).toBe(true);
   expect(lines()).toEqual([]);

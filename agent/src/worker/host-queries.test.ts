@@ -103,11 +103,11 @@ function aHost() {
   /** Round-trips the response through the wire schema. */
   const query = async (request: HostRequest): Promise<unknown> =>
     HOST_RESPONSES[request.ask].parse(JSON.parse(JSON.stringify(await handler.handle(request))));
-  return { ask: query, done };
+  return { query, done };
 }
 
 test('lists containers, images, volumes and files in the wire format, without mount passwords', async () => {
-  const { ask: query } = aHost();
+  const { query } = aHost();
   expect(await query({ ask: 'containers' })).toMatchObject([
     { id: 'plain', health: 'none', memoryBytes: 5, mounts: [{ source: 'data', target: '/data' }] },
     { id: 'web.1', taskId: 't1', ports: [{ hostIp: '0.0.0.0', publishedPort: 8080, targetPort: 80 }] },
@@ -127,7 +127,7 @@ test('lists containers, images, volumes and files in the wire format, without mo
 });
 
 test('measures volume sizes on request and caches them', async () => {
-  const { ask: query } = aHost();
+  const { query } = aHost();
   await query({ ask: 'volumes', measure: true });
   const [data, share] = (await query({ ask: 'volumes', measure: false })) as object[];
   expect(data).toMatchObject({ sizeBytes: 9, measuredAtMs: expect.any(Number) as number });
@@ -149,7 +149,7 @@ test('returns the recent health check results, or none without a health check', 
 });
 
 test('stops a standalone container, but rejects changes to a task container', async () => {
-  const { ask: query, done } = aHost();
+  const { query, done } = aHost();
   await query({ ask: 'stopContainer', container: 'plain', timeoutSeconds: 3 });
   expect(done.stop.mock.calls).toEqual([['plain', { timeoutSeconds: 3 }]]);
   await expect(

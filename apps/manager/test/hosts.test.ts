@@ -12,7 +12,7 @@ let cluster: FakeCluster;
 let leader: TestApiServer;
 let follower: TestApiServer;
 /** Requests sent to nodes. */
-let requests: { readonly nodeId: string; readonly question: HostRequest }[];
+let requests: { readonly nodeId: string; readonly hostRequest: HostRequest }[];
 /** Request handler of each node. A node without a handler never responds. */
 let handlers: Record<string, (hostRequest: HostRequest) => unknown>;
 
@@ -42,7 +42,7 @@ function streamOf(request: StreamRequest): FakeStream {
     throw new SwarmError('unimplemented', 'not in this test');
   }
   const { nodeId, open } = request;
-  requests.push({ nodeId, question: open.question });
+  requests.push({ nodeId, hostRequest: open.question });
   const handler = handlers[nodeId];
   if (handler !== undefined) {
     try {
@@ -163,7 +163,7 @@ test("fetches a task's recent health checks from its node, and none without a co
   const status = { state: 'running', atMs: 1, message: '', container: { containerId: 'c1' } } as const;
   cluster.commit((tx) => tx.patch('task', 't1', { status }));
   expect(await client.call('getTaskProbes', { params })).toEqual({ probes: [probe] });
-  expect(requests).toEqual([{ nodeId: 'one', question: { ask: 'probes', container: 'c1' } }]);
+  expect(requests).toEqual([{ nodeId: 'one', hostRequest: { ask: 'probes', container: 'c1' } }]);
   handlers = {
     one: () => {
       throw new SwarmError('not_found', 'there is no container c1');
@@ -233,7 +233,7 @@ test('copies a local-only image by digest and requires a source node for an ambi
     { node: 'three', isDone: true },
   ]);
   const pulls = () =>
-    requests.flatMap(({ question: hostRequest }) => (hostRequest.ask === 'pullImage' ? [hostRequest] : []));
+    requests.flatMap(({ hostRequest }) => (hostRequest.ask === 'pullImage' ? [hostRequest] : []));
   expect(pulls()).toEqual([{ ask: 'pullImage', image: 'app@sha256:m1', tag: 'app:1', logins: [] }]);
   handlers['four'] = nodeWithImages([other]);
   await expect(admin.call('pullImage', { body: { ...body, from: '*' } })).rejects.toThrow(
@@ -279,7 +279,7 @@ test('only administrators change containers, and node errors are returned and au
   const admin = follower.client(await leader.bearer('admin'));
   await admin.call('stopContainer', { params: { container: 'db' }, query, body: { timeoutSeconds: 3 } });
   expect(requests).toEqual([
-    { nodeId: 'one', question: { ask: 'stopContainer', container: 'db', timeoutSeconds: 3 } },
+    { nodeId: 'one', hostRequest: { ask: 'stopContainer', container: 'db', timeoutSeconds: 3 } },
   ]);
   await expect(
     admin.call('removeContainer', { params: { container: 'web.1' }, query }),
@@ -398,7 +398,7 @@ test('plans a prune and removes only objects that are still unused', async () =>
     ['image', undefined],
     ['volume', 'failed_precondition'],
   ]);
-  expect(requests.map(({ question: hostRequest }) => hostRequest)).toMatchObject([
+  expect(requests.map(({ hostRequest }) => hostRequest)).toMatchObject([
     { ask: 'removeContainer', container: 'b', force: false },
     { ask: 'images' },
     { ask: 'removeImage', image: 'job:1', force: false },

@@ -361,7 +361,7 @@ export const en = {
     uncheckedDataPath:
       'Not checked: the overlay data path of {nodes} (older version, no probe result yet, or no peer to probe it).',
     uncheckedQuorum: 'Not checked: the managers have no quorum, so this information may be outdated.',
-    well: 'No issues found.',
+    noIssues: 'No issues found.',
     since: 'Since',
     next: 'Next step',
     exit: 'Exit code',

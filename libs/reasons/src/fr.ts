@@ -373,7 +373,7 @@ export const fr: Texts = {
       'Non vérifié : le chemin de données overlay de {nodes} (version antérieure, sonde sans résultat ou sans pair).',
     uncheckedQuorum:
       'Non vérifié : les managers n’ont pas de quorum, ces informations peuvent être périmées.',
-    well: 'Aucun problème détecté.',
+    noIssues: 'Aucun problème détecté.',
     since: 'Depuis',
     next: 'Étape suivante',
     exit: 'Code de sortie',

@@ -34,7 +34,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   commitOldTermByCounting: ['raft', 207, 'anytime_committedIsKept'],
   readWithoutQuorum: ['raft', 7, 'anytime_readsAreLinearizable'],
   acceptDamage: ['raft', 6, 'anytime_damageIsRefused'],
-  forgetNewBeginning: ['raft', 63, 'eventually_oneGroup'],
+  forgetNewEpoch: ['raft', 63, 'eventually_oneGroup'],
   ignoreRemoval: ['raft', 5, 'eventually_oneGroup'],
   applyUsesClock: ['swarm', 1, 'anytime_digestsEqual'],
   startBeforeOldEnds: ['swarm', 5, 'anytime_slotRunsOne'],

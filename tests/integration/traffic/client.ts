@@ -35,7 +35,7 @@ class Tally {
     return isInputOver && this.#closingResults >= CLOSING_RESULTS;
   }
 
-  answer(): void {
+  succeed(): void {
     this.succeeded += 1;
     this.#count(1);
     this.endSilence();
@@ -70,7 +70,7 @@ async function callHttp(host: string, tally: Tally, agent: Agent | false): Promi
   while (!tally.isOver) {
     try {
       await requestWeb(host, agent, TIMEOUT_MS);
-      tally.answer();
+      tally.succeed();
     } catch (error) {
       tally.fail(`${causeOf(error)} by ${host}`);
     }
@@ -95,7 +95,7 @@ async function callTcp(host: string, tally: Tally): Promise<void> {
       }, 50);
       socket.on('data', () => {
         lastResponseMs = performance.now();
-        tally.answer();
+        tally.succeed();
         if (tally.isOver) {
           socket.end();
         }
@@ -115,7 +115,7 @@ async function callUdp(host: string, tally: Tally): Promise<void> {
   const waiting = new Set<string>();
   socket.on('message', (message) => {
     if (waiting.delete(message.toString())) {
-      tally.answer();
+      tally.succeed();
     }
   });
   socket.on('error', (error) => tally.fail(`${causeOf(error)} by ${host}`));
@@ -146,7 +146,7 @@ const modes = {
 const callers = Object.entries(modes).flatMap(([mode, call]) =>
   hosts.split(',').map((host) => {
     const tally = new Tally();
-    return { way: mode, tally, done: call(host, tally) };
+    return { mode, tally, done: call(host, tally) };
   }),
 );
 const watchdog = setInterval(() => {
@@ -161,7 +161,7 @@ await Promise.all(callers.map(({ done }) => done));
 clearInterval(watchdog);
 const totals = Object.keys(modes).map((mode) => [
   mode,
-  sumOf(callers.filter((caller) => caller.way === mode).map(({ tally }) => tally)),
+  sumOf(callers.filter((caller) => caller.mode === mode).map(({ tally }) => tally)),
 ]);
 process.stdout.write(`${JSON.stringify(Object.fromEntries(totals))}\n`);
 process.exit();

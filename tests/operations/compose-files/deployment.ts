@@ -96,7 +96,7 @@ export class Deployment {
 
   async #check(): Promise<void> {
     await this.#deploy(this.#source);
-    const { services, tasks, sights: reports } = await this.#waitForConvergence();
+    const { services, tasks, reports } = await this.#waitForConvergence();
     for (const spec of this.#stack.services) {
       const serviceTasks = tasks.filter(({ serviceName }) => serviceName === spec.name);
       serviceTasks.forEach(({ id }) => expectReport(spec, reports.get(id)!, (name) => this.#textOf(name)));
@@ -131,7 +131,7 @@ export class Deployment {
   async #waitForConvergence(): Promise<{
     services: ServiceView[];
     tasks: TaskView[];
-    sights: ReadonlyMap<string, TaskReport>;
+    reports: ReadonlyMap<string, TaskReport>;
   }> {
     const { client } = this.#cluster;
     let services: ServiceView[] = [];
@@ -157,7 +157,7 @@ export class Deployment {
       );
       throw new Error(`the stack ${this.#name} is not ready:\n${states.join('\n')}`, { cause: error });
     });
-    return { services, tasks, sights: reports };
+    return { services, tasks, reports };
   }
 
   #isConverged({ spec, tasks: { desired, running } }: ServiceView, tasks: readonly TaskView[]): boolean {

@@ -29,11 +29,9 @@ async function restart(): Promise<void> {
 
 /** Starts a build. The returned function prints its lines and completes it. */
 async function start(ref: string, frontendAttrs = {}): Promise<(...lines: string[]) => void> {
-  const { progress: board, log } = new BuildRun(
-    CONTROL.solveRequest.decode(CONTROL.solveRequest.encode({ ref })),
-  );
+  const { progress, log } = new BuildRun(CONTROL.solveRequest.decode(CONTROL.solveRequest.encode({ ref })));
   const complete = await history.begin({ ref, frontend: '', frontendAttrs, exporters: [] }, log);
-  const step = board.begin('RUN make');
+  const step = progress.begin('RUN make');
   return (...lines) => {
     lines.forEach((line) => step.log('stdout', line));
     step.end();

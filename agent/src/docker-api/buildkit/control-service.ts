@@ -55,7 +55,7 @@ export function controlMethods(
       buildkit: { package: 'skep', version: `v${versions.product}`, revision: versions.gitCommit ?? '' },
     })),
     Solve: unaryMethod(CONTROL.solveRequest, CONTROL.solveResponse, async (request, call) => ({
-      exporterResponse: await solve(context, builds, { request, call, scraps: temporaryImages }),
+      exporterResponse: await solve(context, builds, { request, call, temporaryImages }),
     })),
     Status: serverStreamingMethod(CONTROL.statusRequest, ({ ref }, call) => sendProgress(builds, ref, call)),
     ...historyMethods(builds.history),
@@ -94,9 +94,9 @@ export function controlMethods(
 async function solve(
   context: DockerApiContext,
   builds: ActiveBuilds,
-  options: { readonly request: SolveRequest; readonly call: GrpcCall; readonly scraps: Set<string> },
+  options: { readonly request: SolveRequest; readonly call: GrpcCall; readonly temporaryImages: Set<string> },
 ): Promise<Record<string, string>> {
-  const { request, call, scraps: temporaryImages } = options;
+  const { request, call, temporaryImages } = options;
   if (request.ref === '') {
     throw new GrpcError(GRPC.invalidArgument, 'the build has no ref');
   }

@@ -273,7 +273,7 @@ export class ManagerProcess {
           ? RESTART_DELAY_MIN_MS
           : backoffMs(1, { baseMs: delayMs, maxMs: RESTART_DELAY_MAX_MS });
       this.#options.log.error(
-        { pid, ranMs: Math.round(ranMs), said: await this.lastLogLine() },
+        { pid, ranMs: Math.round(ranMs), lastLogLine: await this.lastLogLine() },
         'manager exited; restarting it',
       );
       await delay(delayMs);

@@ -26,7 +26,7 @@ export class TreeSync {
   readonly #pool = new ConfinedPool<SyncJob>({
     name: 'volume stream',
     module: 'sync-worker',
-    besideUrl: import.meta.url,
+    baseUrl: import.meta.url,
     workersMax: WORKERS_MAX,
     heapMb: WORKER_HEAP_MB,
   });

@@ -162,9 +162,9 @@ printf '%s' "$request" | swarm --host unix:///run/skep/skep.sock node join-by-re
 /** Leaves the cluster. Retries, because a demoted manager learns of its new role after a few seconds. */
 export const LEAVE = `${PRELUDE}
 tries=30
-until said=$(swarm --host unix:///run/skep/skep.sock leave 2>&1); do
+until output=$(swarm --host unix:///run/skep/skep.sock leave 2>&1); do
   tries=$((tries - 1))
-  [ "$tries" -gt 0 ] || fail "$said"
+  [ "$tries" -gt 0 ] || fail "$output"
   sleep 1
 done
 `;

@@ -3,7 +3,7 @@ import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import type { ServiceSpec } from '@skep/model';
 
 import { bytesText, cpusText, durationText } from '../changes/value-text.ts';
-import { UPDATE_PRESETS, type PayloadLine, type ServiceForm } from './service-form.ts';
+import { UPDATE_PRESETS, type PayloadRow, type ServiceForm } from './service-form.ts';
 
 function updateOf(update: ServiceSpec['update']): ServiceForm['update'] {
   if (update === undefined) {
@@ -16,7 +16,7 @@ function updateOf(update: ServiceSpec['update']): ServiceForm['update'] {
 function containerForm(container: ServiceSpec['task']['container']) {
   const { healthcheck } = container;
   const isShell = healthcheck?.test?.[0] === 'CMD-SHELL';
-  const payload = (id: string, name: string, target: string): PayloadLine => ({ id, name, target });
+  const payload = (id: string, name: string, target: string): PayloadRow => ({ id, name, target });
   return {
     image: container.image,
     env: (container.env ?? []).join('\n'),

@@ -2,7 +2,7 @@ import type { ServiceSpec } from '@skep/model';
 
 import { parseDurationField, parseSizeField, splitWords } from './command-line.ts';
 
-export interface PortLine {
+export interface PortRow {
   readonly published: string;
   readonly target: string;
   readonly protocol: 'tcp' | 'udp';
@@ -11,14 +11,14 @@ export interface PortLine {
   readonly hostIp?: string | undefined;
 }
 
-export interface MountLine {
+export interface MountRow {
   readonly type: 'volume' | 'bind' | 'tmpfs';
   readonly source: string;
   readonly target: string;
   readonly readOnly: boolean;
 }
 
-export interface PayloadLine {
+export interface PayloadRow {
   readonly id: string;
   readonly name: string;
   readonly target: string;
@@ -30,7 +30,7 @@ export interface ServiceForm {
   readonly name: string;
   readonly mode: 'replicated' | 'global';
   readonly replicas: number;
-  readonly ports: readonly PortLine[];
+  readonly ports: readonly PortRow[];
   /** `NAME=value` per line, as in a .env file. */
   readonly env: string;
   readonly cpuReserved: string;
@@ -38,9 +38,9 @@ export interface ServiceForm {
   readonly cpuLimit: string;
   readonly memoryLimit: string;
   readonly networks: readonly string[];
-  readonly mounts: readonly MountLine[];
-  readonly secrets: readonly PayloadLine[];
-  readonly configs: readonly PayloadLine[];
+  readonly mounts: readonly MountRow[];
+  readonly secrets: readonly PayloadRow[];
+  readonly configs: readonly PayloadRow[];
   readonly constraints: string;
   readonly healthCommand: string;
   readonly healthInterval: string;
@@ -177,24 +177,24 @@ function isPort(text: string): boolean {
   return /^\d{1,5}$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535;
 }
 
-function parsePorts(lines: readonly PortLine[]): Parsed<PortConfigs> {
+function parsePorts(rows: readonly PortRow[]): Parsed<PortConfigs> {
   const errors: FormError[] = [];
   const ports: PortConfigs = [];
-  for (const line of lines) {
-    if (line.published.trim() === '' && line.target.trim() === '') {
+  for (const row of rows) {
+    if (row.published.trim() === '' && row.target.trim() === '') {
       continue;
     }
-    const target = line.target.trim() === '' ? line.published.trim() : line.target.trim();
-    if (!isPort(target) || (line.published.trim() !== '' && !isPort(line.published.trim()))) {
-      errors.push({ field: 'ports', code: 'port', detail: `${line.published}:${line.target}` });
+    const target = row.target.trim() === '' ? row.published.trim() : row.target.trim();
+    if (!isPort(target) || (row.published.trim() !== '' && !isPort(row.published.trim()))) {
+      errors.push({ field: 'ports', code: 'port', detail: `${row.published}:${row.target}` });
       continue;
     }
     ports.push({
-      protocol: line.protocol,
+      protocol: row.protocol,
       targetPort: Number(target),
-      ...(line.published.trim() === '' ? {} : { publishedPort: Number(line.published.trim()) }),
-      publishMode: line.mode,
-      ...(line.hostIp === undefined || line.mode !== 'host' ? {} : { hostIp: line.hostIp }),
+      ...(row.published.trim() === '' ? {} : { publishedPort: Number(row.published.trim()) }),
+      publishMode: row.mode,
+      ...(row.hostIp === undefined || row.mode !== 'host' ? {} : { hostIp: row.hostIp }),
     });
   }
   return { value: ports, errors };
@@ -273,8 +273,8 @@ function withoutUndefined<T extends object>(value: T): { [K in keyof T]: Exclude
   };
 }
 
-function payloadFile(line: PayloadLine, mode: number) {
-  return { name: line.target.trim() === '' ? line.name : line.target.trim(), uid: '0', gid: '0', mode };
+function payloadFile(row: PayloadRow, mode: number) {
+  return { name: row.target.trim() === '' ? row.name : row.target.trim(), uid: '0', gid: '0', mode };
 }
 
 function containerOf(
@@ -317,19 +317,19 @@ function containerOf(
     ...(form.secrets.length === 0
       ? {}
       : {
-          secrets: form.secrets.map((line) => ({
-            secretId: line.id,
-            secretName: line.name,
-            file: payloadFile(line, 0o444),
+          secrets: form.secrets.map((row) => ({
+            secretId: row.id,
+            secretName: row.name,
+            file: payloadFile(row, 0o444),
           })),
         }),
     ...(form.configs.length === 0
       ? {}
       : {
-          configs: form.configs.map((line) => ({
-            configId: line.id,
-            configName: line.name,
-            file: payloadFile(line, 0o444),
+          configs: form.configs.map((row) => ({
+            configId: row.id,
+            configName: row.name,
+            file: payloadFile(row, 0o444),
           })),
         }),
   };

@@ -3,7 +3,7 @@
 import { Plus, X } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
-import type { MountLine, PayloadLine, PortLine } from '../../edit/service/service-form.ts';
+import type { MountRow, PayloadRow, PortRow } from '../../edit/service/service-form.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Select, TextInput } from '../../ui/controls/field.tsx';
 
@@ -33,7 +33,7 @@ export function PortRows({
   ports,
   error,
   onChange,
-}: RowsProps<PortLine> & { readonly ports: readonly PortLine[] }) {
+}: RowsProps<PortRow> & { readonly ports: readonly PortRow[] }) {
   const t = useTranslations('deploy');
   return (
     <fieldset>
@@ -115,7 +115,7 @@ export function MountRows({
   mounts,
   error,
   onChange,
-}: RowsProps<MountLine> & { readonly mounts: readonly MountLine[] }) {
+}: RowsProps<MountRow> & { readonly mounts: readonly MountRow[] }) {
   const t = useTranslations('deploy');
   return (
     <div>
@@ -127,7 +127,7 @@ export function MountRows({
               className="w-24!"
               value={mount.type}
               onChange={(event) =>
-                onChange(replaceAt(mounts, index, { type: event.target.value as MountLine['type'] }))
+                onChange(replaceAt(mounts, index, { type: event.target.value as MountRow['type'] }))
               }
             >
               <option value="volume">volume</option>
@@ -185,10 +185,10 @@ export function MountRows({
   );
 }
 
-interface PayloadRowsProps extends RowsProps<PayloadLine> {
+interface PayloadRowsProps extends RowsProps<PayloadRow> {
   readonly label: string;
   readonly choices: readonly { readonly id: string; readonly spec: { readonly name: string } }[];
-  readonly chosen: readonly PayloadLine[];
+  readonly chosen: readonly PayloadRow[];
   /** Directory in the container for a relative target. */
   readonly prefix: string;
 }
@@ -200,22 +200,22 @@ export function PayloadRows({ label, choices, chosen, prefix, error, onChange }:
     <fieldset>
       <legend className="mb-1 font-medium">{label}</legend>
       <div className="space-y-1.5">
-        {chosen.map((line, index) => (
-          <div key={line.id} className="flex flex-wrap items-center gap-1.5">
-            <code className="min-w-32">{line.name}</code>
+        {chosen.map((row, index) => (
+          <div key={row.id} className="flex flex-wrap items-center gap-1.5">
+            <code className="min-w-32">{row.name}</code>
             <span aria-hidden="true" className="text-muted">
               → {prefix}
             </span>
             <TextInput
               mono
-              aria-label={t('payloadTargetOf', { name: line.name })}
-              placeholder={line.name}
+              aria-label={t('payloadTargetOf', { name: row.name })}
+              placeholder={row.name}
               className="w-40!"
-              value={line.target}
+              value={row.target}
               onChange={(event) => onChange(replaceAt(chosen, index, { target: event.target.value }))}
             />
             <IconButton
-              label={t('removePayload', { name: line.name })}
+              label={t('removePayload', { name: row.name })}
               onClick={() => onChange(without(chosen, index))}
             >
               <X size={14} />

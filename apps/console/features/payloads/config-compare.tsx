@@ -13,14 +13,14 @@ import { VersionSelect } from './version-select.tsx';
 import type { VersionedPayload } from './versions.ts';
 
 interface ConfigCompareProps {
-  readonly line: VersionedPayload;
+  readonly versioned: VersionedPayload;
 }
 
 /** Shows the diff between two versions of a config, initially the latest two. */
-export function ConfigCompare({ line }: ConfigCompareProps) {
+export function ConfigCompare({ versioned }: ConfigCompareProps) {
   const t = useTranslations('payloads');
-  const newest = line.payload.id;
-  const [before, setBefore] = useState(line.former[0]?.payload.id ?? newest);
+  const newest = versioned.payload.id;
+  const [before, setBefore] = useState(versioned.former[0]?.payload.id ?? newest);
   const [after, setAfter] = useState(newest);
   const query = useQuery(`${before} ${after}`, async (signal) => {
     const [one, other] = await Promise.all(
@@ -33,8 +33,8 @@ export function ConfigCompare({ line }: ConfigCompareProps) {
   return (
     <section aria-label={t('compare')} className="space-y-3">
       <div className="flex flex-wrap gap-3">
-        <VersionSelect label={t('compareFrom')} line={line} value={before} onChange={setBefore} />
-        <VersionSelect label={t('compareTo')} line={line} value={after} onChange={setAfter} />
+        <VersionSelect label={t('compareFrom')} versioned={versioned} value={before} onChange={setBefore} />
+        <VersionSelect label={t('compareTo')} versioned={versioned} value={after} onChange={setAfter} />
       </div>
       {query.isLoading ? <Loading rows={3} /> : null}
       {pair === undefined ? null : <Difference {...pair} />}

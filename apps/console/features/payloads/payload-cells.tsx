@@ -27,8 +27,8 @@ export function usePayloadColumns(
         header: t('usedBy'),
         width: '360px',
         hideBelow: 'md',
-        cell: (line) => <UsersCell users={allUsers(line)} />,
-        sort: (line) => allUsers(line).length,
+        cell: (versioned) => <UsersCell users={allUsers(versioned)} />,
+        sort: (versioned) => allUsers(versioned).length,
       },
       {
         key: 'versions',
@@ -83,21 +83,21 @@ function PayloadName({ kind, payload, onRead }: PayloadNameProps) {
 }
 
 interface PayloadCardProps extends Omit<PayloadNameProps, 'payload'> {
-  readonly line: VersionedPayload;
+  readonly versioned: VersionedPayload;
   readonly children: ReactNode;
 }
 
 /** Card that replaces the table row on a phone. */
-export function PayloadCard({ kind, line, onRead, children }: PayloadCardProps) {
+export function PayloadCard({ kind, versioned, onRead, children }: PayloadCardProps) {
   const t = useTranslations('payloads');
-  const { payload } = line;
+  const { payload } = versioned;
   return (
     <div className="space-y-0.5">
       <p className="text-base break-all">
         <PayloadName kind={kind} payload={payload} onRead={onRead} />
       </p>
       <p className="flex justify-between text-xs text-muted">
-        {t('usedCount', { count: allUsers(line).length })}
+        {t('usedCount', { count: allUsers(versioned).length })}
         <RelTime atMs={payload.createdAtMs} />
       </p>
       <div className="flex flex-wrap gap-2 pt-1">{children}</div>

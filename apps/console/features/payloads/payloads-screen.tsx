@@ -33,9 +33,9 @@ const CreatePayload = lazyDialog(async () => (await import('./create-payload.tsx
 const RotateDialog = lazyDialog(async () => (await import('./rotate-dialog.tsx')).RotateDialog);
 const VersionsDialog = lazyDialog(async () => (await import('./versions-dialog.tsx')).VersionsDialog);
 
-function fieldsOf(line: VersionedPayload): FilterFields {
-  const { name, labels } = line.payload.spec;
-  return { name, stack: stackOf(labels), service: allUsers(line).map((service) => service.spec.name) };
+function fieldsOf(versioned: VersionedPayload): FilterFields {
+  const { name, labels } = versioned.payload.spec;
+  return { name, stack: stackOf(labels), service: allUsers(versioned).map((service) => service.spec.name) };
 }
 
 /** Page that lists secrets, which are write-only, or configs. */
@@ -66,7 +66,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
   if (found !== undefined && found !== last) {
     setLast(found);
   }
-  const line = opened === undefined ? undefined : (found ?? last);
+  const versioned = opened === undefined ? undefined : (found ?? last);
   const columns = usePayloadColumns(kind, setReading);
   const removal = useConfirmation((target: Payload) => ({
     title: t('removeTitle', { name: target.spec.name }),
@@ -148,7 +148,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
               v: ({ payload }) => setOpened({ dialog: 'versions', id: payload.id }),
             }}
             card={(each) => (
-              <PayloadCard kind={kind} line={each} onRead={setReading}>
+              <PayloadCard kind={kind} versioned={each} onRead={setReading}>
                 <Button
                   blocked={blocked}
                   onClick={() => setOpened({ dialog: 'rotate', id: each.payload.id })}
@@ -166,11 +166,11 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
       </div>
       {isCreating ? <CreatePayload kind={kind} onClose={() => setCreating(false)} /> : null}
       {reading === undefined ? null : <ConfigDialog config={reading} onClose={() => setReading(undefined)} />}
-      {line === undefined || opened?.dialog !== 'rotate' ? null : (
-        <RotateDialog kind={kind} line={line} onClose={() => setOpened(undefined)} />
+      {versioned === undefined || opened?.dialog !== 'rotate' ? null : (
+        <RotateDialog kind={kind} versioned={versioned} onClose={() => setOpened(undefined)} />
       )}
-      {line === undefined || opened?.dialog !== 'versions' ? null : (
-        <VersionsDialog kind={kind} line={line} onClose={() => setOpened(undefined)} />
+      {versioned === undefined || opened?.dialog !== 'versions' ? null : (
+        <VersionsDialog kind={kind} versioned={versioned} onClose={() => setOpened(undefined)} />
       )}
       {removal.dialog}
     </Page>

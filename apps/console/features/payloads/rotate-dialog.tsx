@@ -21,20 +21,20 @@ import { allUsers, planRotation, type PayloadKind, type VersionedPayload } from 
 
 interface RotateDialogProps {
   readonly kind: PayloadKind;
-  readonly line: VersionedPayload;
+  readonly versioned: VersionedPayload;
   readonly onClose: () => void;
 }
 
 /** Dialog that rotates a secret or config and then shows the service updates. A config starts with its current text. */
 export function RotateDialog(props: RotateDialogProps) {
-  const { kind, line, onClose } = props;
+  const { kind, versioned, onClose } = props;
   const t = useTranslations('payloads');
-  const { data, error } = useQuery(kind === 'config' ? line.payload.id : undefined, (signal) =>
-    call('getConfig', { params: { config: line.payload.id }, signal }),
+  const { data, error } = useQuery(kind === 'config' ? versioned.payload.id : undefined, (signal) =>
+    call('getConfig', { params: { config: versioned.payload.id }, signal }),
   );
   if (kind === 'config' && data === undefined && error === undefined) {
     return (
-      <Dialog onClose={onClose} title={t('rotateTitle', { name: line.payload.spec.name })}>
+      <Dialog onClose={onClose} title={t('rotateTitle', { name: versioned.payload.spec.name })}>
         <Loading rows={4} />
       </Dialog>
     );
@@ -49,11 +49,11 @@ interface RotateFormProps extends RotateDialogProps {
   readonly error: unknown;
 }
 
-function RotateForm({ kind, line, onClose, currentData, error }: RotateFormProps) {
+function RotateForm({ kind, versioned, onClose, currentData, error }: RotateFormProps) {
   const t = useTranslations('payloads');
-  const { name, labels } = line.payload.spec;
+  const { name, labels } = versioned.payload.spec;
   // Snapshot, because the entry's users change with the first update.
-  const [users] = useState(() => allUsers(line));
+  const [users] = useState(() => allUsers(versioned));
   const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set());
   const [newestId, setNewestId] = useState<string>();
   const text = currentData === undefined ? undefined : textOfBase64(currentData);
@@ -67,8 +67,8 @@ function RotateForm({ kind, line, onClose, currentData, error }: RotateFormProps
     const body = { data: toBase64(value.bytes) };
     const { item } =
       kind === 'secret'
-        ? await syncedCall('rotateSecret', { params: { secret: line.payload.id }, body })
-        : await syncedCall('rotateConfig', { params: { config: line.payload.id }, body });
+        ? await syncedCall('rotateSecret', { params: { secret: versioned.payload.id }, body })
+        : await syncedCall('rotateConfig', { params: { config: versioned.payload.id }, body });
     value.setText(initial);
     value.setFile(undefined);
     setNewestId(item.id);

@@ -20,10 +20,10 @@ const TYPED = '';
 type Inputs = readonly unknown[];
 
 /** Form that checks whether a secret equals an entered value or another version, without revealing it. */
-export function SecretCompare({ line }: { readonly line: VersionedPayload }) {
+export function SecretCompare({ versioned }: { readonly versioned: VersionedPayload }) {
   const t = useTranslations('payloads');
   const blocked = useBlocked('secret.write');
-  const [secret, setSecret] = useState(line.payload.id);
+  const [secret, setSecret] = useState(versioned.payload.id);
   const [other, setOther] = useState(TYPED);
   const [result, setResult] = useState<{ readonly to: Inputs; readonly isEqual: boolean }>();
   const value = usePayloadValue('secret');
@@ -51,10 +51,10 @@ export function SecretCompare({ line }: { readonly line: VersionedPayload }) {
       }}
     >
       <div className="flex flex-wrap gap-3">
-        <VersionSelect label={t('compareFrom')} line={line} value={secret} onChange={setSecret} />
+        <VersionSelect label={t('compareFrom')} versioned={versioned} value={secret} onChange={setSecret} />
         <VersionSelect
           label={t('compareTo')}
-          line={line}
+          versioned={versioned}
           value={other}
           onChange={setOther}
           extraOptions={<option value={TYPED}>{t('compareTyped')}</option>}

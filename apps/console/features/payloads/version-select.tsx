@@ -7,7 +7,7 @@ import type { VersionedPayload } from './versions.ts';
 
 interface VersionSelectProps {
   readonly label: string;
-  readonly line: VersionedPayload;
+  readonly versioned: VersionedPayload;
   /** A version id, or the value of an extra option. */
   readonly value: string;
   readonly onChange: (value: string) => void;
@@ -16,7 +16,7 @@ interface VersionSelectProps {
 }
 
 /** Selects a version of a secret or config, newest first. */
-export function VersionSelect({ label, line, value, onChange, extraOptions }: VersionSelectProps) {
+export function VersionSelect({ label, versioned, value, onChange, extraOptions }: VersionSelectProps) {
   return (
     <Field label={label} className="min-w-40 flex-1">
       {(control) => (
@@ -28,7 +28,7 @@ export function VersionSelect({ label, line, value, onChange, extraOptions }: Ve
           }}
         >
           {extraOptions}
-          {[line, ...line.former].map(({ payload }) => (
+          {[versioned, ...versioned.former].map(({ payload }) => (
             <option key={payload.id} value={payload.id}>
               {payload.spec.name}
             </option>

@@ -20,12 +20,12 @@ const NONE: readonly string[] = [];
 
 interface VersionsDialogProps {
   readonly kind: PayloadKind;
-  readonly line: VersionedPayload;
+  readonly versioned: VersionedPayload;
   readonly onClose: () => void;
 }
 
 /** Dialog that lists all versions with their services, and removes unused ones. */
-export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
+export function VersionsDialog({ kind, versioned, onClose }: VersionsDialogProps) {
   const t = useTranslations('payloads');
   const c = useTranslations('common');
   const syncedCall = useSyncedCall();
@@ -33,8 +33,8 @@ export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
   const write = useBlocked('service.write');
   const [moving, setMoving] = useState<readonly string[]>();
   const [isComparing, setComparing] = useState(false);
-  const rotation = useRotation({ kind, newestId: line.payload.id, services: moving ?? NONE });
-  const outdated = [...new Set(line.former.flatMap(({ users }) => users.map(({ id }) => id)))];
+  const rotation = useRotation({ kind, newestId: versioned.payload.id, services: moving ?? NONE });
+  const outdated = [...new Set(versioned.former.flatMap(({ users }) => users.map(({ id }) => id)))];
   const removal = useMutation(async (id: string) => {
     await (kind === 'secret'
       ? syncedCall('removeSecret', { params: { secret: id } })
@@ -44,14 +44,14 @@ export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
     <Dialog
       onClose={onClose}
       width="wide"
-      title={t('versionsTitle', { name: line.payload.spec.name })}
+      title={t('versionsTitle', { name: versioned.payload.spec.name })}
       description={t('versionsText')}
       isModal={rotation.isInProgress}
       footer={<CloseRotation rotation={rotation} onClose={onClose} />}
     >
       <div className="space-y-4">
         <ul className="divide-y divide-line/60 border-y border-line">
-          {[line, ...line.former].map(({ payload, users }, at) => (
+          {[versioned, ...versioned.former].map(({ payload, users }, at) => (
             <li key={payload.id} className="flex flex-wrap items-center gap-x-4 gap-y-1 py-2">
               <code className="font-semibold">{payload.spec.name}</code>
               <span className="text-xs text-muted">
@@ -95,9 +95,9 @@ export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
             {t('updateAll', { count: outdated.length })}
           </Button>
         )}
-        {isComparing && kind === 'config' ? <ConfigCompare line={line} /> : null}
-        {isComparing && kind === 'secret' ? <SecretCompare line={line} /> : null}
-        {isComparing || (kind === 'config' && line.former.length === 0) ? null : (
+        {isComparing && kind === 'config' ? <ConfigCompare versioned={versioned} /> : null}
+        {isComparing && kind === 'secret' ? <SecretCompare versioned={versioned} /> : null}
+        {isComparing || (kind === 'config' && versioned.former.length === 0) ? null : (
           <Button
             onClick={() => {
               setComparing(true);

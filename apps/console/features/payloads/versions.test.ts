@@ -27,13 +27,13 @@ const service = (name: string, secretId: string, state?: string) =>
 test('groups former versions under the newest, each with its services', () => {
   const payloads = [secret('pw.1', 1, 'pw'), secret('pw', 3), secret('pw.2', 2, 'pw'), secret('x.1', 1, 'x')];
   const services = [service('web', 'pw'), service('api', 'pw.1')];
-  const lines = groupVersions('secret', payloads, services);
-  expect(lines.map(({ payload }) => payload.id)).toEqual(['pw', 'x.1']);
-  expect(lines[0]?.former.map(({ payload, users }) => [payload.id, users.length])).toEqual([
+  const groups = groupVersions('secret', payloads, services);
+  expect(groups.map(({ payload }) => payload.id)).toEqual(['pw', 'x.1']);
+  expect(groups[0]?.former.map(({ payload, users }) => [payload.id, users.length])).toEqual([
     ['pw.2', 0],
     ['pw.1', 1],
   ]);
-  expect(lines[0] === undefined ? [] : allUsers(lines[0]).map(({ id }) => id)).toEqual(['api', 'web']);
+  expect(groups[0] === undefined ? [] : allUsers(groups[0]).map(({ id }) => id)).toEqual(['api', 'web']);
 });
 
 test.each([

@@ -113,18 +113,18 @@ export function RegistriesScreen() {
           rows={items}
           rowKey={({ login }) => login.id}
           actions={rowActions}
-          card={(line) => (
+          card={(item) => (
             <div className="flex items-center gap-2">
               <div className="min-w-0 flex-1">
-                <p className="mono font-medium break-all">{formatScope(line.login)}</p>
+                <p className="mono font-medium break-all">{formatScope(item.login)}</p>
                 <p className="text-xs text-muted">
-                  <Account login={line.login} />
+                  <Account login={item.login} />
                 </p>
                 <p className="text-xs text-muted">
-                  <Users line={line} />
+                  <Users item={item} />
                 </p>
               </div>
-              {rowActions(line)}
+              {rowActions(item)}
             </div>
           )}
         />
@@ -160,7 +160,7 @@ function Account({ login }: { readonly login: RegistryLoginView }) {
   return login.username ?? <span className="text-muted">{t('token')}</span>;
 }
 
-function Users({ line: { login, service } }: { readonly line: CredentialsItem }) {
+function Users({ item: { login, service } }: { readonly item: CredentialsItem }) {
   const t = useTranslations('registries');
   if (login.serviceId === undefined) {
     return t('allServices');
@@ -200,7 +200,7 @@ function useColumns(): readonly Column<CredentialsItem>[] {
         key: 'users',
         header: t('users'),
         width: '200px',
-        cell: (line) => <Users line={line} />,
+        cell: (item) => <Users item={item} />,
         sort: ({ service }) => service?.spec.name ?? '',
       },
       {

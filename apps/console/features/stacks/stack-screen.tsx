@@ -38,9 +38,9 @@ export function StackScreen() {
   const search = useSearchParams();
   const name = search.get('name') ?? '';
   const isLoaded = useIsLoaded();
-  const line = useStacks().find((each) => each.name === name);
+  const summary = useStacks().find((each) => each.name === name);
   const crumbs = [{ label: t('title'), href: routes.stacks() }];
-  if (!isLoaded || line === undefined) {
+  if (!isLoaded || summary === undefined) {
     return (
       <AbsentPage
         title={name}
@@ -51,20 +51,20 @@ export function StackScreen() {
       />
     );
   }
-  return <StackPage line={line} tab={TABS.find((key) => key === search.get('tab')) ?? 'services'} />;
+  return <StackPage summary={summary} tab={TABS.find((key) => key === search.get('tab')) ?? 'services'} />;
 }
 
-function StackPage({ line, tab }: { readonly line: StackSummary; readonly tab: TabKey }) {
+function StackPage({ summary, tab }: { readonly summary: StackSummary; readonly tab: TabKey }) {
   const t = useTranslations('stacks');
   const c = useTranslations('common');
   const shell = useTranslations('shell');
   const router = useRouter();
   const syncedCall = useSyncedCall();
   const blocked = useBlocked('stack.write');
-  const { name, stack } = line;
+  const { name, stack } = summary;
   const removal = useConfirmation(() => ({
     title: t('removeTitle', { name }),
-    text: t('removeText', { count: line.services.length }),
+    text: t('removeText', { count: summary.services.length }),
     typeName: name,
     command: `swarm stack rm ${name}`,
     act: async () => {
@@ -78,7 +78,7 @@ function StackPage({ line, tab }: { readonly line: StackSummary; readonly tab: T
       crumbs={[{ label: t('title'), href: routes.stacks() }]}
       aside={
         <span className="flex flex-wrap items-center gap-4">
-          <StateBadge state={line.state} />
+          <StateBadge state={summary.state} />
           {stack === undefined ? null : (
             <span className="text-muted">
               <code className="text-text">#{stack.revision}</code> <RelTime atMs={stack.updatedAtMs} />{' '}
@@ -113,15 +113,15 @@ function StackPage({ line, tab }: { readonly line: StackSummary; readonly tab: T
             key,
             label: t(`tabs.${key}`),
             href: routes.stack(key === 'services' ? { name } : { name, tab: key }),
-            ...(key === 'services' ? { count: line.services.length } : {}),
+            ...(key === 'services' ? { count: summary.services.length } : {}),
           }))}
         />
       }
     >
       <Suspense fallback={<Loading />}>
-        {tab === 'services' ? <Services line={line} /> : null}
+        {tab === 'services' ? <Services summary={summary} /> : null}
         {tab === 'source' ? (
-          <StackSource key={name} name={name} revision={stack?.revision} services={line.services} />
+          <StackSource key={name} name={name} revision={stack?.revision} services={summary.services} />
         ) : null}
         {tab === 'revisions' ? <StackRevisions key={name} name={name} current={stack?.revision} /> : null}
         {tab === 'git' ? <StackGit key={name} name={name} stack={stack} /> : null}
@@ -131,16 +131,16 @@ function StackPage({ line, tab }: { readonly line: StackSummary; readonly tab: T
   );
 }
 
-function Services({ line }: { readonly line: StackSummary }) {
+function Services({ summary }: { readonly summary: StackSummary }) {
   const t = useTranslations('stacks');
-  const networks = useRows('networks').filter((network) => stackOf(network.spec.labels) === line.name);
+  const networks = useRows('networks').filter((network) => stackOf(network.spec.labels) === summary.name);
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
       <ul className="divide-y divide-line/60 rounded-md border border-line bg-surface">
-        {line.services.map((each) => (
-          <ServiceLine key={each.service.id} each={each} prefix={`${line.name}_`} />
+        {summary.services.map((each) => (
+          <ServiceLine key={each.service.id} each={each} prefix={`${summary.name}_`} />
         ))}
-        {line.services.length === 0 ? <li className="px-4 py-6 text-muted">{t('noServices')}</li> : null}
+        {summary.services.length === 0 ? <li className="px-4 py-6 text-muted">{t('noServices')}</li> : null}
       </ul>
       {networks.length === 0 ? null : (
         <Panel title={t('networks')}>

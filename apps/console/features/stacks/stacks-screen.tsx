@@ -50,11 +50,11 @@ function summaryOf(
   if (last !== undefined && isSame) {
     return last;
   }
-  const line = { name, stack, services, state: stackState(services.map(({ summary }) => summary.state)) };
+  const row = { name, stack, services, state: stackState(services.map(({ summary }) => summary.state)) };
   if (key !== undefined) {
-    cache.set(key, line);
+    cache.set(key, row);
   }
-  return line;
+  return row;
 }
 
 /** Returns all stacks sorted by name, including those that exist only as service labels. */
@@ -69,8 +69,8 @@ export function useStacks(): readonly StackSummary[] {
   }, [stacks, services]);
 }
 
-function barOf(line: StackSummary) {
-  return line.services.flatMap(({ summary }) => summary.bar);
+function barOf(row: StackSummary) {
+  return row.services.flatMap(({ summary }) => summary.bar);
 }
 
 const FACETS = ['state'];
@@ -123,18 +123,18 @@ export function StacksScreen() {
           label={t('title')}
           columns={columns}
           rows={list.shown}
-          rowKey={(line) => line.name}
-          rowHref={(line) => routes.stack({ name: line.name })}
-          keys={{ e: (line) => router.push(routes.newStack({ from: line.name })) }}
-          card={(line) => (
+          rowKey={(row) => row.name}
+          rowHref={(row) => routes.stack({ name: row.name })}
+          keys={{ e: (row) => router.push(routes.newStack({ from: row.name })) }}
+          card={(row) => (
             <div className="space-y-1">
               <div className="flex items-baseline justify-between gap-3">
-                <EntityLink href={routes.stack({ name: line.name })} className="truncate py-1 text-base">
-                  {line.name}
+                <EntityLink href={routes.stack({ name: row.name })} className="truncate py-1 text-base">
+                  {row.name}
                 </EntityLink>
-                <StateBadge state={line.state} />
+                <StateBadge state={row.state} />
               </div>
-              <p className="text-xs text-muted">{t('services', { count: line.services.length })}</p>
+              <p className="text-xs text-muted">{t('services', { count: row.services.length })}</p>
             </div>
           )}
         />
@@ -152,34 +152,34 @@ function useColumns(): readonly Column<StackSummary>[] {
         key: 'state',
         header: t('state'),
         width: '168px',
-        cell: (line) => <StateBadge state={line.state} />,
-        sort: (line) => line.state.family,
+        cell: (row) => <StateBadge state={row.state} />,
+        sort: (row) => row.state.family,
       },
       {
         key: 'name',
         header: t('name'),
-        cell: (line) => <EntityLink href={routes.stack({ name: line.name })}>{line.name}</EntityLink>,
-        sort: (line) => line.name,
+        cell: (row) => <EntityLink href={routes.stack({ name: row.name })}>{row.name}</EntityLink>,
+        sort: (row) => row.name,
       },
       {
         key: 'services',
         header: t('servicesHead'),
         width: '100px',
         align: 'end',
-        cell: (line) => line.services.length,
-        sort: (line) => line.services.length,
+        cell: (row) => row.services.length,
+        sort: (row) => row.services.length,
       },
       {
         key: 'tasks',
         header: t('tasks'),
         width: '240px',
-        cell: (line) => {
-          const healthy = line.services.reduce((sum, { summary }) => sum + summary.healthy, 0);
-          const desired = line.services.reduce((sum, { summary }) => sum + summary.desired, 0);
+        cell: (row) => {
+          const healthy = row.services.reduce((sum, { summary }) => sum + summary.healthy, 0);
+          const desired = row.services.reduce((sum, { summary }) => sum + summary.desired, 0);
           return (
             <span className="flex items-center gap-2">
               <SlotBar
-                slots={barOf(line)}
+                slots={barOf(row)}
                 label={s('tasksOf', { healthy, desired })}
                 className="w-40 shrink-0"
               />
@@ -195,27 +195,27 @@ function useColumns(): readonly Column<StackSummary>[] {
         key: 'revision',
         header: t('revision'),
         width: '110px',
-        cell: (line) =>
-          line.stack === undefined ? (
+        cell: (row) =>
+          row.stack === undefined ? (
             <span className="text-muted">{t('noRevision')}</span>
           ) : (
-            <code>#{line.stack.revision}</code>
+            <code>#{row.stack.revision}</code>
           ),
-        sort: (line) => line.stack?.revision ?? 0,
+        sort: (row) => row.stack?.revision ?? 0,
       },
       {
         key: 'deployed',
         header: t('deployed'),
         width: '220px',
         hideBelow: 'md',
-        cell: (line) =>
-          line.stack === undefined ? null : (
+        cell: (row) =>
+          row.stack === undefined ? null : (
             <span className="text-muted">
-              <RelTime atMs={line.stack.updatedAtMs} />{' '}
-              {t('by', { name: principalName(line.stack.deployedBy) })}
+              <RelTime atMs={row.stack.updatedAtMs} />{' '}
+              {t('by', { name: principalName(row.stack.deployedBy) })}
             </span>
           ),
-        sort: (line) => line.stack?.updatedAtMs ?? 0,
+        sort: (row) => row.stack?.updatedAtMs ?? 0,
       },
     ],
     [t, s],

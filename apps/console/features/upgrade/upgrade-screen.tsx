@@ -23,7 +23,7 @@ import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { RoleName } from '../nodes/node-actions.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { UpgradeProgress } from './upgrade-progress.tsx';
-import { isUpgradeActive, nodeLines, versionsOf, type NodeLine } from './upgrade-state.ts';
+import { isUpgradeActive, nodeUpgradeRows, versionsOf, type NodeUpgradeRow } from './upgrade-state.ts';
 
 const UpgradeDialog = lazyDialog(async () => (await import('./upgrade-dialog.tsx')).UpgradeDialog);
 
@@ -40,7 +40,7 @@ export function UpgradeScreen() {
     await call('resumeUpgrade');
     reload();
   });
-  const lines = useMemo(() => nodeLines(nodes, upgrade), [nodes, upgrade]);
+  const rows = useMemo(() => nodeUpgradeRows(nodes, upgrade), [nodes, upgrade]);
   const columns = useColumns(isUpgradeActive(upgrade));
   const cancellation = useConfirmation(() => ({
     title: t('cancel'),
@@ -106,14 +106,14 @@ export function UpgradeScreen() {
         <DataTable
           label={t('nodes')}
           columns={columns}
-          rows={lines}
+          rows={rows}
           rowKey={({ id }) => id}
-          note={(line) =>
-            line.reason === undefined ? null : (
-              <span className="block truncate text-muted">└ {line.reason}</span>
+          note={(row) =>
+            row.reason === undefined ? null : (
+              <span className="block truncate text-muted">└ {row.reason}</span>
             )
           }
-          card={(line) => <NodeCard line={line} />}
+          card={(row) => <NodeCard row={row} />}
         />
       </div>
       {isStarting ? (
@@ -161,7 +161,7 @@ function Versions({ upgrade }: { readonly upgrade: UpgradeView | undefined }) {
   );
 }
 
-function VersionCell({ line: { version, targetVersion } }: { readonly line: NodeLine }) {
+function VersionCell({ row: { version, targetVersion } }: { readonly row: NodeUpgradeRow }) {
   return (
     <code>
       <span className={targetVersion === undefined ? undefined : 'text-muted'}>{version}</span>
@@ -170,7 +170,7 @@ function VersionCell({ line: { version, targetVersion } }: { readonly line: Node
   );
 }
 
-function NodeTitle({ line: { node, name, id } }: { readonly line: NodeLine }) {
+function NodeTitle({ row: { node, name, id } }: { readonly row: NodeUpgradeRow }) {
   return node === undefined ? (
     <span className="font-medium">{name}</span>
   ) : (
@@ -178,23 +178,23 @@ function NodeTitle({ line: { node, name, id } }: { readonly line: NodeLine }) {
   );
 }
 
-function NodeCard({ line }: { readonly line: NodeLine }) {
+function NodeCard({ row }: { readonly row: NodeUpgradeRow }) {
   return (
     <div className="space-y-0.5">
       <p className="flex items-baseline justify-between gap-3">
-        <NodeTitle line={line} />
-        <StateBadge state={line.state} />
+        <NodeTitle row={row} />
+        <StateBadge state={row.state} />
       </p>
       <p className="flex items-baseline justify-between gap-3 text-xs text-muted">
-        {line.node === undefined ? <span /> : <RoleName node={line.node} />}
-        <VersionCell line={line} />
+        {row.node === undefined ? <span /> : <RoleName node={row.node} />}
+        <VersionCell row={row} />
       </p>
-      {line.reason === undefined ? null : <p className="text-xs break-words">{line.reason}</p>}
+      {row.reason === undefined ? null : <p className="text-xs break-words">{row.reason}</p>}
     </div>
   );
 }
 
-function useColumns(isUpgrading: boolean): readonly Column<NodeLine>[] {
+function useColumns(isUpgrading: boolean): readonly Column<NodeUpgradeRow>[] {
   const t = useTranslations('upgrade');
   return useMemo(
     () => [
@@ -207,7 +207,7 @@ function useColumns(isUpgrading: boolean): readonly Column<NodeLine>[] {
       {
         key: 'name',
         header: t('node'),
-        cell: (line) => <NodeTitle line={line} />,
+        cell: (row) => <NodeTitle row={row} />,
         sort: ({ name }) => name,
       },
       {
@@ -220,7 +220,7 @@ function useColumns(isUpgrading: boolean): readonly Column<NodeLine>[] {
         key: 'version',
         header: t('version'),
         width: '260px',
-        cell: (line) => <VersionCell line={line} />,
+        cell: (row) => <VersionCell row={row} />,
         sort: ({ version }) => version,
       },
       {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { UpgradeView } from '@skep/contract';
 
 import type { NodeRow } from '../../live/rows.ts';
-import { nodeLines, versionsOf } from './upgrade-state.ts';
+import { nodeUpgradeRows, versionsOf } from './upgrade-state.ts';
 
 const node = (id: string, version: string) =>
   ({
@@ -33,7 +33,7 @@ test("lists the upgrade's nodes in order with their steps, then the skipped node
     skipped: [{ nodeId: 'a', name: 'a', reason: 'it is down' }],
   });
   expect(
-    nodeLines(nodes, running).map(({ id, version, targetVersion, state, reason }) => [
+    nodeUpgradeRows(nodes, running).map(({ id, version, targetVersion, state, reason }) => [
       id,
       version,
       targetVersion,
@@ -49,7 +49,7 @@ test("lists the upgrade's nodes in order with their steps, then the skipped node
 
 test('a finished upgrade does not affect the node states', () => {
   const over = upgrade({ state: 'cancelled', nodes: [step('c', {})] as never });
-  expect(nodeLines(nodes, over).map(({ id, state }) => [id, state.family])).toEqual([
+  expect(nodeUpgradeRows(nodes, over).map(({ id, state }) => [id, state.family])).toEqual([
     ['a', 'ok'],
     ['b', 'ok'],
     ['c', 'ok'],

@@ -33,7 +33,7 @@ export function isUpgradeActive(upgrade: UpgradeView | undefined): upgrade is Up
   return upgrade?.state === 'running' || upgrade?.state === 'paused';
 }
 
-export interface NodeLine {
+export interface NodeUpgradeRow {
   readonly id: string;
   readonly name: string;
   readonly node: NodeRow | undefined;
@@ -51,10 +51,13 @@ function versionOf(node: NodeRow | undefined): string {
 }
 
 /** Returns every node with its version. Nodes of an active upgrade come first, in upgrade order, with their steps. */
-export function nodeLines(nodes: readonly NodeRow[], upgrade: UpgradeView | undefined): readonly NodeLine[] {
+export function nodeUpgradeRows(
+  nodes: readonly NodeRow[],
+  upgrade: UpgradeView | undefined,
+): readonly NodeUpgradeRow[] {
   const active = isUpgradeActive(upgrade) ? upgrade : undefined;
   const byId = new Map(nodes.map((node) => [node.id, node]));
-  const busy = (active?.nodes ?? []).map((each): NodeLine => {
+  const busy = (active?.nodes ?? []).map((each): NodeUpgradeRow => {
     const node = byId.get(each.nodeId);
     const version = versionOf(node) || each.version;
     return {
@@ -72,7 +75,7 @@ export function nodeLines(nodes: readonly NodeRow[], upgrade: UpgradeView | unde
   const skipped = new Map((active?.skipped ?? []).map((each) => [each.nodeId, each.reason]));
   const others = nodes
     .filter(({ id }) => !isBusy.has(id))
-    .map((node): NodeLine => ({
+    .map((node): NodeUpgradeRow => ({
       id: node.id,
       name: nodeName(node),
       node,

@@ -63,7 +63,7 @@ export class TreeBuilder {
     const mark = this.#markOf(node);
     const common = { place: this.#locate(node), ...(mark === undefined ? {} : { mark }) };
     if (isMap(node)) {
-      const { entries, pieces: nodeCount } = this.#entries(node);
+      const { entries, nodeCount } = this.#entries(node);
       return { tree: { kind: 'map', entries, ...common }, nodeCount };
     }
     if (isSeq(node)) {
@@ -76,7 +76,7 @@ export class TreeBuilder {
     return leaf({ ...this.#scalar(isScalar(node) ? node : undefined, node), ...common });
   }
 
-  #entries(map: YAMLMap): { entries: Map<string, Entry>; pieces: number } {
+  #entries(map: YAMLMap): { entries: Map<string, Entry>; nodeCount: number } {
     const entries = new Map<string, Entry>();
     const merged: Built[] = [];
     const built: Built[] = [];
@@ -105,7 +105,7 @@ export class TreeBuilder {
         }
       }
     }
-    return { entries, pieces: sizeOf(built) };
+    return { entries, nodeCount: sizeOf(built) };
   }
 
   #scalar(scalar: Scalar | undefined, node: unknown): ScalarTree {

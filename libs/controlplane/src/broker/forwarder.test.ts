@@ -13,7 +13,7 @@ const LOST = new SwarmError('unavailable', 'the leader changed', { details: { is
  */
 function newForwarder(): {
   readonly forwarder: Forwarder;
-  readonly fates: RequestOutcomes;
+  readonly outcomes: RequestOutcomes;
   readonly sent: ForwardedRequest[];
   readonly waits: Map<number, () => void>;
 } {
@@ -35,7 +35,7 @@ function newForwarder(): {
     },
   };
   const forwarder = new Forwarder({ link, outcomes, term: () => 4, newId: () => 'made-up' }, timers);
-  return { forwarder, fates: outcomes, sent, waits };
+  return { forwarder, outcomes, sent, waits };
 }
 
 const REQUEST: ForwardedRequest = { method: 'POST', path: '/api/v1/configs', headers: { a: 'b' } };
@@ -44,7 +44,7 @@ const REQUEST: ForwardedRequest = { method: 'POST', path: '/api/v1/configs', hea
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 test('generates a request ID if the caller has none, and sends it to the leader', async () => {
-  const { forwarder, fates: outcomes, sent, waits } = newForwarder();
+  const { forwarder, outcomes, sent, waits } = newForwarder();
   const outcome = expect(forwarder.forward(REQUEST)).rejects.toMatchObject({
     message:
       'lost the connection to the leader before it responded; the change was applied at least in part, so check the current state before retrying',
@@ -59,7 +59,7 @@ test('generates a request ID if the caller has none, and sends it to the leader'
 });
 
 test("preserves the caller's request ID", async () => {
-  const { forwarder, fates: outcomes, sent } = newForwarder();
+  const { forwarder, outcomes, sent } = newForwarder();
   const outcome = expect(
     forwarder.forward({ ...REQUEST, headers: { 'x-request-id': 'r1' } }),
   ).rejects.toMatchObject({ details: { isSent: false } });

@@ -36,11 +36,11 @@ export class HostClient {
    */
   async request<Q extends HostRequest>(
     nodeId: string,
-    question: Q,
+    request: Q,
     timeoutMs: number,
   ): Promise<HostResponse<Q['ask']>> {
     const abort = new AbortController();
-    const response = this.read(nodeId, { kind: 'host', question }).then((stream) =>
+    const response = this.read(nodeId, { kind: 'host', question: request }).then((stream) =>
       readResponse(addAbortSignal(abort.signal, stream)),
     );
     if (!(await resolvesWithin(response, timeoutMs))) {
@@ -50,7 +50,7 @@ export class HostClient {
         `no response within ${String(Math.round(timeoutMs / 1000))} seconds`,
       );
     }
-    return parseResponse(question, await response);
+    return parseResponse(request, await response);
   }
 
   /** Reads from a node with backpressure. Destroying the stream cancels the operation on the node. */
@@ -111,8 +111,8 @@ async function readResponse(stream: AsyncIterable<Buffer>): Promise<string> {
   return Buffer.concat(chunks).toString();
 }
 
-function parseResponse<Q extends HostRequest>(question: Q, text: string): HostResponse<Q['ask']> {
-  const parsed = HOST_RESPONSES[question.ask].safeParse(tryParseJson(text));
+function parseResponse<Q extends HostRequest>(request: Q, text: string): HostResponse<Q['ask']> {
+  const parsed = HOST_RESPONSES[request.ask].safeParse(tryParseJson(text));
   if (!parsed.success) {
     throw new SwarmError('data_loss', `invalid response from the node: ${parsed.error.message}`);
   }

@@ -53,7 +53,7 @@ export class ImageService {
   /** @throws SwarmError `permission_denied`, `not_found`, `failed_precondition` for an ambiguous name. */
   find(request: RpcRequest<'findImage'>, context: RpcContext): RpcResponse<'findImage'> {
     return this.#viewAs(context.nodeId, (tx, node) =>
-      this.#find(tx, { line: this.#connectionOf(context), node }, request),
+      this.#find(tx, { connection: this.#connectionOf(context), node }, request),
     );
   }
 
@@ -91,7 +91,7 @@ export class ImageService {
 
   #find(
     tx: ReadTx,
-    { line: connection, node }: { readonly line: ImageConnection; readonly node: Node },
+    { connection, node }: { readonly connection: ImageConnection; readonly node: Node },
     { image, failedNodes, hasRegistryFailed }: RpcRequest<'findImage'>,
   ): RpcResponse<'findImage'> {
     const nowMs = this.#nowMs();
@@ -115,19 +115,19 @@ export class ImageService {
       lease: this.#leases.get(key, nowMs),
       random: this.#ports.random(),
     });
-    return this.#toResponse(tx, decision, { line: connection, key, name, copies });
+    return this.#toResponse(tx, decision, { connection, key, name, copies });
   }
 
   #toResponse(
     tx: ReadTx,
     decision: PullDecision,
     {
-      line: connection,
+      connection,
       key,
       name,
       copies,
     }: {
-      readonly line: ImageConnection;
+      readonly connection: ImageConnection;
       readonly key: string;
       readonly name: ImageName;
       readonly copies: readonly Copy[];

@@ -13,11 +13,11 @@ function setUp() {
     leadership.observe({ isElected: true, term });
     leadership.applied(term);
   };
-  return { leadership, duty, elect, taken: () => calls.splice(0) };
+  return { leadership, duty, elect, takeCalls: () => calls.splice(0) };
 }
 
 test('duties start once an entry of the current term is applied, and stop in reverse order', () => {
-  const { leadership, taken: takeCalls } = setUp();
+  const { leadership, takeCalls } = setUp();
   leadership.applied(1);
   leadership.observe({ isElected: true, term: 2 });
   expect(takeCalls()).toEqual([]);
@@ -28,7 +28,7 @@ test('duties start once an entry of the current term is applied, and stop in rev
 });
 
 test('duties restart when the leadership is lost and regained between two observations', () => {
-  const { elect, taken: takeCalls } = setUp();
+  const { elect, takeCalls } = setUp();
   elect(1);
   takeCalls();
   elect(3);
@@ -36,7 +36,7 @@ test('duties restart when the leadership is lost and regained between two observ
 });
 
 test('a follower duty never overlaps with the leader duties', () => {
-  const { leadership, duty, elect, taken: takeCalls } = setUp();
+  const { leadership, duty, elect, takeCalls } = setUp();
   leadership.add(duty('follower'), 'follower');
   elect(1);
   leadership.observe({ isElected: false, term: 2 });
@@ -52,7 +52,7 @@ test('a follower duty never overlaps with the leader duties', () => {
 });
 
 test('a duty added on the leader starts at once, and stays stopped after its removal', () => {
-  const { leadership, duty, elect, taken: takeCalls } = setUp();
+  const { leadership, duty, elect, takeCalls } = setUp();
   elect(1);
   takeCalls();
   const remove = leadership.add(duty('late'));
@@ -64,7 +64,7 @@ test('a duty added on the leader starts at once, and stays stopped after its rem
 });
 
 test('a stopped manager starts no duty when it wins an election', () => {
-  const { leadership, duty, elect, taken: takeCalls } = setUp();
+  const { leadership, duty, elect, takeCalls } = setUp();
   leadership.add(duty('follower'), 'follower');
   takeCalls();
   leadership.stop();

@@ -13,7 +13,7 @@ const START = 1_800_000_000_000;
 class Leaders {
   nowMs = START;
   notified: NotificationState | undefined;
-  watch: Observations = new Map();
+  observations: Observations = new Map();
   writes = 0;
   readonly sent: Notice[] = [];
   readonly removed = new Set<string>();
@@ -32,8 +32,8 @@ class Leaders {
         indeterminate: new Set(unsure),
         subjectOf: (key) => (this.removed.has(key) ? undefined : { kind: 'service', name: nameOf(key) }),
       };
-      const { notices, notified, watch } = decide(evaluation, this, this.nowMs, this.isWanted);
-      this.watch = watch;
+      const { notices, notified, observations } = decide(evaluation, this, this.nowMs, this.isWanted);
+      this.observations = observations;
       this.sent.push(...notices);
       if (notified !== undefined) {
         this.notified = notified;
@@ -44,7 +44,7 @@ class Leaders {
   }
 
   elect(): void {
-    this.watch = new Map();
+    this.observations = new Map();
   }
 }
 

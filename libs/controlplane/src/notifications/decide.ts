@@ -62,14 +62,14 @@ export type Observations = ReadonlyMap<string, Observation>;
 export interface AlertState {
   /** The replicated state. It is absent before the first evaluation, which skips earlier one-time events. */
   readonly notified: NotificationState | undefined;
-  readonly watch: Observations;
+  readonly observations: Observations;
 }
 
 export interface Decision {
   readonly notices: readonly Notice[];
   /** The state to commit before anything is sent, or undefined if it is unchanged. */
   readonly notified: NotificationState | undefined;
-  readonly watch: Observations;
+  readonly observations: Observations;
 }
 
 /** A notice with the keys of its alerts. */
@@ -84,26 +84,24 @@ interface Draft {
  */
 export function decide(
   evaluation: Evaluation,
-  { notified, watch: before }: AlertState,
+  { notified, observations: before }: AlertState,
   nowMs: number,
   hasReceiver: (notice: Notice) => boolean = () => true,
 ): Decision {
   const records = new Map(Object.entries(notified?.things ?? {}));
-  const observations = observe(evaluation, { things: records, before }, nowMs);
+  const observations = observe(evaluation, { records, before }, nowMs);
   if (notified === undefined) {
     const old = evaluation.conditions.filter(({ key }) => isOneTimeEvent(key));
     const skipped = old.map(({ key, severity }) => [key, { atMs: nowMs, severity }] as const);
     return {
       notices: [],
       notified: { things: Object.fromEntries(skipped), sentMs: [] },
-      watch: observations,
+      observations,
     };
   }
   const drafts = [
-    ...firingDrafts(evaluation, { things: records, watch: observations }, nowMs).filter(({ notice }) =>
-      hasReceiver(notice),
-    ),
-    ...resolvedDrafts(evaluation, { things: records, watch: observations }, nowMs),
+    ...firingDrafts(evaluation, { records, observations }, nowMs).filter(({ notice }) => hasReceiver(notice)),
+    ...resolvedDrafts(evaluation, { records, observations }, nowMs),
   ].sort((a, b) => compareSeverity(b.notice.severity, a.notice.severity));
   const sentMs = notified.sentMs.filter((atMs) => nowMs - atMs < HOUR_MS);
   const notices: Notice[] = [];
@@ -133,7 +131,7 @@ export function decide(
   }
   return {
     notices,
-    watch: observations,
+    observations,
     notified:
       notices.length === 0
         ? undefined
@@ -186,7 +184,7 @@ type AlertRecords = ReadonlyMap<string, SentAlert>;
 
 function observe(
   { conditions, indeterminate }: Evaluation,
-  { things: records, before }: { readonly things: AlertRecords; readonly before: Observations },
+  { records, before }: { readonly records: AlertRecords; readonly before: Observations },
   nowMs: number,
 ): Observations {
   const observations = new Map<string, Observation>();
@@ -217,13 +215,13 @@ function observe(
 }
 
 interface KnownAlerts {
-  readonly things: AlertRecords;
-  readonly watch: Observations;
+  readonly records: AlertRecords;
+  readonly observations: Observations;
 }
 
 function firingDrafts(
   { conditions }: Evaluation,
-  { things: records, watch: observations }: KnownAlerts,
+  { records, observations }: KnownAlerts,
   nowMs: number,
 ): readonly Draft[] {
   /** Returns the elapsed fraction of the hold time. The alert is due at 1. */
@@ -269,7 +267,7 @@ function groupKey({ key, kind, severity, finding }: Condition): string {
 
 function resolvedDrafts(
   { subjectOf }: Evaluation,
-  { things: records, watch: observations }: KnownAlerts,
+  { records, observations }: KnownAlerts,
   nowMs: number,
 ): readonly Draft[] {
   const resolved = [...records].flatMap(([key, record]) => {
@@ -279,11 +277,11 @@ function resolvedDrafts(
       record.overMs === undefined &&
       clearSinceMs !== undefined &&
       nowMs - clearSinceMs >= dampenedMs(RESOLVE_DELAY_MS, record);
-    return isResolved && subject !== undefined ? [{ key, thing: record, subject }] : [];
+    return isResolved && subject !== undefined ? [{ key, record, subject }] : [];
   });
-  const groups = Map.groupBy(resolved, ({ subject, thing: record }) => `${subject.kind} ${record.severity}`);
+  const groups = Map.groupBy(resolved, ({ subject, record }) => `${subject.kind} ${record.severity}`);
   return [...groups.values()].map((group): Draft => {
-    const [{ thing: record, subject }] = group as [(typeof group)[number]];
+    const [{ record, subject }] = group as [(typeof group)[number]];
     const items = group.map(({ subject: { name, stack } }): NoticeItem => defined({ name, stack }));
     return {
       notice: { state: 'over', kind: subject.kind, severity: record.severity, items },

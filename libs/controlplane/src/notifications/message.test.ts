@@ -18,7 +18,7 @@ test('renders a single alert with its remediation, in the language of the channe
     title: 'web: Down, 0 of 3 running.',
     next: 'Check the service’s tasks.',
     command: 'swarm service ps web',
-    things: [{ name: 'web', stack: 'shop', code: 'service.down' }],
+    objects: [{ name: 'web', stack: 'shop', code: 'service.down' }],
   });
   const over: Notice = { ...notice, state: 'over', items: [{ name: 'web' }] };
   expect(renderMessage(over, envelope, readerFor('fr')).title).toBe('web est rétabli');
@@ -84,6 +84,6 @@ test('escapes control characters in names', () => {
     readerFor('en'),
   );
   const escaped = String.raw`a\u001b[2J\u009b\u202e\nb`;
-  expect([message.cluster, message.things[0]?.name]).toEqual([escaped, escaped]);
+  expect([message.cluster, message.objects[0]?.name]).toEqual([escaped, escaped]);
   expect(plainText(message)).not.toContain('\u001b');
 });

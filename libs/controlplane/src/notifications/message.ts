@@ -19,7 +19,7 @@ export interface Message {
   readonly lines: readonly string[];
   readonly next?: string;
   readonly command?: string;
-  readonly things: readonly { readonly name: string; readonly stack?: string; readonly code?: string }[];
+  readonly objects: readonly { readonly name: string; readonly stack?: string; readonly code?: string }[];
 }
 
 export interface Envelope {
@@ -66,15 +66,15 @@ function renderUnescaped(notice: Notice, envelope: Envelope, reader: Reader): Me
   const { notices } = reader.texts;
   if (kind === undefined) {
     const text = fill(notices.heldText, { count: String(HOURLY_MAX) }) ?? '';
-    return { ...header, title: notices.held, lines: [text], things: [] };
+    return { ...header, title: notices.held, lines: [text], objects: [] };
   }
-  const things = items
+  const objects = items
     .slice(0, 100)
     .map(({ name, stack, finding }) =>
-      defined<Message['things'][number]>({ name, stack, code: finding?.code }),
+      defined<Message['objects'][number]>({ name, stack, code: finding?.code }),
     );
   const [only] = items;
-  const common = { ...header, kind, things };
+  const common = { ...header, kind, objects };
   if (only === undefined || items.length > 1) {
     return { ...common, title: groupTitle(notice, notices), lines: detailLines(items, reader) };
   }
@@ -98,7 +98,7 @@ export function testMessage(channel: string, envelope: Envelope, { texts }: Read
     severity: 'info',
     title: fill(texts.notices.test, { channel }) ?? channel,
     lines: [fill(texts.notices.testText, { cluster: envelope.cluster }) ?? ''],
-    things: [],
+    objects: [],
   });
 }
 

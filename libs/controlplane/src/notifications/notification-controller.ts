@@ -113,7 +113,7 @@ export class NotificationController implements Controller {
     const hasReceiver = (notice: Notice): boolean => receiversOf(notice, channels).length > 0;
     const decision = decide(
       evaluateConditions(facts),
-      { notified, watch: this.#observations },
+      { notified, observations: this.#observations },
       nowMs,
       hasReceiver,
     );
@@ -121,7 +121,7 @@ export class NotificationController implements Controller {
       const events = decision.notices.flatMap((notice) => sentEvent(notice, channels) ?? []);
       await this.#record(events, decision.notified);
     }
-    this.#observations = decision.watch;
+    this.#observations = decision.observations;
     for (const { name, notice } of decision.notices.flatMap((each) => receiversOf(each, channels))) {
       this.#outbox.enqueue(name, { id: this.#ports.newId(), atMs: nowMs, notice });
     }

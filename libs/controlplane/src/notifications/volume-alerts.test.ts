@@ -27,13 +27,17 @@ const db: Service = {
 
 /** The messages of the first 20 minutes, each with the seconds after which it is sent. */
 function messages(factsAt: (nowMs: number) => Partial<ClusterFacts>): (Message & { afterS: number })[] {
-  let memory: AlertState = { notified: { things: {}, sentMs: [] }, watch: new Map() };
+  let memory: AlertState = { notified: { things: {}, sentMs: [] }, observations: new Map() };
   return Array.from({ length: 120 }, (_, tick) => tick * 10).flatMap((afterS) => {
     const nowMs = START + afterS * 1000;
     const empty = { nodes: [], services: [], incidents: [], caExpiryMs: undefined, backup: undefined };
     const facts = { ...empty, diskOf: () => undefined, isRecovering: false, nowMs, ...factsAt(nowMs) };
-    const { notices, notified = memory.notified, watch } = decide(evaluateConditions(facts), memory, nowMs);
-    memory = { notified, watch };
+    const {
+      notices,
+      notified = memory.notified,
+      observations,
+    } = decide(evaluateConditions(facts), memory, nowMs);
+    memory = { notified, observations };
     const envelope = { id: '', atMs: nowMs, cluster: '' };
     return notices.map((notice) => ({ ...renderMessage(notice, envelope, readerFor('en')), afterS }));
   });
@@ -112,7 +116,7 @@ test('a failover and a failed move are reported once, and a cancelled move is no
     {
       afterS: 0,
       title: 'shop_db: Started on h1 without the data of volume shop_data, which is on h3.',
-      things: [{ stack: 'shop' }],
+      objects: [{ stack: 'shop' }],
     },
     { title: 'shop_db: The move of volume shop_data to h2 failed: no space left' },
   ]);

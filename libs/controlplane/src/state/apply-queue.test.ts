@@ -5,7 +5,7 @@ import type { CommittedBatch } from '../driver/raft-handle.ts';
 import { ApplyQueue } from './apply-queue.ts';
 
 /** Returns a queue whose entries take 3 ms each, and a trace of its calls. */
-function slowQueue(failsAt = 0): { queue: ApplyQueue; done: string[]; later: (() => void)[] } {
+function slowQueue(failsAt = 0): { queue: ApplyQueue; done: string[]; deferred: (() => void)[] } {
   const clock = new ManualClock();
   const done: string[] = [];
   const deferred: (() => void)[] = [];
@@ -28,7 +28,7 @@ function slowQueue(failsAt = 0): { queue: ApplyQueue; done: string[]; later: (()
     onSliceApplied: (term) => done.push(`term ${String(term)}`),
     onError: (error) => done.push(String(error)),
   });
-  return { queue, done, later: deferred };
+  return { queue, done, deferred };
 }
 
 function batchOf(first: number, last: number, term: number): CommittedBatch {
@@ -41,7 +41,7 @@ function batchOf(first: number, last: number, term: number): CommittedBatch {
 }
 
 test('applies a small batch synchronously, and defers the rest of a large one in order', () => {
-  const { queue, done, later: deferred } = slowQueue();
+  const { queue, done, deferred } = slowQueue();
   queue.add(batchOf(1, 2, 1));
   expect(done.splice(0)).toEqual(['1', '2', 'term 1']);
   queue.add(batchOf(3, 7, 1));
@@ -62,7 +62,7 @@ test('restores a snapshot before the entries of its batch, or without entries', 
 });
 
 test('applies nothing after an entry has failed', () => {
-  const { queue, done, later: deferred } = slowQueue(2);
+  const { queue, done, deferred } = slowQueue(2);
   queue.add(batchOf(1, 5, 1));
   queue.add(batchOf(6, 6, 1));
   expect(done).toEqual(['1', 'Error: damaged']);

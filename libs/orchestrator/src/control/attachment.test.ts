@@ -24,13 +24,11 @@ class AttachmentFixture extends TestStore {
 
   /** Reports a node's containers. Returns `<address>` or `<code>: <message>` for each requested network. */
   report(nodeId: string, ...containers: NodeContainer[]): string[] {
-    const { results: places, isComplete } = this.run((tx) =>
-      setAttachments(tx, { nodeId, containers }, this),
-    );
+    const { results, isComplete } = this.run((tx) => setAttachments(tx, { nodeId, containers }, this));
     checkUniqueAllocations(this.view);
     expect(findAddressLeak(this.view)).toBeUndefined();
     expect(isComplete).toBe(true);
-    return places.map((result) =>
+    return results.map((result) =>
       'error' in result ? `${result.error.code}: ${result.error.message}` : result.address,
     );
   }

@@ -52,8 +52,8 @@ export class AlertReceiver {
     this.#checkTransitions(message);
   }
 
-  #checkTransitions({ state, kind, things }: Message): void {
-    for (const { name } of things.filter(({ code }) => kind === 'disk' || code === 'volume.removed')) {
+  #checkTransitions({ state, kind, objects }: Message): void {
+    for (const { name } of objects.filter(({ code }) => kind === 'disk' || code === 'volume.removed')) {
       const transition = `${state} ${name}`;
       if (this.#transitions.has(transition)) {
         throw new Violation('anytime_oneAlertPerIncident', `a second "${state}" message about ${name}`);

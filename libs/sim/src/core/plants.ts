@@ -15,7 +15,7 @@ export const RAFT_PLANTS = [
   'commitOldTermByCounting',
   'readWithoutQuorum',
   'acceptDamage',
-  'forgetNewBeginning',
+  'forgetNewEpoch',
   'ignoreRemoval',
 ] as const;
 

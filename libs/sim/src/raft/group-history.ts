@@ -13,7 +13,7 @@ interface MemberEpoch {
   /** Index of the member's group in the history. */
   readonly group: number;
   /** Start time of the member's cluster epoch. Undefined until it learns the epoch from a peer. */
-  readonly begunMs: number | undefined;
+  readonly epochMs: number | undefined;
 }
 
 /**
@@ -52,17 +52,17 @@ export class GroupHistory {
 
   /** Registers a founding member. */
   addFounder(raftId: number): void {
-    this.#epochs.set(raftId, { group: 0, begunMs: 0 });
+    this.#epochs.set(raftId, { group: 0, epochMs: 0 });
   }
 
   /** Registers a member that `addedBy` has added. */
   join(raftId: number, addedBy: number): void {
-    this.#epochs.set(raftId, { group: this.#epochOf(addedBy).group, begunMs: undefined });
+    this.#epochs.set(raftId, { group: this.#epochOf(addedBy).group, epochMs: undefined });
   }
 
   /** Starts a new epoch whose only member is `raftId`. */
   startEpoch(raftId: number, nowMs: number): void {
-    this.#epochs.set(raftId, { group: this.#safeties.push(new RaftSafety()) - 1, begunMs: nowMs });
+    this.#epochs.set(raftId, { group: this.#safeties.push(new RaftSafety()) - 1, epochMs: nowMs });
   }
 
   /**
@@ -77,13 +77,13 @@ export class GroupHistory {
     const { members, removed } = receiver.running.membership;
     const receiverEpoch = this.#epochOf(to);
     const nodeId = members.find(({ raftId }) => raftId === from)?.nodeId ?? '';
-    const begunMs = this.#plant === 'forgetNewBeginning' ? undefined : this.#epochOf(from).begunMs;
+    const epochMs = this.#plant === 'forgetNewEpoch' ? undefined : this.#epochOf(from).epochMs;
     const admission = admit(
-      { version: String(RAFT_WIRE_VERSION), nodeId, from, to, begunMs },
-      { raftId: to, isClosed: false, members, removed, begunMs: receiverEpoch.begunMs },
+      { version: String(RAFT_WIRE_VERSION), nodeId, from, to, epochMs },
+      { raftId: to, isClosed: false, members, removed, epochMs: receiverEpoch.epochMs },
     );
     if (admission.isAccepted) {
-      this.#epochs.set(to, { ...receiverEpoch, begunMs: admission.begunMs ?? receiverEpoch.begunMs });
+      this.#epochs.set(to, { ...receiverEpoch, epochMs: admission.epochMs ?? receiverEpoch.epochMs });
     } else if (admission.code === CLOSE_REMOVED && this.#plant !== 'ignoreRemoval') {
       this.#evicted.add(from);
       const sender = this.#members.get(from);

@@ -12,7 +12,7 @@ export class FilePool {
   readonly #pool = new ConfinedPool<object>({
     name: 'build',
     module: 'build-worker',
-    besideUrl: import.meta.url,
+    baseUrl: import.meta.url,
     workersMax: Math.max(2, Math.min(4, availableParallelism())),
     heapMb: WORKER_HEAP_MB,
   });

@@ -58,7 +58,7 @@ export function renderReport(report: Report, reader: Reader, nowMs: number): str
 }
 
 function withoutFailure({ name, state, unchecked = [] }: Report, { texts: { labels } }: Reader): string {
-  const running = unchecked.length === 0 ? labels.well : labels.noFailure;
+  const running = unchecked.length === 0 ? labels.noIssues : labels.noFailure;
   const headline = state === undefined ? running : labels.notRunning.replace('{state}', state);
   return [`${name}: ${headline}`, ...unchecked.map((line) => `  ${line}`)].join('\n');
 }

@@ -35,7 +35,7 @@ interface StackEditorProps {
   readonly isNameFixed: boolean;
   readonly onDone: () => void;
   /** A template's parameter form, and the variables that it sets. */
-  readonly questions?: ReactNode;
+  readonly templateFields?: ReactNode;
   readonly templateVariables?: readonly string[];
   readonly waitsFor?: MissingInput | undefined;
 }
@@ -64,7 +64,7 @@ function useDeploy(value: StackDraft, plan: StackPlan) {
 
 /** Compose file editor with inline errors, beside the plan and the deploy button. */
 export function StackEditor(props: StackEditorProps) {
-  const { value, onChange, isNameFixed, onDone, questions, templateVariables = NONE, waitsFor } = props;
+  const { value, onChange, isNameFixed, onDone, templateFields, templateVariables = NONE, waitsFor } = props;
   const t = useTranslations('stackEditor');
   const r = useTranslations('revisions');
   const router = useRouter();
@@ -115,7 +115,7 @@ export function StackEditor(props: StackEditorProps) {
     }
   };
   // A template already has a name, so its parameters get the focus.
-  const focusesName = !isNameFixed && questions === undefined;
+  const focusesName = !isNameFixed && templateFields === undefined;
   useEffect(() => {
     if (focusesName) {
       nameInput.current?.focus();
@@ -168,7 +168,7 @@ export function StackEditor(props: StackEditorProps) {
         </div>
       </div>
       <div className="min-w-0 space-y-4 lg:sticky lg:top-4">
-        {questions}
+        {templateFields}
         <StackFilesPanel files={plan.files} missing={plan.missing} />
         <StackVariables
           templateVariables={templateVariables}

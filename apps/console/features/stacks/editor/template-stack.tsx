@@ -17,7 +17,7 @@ import { routes } from '../../../navigation/routes.ts';
 import { LinkButton } from '../../../ui/controls/button.tsx';
 import { Banner } from '../../../ui/layout/panel.tsx';
 import { StackEditor } from './stack-editor.tsx';
-import { TemplateQuestions } from './template-questions.tsx';
+import { TemplateFields } from './template-fields.tsx';
 
 type Values = Readonly<Record<string, string>>;
 
@@ -78,9 +78,9 @@ export function TemplateStack({ template }: { readonly template: Template }) {
           }
         }}
         templateVariables={template.questions.map(({ name }) => name)}
-        questions={
-          <TemplateQuestions
-            questions={template.questions}
+        templateFields={
+          <TemplateFields
+            parameters={template.questions}
             values={variables}
             exists={exists}
             tries={tries}

@@ -16,17 +16,17 @@ export class NodeClient {
     this.#signal = signal;
   }
 
-  async request<Q extends HostRequest>(nodeId: string, question: Q): Promise<HostResponse<Q['ask']>> {
-    const output = readPipe(this.#open(nodeId, { kind: 'host', question }));
+  async request<Q extends HostRequest>(nodeId: string, request: Q): Promise<HostResponse<Q['ask']>> {
+    const output = readPipe(this.#open(nodeId, { kind: 'host', question: request }));
     const timer = setTimeout(() => {
       const seconds = String(REQUEST_TIMEOUT_MS / 1000);
       output.destroy(
-        new SwarmError('deadline_exceeded', `listing ${question.ask} timed out after ${seconds}s`),
+        new SwarmError('deadline_exceeded', `listing ${request.ask} timed out after ${seconds}s`),
       );
     }, REQUEST_TIMEOUT_MS);
     try {
       const response: unknown = JSON.parse(Buffer.concat((await output.toArray()) as Buffer[]).toString());
-      return HOST_RESPONSES[question.ask].parse(response) as HostResponse<Q['ask']>;
+      return HOST_RESPONSES[request.ask].parse(response) as HostResponse<Q['ask']>;
     } finally {
       clearTimeout(timer);
     }

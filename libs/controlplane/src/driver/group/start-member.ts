@@ -104,8 +104,15 @@ async function forceNewGroup(
   const entries = soleSurvivorEntries(stored, self);
   const last = entries.at(-1);
   const start = { self, peers: [] };
-  const begunMs = nextClusterEpoch(dataDir);
-  writeMemberFile(dataDir, { version: 1, raftId: self.raftId, nodeId, clusterId, peers: [], begunMs });
+  const epochMs = nextClusterEpoch(dataDir);
+  writeMemberFile(dataDir, {
+    version: 1,
+    raftId: self.raftId,
+    nodeId,
+    clusterId,
+    peers: [],
+    begunMs: epochMs,
+  });
   if (last === undefined) {
     return { ...start, stored };
   }

@@ -50,9 +50,9 @@ export function isNewMember({ entries, snapshot }: StoredState): boolean {
   return entries.length === 0 && snapshot === undefined;
 }
 
-export function saveClusterEpoch(dataDir: string, begunMs: number): void {
+export function saveClusterEpoch(dataDir: string, epochMs: number): void {
   const file = readMemberFile(dataDir);
   if (file !== undefined) {
-    writeMemberFile(dataDir, { ...file, begunMs });
+    writeMemberFile(dataDir, { ...file, begunMs: epochMs });
   }
 }

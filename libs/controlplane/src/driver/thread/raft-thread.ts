@@ -184,9 +184,9 @@ class RaftThread {
         }
       },
       epochMs: () => this.#epochMs,
-      onNewEpoch: (begunMs) => {
-        this.#epochMs = begunMs;
-        saveClusterEpoch(this.#options.dataDir, begunMs);
+      onNewEpoch: (epochMs) => {
+        this.#epochMs = epochMs;
+        saveClusterEpoch(this.#options.dataDir, epochMs);
       },
       loadSnapshot: (meta) => this.#storage.snapshots.load(meta).data,
     });

@@ -27,7 +27,7 @@ const CASES: Readonly<Record<Message['state'], Case>> = {
       lines: ['one', 'two'],
       next: 'Check the tasks.',
       command: 'swarm service ps shop_web',
-      things: [{ ...WEB, code: 'service.down' }],
+      objects: [{ ...WEB, code: 'service.down' }],
     },
     released: {
       version: 1,
@@ -58,7 +58,7 @@ const CASES: Readonly<Record<Message['state'], Case>> = {
       severity: 'error',
       title: 'Up',
       lines: [],
-      things: [{ name: 'h1' }],
+      objects: [{ name: 'h1' }],
     },
     released: {
       version: 1,
@@ -81,7 +81,7 @@ const CASES: Readonly<Record<Message['state'], Case>> = {
       severity: 'info',
       title: 'Updated',
       lines: [],
-      things: [{ ...WEB, code: 'service.updated' }],
+      objects: [{ ...WEB, code: 'service.updated' }],
     },
     released: {
       version: 1,
@@ -97,7 +97,7 @@ const CASES: Readonly<Record<Message['state'], Case>> = {
     added: { status: 'info', test: false, details: [], objects: [{ ...WEB, code: 'service.updated' }] },
   },
   held: {
-    message: { ...ENVELOPE, state: 'held', severity: 'warning', title: 'Limit', lines: ['30'], things: [] },
+    message: { ...ENVELOPE, state: 'held', severity: 'warning', title: 'Limit', lines: ['30'], objects: [] },
     released: {
       version: 1,
       ...ENVELOPE,
@@ -111,7 +111,7 @@ const CASES: Readonly<Record<Message['state'], Case>> = {
     added: { status: 'suppressed', test: false, details: ['30'], objects: [] },
   },
   test: {
-    message: { ...ENVELOPE, state: 'test', severity: 'info', title: 'Test', lines: ['ok'], things: [] },
+    message: { ...ENVELOPE, state: 'test', severity: 'info', title: 'Test', lines: ['ok'], objects: [] },
     released: {
       version: 1,
       ...ENVELOPE,

@@ -33,7 +33,7 @@ export function webhookBody(message: Message, format: WebhookFormat): string {
 
 /** The documented fields of a `json` body. Fields that are undefined are omitted. */
 function documentedFields(message: Message): Readonly<Record<string, unknown>> {
-  const { id, atMs, cluster, state, kind, severity, title, lines, next, command, things } = message;
+  const { id, atMs, cluster, state, kind, severity, title, lines, next, command, objects } = message;
   return {
     version: BODY_VERSION,
     id,
@@ -47,14 +47,14 @@ function documentedFields(message: Message): Readonly<Record<string, unknown>> {
     details: lines,
     remediation: next,
     command,
-    objects: things,
+    objects,
     text: plainText(message),
   };
 }
 
 /** Undocumented aliases for receivers that were written for a released version. Their names and values must not change. */
-function legacyFields({ state, lines, next, things }: Message): Readonly<Record<string, unknown>> {
-  return { state, lines, next, things };
+function legacyFields({ state, lines, next, objects }: Message): Readonly<Record<string, unknown>> {
+  return { state, lines, next, things: objects };
 }
 
 /** Returns the email body, which is also the `text` field of a JSON webhook. */

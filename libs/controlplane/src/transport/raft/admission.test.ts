@@ -9,7 +9,7 @@ const peer: PeerHello = {
   nodeId: 'n2',
   from: 2,
   to: 1,
-  begunMs: 0,
+  epochMs: 0,
 };
 const local: LocalMember = {
   raftId: 1,
@@ -19,30 +19,30 @@ const local: LocalMember = {
     { raftId: 2, nodeId: 'n2', addr: 'b' },
   ],
   removed: [9],
-  begunMs: 0,
+  epochMs: 0,
 };
 
 test.each<[string, Partial<PeerHello>, Partial<LocalMember>, number | 'welcome' | 'newer']>([
   ['a member', {}, {}, 'welcome'],
   ['a member that joined while this one was offline', { from: 3, nodeId: 'n3' }, {}, 'welcome'],
   ['a removed member', { from: 9 }, {}, CLOSE_REMOVED],
-  ['an unknown member of an older epoch', { from: 3 }, { begunMs: 5 }, CLOSE_REMOVED],
+  ['an unknown member of an older epoch', { from: 3 }, { epochMs: 5 }, CLOSE_REMOVED],
   [
     'an unknown member of an older epoch that addresses another ID',
     { from: 3, to: 7 },
-    { begunMs: 5 },
+    { epochMs: 5 },
     CLOSE_REMOVED,
   ],
-  ['a known member with an older epoch', {}, { begunMs: 5 }, 'welcome'],
-  ['a new member without an epoch', { from: 3, begunMs: undefined }, { begunMs: 5 }, 'welcome'],
-  ['a member with a newer epoch', { begunMs: 5 }, {}, 'newer'],
+  ['a known member with an older epoch', {}, { epochMs: 5 }, 'welcome'],
+  ['a new member without an epoch', { from: 3, epochMs: undefined }, { epochMs: 5 }, 'welcome'],
+  ['a member with a newer epoch', { epochMs: 5 }, {}, 'newer'],
   [
     'the first peer of a new member, with an epoch',
-    { begunMs: 5 },
-    { begunMs: undefined, members: [] },
+    { epochMs: 5 },
+    { epochMs: undefined, members: [] },
     'newer',
   ],
-  ['the first peer of a new member, with epoch 0', {}, { begunMs: undefined, members: [] }, 'newer'],
+  ['the first peer of a new member, with epoch 0', {}, { epochMs: undefined, members: [] }, 'newer'],
   ['a peer that addresses another member', { to: 7 }, {}, CLOSE_POLICY],
   ['a peer with the certificate of another node', { nodeId: 'n3' }, {}, CLOSE_POLICY],
   ['a peer with another protocol version', { version: '0' }, {}, CLOSE_POLICY],
@@ -50,7 +50,7 @@ test.each<[string, Partial<PeerHello>, Partial<LocalMember>, number | 'welcome' 
 ])('%s', (_who, changes, changed, expected) => {
   const admission = admit({ ...peer, ...changes }, { ...local, ...changed });
   const outcome = admission.isAccepted
-    ? admission.begunMs === undefined
+    ? admission.epochMs === undefined
       ? 'welcome'
       : 'newer'
     : admission.code;

@@ -19,7 +19,7 @@ export interface PeerHello {
    * The peer's cluster epoch: the time of the last forced recovery or restore, or 0 if there was none. Undefined if the
    * peer has just joined or is too old to send it.
    */
-  readonly begunMs: number | undefined;
+  readonly epochMs: number | undefined;
 }
 
 /** The state of the manager that accepts the connection. */
@@ -28,7 +28,7 @@ export interface LocalMember {
   readonly isClosed: boolean;
   readonly members: readonly Member[];
   readonly removed: readonly number[];
-  readonly begunMs: number | undefined;
+  readonly epochMs: number | undefined;
 }
 
 export type Admission =
@@ -36,7 +36,7 @@ export type Admission =
   | {
       readonly isAccepted: true;
       /** Set if the peer has a newer cluster epoch, which this member must adopt. */
-      readonly begunMs?: number;
+      readonly epochMs?: number;
     };
 
 const reject = (code: number, reason: string): Admission => ({ isAccepted: false, code, reason });
@@ -46,7 +46,7 @@ const reject = (code: number, reason: string): Admission => ({ isAccepted: false
  * exists only in the older group could roll the newer one back.
  */
 export function admit(peer: PeerHello, local: LocalMember): Admission {
-  const { from, begunMs } = peer;
+  const { from, epochMs } = peer;
   if (local.isClosed) {
     return reject(CLOSE_POLICY, 'this manager is stopping');
   }
@@ -57,7 +57,7 @@ export function admit(peer: PeerHello, local: LocalMember): Admission {
     return reject(CLOSE_POLICY, '"from" is not a valid raft id');
   }
   const member = local.members.find((member) => member.raftId === from);
-  const isOfOlderGroup = begunMs !== undefined && begunMs < (local.begunMs ?? 0) && member === undefined;
+  const isOfOlderGroup = epochMs !== undefined && epochMs < (local.epochMs ?? 0) && member === undefined;
   if (isOfOlderGroup || local.removed.includes(from)) {
     return reject(CLOSE_REMOVED, REMOVED_REASON);
   }
@@ -67,6 +67,6 @@ export function admit(peer: PeerHello, local: LocalMember): Admission {
   if (member !== undefined && member.nodeId !== peer.nodeId) {
     return reject(CLOSE_POLICY, 'the certificate does not belong to this member');
   }
-  const isNewerEpoch = begunMs !== undefined && (local.begunMs === undefined || begunMs > local.begunMs);
-  return isNewerEpoch ? { isAccepted: true, begunMs } : { isAccepted: true };
+  const isNewerEpoch = epochMs !== undefined && (local.epochMs === undefined || epochMs > local.epochMs);
+  return isNewerEpoch ? { isAccepted: true, epochMs } : { isAccepted: true };
 }

@@ -12,7 +12,7 @@ import { reconnectDelayMs } from './reconnect-delay.ts';
 export interface PeerLinkOptions {
   readonly clusterId: string;
   readonly from: () => { readonly raftId: number; readonly addr: string };
-  readonly begunMs: () => number | undefined;
+  readonly epochMs: () => number | undefined;
   readonly to: { readonly raftId: number; readonly nodeId: string; readonly addr: string };
   readonly linkClass: LinkClass;
   readonly tls: () => TlsMaterial;
@@ -109,14 +109,14 @@ export class PeerLink {
     const { to, linkClass, clusterId, tls, acceptsExpired } = this.#options;
     const tlsOptions = acceptsExpired() ? clientOptionsAllowingExpired : clientOptions;
     const from = this.#options.from();
-    const begunMs = this.#options.begunMs();
+    const epochMs = this.#options.epochMs();
     const query = new URLSearchParams({
       v: String(RAFT_WIRE_VERSION),
       from: String(from.raftId),
       to: String(to.raftId),
       class: linkClass,
       addr: from.addr,
-      ...(begunMs === undefined ? {} : { begun: String(begunMs) }),
+      ...(epochMs === undefined ? {} : { begun: String(epochMs) }),
     });
     const socket = new WebSocket(`wss://${to.addr}/raft?${query.toString()}`, {
       ...tlsOptions(tls(), { clusterId, nodeId: to.nodeId }),

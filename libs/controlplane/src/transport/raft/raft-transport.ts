@@ -33,7 +33,7 @@ export interface RaftTransportOptions {
   /** Returns this member's cluster epoch. See `PeerHello`. */
   readonly epochMs: () => number | undefined;
   /** Called when a peer reports a newer cluster epoch. */
-  readonly onNewEpoch: (begunMs: number) => void;
+  readonly onNewEpoch: (epochMs: number) => void;
   readonly loadSnapshot: (meta: SnapshotMeta) => Uint8Array;
 }
 
@@ -110,11 +110,11 @@ export class RaftTransport {
   }
 
   #dial(member: Member, linkClass: LinkClass): PeerLink {
-    const { clusterId, self, epochMs: begunMs, acceptsExpired, logger, onRemoved } = this.#options;
+    const { clusterId, self, epochMs, acceptsExpired, logger, onRemoved } = this.#options;
     return new PeerLink({
       clusterId,
       from: self,
-      begunMs,
+      epochMs,
       to: member,
       linkClass,
       tls: () => this.#tls,
@@ -240,8 +240,8 @@ export class RaftTransport {
       socket.close(admission.code, admission.reason);
       return;
     }
-    if (admission.begunMs !== undefined) {
-      this.#options.onNewEpoch(admission.begunMs);
+    if (admission.epochMs !== undefined) {
+      this.#options.onNewEpoch(admission.epochMs);
     }
     this.#learn(query, peer?.nodeId ?? '');
     startKeepalive(socket);
@@ -281,21 +281,21 @@ export class RaftTransport {
   }
 
   #admit(query: AcceptedSocket['query'], nodeId: string): Admission {
-    const { self, epochMs: begunMs } = this.#options;
+    const { self, epochMs } = this.#options;
     return admit(
       {
         version: query['v'],
         nodeId,
         from: Number(query['from']),
         to: Number(query['to']),
-        begunMs: query['begun'] === undefined ? undefined : Number(query['begun']),
+        epochMs: query['begun'] === undefined ? undefined : Number(query['begun']),
       },
       {
         raftId: self().raftId,
         isClosed: this.#isClosed,
         members: this.#members,
         removed: this.#removed,
-        begunMs: begunMs(),
+        epochMs: epochMs(),
       },
     );
   }

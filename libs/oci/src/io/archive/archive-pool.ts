@@ -30,7 +30,7 @@ export class ArchivePool {
     this.#pool = new ConfinedPool({
       name: 'archive',
       module: 'archive-worker',
-      besideUrl: import.meta.url,
+      baseUrl: import.meta.url,
       workersMax,
       heapMb: WORKER_HEAP_MB,
     });

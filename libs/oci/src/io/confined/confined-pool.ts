@@ -13,7 +13,7 @@ interface PoolOptions {
   readonly name: string;
   /** The worker module, without extension. It is stored next to the module `besideUrl` and uses `ConfinedWorker`. */
   readonly module: string;
-  readonly besideUrl: string;
+  readonly baseUrl: string;
   readonly workersMax: number;
   /** V8 heap limit of one worker. */
   readonly heapMb: number;
@@ -258,10 +258,10 @@ function send(worker: Worker, message: ToWorker, transfer: ArrayBuffer[] = []): 
   worker.postMessage(message, transfer);
 }
 
-function startWorker({ name, module, besideUrl, heapMb }: PoolOptions): Promise<Worker> {
+function startWorker({ name, module, baseUrl, heapMb }: PoolOptions): Promise<Worker> {
   // Sources run as .ts, the shipped bundle as .mjs.
-  const extension = /\.(\w+)$/.exec(besideUrl)?.[1] ?? 'mjs';
-  const worker = new Worker(new URL(`./${module}.${extension}`, besideUrl), {
+  const extension = /\.(\w+)$/.exec(baseUrl)?.[1] ?? 'mjs';
+  const worker = new Worker(new URL(`./${module}.${extension}`, baseUrl), {
     name,
     resourceLimits: { maxOldGenerationSizeMb: heapMb, maxYoungGenerationSizeMb: WORKER_NEW_SPACE_MB },
   });

@@ -11,8 +11,8 @@ import { TextField } from '../../../ui/controls/field.tsx';
 import { SelectField } from '../../../ui/controls/select-field.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
 
-interface TemplateQuestionsProps {
-  readonly questions: readonly TemplateParameter[];
+interface TemplateFieldsProps {
+  readonly parameters: readonly TemplateParameter[];
   readonly values: Readonly<Record<string, string>>;
   /** Whether the stack already exists and keeps its secrets. */
   readonly exists: boolean;
@@ -22,11 +22,11 @@ interface TemplateQuestionsProps {
 }
 
 /** Panel with a template's parameters. Generated secrets are not shown. */
-export function TemplateQuestions(props: TemplateQuestionsProps) {
-  const { questions, values, exists, tries, onChange } = props;
+export function TemplateFields(props: TemplateFieldsProps) {
+  const { parameters, values, exists, tries, onChange } = props;
   const t = useTranslations('templates');
   const locale = useLocale();
-  const visible = questions.filter(
+  const visible = parameters.filter(
     (question) => question.kind !== 'secret' && !(exists && isGenerated(question)),
   );
   const hosts = useRows('nodes').flatMap(({ description }) => description?.hostname ?? []);
