@@ -1,3 +1,4 @@
+/** The test runner behind `npm test`, `npm run check` and `npm run soak`. tools/test.mjs starts it. */
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { mkdirSync, rmSync, writeFileSync, existsSync, readFileSync } from 'node:fs';
@@ -39,8 +40,6 @@ function observeMachine(): Machine {
       (process.env['PATH'] ?? '').split(':').some((folder) => existsSync(join(folder, name))),
   };
 }
-
-/** The test runner behind `npm test`, `npm run check` and `npm run soak`. tools/test.mjs starts it. */
 
 const EXIT_USAGE = 2;
 const EXIT_INTERRUPTED = 130;

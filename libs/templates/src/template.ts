@@ -11,6 +11,7 @@ export interface TemplateParameter {
    * generated, and only a password is shown to the user.
    */
   readonly kind: 'text' | 'port' | 'node' | 'secret' | 'password';
+  /** The label of the form field. `swarm template ls` prints this field name as JSON. */
   readonly ask: LocalizedText;
   readonly fallback?: string;
   readonly example?: string;
@@ -21,6 +22,7 @@ export interface Template {
   readonly name: string;
   readonly title: string;
   readonly about: LocalizedText;
+  /** The parameters. `swarm template ls` prints this field name as JSON. */
   readonly questions: readonly TemplateParameter[];
   readonly source: string;
 }

@@ -10,7 +10,7 @@ export type FlowTargets = ReadonlyMap<string, 'serving' | 'ending'>;
 export interface Stale {
   /** The task has stopped serving. Its UDP flows move elsewhere, and it closes its TCP connections itself. */
   readonly left: ReadonlySet<string>;
-  /** The task is gone, or was replaced while its host is unreachable, so its peers would wait in vain. */
+  /** The task is gone, or was replaced while its host is unreachable, so its peers would wait until they time out. */
   readonly gone: ReadonlySet<string>;
 }
 

@@ -6,7 +6,7 @@ import type { StoredText } from '@skep/compose';
 export interface StackTexts {
   /** The file as the user wrote it. */
   readonly stored: StoredText;
-  /** An equivalent, self-contained file. */
+  /** An equivalent, self-contained file. Stored revisions use this field name. */
   readonly whole: string;
 }
 
