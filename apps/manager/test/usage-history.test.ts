@@ -136,7 +136,7 @@ async function advanceUntil(condition: () => Promise<boolean>): Promise<void> {
       return;
     }
   }
-  throw new Error('waited an hour in vain');
+  throw new Error('timed out after a simulated hour');
 }
 
 function getHistory(

@@ -16,7 +16,7 @@ export async function until(
   const deadlineMs = performance.now() + timeoutMs;
   while (!(await check())) {
     if (performance.now() > deadlineMs) {
-      throw new Error(`waited ${String(timeoutMs)} ms in vain for: ${what}`);
+      throw new Error(`timed out after ${String(timeoutMs)} ms waiting for: ${what}`);
     }
     await new Promise((resolve) => {
       setTimeout(resolve, POLL_INTERVAL_MS);
