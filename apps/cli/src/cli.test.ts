@@ -193,6 +193,24 @@ describe('flags', () => {
     expect(parseMode('global', undefined)).toEqual({ type: 'global' });
   });
 
+  test.each([
+    ['True', true],
+    ['t', true],
+    ['yes', true],
+    ['FALSE', undefined],
+    ['no', undefined],
+    ['', undefined],
+  ])('parses readonly=%s in --mount', (value, readOnly) => {
+    expect(parseMountFlag(`dst=/d,readonly=${value}`).readOnly).toBe(readOnly);
+  });
+
+  test.each(['readonly', 'ro', 'bind-nonrecursive', 'volume-nocopy'])(
+    'rejects a misspelled value of %s',
+    (key) => {
+      expect(() => parseMountFlag(`dst=/d,${key}=ture`)).toThrow(`${key} must be true or false`);
+    },
+  );
+
   test('volume options imply the local driver, and can be quoted', () => {
     const mount = parseMountFlag(
       'dst=/d,volume-opt=type=nfs,"volume-opt=o=addr=a,nfsvers=4","volume-label=a=""b"""',

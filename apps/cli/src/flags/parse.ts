@@ -5,6 +5,7 @@ import { SwarmError, defined, errorMessage, parseBytes, parseDurationMs, type Re
 import {
   PLAIN_LIMITS,
   bindRecursion,
+  parseBooleanOption,
   BIND_RECURSIVE,
   Mount,
   PortConfig,
@@ -99,7 +100,17 @@ const MOUNT_KEYS = [
   ...['volume-driver', 'volume-label', 'volume-opt', 'tmpfs-size', 'tmpfs-mode'],
 ];
 
-const isTrue = (text: string | undefined): boolean => ['true', '1'].includes(text ?? '');
+/** Reports whether a boolean key of --mount is true. Rejects other values, so that a typo cannot make a mount writable. */
+function isMountKeyTrue(text: string, pairs: Readonly<Record<string, string>>, key: string): boolean {
+  const value = pairs[key] ?? '';
+  if (/^(yes|on)$/i.test(value)) {
+    return true;
+  }
+  if (/^(no|off|)$/i.test(value)) {
+    return false;
+  }
+  return parseBooleanOption(value) ?? throwInvalid(`--mount "${text}": ${key} must be true or false`);
+}
 
 export function parseMountFlag(text: string): Mount {
   const pairs = commaPairs('--mount', text, MOUNT_KEYS);
@@ -113,7 +124,7 @@ export function parseMountFlag(text: string): Mount {
     type,
     target,
     ...(source === undefined ? {} : { source }),
-    ...(isTrue(pairs['readonly'] ?? pairs['ro']) ? { readOnly: true } : {}),
+    ...(isMountKeyTrue(text, pairs, 'readonly' in pairs ? 'readonly' : 'ro') ? { readOnly: true } : {}),
     ...(pairs['consistency'] === undefined ? {} : { consistency: pairs['consistency'] }),
     ...mountOptions(text, pairs),
   };
@@ -133,7 +144,7 @@ function mountOptions(text: string, pairs: Readonly<Record<string, string>>): Pa
   const bind = compact({
     propagation: pairs['bind-propagation'],
     ...bindRecursion(recursive),
-    ...(isTrue(pairs['bind-nonrecursive']) ? { nonRecursive: true } : {}),
+    ...(isMountKeyTrue(text, pairs, 'bind-nonrecursive') ? { nonRecursive: true } : {}),
   });
   // Labels and options can be repeated, so read them from the text instead of `pairs`.
   const listed = (key: string): Record<string, string> | undefined => {
@@ -143,7 +154,7 @@ function mountOptions(text: string, pairs: Readonly<Record<string, string>>): Pa
   const options = listed('volume-opt');
   const driver = compact({ name: pairs['volume-driver'] ?? (options && 'local'), options });
   const volume = compact({
-    noCopy: isTrue(pairs['volume-nocopy']) || undefined,
+    noCopy: isMountKeyTrue(text, pairs, 'volume-nocopy') || undefined,
     subpath: pairs['volume-subpath'],
     labels: listed('volume-label'),
     driver,
