@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { HostPermission } from './host-requirement.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
 import { NotificationChannel, NotificationState } from './notification.ts';
+import { ProxySettings } from './proxy-settings.ts';
 
 export const ClusterSpec = z.strictObject({
   name: z.string().min(1).max(255),
@@ -68,5 +69,9 @@ export const Cluster = z.strictObject({
    */
   notificationChannels: z.array(NotificationChannel).max(16).optional(),
   notified: NotificationState.optional(),
+  /** Absent until a setting is changed; see `proxySettingsOf`. */
+  proxy: ProxySettings.optional(),
+  /** The JWK thumbprint of the ACME account key, from which each proxy computes its HTTP-01 responses. It is public. */
+  acmeThumbprint: z.string().optional(),
 });
 export type Cluster = z.infer<typeof Cluster>;

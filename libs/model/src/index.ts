@@ -17,6 +17,51 @@ export {
 export { parseBackupHooks, type BackupHookSettings } from './backup-hooks.ts';
 export { BIND_PROPAGATIONS, isBindPropagation, type BindPropagation } from './bind-propagation.ts';
 export { BIND_RECURSIVE, bindRecursion } from './bind-recursive.ts';
+export {
+  CERTIFICATE_BYTES_MAX,
+  Certificate,
+  CertificateBundle,
+  CertificateSource,
+  type CertificateFailure,
+  type ChallengeRecord,
+} from './certificate.ts';
+export {
+  CERTIFICATE_CONFIG_ID,
+  CertificateSettings,
+  DEFAULT_CERTIFICATE_SETTINGS,
+  DnsHook,
+  Rfc2136Server,
+  type CertificateConfig,
+  type DnsProvider,
+} from './certificate-config.ts';
+export { certificateChooser } from './certificate-choice.ts';
+export {
+  formatDomain,
+  hostMatches,
+  isPrivateHost,
+  isWildcardHost,
+  parseDomain,
+  parseHostName,
+  type Domain,
+} from './domain-name.ts';
+export {
+  CONSOLE_ROUTE_ID,
+  ProxySettings,
+  consoleRouteOf,
+  isProxyNode,
+  proxySettingsOf,
+} from './proxy-settings.ts';
+export { Route, claimedDomainsOf, routeIdOf, terminatesTls } from './route.ts';
+export {
+  DOMAIN_LABEL,
+  ROUTE_OPTIONS,
+  isRouteLabel,
+  parseNetwork,
+  parseRoutes,
+  routeLabelOf,
+  routesOf,
+} from './route-labels.ts';
+export { domainClaimsOf, type DomainClaim, type RouteOwner } from './route-table.ts';
 export { Cluster, ClusterSpec } from './cluster.ts';
 export { Config, ConfigSpec, CONFIG_BYTES_MAX } from './config.ts';
 export {

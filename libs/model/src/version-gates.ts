@@ -28,6 +28,8 @@ export const VERSION_GATES = {
   dataPathProbes: { session: 9 },
   /** tmpfs options, image mounts, AppArmor profiles and unconfined system paths. */
   containerOptions: { session: 9 },
+  /** The assignments of the ingress proxy, and route metrics. */
+  ingressProxy: { session: 9 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -35,6 +37,10 @@ export const VERSION_GATES = {
   hostPermissions: { manager: 4 },
   gitSync: { manager: 5 },
   attachments: { manager: 6 },
+  /** Domains and certificates. */
+  domains: { manager: 7 },
+  /** Redeploy webhooks and image watches. */
+  redeploys: { manager: 7 },
   volumeRecords: { manager: 7 },
   imageBackups: { manager: 7 },
   storedContainerOptions: { manager: 7 },

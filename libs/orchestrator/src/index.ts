@@ -19,11 +19,24 @@ export {
   type StoredVolumeCopy,
 } from './backups/retention.ts';
 export { dueBackup, nextBackupTime } from './backups/timing.ts';
+export { certificateConfigOf, patchCertificateConfig } from './certificates/config.ts';
+export { certificateUsage } from './certificates/demand.ts';
+export {
+  afterFailure,
+  afterIssuance,
+  challengeTypeOf,
+  type AttemptFailure,
+  type ChallengeType,
+} from './certificates/outcome.ts';
+export { applyCertificateChanges, planCertificates, type CertificatePlan } from './certificates/plan.ts';
+export { preflightFailure, unsupportedHostFailure, type Probe } from './certificates/preflight.ts';
+export { certificateStatusOf, type CertificateStatus } from './certificates/status.ts';
 export { forecastTasks } from './forecast/forecast.ts';
 export { canStoreRolloutState } from './nodes/manager-level.ts';
 export { nodeTitle } from './nodes/node-name.ts';
 export { fitsOf, hasLocalData } from './placement/fit.ts';
 export { groupTasks, scheduleTasks } from './placement/schedule-tasks.ts';
+export { routeOwnersOf, type StoredRouteOwner } from './routes/route-owners.ts';
 export { ORPHAN_AFTER_MS } from './reaper/plan-reap.ts';
 export { reapService, reapTasks, removeServiceIfEmpty } from './reaper/reap-service.ts';
 export { applyTaskPlan } from './reconciler/apply-task-plan.ts';

@@ -1,3 +1,5 @@
+import { certificatesEn } from './certificates-en.ts';
+
 /**
  * The English texts, which are the reference: `problems` and their `next` steps. A message can use its
  * reason's parameters, and `{self}` is the affected service or node. A key is a reason code, or a code with a suffix
@@ -5,6 +7,7 @@
  */
 export const en = {
   problems: {
+    ...certificatesEn.problems,
     'sched.constraint': 'No node satisfies the constraint {constraint}.',
     'sched.constraintNode': '{node} does not satisfy the constraint {constraint}.',
     'sched.resources': 'Not enough {res}: {need} required, at most {max} available (on {node}).',
@@ -128,6 +131,7 @@ export const en = {
     'cluster.files': 'Low on inodes on {node}: {free} of {size} free.',
   },
   next: {
+    ...certificatesEn.next,
     'sched.constraint': 'Make a node satisfy the constraint, or change the placement constraints of {self}.',
     'sched.resources': 'Lower the reservations of {self}, or add a node.',
     'sched.port': 'Publish a different port, or stop the service that uses it.',
@@ -266,6 +270,7 @@ export const en = {
   },
   /** Event messages, by action. `{by}` is the actor, and `{place}` is the task's slot name. */
   events: {
+    ...certificatesEn.events,
     'node.ready': 'Node {name} is ready.',
     'node.down': 'Node {name} is down.',
     'node.active': '{by} activated node {name}.',

@@ -1,7 +1,9 @@
+import { certificatesFr } from './certificates-fr.ts';
 import type { Texts } from './texts.ts';
 
 export const fr: Texts = {
   problems: {
+    ...certificatesFr.problems,
     'sched.constraint': 'Aucun nœud ne satisfait la contrainte {constraint}.',
     'sched.constraintNode': '{node} ne satisfait pas la contrainte {constraint}.',
     'sched.resources': 'Pas assez de {res} : {need} requis, au plus {max} disponibles (sur {node}).',
@@ -134,6 +136,7 @@ export const fr: Texts = {
     'cluster.files': 'Inodes bientôt épuisés sur {node} : {free} libres sur {size}.',
   },
   next: {
+    ...certificatesFr.next,
     'sched.constraint':
       'Adaptez un nœud à la contrainte, ou modifiez les contraintes de placement de {self}.',
     'sched.resources': 'Réduisez les réservations de {self}, ou ajoutez un nœud.',
@@ -277,6 +280,7 @@ export const fr: Texts = {
     'manager.lost': 'Injoignable.',
   },
   events: {
+    ...certificatesFr.events,
     'node.ready': 'Le nœud {name} est prêt.',
     'node.down': 'Le nœud {name} est hors ligne.',
     'node.active': '{by} a activé le nœud {name}.',

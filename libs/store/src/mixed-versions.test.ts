@@ -94,6 +94,8 @@ test('marks the kinds that older managers do not know as ignorable', () => {
     'upgrade',
     'volume',
     'volumeTransfer',
+    'certificate',
+    'certificateConfig',
   ]);
 });
 

@@ -3,6 +3,8 @@ import type {
   Attachment,
   BackupPlan,
   BackupRecord,
+  Certificate,
+  CertificateConfig,
   Cluster,
   Config,
   Login,
@@ -39,6 +41,8 @@ export interface ObjectOf {
   attachment: Attachment;
   volume: Volume;
   volumeTransfer: VolumeTransfer;
+  certificate: Certificate;
+  certificateConfig: CertificateConfig;
 }
 
 export type Kind = keyof ObjectOf;
@@ -63,6 +67,8 @@ export const KINDS = [
   'attachment',
   'volume',
   'volumeTransfer',
+  'certificate',
+  'certificateConfig',
 ] as const satisfies readonly Kind[];
 
 /**
@@ -76,7 +82,12 @@ const IGNORABLE: ReadonlySet<string> = new Set<Kind>(['login', 'backupPlan', 'ba
  * them and other objects. They are not part of the digest, because a manager that ran an earlier version lacks some of
  * them until the leader writes them again.
  */
-const MERGED: ReadonlySet<string> = new Set<Kind>(['volume', 'volumeTransfer']);
+const MERGED: ReadonlySet<string> = new Set<Kind>([
+  'volume',
+  'volumeTransfer',
+  'certificate',
+  'certificateConfig',
+]);
 
 export function isIgnorable(kind: string): boolean {
   return IGNORABLE.has(kind) || MERGED.has(kind);
@@ -127,6 +138,8 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   attachment: 'container',
   volume: 'volume',
   volumeTransfer: 'volume transfer',
+  certificate: 'certificate',
+  certificateConfig: 'certificate settings',
 };
 
 /** Returns an object's name for messages, or its ID if it has none. */

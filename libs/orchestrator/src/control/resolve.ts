@@ -73,7 +73,7 @@ function resolveNamed<K extends NamedKind>(tx: ReadTx, kind: K, ref: string): Ob
   return tx.byName(kind, ref) ?? resolveById(tx, kind, ref);
 }
 
-function resolveById<K extends Kind>(tx: ReadTx, kind: K, ref: string): ObjectOf[K] {
+export function resolveById<K extends Kind>(tx: ReadTx, kind: K, ref: string): ObjectOf[K] {
   const found = ref === '' ? [] : tx.byIdPrefix(kind, ref, 3).filter((object) => !isPendingDelete(object));
   if (found.length > 1) {
     throw ambiguous(kind, ref, found.length);

@@ -1,0 +1,63 @@
+import { z } from 'zod';
+
+import type { Node } from './node.ts';
+import type { Route } from './route.ts';
+
+const Port = z.int().min(1).max(65_535);
+
+/** The cluster's settings for the ingress proxy. */
+export const ProxySettings = z.strictObject({
+  httpPort: Port,
+  httpsPort: Port,
+  /** `KEY` or `KEY=VALUE`. If set, only nodes with this label run the proxy. */
+  nodeLabel: z.string().min(1).max(1024).optional(),
+  /** Networks of load balancers in front of the nodes, whose `X-Forwarded-*` headers are trusted. */
+  trustedProxies: z.array(z.string().max(64)).max(256),
+  /** The host name of the console and the API. */
+  consoleDomain: z.string().max(253).optional(),
+});
+export type ProxySettings = z.infer<typeof ProxySettings>;
+
+export const DEFAULT_PROXY_SETTINGS: ProxySettings = { httpPort: 80, httpsPort: 443, trustedProxies: [] };
+
+export function proxySettingsOf(
+  cluster: { readonly proxy?: ProxySettings | undefined } | undefined,
+): ProxySettings {
+  return cluster?.proxy ?? DEFAULT_PROXY_SETTINGS;
+}
+
+/** Whether the settings select a node to run the proxy. */
+export function isProxyNode({ nodeLabel }: ProxySettings, node: Pick<Node, 'spec'>): boolean {
+  if (nodeLabel === undefined) {
+    return true;
+  }
+  const labels = node.spec.labels ?? {};
+  const equals = nodeLabel.indexOf('=');
+  return equals === -1
+    ? Object.hasOwn(labels, nodeLabel)
+    : labels[nodeLabel.slice(0, equals)] === nodeLabel.slice(equals + 1);
+}
+
+/** Takes the place of a service ID for the route to the console. */
+export const CONSOLE_ROUTE_ID = 'console';
+
+/** Returns the route to the managers' console and API, if they have a domain. Each manager has its own port. */
+export function consoleRouteOf({ consoleDomain }: ProxySettings): Route | undefined {
+  return consoleDomain === undefined
+    ? undefined
+    : {
+        name: '',
+        domains: [{ host: consoleDomain, path: '' }],
+        redirectFrom: [],
+        port: 443,
+        protocol: 'https',
+        certificate: 'auto',
+        allowHttp: false,
+        stripPrefix: false,
+        sticky: false,
+        allow: [],
+        // Backups, volume moves and builds respond when they end.
+        timeoutMs: 86_400_000,
+        accessLog: false,
+      };
+}

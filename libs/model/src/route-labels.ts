@@ -1,0 +1,292 @@
+import {
+  closest,
+  defined,
+  fail,
+  formatPrefix,
+  ok,
+  parseBytes,
+  parseDurationMs,
+  parseIp,
+  parsePrefix,
+  prefixOf,
+  type Result,
+} from '@skep/kernel';
+
+import { formatDomain, isWildcardHost, parseDomain, parseHostName } from './domain-name.ts';
+import { RouteCertificate, RouteProtocol, claimedDomainsOf, type Route } from './route.ts';
+import type { PortConfig } from './service.ts';
+
+/**
+ * The service label that lists the domains of a route. `skep.domain.OPTION` sets an option, and `skep.domain-NAME` starts
+ * another route. These are labels because Docker clients and stack files would drop a custom field.
+ */
+export const DOMAIN_LABEL = 'skep.domain';
+
+const ROUTE_LABEL = /^skep\.domain(?:-([^.]*))?(?:\.(.*))?$/s;
+const ROUTE_NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
+const ROUTES_MAX = 32;
+const LIST_MAX = 1000;
+const TIMEOUT_MAX_MS = 86_400_000;
+
+const invalid = (message: string): Result<never> => fail('invalid_argument', message);
+const quoted = (text: string): string => JSON.stringify(text.slice(0, 80));
+
+function oneOf<T extends string>(values: readonly T[]): (text: string) => Result<T> {
+  return (text) => {
+    const value = values.find((each) => each === text);
+    return value === undefined
+      ? invalid(`${quoted(text)} is not valid; use ${values.join(', ')}`)
+      : ok(value);
+  };
+}
+
+function flag(text: string): Result<boolean> {
+  const value = oneOf(['true', 'false'])(text.toLowerCase());
+  return value.ok ? ok(value.value === 'true') : value;
+}
+
+/** Parses values that are separated by commas or white space. */
+function listOf<T>(parse: (text: string) => Result<T>): (text: string) => Result<T[]> {
+  return (text) => {
+    const items = text.split(/[\s,]+/).filter((item) => item !== '');
+    if (items.length === 0 || items.length > LIST_MAX) {
+      return invalid(`list between 1 and ${String(LIST_MAX)} values, or remove the label`);
+    }
+    const values: T[] = [];
+    for (const item of items) {
+      const value = parse(item);
+      if (!value.ok) {
+        return value;
+      }
+      values.push(value.value);
+    }
+    return ok(values);
+  };
+}
+
+/** Parses an IP address or a network, and returns it in CIDR notation. */
+export function parseNetwork(text: string): Result<string> {
+  const address = parseIp(text);
+  const prefix =
+    address === undefined ? parsePrefix(text) : prefixOf(address, address.family === 4 ? 32 : 128);
+  return prefix === undefined
+    ? invalid(`${quoted(text)} is not an IP address or a network such as 192.0.2.0/24`)
+    : ok(formatPrefix(prefix));
+}
+
+function port(text: string): Result<number> {
+  return /^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535
+    ? ok(Number(text))
+    : invalid(`${quoted(text)} is not a port; use the container's port, from 1 to 65535`);
+}
+
+function size(text: string): Result<number> {
+  const bytes = parseBytes(text);
+  return !bytes.ok || (bytes.value > 0 && Number.isSafeInteger(bytes.value))
+    ? bytes
+    : invalid(`${quoted(text)} is out of range; remove the label to allow any size`);
+}
+
+function timeout(text: string): Result<number> {
+  const ms = parseDurationMs(text);
+  if (!ms.ok) {
+    return ms;
+  }
+  return ms.value >= 1 && ms.value <= TIMEOUT_MAX_MS
+    ? ok(Math.round(ms.value))
+    : invalid(`${quoted(text)} is out of range; use 1ms to 24h`);
+}
+
+type OptionParser = (text: string) => Result<Partial<Route>>;
+
+function field<K extends keyof Route>(key: K, parse: (text: string) => Result<Route[K]>): OptionParser {
+  return (text) => {
+    const value = parse(text);
+    return value.ok ? ok({ [key]: value.value }) : value;
+  };
+}
+
+const OPTIONS = {
+  port: field('port', port),
+  protocol: field('protocol', oneOf(RouteProtocol.options)),
+  certificate: field('certificate', oneOf(RouteCertificate.options)),
+  'redirect-from': field('redirectFrom', listOf(parseHostName)),
+  'allow-http': field('allowHttp', flag),
+  'strip-prefix': field('stripPrefix', flag),
+  sticky: field('sticky', flag),
+  allow: field('allow', listOf(parseNetwork)),
+  'basic-auth': field('basicAuth', (text) =>
+    /^[\w./-]{1,255}$/.test(text) ? ok(text) : invalid('use the name of a secret, not a user and password'),
+  ),
+  'max-body': field('maxBodyBytes', size),
+  timeout: field('timeoutMs', timeout),
+  'access-log': field('accessLog', flag),
+} as const satisfies Record<string, OptionParser>;
+
+export type RouteOption = keyof typeof OPTIONS;
+export const ROUTE_OPTIONS: readonly RouteOption[] = Object.keys(OPTIONS) as RouteOption[];
+
+/** The options that apply to a passthrough route. The others need to read HTTP. */
+const PASSTHROUGH_OPTIONS: readonly string[] = ['port', 'protocol', 'allow'];
+
+/** Returns the label of a route's domains, or of one of its options. */
+export function routeLabelOf(routeName: string, option?: string): string {
+  return `${DOMAIN_LABEL}${routeName === '' ? '' : `-${routeName}`}${option === undefined ? '' : `.${option}`}`;
+}
+
+export function isRouteLabel(label: string): boolean {
+  return ROUTE_LABEL.test(label);
+}
+
+/** The parts of a service spec that determine its routes. */
+export interface RouteSource {
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+  readonly endpoint?: { readonly ports?: readonly PortConfig[] | undefined } | undefined;
+}
+
+export type ParsedRoutes =
+  | { readonly ok: true; readonly routes: readonly Route[] }
+  | { readonly ok: false; readonly label: string; readonly problem: string };
+
+const problemIn = (label: string, problem: string): ParsedRoutes => ({ ok: false, label, problem });
+
+/** Parses the routes of a service. Returns the first invalid label, with the reason and the remedy. */
+export function parseRoutes(spec: RouteSource): ParsedRoutes {
+  const byName = new Map<string, Map<string | undefined, string>>();
+  for (const [label, value] of Object.entries(spec.labels ?? {})) {
+    const [match, name, option] = ROUTE_LABEL.exec(label) ?? [];
+    if (match === undefined) {
+      continue;
+    }
+    if (name !== undefined && !ROUTE_NAME.test(name)) {
+      return problemIn(label, 'a route name has up to 32 lowercase letters, digits and hyphens');
+    }
+    byName.set(name ?? '', (byName.get(name ?? '') ?? new Map<string, string>()).set(option, value.trim()));
+  }
+  if (byName.size > ROUTES_MAX) {
+    return problemIn(
+      DOMAIN_LABEL,
+      `a service can have ${String(ROUTES_MAX)} routes; list several domains in one`,
+    );
+  }
+  const routes: Route[] = [];
+  for (const [name, values] of [...byName].sort(([a], [b]) => (a < b ? -1 : 1))) {
+    const parsed = parseRoute(name, values, spec);
+    if (!parsed.ok) {
+      return parsed;
+    }
+    routes.push(...parsed.routes);
+  }
+  return duplicateIn(routes) ?? { ok: true, routes };
+}
+
+function parseRoute(
+  name: string,
+  values: ReadonlyMap<string | undefined, string>,
+  spec: RouteSource,
+): ParsedRoutes {
+  const options: Partial<Route> = {};
+  for (const [option, text] of values) {
+    const parsed =
+      option === undefined ? field('domains', listOf(parseDomain))(text) : parseOption(option, text);
+    if (!parsed.ok) {
+      return problemIn(routeLabelOf(name, option), parsed.error.message);
+    }
+    Object.assign(options, parsed.value);
+  }
+  const { domains, protocol = 'http' } = options;
+  const optionNames = [...values.keys()].filter((option) => option !== undefined);
+  if (domains === undefined) {
+    return problemIn(
+      routeLabelOf(name, optionNames[0]),
+      `the route has no domain; add the label ${routeLabelOf(name)}, or remove this one`,
+    );
+  }
+  const unusable = optionNames.find((option) => !PASSTHROUGH_OPTIONS.includes(option));
+  if (protocol === 'passthrough' && unusable !== undefined) {
+    return problemIn(
+      routeLabelOf(name, unusable),
+      'the proxy cannot read passthrough traffic; remove the label',
+    );
+  }
+  const route = defined<Route>({
+    name,
+    redirectFrom: [],
+    port: defaultPort(spec, protocol),
+    certificate: 'auto',
+    allowHttp: false,
+    stripPrefix: false,
+    sticky: false,
+    allow: [],
+    accessLog: false,
+    ...options,
+    domains,
+    protocol,
+  });
+  return contradictionIn(route) ?? { ok: true, routes: [route] };
+}
+
+function parseOption(option: string, text: string): Result<Partial<Route>> {
+  const known = ROUTE_OPTIONS.find((each) => each === option);
+  if (known !== undefined) {
+    return OPTIONS[known](text);
+  }
+  const [similar] = closest(option, ROUTE_OPTIONS);
+  return invalid(
+    `unknown option; ${similar === undefined ? `use ${ROUTE_OPTIONS.join(', ')}` : `did you mean ${similar}?`}`,
+  );
+}
+
+/** The default is the service's only TCP target port, and otherwise the standard port of the protocol. */
+function defaultPort({ endpoint }: RouteSource, protocol: RouteProtocol): number {
+  const tcp = (endpoint?.ports ?? []).filter((each) => each.protocol === 'tcp');
+  const [only, other] = new Set(tcp.map(({ targetPort }) => targetPort));
+  const standard = protocol === 'https' || protocol === 'passthrough' ? 443 : 80;
+  return only === undefined || other !== undefined ? standard : only;
+}
+
+function contradictionIn({ name, domains, redirectFrom, protocol }: Route): ParsedRoutes | undefined {
+  if (protocol === 'passthrough' && domains.some(({ path }) => path !== '')) {
+    return problemIn(
+      routeLabelOf(name),
+      'the proxy cannot read the path of passthrough traffic; remove the path',
+    );
+  }
+  if (redirectFrom.length > 0 && isWildcardHost(domains[0]?.host ?? '')) {
+    return problemIn(
+      routeLabelOf(name, 'redirect-from'),
+      'redirects lead to the first domain, which is a wildcard; list another domain first',
+    );
+  }
+  return undefined;
+}
+
+function duplicateIn(routes: readonly Route[]): ParsedRoutes | undefined {
+  const seen = new Set<string>();
+  for (const route of routes) {
+    for (const domain of claimedDomainsOf(route).map(formatDomain)) {
+      if (seen.has(domain)) {
+        return problemIn(routeLabelOf(route.name), `${domain} is listed twice; remove one`);
+      }
+      seen.add(domain);
+    }
+  }
+  return undefined;
+}
+
+const NO_ROUTES: readonly Route[] = [];
+const parsedSpecs = new WeakMap<RouteSource, readonly Route[]>();
+
+/** Returns the routes of a stored spec. Invalid labels, which earlier versions accepted, give no routes. */
+export function routesOf(spec: RouteSource): readonly Route[] {
+  if (spec.labels === undefined) {
+    return NO_ROUTES;
+  }
+  let routes = parsedSpecs.get(spec);
+  if (routes === undefined) {
+    const parsed = parseRoutes(spec);
+    routes = parsed.ok ? parsed.routes : NO_ROUTES;
+    parsedSpecs.set(spec, routes);
+  }
+  return routes;
+}

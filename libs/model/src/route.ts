@@ -1,0 +1,57 @@
+import { z } from 'zod';
+
+import type { Domain } from './domain-name.ts';
+
+/**
+ * What the proxy speaks to the tasks. `h2c` is HTTP/2 without TLS, as gRPC servers expect. With `passthrough`, the proxy
+ * forwards the TLS connection by its server name (SNI), and the task has the certificate.
+ */
+export const RouteProtocol = z.enum(['http', 'h2c', 'https', 'passthrough']);
+export type RouteProtocol = z.infer<typeof RouteProtocol>;
+
+/**
+ * Who issues the certificates of a route, unless an uploaded one matches. `auto` is `internal` for private names and
+ * `acme` for all others. `none` serves only plain HTTP.
+ */
+export const RouteCertificate = z.enum(['auto', 'acme', 'internal', 'none']);
+export type RouteCertificate = z.infer<typeof RouteCertificate>;
+
+/** Domains that lead to one port of a service. It is parsed from the service's labels; see `parseRoutes`. */
+export const Route = z.strictObject({
+  /** Empty for the route of the label `skep.domain`, and NAME for `skep.domain-NAME`. */
+  name: z.string(),
+  domains: z.array(z.strictObject({ host: z.string(), path: z.string() })),
+  /** Host names that redirect to the first domain. */
+  redirectFrom: z.array(z.string()),
+  port: z.int().min(1).max(65_535),
+  protocol: RouteProtocol,
+  certificate: RouteCertificate,
+  /** Serves plain HTTP too, instead of redirecting it to HTTPS. */
+  allowHttp: z.boolean(),
+  stripPrefix: z.boolean(),
+  sticky: z.boolean(),
+  /** Client networks in CIDR notation. If empty, all clients are allowed. */
+  allow: z.array(z.string()),
+  /** The secret of the service that holds `user:password` lines. */
+  basicAuth: z.string().optional(),
+  maxBodyBytes: z.int().positive().optional(),
+  /** The longest time that a task may take to respond, or pause in its response. */
+  timeoutMs: z.int().positive().optional(),
+  accessLog: z.boolean(),
+});
+export type Route = z.infer<typeof Route>;
+
+/** Identifies a route in the cluster. */
+export function routeIdOf(serviceId: string, routeName: string): string {
+  return routeName === '' ? serviceId : `${serviceId}-${routeName}`;
+}
+
+/** Returns all domains that a route claims, including those that only redirect. */
+export function claimedDomainsOf({ domains, redirectFrom }: Route): Domain[] {
+  return [...domains, ...redirectFrom.map((host) => ({ host, path: '' }))];
+}
+
+/** Whether the proxy needs a certificate for the hosts of a route. */
+export function terminatesTls({ protocol, certificate }: Route): boolean {
+  return protocol !== 'passthrough' && certificate !== 'none';
+}

@@ -1,0 +1,204 @@
+import { beforeEach, describe, expect, test } from 'vitest';
+
+import { DEFAULT_CERTIFICATE_SETTINGS, type Certificate, type CertificateBundle } from '@skep/model';
+import type { PatchFields } from '@skep/store';
+
+import {
+  renewCertificate,
+  resolveCertificate,
+  updateCertificateSettings,
+  uploadCertificate,
+} from '../control/certificate.ts';
+import { TestStore, aSpec } from '../testing/test-store.ts';
+import { afterFailure, afterIssuance, type AttemptFailure } from './outcome.ts';
+import { applyCertificateChanges, planCertificates, type CertificatePlan } from './plan.ts';
+import { preflightFailure, unsupportedHostFailure, type Probe } from './preflight.ts';
+import { certificateStatusOf } from './status.ts';
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+const DAY = 24 * HOUR;
+const HOST = 'app.example.com';
+const ORDER = { url: 'https://ca.internal/order/1', keyPem: 'key', createdAtMs: 0 };
+
+let store: TestStore;
+
+beforeEach(() => {
+  store = new TestStore();
+});
+
+function bundleOf(host: string, notAfterMs = 90 * DAY): CertificateBundle {
+  return { hosts: [host], chainPem: 'chain', keyPem: 'key', issuer: 'CA', notBeforeMs: 0, notAfterMs };
+}
+
+function deploy(id: string, domain: string, options: Record<string, string> = {}): void {
+  const labels = Object.fromEntries(
+    Object.entries(options).map(([key, value]) => [`skep.domain.${key}`, value]),
+  );
+  const spec = aSpec(id, { labels: { 'skep.domain': domain, ...labels } });
+  store.run((tx) => tx.create('service', { id, spec, specVersion: 1 }));
+}
+
+/** Applies changes until there are none, and returns the last plan. */
+function settle(nowMs = 0): CertificatePlan {
+  const plan = planCertificates(store.view, nowMs);
+  store.run((tx) => applyCertificateChanges(tx, plan.changes));
+  return plan.changes.length > 0 ? settle(nowMs) : plan;
+}
+
+const stored = (): Certificate => resolveCertificate(store.view, HOST);
+const patch = (fields: PatchFields<Certificate>) =>
+  store.run((tx) => tx.patch('certificate', stored().id, fields));
+const due = (nowMs = 0): string[] => settle(nowMs).due.map(({ name, source }) => `${name} ${source}`);
+
+function fail(failure: Omit<AttemptFailure, 'params'>, nowMs = 0, random = 0): number {
+  const context = { nowMs, random, settingsRevision: 0 };
+  return patch(afterFailure(stored(), { ...failure, params: {} }, context)).nextAttemptAtMs!;
+}
+
+describe('the hosts that get a certificate', () => {
+  test('are those whose TLS the proxy terminates, unless an upload matches', () => {
+    deploy('a', `${HOST}/a, app.localhost, www.shop.com`, { 'redirect-from': 'old.example.com' });
+    deploy('b', `${HOST}/b, ${HOST}/c`, { certificate: 'internal' });
+    deploy('plain', 'plain.example.com', { certificate: 'none' });
+    deploy('raw', 'raw.example.com', { protocol: 'passthrough' });
+    deploy('shadowed', 'raw.example.com');
+    store.run((tx) => uploadCertificate(tx, 'shop', bundleOf('*.shop.com')));
+    expect(due()).toEqual([`${HOST} internal`, 'app.localhost internal', 'old.example.com acme']);
+  });
+
+  test('wait until no manager is older', () => {
+    const node = store.addNode('old', { role: 'manager' });
+    store.run((tx) => tx.patch('node', node.id, { manager: { level: 6 } as never }));
+    deploy('web', HOST);
+    expect(due()).toEqual([]);
+    expect(store.errorOf((tx) => uploadCertificate(tx, 'shop', bundleOf(HOST)))).toContain(
+      'upgrade host-old',
+    );
+    store.run((tx) => tx.remove('node', node.id));
+    expect(due()).toEqual([`${HOST} acme`]);
+  });
+});
+
+describe('an automatic certificate', () => {
+  beforeEach(() => {
+    deploy('web', HOST);
+    settle();
+  });
+
+  test.each([90 * DAY, 10 * MINUTE])(
+    'with a lifetime of %d ms is renewed in its last 33%% to 40%%',
+    (lifetimeMs) => {
+      const [earliest, latest] = [0, 0.999].map(
+        (random) => patch(afterIssuance(bundleOf(HOST, lifetimeMs), 0, random)).nextAttemptAtMs!,
+      );
+      expect(earliest! / lifetimeMs).toBeCloseTo(0.6);
+      expect(latest! / lifetimeMs).toBeCloseTo(2 / 3);
+      expect(settle(latest! - 1)).toMatchObject({ due: [], nextAtMs: latest });
+      expect(due(latest)).toHaveLength(1);
+    },
+  );
+
+  test('is ordered again from a new directory, and is served until then', () => {
+    patch({ ...afterIssuance(bundleOf(HOST), 0, 0), order: ORDER });
+    store.run((tx) => updateCertificateSettings(tx, { directoryUrl: 'https://ca.internal/directory' }));
+    expect(due()).toHaveLength(1);
+    expect([stored().order, stored().bundle?.chainPem]).toEqual([undefined, 'chain']);
+  });
+
+  test('is kept for 30 days after its domain, without renewals', () => {
+    patch(afterIssuance(bundleOf(HOST), 0, 0));
+    store.run((tx) => tx.remove('service', 'web'));
+    settle(40 * DAY);
+    expect(settle(70 * DAY - 1)).toMatchObject({ due: [], nextAtMs: 70 * DAY });
+    settle(70 * DAY);
+    expect(store.view.count('certificate')).toBe(0);
+  });
+
+  test('is not removed before its challenge record', () => {
+    patch({ order: ORDER, challengeRecord: { name: '_acme-challenge', value: 'value' } });
+    store.run((tx) => tx.remove('service', 'web'));
+    expect(settle().cleanups).toEqual([]);
+    expect(settle(HOUR).cleanups).toHaveLength(1);
+    patch({ challengeRecord: undefined });
+    settle(HOUR);
+    expect(store.view.count('certificate')).toBe(0);
+  });
+
+  test('keeps its backoff across a redeploy', () => {
+    const atMs = fail({ code: 'certificate.validation' });
+    store.run((tx) => tx.remove('service', 'web'));
+    settle();
+    deploy('web', HOST);
+    expect(settle()).toMatchObject({ due: [], nextAtMs: atMs });
+  });
+
+  test('is rejected at most five times in an hour, even close to its expiry and between failed checks', () => {
+    patch({ bundle: bundleOf(HOST, MINUTE) });
+    const times = [0];
+    while (times.length < 20) {
+      times.push(
+        fail({ code: 'certificate.noRecord' }, fail({ code: 'certificate.validation' }, times.at(-1))),
+      );
+    }
+    expect(times.slice(5).filter((atMs, index) => atMs - times[index]! <= HOUR)).toEqual([]);
+  });
+
+  test('is retried at once with new settings, but never before Retry-After', () => {
+    fail({ code: 'certificate.validation' });
+    store.run((tx) => updateCertificateSettings(tx, { skipCheck: true }));
+    expect(due()).toHaveLength(1);
+    fail({ code: 'certificate.rateLimited', retryAfterMs: 2 * DAY });
+    expect(settle()).toMatchObject({ due: [], nextAtMs: 2 * DAY });
+    expect(store.errorOf((tx) => renewCertificate(tx, HOST))).toContain('before 1970-01-03');
+  });
+
+  test('keeps its order after a transient failure, for up to a day', () => {
+    patch({ order: ORDER });
+    fail({ code: 'certificate.unavailable' }, DAY);
+    expect(stored().order).toEqual(ORDER);
+    fail({ code: 'certificate.unavailable' }, DAY + 1);
+    expect(stored().order).toBeUndefined();
+  });
+
+  test('reports a failed check only when it persists', () => {
+    const states = [1, 2, 3].map(() => {
+      fail({ code: 'certificate.portClosed' });
+      return certificateStatusOf(stored(), 0).state;
+    });
+    expect(states).toEqual(['pending', 'pending', 'failed']);
+    patch({ bundle: bundleOf(HOST) });
+    expect([DAY, 90 * DAY].map((nowMs) => certificateStatusOf(stored(), nowMs).state)).toEqual([
+      'expiring',
+      'expired',
+    ]);
+  });
+});
+
+test('an uploaded certificate is expiring in its last 30 days', () => {
+  const uploaded = store.run((tx) => uploadCertificate(tx, 'shop', bundleOf(HOST, 365 * DAY)));
+  expect([334, 336].map((days) => certificateStatusOf(uploaded, days * DAY).state)).toEqual([
+    'valid',
+    'expiring',
+  ]);
+});
+
+test.each<[Probe['result'][], string | undefined]>([
+  [[], 'certificate.noRecord'],
+  [['proxy', 'noRoute'], undefined],
+  [['noRoute'], 'certificate.portClosed'],
+  [['proxy', 'closed'], 'certificate.portClosed'],
+  [['closed', 'otherServer'], 'certificate.wrongAddress'],
+])('the probes %j give the failure %s', (results, code) => {
+  const probes = results.map((result) => ({ address: '192.0.2.1', result }));
+  expect(preflightFailure(store.view, probes)?.code).toBe(code);
+});
+
+test.each([
+  [HOST, 'certificate.reserved'],
+  ['app.internal', 'certificate.reserved'],
+  ['*.myexample.com', 'certificate.noProvider'],
+  ['myexample.com', undefined],
+])('with the default settings, %s gives the failure %s', (host, code) => {
+  expect(unsupportedHostFailure(host, DEFAULT_CERTIFICATE_SETTINGS)?.code).toBe(code);
+});

@@ -1,0 +1,29 @@
+import { defined } from '@skep/kernel';
+import type { Certificate, CertificateFailure } from '@skep/model';
+
+import { PREFLIGHT_CODES, isAmong } from './outcome.ts';
+
+/** The first checks of a new domain can fail while the proxies still load it. They are not reported. */
+const QUIET_CHECKS = 2;
+const UPLOAD_WARNING_MAX_MS = 30 * 86_400_000;
+
+export interface CertificateStatus {
+  readonly state: 'pending' | 'failed' | 'valid' | 'expiring' | 'expired';
+  readonly failure?: CertificateFailure;
+}
+
+/** Returns the state of a certificate, and the failure to report. */
+export function certificateStatusOf(certificate: Certificate, nowMs: number): CertificateStatus {
+  const { source, bundle, failure: stored } = certificate;
+  const isQuiet =
+    stored !== undefined && isAmong(PREFLIGHT_CODES, stored.code) && stored.attempts <= QUIET_CHECKS;
+  const failure = isQuiet ? undefined : stored;
+  if (bundle === undefined) {
+    return defined({ state: failure === undefined ? 'pending' : 'failed', failure });
+  }
+  const leftMs = bundle.notAfterMs - nowMs;
+  const lifetimeMs = bundle.notAfterMs - bundle.notBeforeMs;
+  const warningMs = source === 'uploaded' ? Math.min(UPLOAD_WARNING_MAX_MS, lifetimeMs / 3) : lifetimeMs / 6;
+  const isExpiring = failure !== undefined || leftMs < warningMs;
+  return defined({ state: leftMs <= 0 ? 'expired' : isExpiring ? 'expiring' : 'valid', failure });
+}

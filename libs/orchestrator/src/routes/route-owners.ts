@@ -1,0 +1,31 @@
+import {
+  CONSOLE_ROUTE_ID,
+  consoleRouteOf,
+  proxySettingsOf,
+  routesOf,
+  type RouteOwner,
+  type Service,
+} from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+export interface StoredRouteOwner extends RouteOwner {
+  /** Absent for the console. */
+  readonly service?: Service;
+}
+
+/** Returns the services that have routes, and the console if it has a domain. */
+export function routeOwnersOf(tx: Pick<ReadTx, 'cluster' | 'list'>): StoredRouteOwner[] {
+  const consoleRoute = consoleRouteOf(proxySettingsOf(tx.cluster()));
+  return [
+    ...(consoleRoute === undefined ? [] : [{ id: CONSOLE_ROUTE_ID, createdAtMs: 0, routes: [consoleRoute] }]),
+    ...tx
+      .list('service')
+      .filter(({ spec, pendingDelete }) => pendingDelete !== true && routesOf(spec).length > 0)
+      .map((service) => ({
+        id: service.id,
+        createdAtMs: service.createdAtMs,
+        routes: routesOf(service.spec),
+        service,
+      })),
+  ];
+}

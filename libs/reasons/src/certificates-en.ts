@@ -1,0 +1,55 @@
+/** The English texts about the TLS certificates of domains. */
+export const certificatesEn = {
+  problems: {
+    'certificate.pending': 'The certificate of {name} is being issued.',
+    'certificate.missing': '{name} has no certificate.',
+    'certificate.renewal': 'The certificate of {name} expires at {expiry} and has not been renewed.',
+    'certificate.expired': 'The certificate of {name} expired at {expiry}.',
+    'certificate.uploadExpiring': 'The uploaded certificate {name} expires at {expiry}.',
+    'certificate.uploadExpired': 'The uploaded certificate {name} expired at {expiry}.',
+    'certificate.reserved': 'Let’s Encrypt issues no certificates for reserved names such as {host}.',
+    'certificate.noRecord': '{host} has no A or AAAA record in DNS (proxy nodes: {nodes}).',
+    'certificate.dnsLookup': 'The DNS lookup of {host} failed: {detail}.',
+    'certificate.wrongAddress':
+      '{host} resolves to {addresses}, where another server responds on port {port} (proxy nodes: {nodes}).',
+    'certificate.portClosed':
+      '{host} resolves to {addresses}, where port {port} is closed or filtered (proxy nodes: {nodes}).',
+    'certificate.noProvider': '{host} requires a DNS-01 challenge, but no DNS provider is configured.',
+    'certificate.dnsUpdate': 'The TXT record {record} could not be published: {detail}.',
+    'certificate.dnsPropagation':
+      'The TXT record {record} did not appear on all DNS servers within {timeout}.',
+    'certificate.validation': 'The CA could not validate {host}: {detail}.',
+    'certificate.rejected': 'The CA rejected the request: {detail}.',
+    'certificate.rateLimited': 'A rate limit of the CA was reached: {detail}.',
+    'certificate.unavailable': 'The request to the CA failed: {detail}.',
+  },
+  next: {
+    'certificate.pending': 'Wait. This usually takes less than a minute.',
+    'certificate.missing': 'Check the DNS records of the domain.',
+    'certificate.renewal': 'Renew the certificate.',
+    'certificate.expired': 'Renew the certificate.',
+    'certificate.uploadExpiring':
+      'Upload a new certificate, or remove this one to get an automatic certificate.',
+    'certificate.uploadExpired':
+      'Upload a new certificate, or remove this one to get an automatic certificate.',
+    'certificate.reserved': 'Use a domain that you own, or set the domain option certificate to internal.',
+    'certificate.noRecord': 'Add a DNS record that points {host} to the public address of a proxy node.',
+    'certificate.dnsLookup': 'Check the name servers of the domain, or set another resolver.',
+    'certificate.wrongAddress':
+      'Point the DNS records to the public addresses of the proxy nodes. If they are correct, stop the other server on port {port}.',
+    'certificate.portClosed':
+      'Check that the address leads to a proxy node, and open port {port} in the firewall. If the managers cannot reach their own public address (hairpin NAT), turn off the check with --skip-check in the certificate settings.',
+    'certificate.noProvider': 'Configure an RFC 2136 server or a DNS hook, or upload a certificate.',
+    'certificate.dnsUpdate': 'Check the DNS provider and its credentials.',
+    'certificate.dnsPropagation':
+      'Check that the DNS provider updates the public zone. With split DNS, replace the check with a fixed wait.',
+    'certificate.validation': 'Check that the DNS records and port 80 are reachable from the internet.',
+    'certificate.rejected': 'Check the domain, its CAA records and the ACME account settings.',
+    'certificate.rateLimited': 'Wait. The next attempt starts when the CA allows it.',
+    'certificate.unavailable':
+      'Check that the managers can reach the ACME directory and trust its certificate.',
+  },
+  events: {
+    'certificate.issued': 'Certificate for {name} issued by {issuer}.',
+  },
+} as const;
