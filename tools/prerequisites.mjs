@@ -39,6 +39,9 @@ const TESTS = {
   sshd: 'openssh-server',
   'systemd-socket-activate': 'systemd',
   pgbouncer: 'pgbouncer',
+  pebble: 'pebble',
+  knotd: 'knot',
+  knsupdate: 'knot-dnsutils',
   // The paths of its programs contain the version.
   '/var/lib/dpkg/info/postgresql.list': 'postgresql',
   promtool: 'prometheus',

@@ -50,7 +50,7 @@ export function controlFile({ version, maintainer, architecture, bytes }: Contro
     `Installed-Size: ${String(Math.ceil(bytes / 1024))}`,
     `Depends: ${DEPENDS.join(', ')}`,
     `Recommends: ${RECOMMENDS.join(', ')}`,
-    'Suggests: docker-cli | docker.io',
+    'Suggests: docker-cli | docker.io, knot-dnsutils | bind9-dnsutils',
     'Section: admin',
     'Priority: optional',
     'Description: Docker-compatible container orchestrator with a web console',

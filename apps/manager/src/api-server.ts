@@ -20,6 +20,7 @@ import express, { type NextFunction, type Request, type Response } from 'express
 import { deployerPermissionsIn } from './access/authorization.ts';
 import { AppModule } from './app.module.ts';
 import { Authenticator } from './auth/authenticator.ts';
+import { consoleDomainContexts } from './console-domain-tls.ts';
 import { ConsoleFiles } from './console-files.ts';
 import { BUILD, listenAddress } from './core/config.ts';
 import { NestLogger } from './core/logger.ts';
@@ -194,7 +195,12 @@ export class ApiServer {
       const { certificatePem, caPem, keyPem } = controlPlane.serverCertificate();
       return { cert: `${certificatePem.trimEnd()}\n${caPem}`, key: keyPem };
     };
-    const server = createHttpsServer({ ...tlsOptions(), minVersion: 'TLSv1.2' });
+    const contextFor = consoleDomainContexts(controlPlane);
+    const server = createHttpsServer({
+      ...tlsOptions(),
+      minVersion: 'TLSv1.2',
+      SNICallback: (serverName, callback) => callback(null, contextFor(serverName)),
+    });
     this.#stopCertificates = controlPlane.onCertificate(() => {
       server.setSecureContext({ ...tlsOptions(), minVersion: 'TLSv1.2' });
       logger.info('https certificate renewed');

@@ -9,12 +9,15 @@ import { LeaderInterceptor } from './forwarding/leader.interceptor.ts';
 import { HistoryModule } from './history/history.module.ts';
 import { AccountsModule } from './http/accounts/accounts.module.ts';
 import { BackupsModule } from './http/backups/backups.module.ts';
+import { CertificatesModule } from './http/certificates/certificates.module.ts';
 import { ClusterModule } from './http/cluster/cluster.module.ts';
+import { DomainsModule } from './http/domains/domains.module.ts';
 import { HostsModule } from './http/hosts/hosts.module.ts';
 import { NetworksModule } from './http/networks/networks.module.ts';
 import { NodesModule } from './http/nodes/nodes.module.ts';
 import { NotificationsModule } from './http/notifications/notifications.module.ts';
 import { PayloadsModule } from './http/payloads/payloads.module.ts';
+import { RedeployModule } from './http/redeploy/redeploy.module.ts';
 import { RegistriesModule } from './http/registries/registries.module.ts';
 import { ServicesModule } from './http/services/services.module.ts';
 import { StacksModule } from './http/stacks/stacks.module.ts';
@@ -37,13 +40,16 @@ import { WebSocketModule } from './ws/ws.module.ts';
     AuditModule,
     AuthModule,
     BackupsModule,
+    CertificatesModule,
     ClusterModule,
+    DomainsModule,
     HistoryModule,
     HostsModule,
     NetworksModule,
     NodesModule,
     NotificationsModule,
     PayloadsModule,
+    RedeployModule,
     RegistriesModule,
     ServicesModule,
     StacksModule,

@@ -6,6 +6,7 @@ import {
   type Provider,
 } from '@nestjs/common';
 import type { ControlPlane } from '@skep/controlplane';
+import { certificateNetwork, type CertificateNetwork } from '@skep/controlplane/certificates';
 import { ComposeReader } from '@skep/controlplane/stacks';
 import { UsageHistory } from '@skep/controlplane/usage-history';
 import { processTimers } from '@skep/io/timers';
@@ -35,6 +36,8 @@ export interface AppParts {
   readonly build: string;
   /** Resource usage recorded before this manager started. Default: empty. */
   readonly usageHistory?: UsageHistory | undefined;
+  /** Default: the real ACME client, DNS and HTTP. */
+  readonly certificateNetwork?: CertificateNetwork | undefined;
   /** Default: a new reader, with a new worker thread. */
   readonly composeReader?: ComposeReader;
 }
@@ -54,6 +57,7 @@ export class PartsModule implements OnApplicationShutdown {
       { provide: tokens.LOGGER, useValue: parts.logger },
       { provide: tokens.RANDOM_BYTES, useValue: parts.randomBytes },
       { provide: tokens.USAGE_HISTORY, useValue: parts.usageHistory ?? new UsageHistory() },
+      { provide: tokens.CERTIFICATE_NETWORK, useValue: parts.certificateNetwork ?? certificateNetwork },
       { provide: tokens.CONSOLE_BUILD, useValue: parts.build },
       { provide: tokens.CONTROLLER_PORTS, inject: [Ids], useFactory: (ids: Ids) => dutyPorts(parts, ids) },
       { provide: ComposeReader, useValue: parts.composeReader ?? new ComposeReader(parts.logger) },

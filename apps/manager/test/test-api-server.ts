@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
 
+import type { CertificateNetwork } from '@skep/controlplane/certificates';
 import type { UsageHistory } from '@skep/controlplane/usage-history';
 import { until } from '@skep/kernel/testing';
 import type { Role } from '@skep/model';
@@ -43,7 +44,18 @@ export interface TestApiServerOptions {
   /** Initial usage history. */
   readonly usageHistory?: UsageHistory;
   readonly timers?: Timers;
+  /** By default, no domain has a DNS record and no CA is reachable. */
+  readonly certificateNetwork?: CertificateNetwork;
 }
+
+const offline = (): Promise<never> => Promise.reject(new Error('tests have no internet access'));
+const OFFLINE_NETWORK: CertificateNetwork = {
+  probe: () => Promise.resolve([]),
+  openAccount: offline,
+  challengeName: offline,
+  updateRecord: offline,
+  isPublished: offline,
+};
 
 /** Shared by all servers in this process, because starting its worker thread costs more than starting a server. */
 class SharedComposeReader extends ComposeReader {
@@ -106,6 +118,7 @@ export class TestApiServer {
       randomBytes: (count) => randomBytes(count),
       usageHistory: options.usageHistory,
       timers: options.timers,
+      certificateNetwork: options.certificateNetwork ?? OFFLINE_NETWORK,
       composeReader,
     });
   }

@@ -2,12 +2,15 @@ import type { z } from 'zod';
 
 import { accessEndpoints } from './endpoints/access.ts';
 import { backupEndpoints } from './endpoints/backups.ts';
+import { certificateEndpoints } from './endpoints/certificates.ts';
 import { clusterEndpoints } from './endpoints/cluster.ts';
 import { containerEndpoints } from './endpoints/containers.ts';
+import { domainEndpoints } from './endpoints/domains.ts';
 import { imageEndpoints } from './endpoints/images.ts';
 import { nodeEndpoints } from './endpoints/nodes.ts';
 import { notificationEndpoints } from './endpoints/notifications.ts';
 import { pruneEndpoints } from './endpoints/prune.ts';
+import { redeployEndpoints } from './endpoints/redeploy.ts';
 import { registryEndpoints } from './endpoints/registries.ts';
 import { configEndpoints, networkEndpoints, secretEndpoints } from './endpoints/resources.ts';
 import { serviceEndpoints } from './endpoints/services.ts';
@@ -33,6 +36,9 @@ export type Endpoints = typeof sessionEndpoints &
   typeof notificationEndpoints &
   typeof nodeEndpoints &
   typeof serviceEndpoints &
+  typeof redeployEndpoints &
+  typeof domainEndpoints &
+  typeof certificateEndpoints &
   typeof taskEndpoints &
   typeof usageEndpoints &
   typeof usageHistoryEndpoints &
@@ -61,6 +67,9 @@ export const ENDPOINTS: Endpoints = {
   ...notificationEndpoints,
   ...nodeEndpoints,
   ...serviceEndpoints,
+  ...redeployEndpoints,
+  ...domainEndpoints,
+  ...certificateEndpoints,
   ...taskEndpoints,
   ...usageEndpoints,
   ...usageHistoryEndpoints,

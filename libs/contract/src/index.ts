@@ -33,6 +33,8 @@ export {
 } from './endpoints.ts';
 export { TokenCreated } from './endpoints/access.ts';
 export { BackupJobView, BackupRecordView, BackupScheduleView } from './endpoints/backups.ts';
+export { CertificateSettingsView, CertificateView } from './endpoints/certificates.ts';
+export { DomainView, ProxyNodeView, ProxyView, RouteUsage } from './endpoints/domains.ts';
 export { MergePatch } from './endpoints/cluster.ts';
 export { ContainerView } from './endpoints/containers.ts';
 export { ImageView } from './endpoints/images.ts';

@@ -1,6 +1,7 @@
 /** Injection tokens of the dependencies that are created outside of Nest. */
 export const CONTROL_PLANE = Symbol('ControlPlane');
 export const CONFIG = Symbol('ManagerConfig');
+export const CERTIFICATE_NETWORK = Symbol('CertificateNetwork');
 export const CLOCK = Symbol('Clock');
 export const CONTROLLER_PORTS = Symbol('ControllerPorts');
 export const LOGGER = Symbol('Logger');

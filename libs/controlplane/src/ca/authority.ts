@@ -28,9 +28,9 @@ import type { Node, NodeRole } from '@skep/model';
 import { toPem } from '@skep/wire';
 
 const KEY_ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256' } as const;
-const SIGNING = { name: 'ECDSA', hash: 'SHA-256' } as const;
+export const SIGNING = { name: 'ECDSA', hash: 'SHA-256' } as const;
 /** Tolerated clock skew of joining nodes. Docker Swarm backdates by the same amount. */
-const BACKDATE_MS = 3_600_000;
+export const BACKDATE_MS = 3_600_000;
 const ROOT_VALID_MS = 20 * 365 * 86_400_000;
 /** The maximum random reduction of the validity period, so that nodes do not all renew at once. */
 const EXPIRY_JITTER = 0.05;
@@ -77,23 +77,23 @@ async function exportPrivateKey(key: webcrypto.CryptoKey): Promise<string> {
   return toPem('PRIVATE KEY', new Uint8Array(await webcrypto.subtle.exportKey('pkcs8', key)));
 }
 
-async function importPrivateKey(pem: string): Promise<webcrypto.CryptoKey> {
+export async function importPrivateKey(pem: string): Promise<webcrypto.CryptoKey> {
   const pkcs8 = createPrivateKey(pem).export({ format: 'der', type: 'pkcs8' });
   return webcrypto.subtle.importKey('pkcs8', pkcs8, KEY_ALGORITHM, false, ['sign']);
 }
 
-function serialNumber(): string {
+export function serialNumber(): string {
   const bytes = randomBytes(16);
   bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x01;
   return bytes.toString('hex');
 }
 
-/** Creates the root CA of a new cluster (P-256, valid for 20 years). */
-export async function createRootCa(nowMs: number): Promise<RootCa> {
+/** Creates a root CA (P-256, valid for 20 years), by default that of a new cluster. */
+export async function createRootCa(nowMs: number, commonName = 'swarm-ca'): Promise<RootCa> {
   const keys = await webcrypto.subtle.generateKey(KEY_ALGORITHM, true, ['sign', 'verify']);
   const certificate = await X509CertificateGenerator.createSelfSigned({
     serialNumber: serialNumber(),
-    name: 'CN=swarm-ca',
+    name: `CN=${commonName}`,
     notBefore: new Date(nowMs - BACKDATE_MS),
     notAfter: new Date(nowMs + ROOT_VALID_MS),
     keys,

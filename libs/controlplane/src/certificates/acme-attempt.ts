@@ -1,0 +1,254 @@
+import { SwarmError, backoffMs, errorMessage, formatDurationMs, isDeepEqual } from '@skep/kernel';
+import {
+  type Certificate,
+  type CertificateBundle,
+  type CertificateConfig,
+  type ChallengeRecord,
+} from '@skep/model';
+import {
+  afterFailure,
+  afterIssuance,
+  certificateStatusOf,
+  challengeTypeOf,
+  preflightFailure,
+  unsupportedHostFailure,
+  type AttemptFailure,
+  type ChallengeType,
+} from '@skep/orchestrator';
+import type { PatchFields } from '@skep/store';
+
+import { leaderContext, type EventDraft } from '../state/state-access.ts';
+import { failedEvent, issuedEvent } from './certificate-events.ts';
+import type { AcmeAccount, CertificatePorts, NetworkContext } from './certificate-ports.ts';
+import { IssuanceError, detailOf, failAs } from './issuance-error.ts';
+
+const POLL_BACKOFF = { baseMs: 250, maxMs: 10_000 } as const;
+/** The time for each of validation and DNS propagation. After it, the next attempt resumes the order. */
+const WAIT_MAX_MS = 300_000;
+const WRITE_RETRY_MS = 1000;
+
+export interface AttemptContext extends NetworkContext {
+  readonly settingsRevision: number;
+}
+
+type Order = NonNullable<Certificate['order']>;
+type AccountKey = NonNullable<CertificateConfig['account']>;
+
+/**
+ * One attempt to obtain a certificate from an ACME CA. The order and its key are stored before the order is used, and
+ * every later step follows from the order's state at the CA. Any leader can therefore resume it.
+ */
+export class AcmeAttempt {
+  readonly #ports: CertificatePorts;
+  readonly #context: AttemptContext;
+  readonly #challengeType: ChallengeType;
+  /** The stored object, with the writes of this attempt. */
+  #certificate: Certificate;
+
+  constructor(ports: CertificatePorts, certificate: Certificate, context: AttemptContext) {
+    this.#ports = ports;
+    this.#certificate = certificate;
+    this.#context = context;
+    this.#challengeType = challengeTypeOf(certificate.name, context.settings);
+  }
+
+  /** Obtains the certificate, and stores it or the failure. Rejects only if the attempt is aborted. */
+  async run(accountKey: AccountKey): Promise<void> {
+    const { clock, random, log } = this.#ports;
+    let bundle: CertificateBundle;
+    try {
+      bundle = await this.#obtain(accountKey);
+    } catch (error) {
+      const params = { detail: detailOf(error) };
+      await this.#storeFailure(
+        error instanceof IssuanceError ? error.failure : { code: 'certificate.unavailable', params },
+      );
+      return;
+    }
+    await this.#store(afterIssuance(bundle, clock.nowMs(), random()), [
+      issuedEvent(this.#certificate, bundle),
+    ]);
+    log.info({ host: this.#certificate.name, issuer: bundle.issuer }, 'certificate issued');
+  }
+
+  /** Removes the challenge record. A leftover record does no harm, so a failure is only logged. */
+  async cleanUp(): Promise<void> {
+    const { challengeRecord: record } = this.#certificate;
+    if (record !== undefined) {
+      await this.#ports.network.updateRecord('cleanup', record, this.#context).catch((error: unknown) => {
+        this.#context.signal.throwIfAborted();
+        this.#ports.log.warn(
+          { record: record.name, reason: detailOf(error) },
+          'failed to remove a TXT record',
+        );
+      });
+      await this.#store({ challengeRecord: undefined });
+    }
+  }
+
+  async #obtain({ keyPem, thumbprint }: AccountKey): Promise<CertificateBundle> {
+    const { network, crypto, clock } = this.#ports;
+    const { name: host } = this.#certificate;
+    let { order } = this.#certificate;
+    throwIfFailed(unsupportedHostFailure(host, this.#context.settings));
+    if (order === undefined) {
+      await this.#preflight(thumbprint);
+    }
+    const account = await network.openAccount(keyPem, this.#context);
+    if (order === undefined) {
+      order = {
+        url: await account.createOrder(host),
+        keyPem: crypto.createKey(),
+        createdAtMs: clock.nowMs(),
+      };
+      await this.#store({ order });
+    }
+    const chainPem = await this.#complete(account, order);
+    try {
+      const bundle = crypto.readBundle({ chainPem, keyPem: order.keyPem }, clock.nowMs());
+      if (!bundle.hosts.includes(host)) {
+        throw new Error(`it is for ${bundle.hosts.join(', ')}`);
+      }
+      return bundle;
+    } catch (error) {
+      const detail = `the issued certificate is unusable: ${detailOf(error)}`;
+      throw new IssuanceError({ code: 'certificate.rejected', params: { detail }, isOrderLost: true });
+    }
+  }
+
+  async #preflight(thumbprint: string): Promise<void> {
+    if (this.#challengeType === 'http-01' && !this.#context.settings.skipCheck) {
+      const probes = await this.#ports.network
+        .probe(this.#certificate.name, thumbprint, this.#context)
+        .catch(failAs('certificate.dnsLookup'));
+      throwIfFailed(this.#ports.view((tx) => preflightFailure(tx, probes)));
+    }
+  }
+
+  /** Advances the order until it is valid, and returns the chain. */
+  async #complete(account: AcmeAccount, { url, keyPem }: Order): Promise<string> {
+    const { clock } = this.#ports;
+    const done = new Set<'pending' | 'ready'>();
+    let deadlineMs = clock.monotonicMs() + WAIT_MAX_MS;
+    for (let polls = 0; ;) {
+      const state = await account.readOrder(url, this.#challengeType);
+      if (state.status === 'valid') {
+        return account.download(state.certificateUrl);
+      }
+      if (state.status === 'invalid') {
+        const params = { detail: detailOf(state.detail) };
+        throw new IssuanceError({ code: 'certificate.validation', params, isOrderLost: true });
+      }
+      if (state.status !== 'processing' && !done.has(state.status)) {
+        done.add(state.status);
+        await (state.status === 'ready'
+          ? account.finalize(state.finalizeUrl, this.#certificate.name, keyPem)
+          : this.#prepareChallenge(state.challenge.value).then(() => account.respond(state.challenge.url)));
+        [polls, deadlineMs] = [0, clock.monotonicMs() + WAIT_MAX_MS];
+      }
+      const retryAfterMs = state.status === 'processing' ? state.retryAfterMs : undefined;
+      const delayMs = Math.max(retryAfterMs ?? 0, backoffMs(polls, POLL_BACKOFF));
+      if (clock.monotonicMs() + delayMs > deadlineMs) {
+        const params = { detail: `the order did not complete within ${formatDurationMs(WAIT_MAX_MS)}` };
+        throw new IssuanceError({ code: 'certificate.unavailable', params, retryAfterMs });
+      }
+      polls += 1;
+      await this.#sleep(delayMs);
+    }
+  }
+
+  /** Publishes the TXT record of a DNS-01 challenge. The proxies respond to HTTP-01 without preparation. */
+  async #prepareChallenge(value: string): Promise<void> {
+    if (this.#challengeType !== 'dns-01') {
+      return;
+    }
+    const { network } = this.#ports;
+    const name = await network
+      .challengeName(this.#certificate.name, this.#context)
+      .catch(failAs('certificate.dnsLookup'));
+    const record = { name, value };
+    if (!isDeepEqual(record, this.#certificate.challengeRecord)) {
+      await this.cleanUp();
+      await this.#store({ challengeRecord: record });
+    }
+    await network
+      .updateRecord('present', record, this.#context)
+      .catch(failAs('certificate.dnsUpdate', { record: name }));
+    const { dnsWaitMs } = this.#context.settings;
+    await (dnsWaitMs === undefined ? this.#awaitPropagation(record) : this.#sleep(dnsWaitMs));
+  }
+
+  async #awaitPropagation(record: ChallengeRecord): Promise<void> {
+    const { network, clock } = this.#ports;
+    const deadlineMs = clock.monotonicMs() + WAIT_MAX_MS;
+    for (let polls = 0; clock.monotonicMs() < deadlineMs; polls += 1) {
+      if (await network.isPublished(record, this.#context).catch(failAs('certificate.dnsLookup'))) {
+        return;
+      }
+      await this.#sleep(backoffMs(polls, POLL_BACKOFF));
+    }
+    const params = { record: record.name, timeout: formatDurationMs(WAIT_MAX_MS) };
+    throw new IssuanceError({ code: 'certificate.dnsPropagation', params });
+  }
+
+  /** Stores a failure. It becomes an event when it is first reported, and when its reason changes. */
+  async #storeFailure(failure: AttemptFailure): Promise<void> {
+    const { clock, random, log } = this.#ports;
+    const before = this.#certificate;
+    const nowMs = clock.nowMs();
+    const { settingsRevision } = this.#context;
+    const fields = afterFailure(before, failure, { nowMs, random: random(), settingsRevision });
+    const reported = certificateStatusOf({ ...before, ...fields } as Certificate, nowMs).failure;
+    const isNew =
+      reported !== undefined && reported.code !== certificateStatusOf(before, nowMs).failure?.code;
+    await this.#store(fields, isNew ? [failedEvent(before, failure)] : []);
+    const entry = { host: before.name, code: failure.code, ...failure.params };
+    log[isNew ? 'warn' : 'debug'](entry, 'failed to obtain a certificate');
+  }
+
+  /**
+   * Retries a write until the attempt is aborted, because a lost write would cause another order. It writes nothing if
+   * the certificate was removed or has another issuer by now.
+   */
+  async #store(fields: PatchFields<Certificate>, events: readonly EventDraft[] = []): Promise<void> {
+    const { id, directoryUrl, name } = this.#certificate;
+    for (;;) {
+      this.#context.signal.throwIfAborted();
+      try {
+        await this.#ports.update(leaderContext(this.#ports, events), (tx) => {
+          const current = tx.get('certificate', id);
+          if (current === undefined || current.directoryUrl !== directoryUrl) {
+            throw new SwarmError('failed_precondition', `certificate ${name} has changed`);
+          }
+          tx.patch('certificate', id, fields);
+        });
+        this.#certificate = { ...this.#certificate, ...fields } as Certificate;
+        return;
+      } catch (error) {
+        this.#ports.log.debug({ host: name, reason: errorMessage(error) }, 'failed to store a certificate');
+        await this.#sleep(WRITE_RETRY_MS);
+      }
+    }
+  }
+
+  async #sleep(delayMs: number): Promise<void> {
+    const { signal } = this.#context;
+    signal.throwIfAborted();
+    await new Promise<void>((resolve) => {
+      const cancel = this.#ports.timers.after(delayMs, end);
+      signal.addEventListener('abort', end);
+      function end(): void {
+        cancel();
+        signal.removeEventListener('abort', end);
+        resolve();
+      }
+    });
+    signal.throwIfAborted();
+  }
+}
+
+function throwIfFailed(failure: AttemptFailure | undefined): void {
+  if (failure !== undefined) {
+    throw new IssuanceError(failure);
+  }
+}

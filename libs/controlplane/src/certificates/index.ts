@@ -1,0 +1,12 @@
+export { ATTEMPTS_MAX, CertificateController } from './certificate-controller.ts';
+export type {
+  AcmeAccount,
+  CertificateCrypto,
+  CertificateNetwork,
+  CertificatePorts,
+  OrderState,
+} from './certificate-ports.ts';
+export { IssuanceError } from './issuance-error.ts';
+export { certificateNetwork } from './network/certificate-network.ts';
+export { certificateCrypto } from './x509/certificate-crypto.ts';
+export { lacksIntermediates, readBundle, readCertificates } from './x509/read-bundle.ts';
