@@ -1,5 +1,6 @@
 import { registerAccess } from './commands/access.ts';
 import { registerBuild } from './commands/build/build.ts';
+import { registerCertificate } from './commands/certificate/certificate.ts';
 import { registerCluster } from './commands/cluster/cluster.ts';
 import { registerRecovery } from './commands/cluster/recovery.ts';
 import { registerSettings } from './commands/cluster/settings.ts';
@@ -58,6 +59,7 @@ export function createProgram(): Command {
   registerPayload(program, 'secret');
   registerPayload(program, 'config');
   registerNetwork(program);
+  registerCertificate(program);
   registerRegistry(program);
   registerNotification(program);
   registerEngine(program);

@@ -30,6 +30,7 @@ const VALUES: Readonly<Record<string, readonly [good: string, bad: string]>> = {
   group: ['video', ''],
   'hh:mm': ['03:30', '3 am'],
   'host:port': ['mail.example.com:587', ''],
+  'https-url': ['https://ca.example.com/acme/directory', 'http://ca.example.com'],
   image: ['nginx:1.27', 'two words'],
   ip: ['10.0.0.1', '10.0.0'],
   'ip:port': ['0.0.0.0:2377', 'a b'],

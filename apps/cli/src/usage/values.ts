@@ -87,6 +87,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   group: nonEmpty,
   'hh:mm': matches(/^([01]\d|2[0-3]):[0-5]\d$/, 'a time of day such as 03:30'),
   'host:port': nonEmpty,
+  'https-url': matches(/^https:\/\/\S+$/, 'a URL such as https://ca.example.com/acme/directory'),
   'id=source': (text) => void parseSecrets([text], process.env),
   image: matches(/^[^\s-]\S*$/, 'an image such as nginx:1.27'),
   ip: (text) => (isIP(text) === 0 ? 'expected an IP address' : undefined),
