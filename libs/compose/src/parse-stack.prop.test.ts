@@ -3,11 +3,11 @@ import { expect, test } from 'vitest';
 
 import { testSize } from '@skep/kernel/testing';
 
+import { decodeText } from '@skep/kernel';
 import { exportStack } from './export/export-stack.ts';
 import { stackOfOne } from './export/stack-of-one.ts';
 import { parseStack, type StackResult, type StackSpecs } from './parse-stack.ts';
 import { composeFileArbitrary } from './testing/compose-file-arbitrary.ts';
-import { decodeText } from './text/decode-text.ts';
 
 /*
  * Any Compose file is either parsed or rejected with a position, and its meaning does not depend on its encoding. A

@@ -2,6 +2,7 @@ import type { z } from 'zod';
 
 import { PLAIN_LIMITS, NetworkSpec, ObjectName, ServiceSpec, parseConstraint } from '@skep/model';
 
+import { withLineFeeds } from '@skep/kernel';
 import { buildsOf, type StackBuild } from './builds/builds.ts';
 import { builtImagesOf, builtNamesOf } from './builds/built-images.ts';
 import { imageOf, isImageName } from './builds/image-name.ts';
@@ -33,7 +34,6 @@ import { oneShotCandidates, toServiceSpec } from './specs/service.ts';
 import { checkSingleService } from './specs/single-service.ts';
 import type { StackContext } from './specs/stack-context.ts';
 import { PROJECT_NAME } from './text/builtin-variables.ts';
-import { withLineFeeds } from './text/decode-text.ts';
 import type { VariableNames, Variables } from './tree/interpolate.ts';
 import { isExtension, locationAt, type Tree } from './tree/tree.ts';
 import { YamlText } from './tree/yaml-text.ts';

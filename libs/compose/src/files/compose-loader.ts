@@ -1,5 +1,5 @@
+import { decodeText, withLineFeeds } from '@skep/kernel';
 import type { DocumentPath, SourceLocation, Report } from '../diagnostics/diagnostics.ts';
-import { decodeText, withLineFeeds } from '../text/decode-text.ts';
 import { interpolate, type VariableNames, type Variables } from '../tree/interpolate.ts';
 import { mergeTrees } from '../tree/merge.ts';
 import {

@@ -1,5 +1,5 @@
+import { decodeText } from '@skep/kernel';
 import type { Finding, Report } from '../diagnostics/diagnostics.ts';
-import { decodeText } from '../text/decode-text.ts';
 import {
   UNSET_SUMMARY,
   describeUnset,

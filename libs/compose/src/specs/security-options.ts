@@ -1,9 +1,8 @@
-import { defined } from '@skep/kernel';
+import { decodeText, defined } from '@skep/kernel';
 import type { ContainerSpec, HostAccess } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
-import { decodeText } from '../text/decode-text.ts';
 import { notSent } from './payloads.ts';
 import type { StackContext } from './stack-context.ts';
 

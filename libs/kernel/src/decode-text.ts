@@ -1,4 +1,4 @@
-import { fail, ok, type Result } from '@skep/kernel';
+import { fail, ok, type Result } from './errors.ts';
 
 /**
  * Decodes a UTF-8 or UTF-16 text file, with or without a byte-order mark, with any line endings. Other encodings are
