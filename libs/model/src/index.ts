@@ -206,7 +206,14 @@ export {
 export { stopSettingsOf, withStopSettings } from './stop-settings.ts';
 export { slotOrNodeOf, taskNameOf } from './task-name.ts';
 export { expandTemplate, payloadTemplate, type TemplateContext } from './task-template.ts';
-export { TASK_STATE_ORDER, TaskState, compareTaskStates, hasExited, isTerminalState } from './task-state.ts';
+export {
+  TASK_STATE_ORDER,
+  TaskState,
+  compareTaskStates,
+  hasExited,
+  isServingTask,
+  isTerminalState,
+} from './task-state.ts';
 export { ContainerStatus, CrashLoop, NetworkAttachment, Task, TaskReason, TaskStatus } from './task.ts';
 export {
   PackageDigest,

@@ -3,9 +3,12 @@ import { describe, expect, test } from 'vitest';
 import { certificateChooser } from './certificate-choice.ts';
 import { isPrivateHost } from './domain-name.ts';
 import { parseRoutes, routesOf } from './route-labels.ts';
-import { domainClaimsOf } from './route-table.ts';
+import { domainClaimsOf, type RouteOwner } from './route-table.ts';
 
-const withOption = (option, value) => ({ 'skep.domain': 'a.example.com', [`skep.domain.${option}`]: value });
+const withOption = (option: string, value: string) => ({
+  'skep.domain': 'a.example.com',
+  [`skep.domain.${option}`]: value,
+});
 
 describe('parseRoutes', () => {
   test('parses every option, and keeps named routes apart', () => {
@@ -58,8 +61,10 @@ describe('parseRoutes', () => {
     [[3000, 3000], 3000],
     [[3000, 9000], 80],
   ])('with the target ports %j, the default port is %i', (targets, port) => {
-    const ports = targets.map((targetPort) => ({ protocol: 'tcp', targetPort, publishMode: 'ingress' }));
-    expect(routesOf({ labels: { 'skep.domain': 'a.test' }, endpoint: { ports } })[0].port).toBe(port);
+    const ports = targets.map(
+      (targetPort) => ({ protocol: 'tcp', targetPort, publishMode: 'ingress' }) as const,
+    );
+    expect(routesOf({ labels: { 'skep.domain': 'a.test' }, endpoint: { ports } })[0]?.port).toBe(port);
   });
 
   test.each([
@@ -137,8 +142,12 @@ describe('parseRoutes', () => {
 });
 
 describe('domainClaimsOf', () => {
-  const owner = (id, createdAtMs, labels) => ({ id, createdAtMs, routes: routesOf({ labels }) });
-  const shadowed = (...owners) =>
+  const owner = (id: string, createdAtMs: number, labels: Record<string, string>) => ({
+    id,
+    createdAtMs,
+    routes: routesOf({ labels }),
+  });
+  const shadowed = (...owners: RouteOwner[]) =>
     domainClaimsOf(owners).flatMap((claim) =>
       claim.shadowedBy === undefined ? [] : [`${claim.owner.id} by ${claim.shadowedBy.owner.id}`],
     );
@@ -164,13 +173,13 @@ describe('domainClaimsOf', () => {
 });
 
 test('certificateChooser prefers uploads, then exact names, then the later expiry', () => {
-  const certificate = (id, source, host, notAfterMs) => ({
+  const certificate = (id: string, source: 'acme' | 'uploaded', host: string, notAfterMs: number) => ({
     id,
     source,
     bundle: { hosts: [host], notAfterMs },
   });
   const choose = certificateChooser([
-    { id: 'pending', source: 'acme' },
+    { id: 'pending', source: 'acme' as const },
     certificate('acme', 'acme', 'a.example.com', 9),
     certificate('wildcard', 'uploaded', '*.example.com', 5),
     certificate('new', 'uploaded', 'b.example.com', 2),

@@ -1,4 +1,5 @@
 import { formatDomain, type Domain } from './domain-name.ts';
+import { CONSOLE_ROUTE_ID } from './proxy-settings.ts';
 import { claimedDomainsOf, type Route } from './route.ts';
 
 /** The routes of one service, or of the console. */
@@ -17,8 +18,13 @@ export interface DomainClaim<T extends RouteOwner> extends Domain {
   readonly shadowedBy?: DomainClaim<T>;
 }
 
+/** The proxy cannot read the paths of a passthrough route, and no service may share the console's origin. */
+function needsEntireHost({ owner, route }: DomainClaim<RouteOwner>): boolean {
+  return route.protocol === 'passthrough' || owner.id === CONSOLE_ROUTE_ID;
+}
+
 /**
- * Lists the domains of all routes. A passthrough route conflicts with every other route on its host. The API rejects
+ * Lists the domains of all routes. The API rejects
  * conflicts, but two concurrent requests can both pass that check; the older owner then keeps the domain.
  */
 export function domainClaimsOf<T extends RouteOwner>(owners: Iterable<T>): DomainClaim<T>[] {
@@ -31,7 +37,7 @@ export function domainClaimsOf<T extends RouteOwner>(owners: Iterable<T>): Domai
       claimedDomainsOf(route).forEach((domain, index) => {
         const claim = { ...domain, owner, route, isRedirect: index >= route.domains.length };
         const onHost = byHost.get(domain.host);
-        const isExclusive = route.protocol === 'passthrough' || onHost?.route.protocol === 'passthrough';
+        const isExclusive = needsEntireHost(claim) || (onHost !== undefined && needsEntireHost(onHost));
         const shadowedBy = isExclusive ? onHost : byDomain.get(formatDomain(domain));
         if (shadowedBy === undefined) {
           byDomain.set(formatDomain(domain), claim);

@@ -41,3 +41,11 @@ export function hasExited(task: { readonly status: { readonly state: TaskState }
   const { state } = task.status;
   return state === 'failed' || state === 'rejected' || state === 'complete';
 }
+
+/** Whether a task receives new traffic. */
+export function isServingTask(task: {
+  readonly status: { readonly state: TaskState };
+  readonly desiredState: TaskState;
+}): boolean {
+  return task.status.state === 'running' && compareTaskStates(task.desiredState, 'running') <= 0;
+}

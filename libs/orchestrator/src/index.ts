@@ -36,6 +36,7 @@ export { canStoreRolloutState } from './nodes/manager-level.ts';
 export { nodeTitle } from './nodes/node-name.ts';
 export { fitsOf, hasLocalData } from './placement/fit.ts';
 export { groupTasks, scheduleTasks } from './placement/schedule-tasks.ts';
+export { basicAuthUsersOf } from './routes/basic-auth-users.ts';
 export { routeOwnersOf, type StoredRouteOwner } from './routes/route-owners.ts';
 export { ORPHAN_AFTER_MS } from './reaper/plan-reap.ts';
 export { reapService, reapTasks, removeServiceIfEmpty } from './reaper/reap-service.ts';

@@ -3,15 +3,20 @@ import {
   DYNAMIC_PORT_FIRST,
   DYNAMIC_PORT_LAST,
   isLoopback,
+  routesOf,
   specificAddress,
   type PortConfig,
   type Service,
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-/** Whether a service has ports on the routing mesh, so that its tasks join the ingress network. */
-export function needsIngress(spec: Service['spec']): boolean {
+export function hasMeshPorts(spec: Service['spec']): boolean {
   return (spec.endpoint?.ports ?? []).some((port) => port.publishMode === 'ingress');
+}
+
+/** Whether a service's tasks join the ingress network, which carries the routing mesh and the proxy's requests. */
+export function needsIngress(spec: Service['spec']): boolean {
+  return hasMeshPorts(spec) || routesOf(spec).length > 0;
 }
 
 export const hasStaticPort = (port: PortConfig): boolean =>

@@ -10,7 +10,7 @@ import {
 import type { ReadTx } from '@skep/store';
 
 import { isOverlay, type AddressAllocator } from './ipam.ts';
-import { choosePorts, needsIngress } from './ports.ts';
+import { choosePorts, hasMeshPorts, needsIngress } from './ports.ts';
 
 /** Returns the routing mesh's network, or undefined if an administrator removed it. */
 export function ingressNetwork(tx: ReadTx): Network | undefined {
@@ -79,7 +79,11 @@ export function chooseEndpoint(
     return memberships;
   }
   const virtualIps: ServiceEndpoint['virtualIps'] = [];
-  for (const { network, requested: staticIp } of memberships.value) {
+  // The proxy connects to the tasks directly, so domains need no VIP.
+  const withVips = memberships.value.filter(
+    ({ network }) => network.spec.ingress !== true || hasMeshPorts(service.spec),
+  );
+  for (const { network, requested: staticIp } of withVips) {
     const previous = service.endpoint?.virtualIps.find(({ networkId }) => networkId === network.id);
     if (previous !== undefined && (staticIp === undefined || previous.address.startsWith(`${staticIp}/`))) {
       virtualIps.push(previous);

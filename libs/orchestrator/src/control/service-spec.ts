@@ -21,6 +21,7 @@ import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { resolveNetwork } from './resolve.ts';
+import { assertRoutes } from './service-routes.ts';
 import { assertStaticAddresses } from './static-addresses.ts';
 
 /**
@@ -56,7 +57,9 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   }
   const task = resolveNetworks(tx, spec.task);
   assertStaticAddresses(tx, { ...spec, task }, ownId);
-  return { ...spec, task: resolvePayloads(tx, task) };
+  const resolved = { ...spec, task: resolvePayloads(tx, task) };
+  assertRoutes(tx, resolved, ownId);
+  return resolved;
 }
 
 function assertMounts(task: TaskSpec): void {

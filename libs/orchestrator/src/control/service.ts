@@ -7,6 +7,7 @@ import { nextSpecVersion } from '../tasks/spec-version.ts';
 import { pruneServiceCredentials } from './credentials.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
 import { resolveService } from './resolve.ts';
+import { assertDomainsFree } from './service-routes.ts';
 import { resolveServiceSpec } from './service-spec.ts';
 
 /**
@@ -15,7 +16,13 @@ import { resolveServiceSpec } from './service-spec.ts';
  * @throws SwarmError `invalid_argument`, `not_found` (a network), `name_conflict`, `failed_precondition` (no ingress
  * network).
  */
-export function createService(tx: WriteTx, spec: ServiceSpec, env: ControlEnv): Service {
+export function createService(
+  tx: WriteTx,
+  spec: ServiceSpec,
+  env: ControlEnv,
+  isStackDeploy = false,
+): Service {
+  assertDomainsFree(tx, spec, { isStackDeploy });
   return tx.create('service', {
     id: env.newId(),
     spec: resolveServiceSpec(tx, spec),
@@ -34,6 +41,8 @@ export interface UpdateServiceInput {
   readonly spec: ServiceSpec;
   /** The version that the client last read. If absent, the update is unconditional. */
   readonly version?: number | undefined;
+  /** See `DomainCheck`. */
+  readonly isStackDeploy?: boolean;
 }
 
 /**
@@ -52,6 +61,7 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   if (service.spec.name !== input.spec.name) {
     throw new SwarmError('unimplemented', 'renaming services is not supported');
   }
+  assertDomainsFree(tx, input.spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
   return replaceSpec(tx, service, resolveServiceSpec(tx, input.spec, service.id));
 }
 
@@ -118,6 +128,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
   }
   const before = withPinnedImage(previousSpec, input.image);
   const spec = resolveServiceSpec(tx, withFileDigestOf(service.spec, before), service.id);
+  assertDomainsFree(tx, spec, { ownId: service.id });
   const { updateStatus: _status, waitingFor: _stale, ...rest } = service;
   const updateStatus = {
     state: 'rollback_started',

@@ -2,6 +2,7 @@ import { isDeepEqual } from '@skep/kernel';
 import {
   canonicalTaskSpec,
   isSameSpec,
+  routesOf,
   withStopSettings,
   type PortConfig,
   type Service,
@@ -61,7 +62,9 @@ export function isTaskCurrent(service: Service, task: Task): boolean {
   const isSame =
     lastComparison?.service === service &&
     lastComparison.like.spec === task.spec &&
-    lastComparison.like.endpointPorts === task.endpointPorts;
+    lastComparison.like.endpointPorts === task.endpointPorts &&
+    lastComparison.like.networks.length === task.networks.length &&
+    (task.networks.length > 0 || lastComparison.like.labels === task.labels);
   if (lastComparison === undefined || !isSame) {
     lastComparison = { service, like: task, isCurrent: matchesSpec(service, task) };
   }
@@ -72,8 +75,15 @@ function matchesSpec(service: Service, task: Task): boolean {
   return (
     isDeepEqual(immutablePart(task.spec), immutablePart(service.spec.task)) &&
     areSamePorts(portsOfTask(task), hostModePorts(service.spec)) &&
-    (task.endpointPorts ?? []).some(isIngress) === needsIngress(service.spec)
+    isOnIngress(task) === needsIngress(service.spec)
   );
+}
+
+/** Whether a task has joined the ingress network, or was created to join it. Its spec does not list that network. */
+function isOnIngress({ networks, spec, endpointPorts = [], labels }: Task): boolean {
+  return networks.length === 0
+    ? endpointPorts.some(isIngress) || routesOf({ labels }).length > 0
+    : networks.some(({ networkId }) => spec.networks?.every(({ target }) => target !== networkId) ?? true);
 }
 
 function areSamePorts(a: readonly PortConfig[], b: readonly PortConfig[]): boolean {

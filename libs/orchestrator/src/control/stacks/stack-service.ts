@@ -54,7 +54,7 @@ export function deployService(
     return {
       kind: 'service',
       op: 'create',
-      id: createService(tx, withImage(stamped, image), env).id,
+      id: createService(tx, withImage(stamped, image), env, true).id,
       name: spec.name,
     };
   }
@@ -89,7 +89,7 @@ function withNewBuild(current: ServiceSpec, file: ServiceSpec, image: string): S
 function changeService(tx: WriteTx, existing: Service, target: ServiceSpec): 'none' | 'update' {
   const resolved = target === existing.spec ? target : resolveServiceSpec(tx, target, existing.id);
   if (isRetryable(existing) || !isSameSpec(withoutDigest(resolved), withoutDigest(existing.spec))) {
-    updateService(tx, { service: existing.id, spec: target });
+    updateService(tx, { service: existing.id, spec: target, isStackDeploy: true });
     return 'update';
   }
   return 'none';

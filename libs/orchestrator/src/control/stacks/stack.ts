@@ -19,6 +19,7 @@ import type { ControlEnv } from '../env.ts';
 import { createNetwork, removeNetwork } from '../network.ts';
 import { originalNameOf, isStillReferenced, retirePayload } from '../payload-versions.ts';
 import { createPayload, removePayload } from '../payload.ts';
+import { assertStackDomains } from '../service-routes.ts';
 import { removeService } from '../service.ts';
 import { copiesOf } from './stack-copies.ts';
 import { gitOfRevision } from './stack-git.ts';
@@ -148,6 +149,7 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
       new Set([...changes.map(({ id }) => id), ...(input.deployed?.values() ?? [])]),
     );
   }
+  assertStackDomains(tx, input.name);
 }
 
 function servicesToDeploy({ services, deployed }: DeployStackInput): ServiceSpec[] {

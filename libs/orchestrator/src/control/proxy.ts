@@ -1,0 +1,92 @@
+import { defined, type Result } from '@skep/kernel';
+import {
+  domainClaimsOf,
+  isProxyNode,
+  isWildcardHost,
+  parseHostName,
+  parseNetwork,
+  proxySettingsOf,
+  type Cluster,
+  type ProxySettings,
+} from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { routeOwnersOf } from '../routes/route-owners.ts';
+import { requireCluster } from './cluster.ts';
+import { invalidField } from './env.ts';
+import { proxyPortConflict, proxyPortPublishedBy } from './service-routes.ts';
+
+/** An absent setting keeps its value, and null removes it. */
+export interface ProxyPatch {
+  readonly httpPort?: number | undefined;
+  readonly httpsPort?: number | undefined;
+  readonly trustedProxies?: readonly string[] | undefined;
+  readonly nodeLabel?: string | null | undefined;
+  readonly consoleDomain?: string | null | undefined;
+}
+
+/** @throws SwarmError `invalid_argument` with the field, `failed_precondition` while a manager is too old. */
+export function updateProxy(tx: WriteTx, patch: ProxyPatch): Cluster {
+  assertManagersSupport(tx, 'domains', 'proxy settings');
+  const cluster = requireCluster(tx);
+  const before = proxySettingsOf(cluster);
+  const { nodeLabel = before.nodeLabel, consoleDomain = before.consoleDomain } = patch;
+  const proxy = defined<ProxySettings>({
+    httpPort: patch.httpPort ?? before.httpPort,
+    httpsPort: patch.httpsPort ?? before.httpsPort,
+    trustedProxies: (patch.trustedProxies ?? before.trustedProxies).map((text, index) =>
+      valueOf(parseNetwork(text), `trustedProxies[${String(index)}]`),
+    ),
+    nodeLabel: nodeLabel ?? undefined,
+    consoleDomain: typeof consoleDomain === 'string' ? checkedConsoleDomain(tx, consoleDomain) : undefined,
+  });
+  if (proxy.httpPort === proxy.httpsPort) {
+    throw invalidField(
+      'httpsPort',
+      `HTTP and HTTPS cannot both use port ${String(proxy.httpPort)}; change one`,
+    );
+  }
+  if (proxy.nodeLabel !== before.nodeLabel && !tx.list('node').some((node) => isProxyNode(proxy, node))) {
+    throw invalidField(
+      'nodeLabel',
+      `no node has the label ${JSON.stringify(proxy.nodeLabel)}, so no domain would be served; add it first with "swarm node update --label-add"`,
+    );
+  }
+  const updated = tx.update('cluster', { ...cluster, proxy });
+  assertPortsFree(tx, proxy);
+  return updated;
+}
+
+function valueOf<T>(result: Result<T>, path: string): T {
+  if (!result.ok) {
+    throw invalidField(path, result.error.message);
+  }
+  return result.value;
+}
+
+/** The console needs the entire host, because a service on the same origin could act as any user who is signed in. */
+function checkedConsoleDomain(tx: ReadTx, text: string): string {
+  const host = valueOf(parseHostName(text), 'consoleDomain');
+  if (isWildcardHost(host)) {
+    throw invalidField(
+      'consoleDomain',
+      'the console cannot have a wildcard domain; use one such as skep.example.com',
+    );
+  }
+  const user = domainClaimsOf(routeOwnersOf(tx)).find((claim) => claim.host === host && claim.owner.service);
+  if (user?.owner.service !== undefined) {
+    const message = `${host} is already a domain of service ${user.owner.service.spec.name}; use another host name`;
+    throw invalidField('consoleDomain', message, 'in_use');
+  }
+  return host;
+}
+
+function assertPortsFree(tx: ReadTx, settings: ProxySettings): void {
+  for (const { spec, pendingDelete } of routeOwnersOf(tx).length > 0 ? tx.list('service') : []) {
+    const port = proxyPortPublishedBy(spec, settings);
+    if (port !== undefined && pendingDelete !== true) {
+      throw proxyPortConflict(port === settings.httpPort ? 'httpPort' : 'httpsPort', spec.name, port);
+    }
+  }
+}

@@ -1,0 +1,181 @@
+import { SwarmError } from '@skep/kernel';
+import {
+  STACK_LABEL,
+  claimedDomainsOf,
+  domainClaimsOf,
+  formatDomain,
+  isPredefinedNetwork,
+  parseRoutes,
+  proxySettingsOf,
+  routeLabelOf,
+  routesOf,
+  type DomainClaim,
+  type ProxySettings,
+  type Route,
+  type ServiceSpec,
+} from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { basicAuthUsersOf } from '../routes/basic-auth-users.ts';
+import { routeOwnersOf, type StoredRouteOwner } from '../routes/route-owners.ts';
+import { invalidField } from './env.ts';
+
+/** With one certificate each, this many still fit into one assignments frame. */
+const DOMAINS_MAX = 2000;
+
+/** Validates the route labels of a spec whose secrets are resolved, and that it leaves the proxy's ports free. */
+export function assertRoutes(tx: ReadTx, spec: ServiceSpec, ownId: string | undefined): void {
+  const parsed = parseRoutes(spec);
+  if (!parsed.ok) {
+    throw invalidField('labels', `label ${parsed.label}: ${parsed.problem}`);
+  }
+  if (parsed.routes.length > 0) {
+    assertManagersSupport(tx, 'domains', 'domains');
+    assertReachable(spec);
+    parsed.routes.forEach((route) => assertBasicAuth(tx, spec, route));
+  }
+  assertProxyPortsFree(tx, spec, ownId);
+}
+
+function assertReachable({ task }: ServiceSpec): void {
+  const local = task.networks?.find(({ target }) => isPredefinedNetwork(target) && target !== 'bridge');
+  if (local !== undefined) {
+    throw invalidField(
+      'labels',
+      `the proxy cannot reach tasks on the network ${local.target}; remove that network or the domain`,
+    );
+  }
+}
+
+function assertBasicAuth(tx: ReadTx, spec: ServiceSpec, route: Route): void {
+  const users = basicAuthUsersOf(spec, route, (id) => tx.get('secret', id));
+  if (users?.ok === false) {
+    throw invalidField('labels', `label ${routeLabelOf(route.name, 'basic-auth')}: ${users.error.message}`);
+  }
+}
+
+/** Returns a port that the service publishes and the proxy needs. A host-mode port is free if only some nodes are proxies. */
+export function proxyPortPublishedBy(spec: ServiceSpec, settings: ProxySettings): number | undefined {
+  return spec.endpoint?.ports?.find(
+    ({ protocol, publishMode, publishedPort }) =>
+      protocol === 'tcp' &&
+      (publishedPort === settings.httpPort || publishedPort === settings.httpsPort) &&
+      (publishMode === 'ingress' || settings.nodeLabel === undefined),
+  )?.publishedPort;
+}
+
+/** Builds the error for a service that publishes a port of the proxy. */
+export function proxyPortConflict(path: string, serviceName: string, port: number): SwarmError {
+  return invalidField(
+    path,
+    `service ${serviceName} publishes port ${String(port)}, which the proxy needs for domains; publish another port, ` +
+      'or move the proxy with "swarm proxy update --http-port PORT --https-port PORT"',
+    'in_use',
+  );
+}
+
+function assertProxyPortsFree(tx: ReadTx, spec: ServiceSpec, ownId: string | undefined): void {
+  const settings = proxySettingsOf(tx.cluster());
+  const ownPort = proxyPortPublishedBy(spec, settings);
+  const hasRoutes = routesOf(spec).length > 0;
+  if (ownPort !== undefined && (hasRoutes || routeOwnersOf(tx).some(({ id }) => id !== ownId))) {
+    throw proxyPortConflict('endpoint.ports', spec.name, ownPort);
+  }
+  for (const other of hasRoutes ? tx.list('service') : []) {
+    const port = proxyPortPublishedBy(other.spec, settings);
+    if (port !== undefined && other.id !== ownId && other.pendingDelete !== true) {
+      throw proxyPortConflict('labels', other.spec.name, port);
+    }
+  }
+}
+
+export interface DomainCheck {
+  readonly ownId?: string | undefined;
+  /** Skips the services of the same stack, between which a deploy may move a domain. It checks them at its end. */
+  readonly isStackDeploy?: boolean | undefined;
+}
+
+/** Rejects a spec with a domain that another service or the console has, or that exceeds the cluster's limit. */
+export function assertDomainsFree(
+  tx: ReadTx,
+  spec: ServiceSpec,
+  { ownId, isStackDeploy }: DomainCheck,
+): void {
+  const routes = routesOf(spec);
+  if (routes.length === 0) {
+    return;
+  }
+  const isSibling = ({ service }: StoredRouteOwner): boolean =>
+    isStackDeploy === true && service !== undefined && stackOf(service.spec) === stackOf(spec);
+  const others = routeOwnersOf(tx).filter((owner) => owner.id !== ownId && !isSibling(owner));
+  const hosts = new Set(routes.flatMap(claimedDomainsOf).map(({ host }) => host));
+  const rivals = others.filter((owner) =>
+    owner.routes.some((route) => claimedDomainsOf(route).some(({ host }) => hosts.has(host))),
+  );
+  // Only new domains are checked, so that a conflict from a race does not block other updates.
+  const current = tx.get('service', ownId ?? '');
+  const held = domainsOf(current === undefined ? [] : routesOf(current.spec));
+  const own: StoredRouteOwner = { id: '', createdAtMs: Number.MAX_SAFE_INTEGER, routes };
+  const conflict = domainClaimsOf([...rivals, own]).find(
+    (claim) => claim.owner === own && claim.shadowedBy !== undefined && !held.has(keyOf(claim)),
+  );
+  if (conflict !== undefined) {
+    throw domainConflict(conflict);
+  }
+  assertDomainCount([...others, own]);
+}
+
+/** Rejects a stack in which two services have the same domain. */
+export function assertStackDomains(tx: ReadTx, stack: string): void {
+  const all = routeOwnersOf(tx);
+  const owners = all.filter(({ service }) => service !== undefined && stackOf(service.spec) === stack);
+  const conflict = domainClaimsOf(owners).find(({ shadowedBy }) => shadowedBy !== undefined);
+  if (conflict !== undefined) {
+    throw domainConflict(conflict, `service ${conflict.owner.service?.spec.name ?? ''}: `);
+  }
+  if (owners.length > 0) {
+    assertDomainCount(all);
+  }
+}
+
+function assertDomainCount(owners: readonly StoredRouteOwner[]): void {
+  const count = owners
+    .flatMap(({ routes }) => routes)
+    .reduce((sum, { domains, redirectFrom }) => sum + domains.length + redirectFrom.length, 0);
+  if (count > DOMAINS_MAX) {
+    throw new SwarmError(
+      'resource_exhausted',
+      `the cluster would have ${String(count)} domains, and the limit is ${String(DOMAINS_MAX)}; use a wildcard such as *.example.com`,
+    );
+  }
+}
+
+const stackOf = ({ labels }: ServiceSpec): string | undefined => labels?.[STACK_LABEL];
+
+const keyOf = ({
+  route,
+  ...domain
+}: Pick<DomainClaim<StoredRouteOwner>, 'host' | 'path' | 'route'>): string =>
+  `${formatDomain(domain)} ${String(route.protocol === 'passthrough')}`;
+
+function domainsOf(routes: readonly Route[]): Set<string> {
+  return new Set(
+    routes.flatMap((route) => claimedDomainsOf(route).map((domain) => keyOf({ ...domain, route }))),
+  );
+}
+
+function describeConflict(claim: DomainClaim<StoredRouteOwner>): string {
+  const other = claim.shadowedBy ?? claim;
+  const { service, id } = other.owner;
+  const holder =
+    service !== undefined ? `service ${service.spec.name}` : id === '' ? 'this service' : 'the console';
+  return formatDomain(other) === formatDomain(claim)
+    ? `${formatDomain(claim)} is already a domain of ${holder}; remove it there, or use another host name or path`
+    : `${formatDomain(claim)} conflicts with ${formatDomain(other)} of ${holder}, because passthrough routes and the console need an entire host; use another host name`;
+}
+
+function domainConflict(claim: DomainClaim<StoredRouteOwner>, prefix = ''): SwarmError {
+  const message = `${prefix}label ${routeLabelOf(claim.route.name)}: ${describeConflict(claim)}`;
+  return invalidField('labels', message, 'in_use');
+}
