@@ -14,6 +14,7 @@ const RUNTIME = {
   // The sample image is built from exactly this file.
   '/bin/busybox': 'busybox-static',
   git: 'git',
+  haproxy: 'haproxy',
   socat: 'socat',
   nsenter: 'util-linux',
   mount: 'mount',

@@ -142,6 +142,7 @@ export function agentPaths(config: Pick<AgentConfig, 'dataRoot' | 'runRoot'>) {
     dockerSocket: join(runRoot, 'docker.sock'),
     managerRunDir: join(runRoot, 'manager'),
     managerSocket: join(runRoot, 'manager', 'manager.sock'),
+    proxyRunDir: join(runRoot, 'proxy'),
     upgradeDir: join(dataRoot, 'upgrade'),
   };
 }

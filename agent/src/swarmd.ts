@@ -9,6 +9,7 @@ import { processTimers } from '@skep/io/timers';
 import { defined, errorMessage } from '@skep/kernel';
 import { UPGRADE_LABEL } from '@skep/model';
 
+import { newAgentWatchdog } from './agent-watchdog.ts';
 import { IdentityStore } from './cluster/identity-store.ts';
 import { managerClient } from './cluster/manager-client.ts';
 import { PRODUCT_VERSION, agentPaths, type AgentConfig } from './config.ts';
@@ -21,6 +22,7 @@ import { EnginePaths } from './engine/state/engine-paths.ts';
 import { LocalApiServer, type RunningManager } from './local-api/server.ts';
 import { ClusterAttachments } from './network/attachable/cluster-attachments.ts';
 import { NetworkManager } from './network/network-manager.ts';
+import { NodeProxy } from './proxy/node-proxy.ts';
 import { DiskMonitor } from './supervise/host/disk-monitor.ts';
 import { HeldSocket, startListening } from './supervise/host/held-socket.ts';
 import { purgeHost } from './supervise/host/purge-host.ts';
@@ -39,7 +41,7 @@ import { SwarmMembership } from './supervise/membership/swarm-membership.ts';
 import type { HostService } from './supervise/systemd/host-service.ts';
 import { stopForShutdown, listStopTargets, type StopTarget } from './supervise/systemd/host-shutdown.ts';
 import { ServiceCgroup } from './supervise/systemd/service-cgroup.ts';
-import { Watchdog, probeSocket } from './supervise/systemd/watchdog.ts';
+import type { Watchdog } from './supervise/systemd/watchdog.ts';
 import { detectInstallMethod } from './upgrade/install-method.ts';
 import { Installer } from './upgrade/installer.ts';
 import { UpgradeFollower } from './upgrade/upgrade-follower.ts';
@@ -49,6 +51,7 @@ import { WorkerStore } from './worker/state/worker-store.ts';
 import { Worker } from './worker/worker.ts';
 
 const DEFAULT_MANAGER_USER = 'skep';
+const PROXY_USER = 'skep-proxy';
 const SOCKET_MODE = 0o660;
 const MANAGER_START_MS = 60_000;
 
@@ -56,6 +59,7 @@ interface WorkerParts {
   readonly engine: Engine;
   readonly networks: NetworkManager;
   readonly store: WorkerStore;
+  readonly proxy: NodeProxy;
 }
 
 /** Wires up the components of the agent, and starts and stops them in dependency order. */
@@ -76,6 +80,7 @@ export class Swarmd {
   #local: LocalApiServer | undefined;
   #manager: ManagerProcess | undefined;
   #worker: Worker | undefined;
+  #proxy: NodeProxy | undefined;
   #cgroup: ServiceCgroup | undefined;
   #upgrade: ManagerUpgrade | undefined;
   #hostUpgrade: UpgradeFollower | undefined;
@@ -107,29 +112,13 @@ export class Swarmd {
     this.#networks = networks;
     const attachments = this.#newAttachments(networks);
     service.status('Starting: containers');
-    const engine = await Engine.open(
-      defined({
-        dataRoot,
-        runRoot,
-        cgroupParent: this.#config.cgroupParent,
-        apiSocket: paths.dockerSocket,
-        networks: attachments,
-        idMap,
-        registries: {
-          insecureRegistries: this.#config.insecureRegistries,
-          mirrors: this.#config.registryMirrors,
-          certificateDirectory: this.#config.registryCertificates,
-          proxies: this.#config.proxies,
-        },
-        imageWatermarks: this.#config.imageGc,
-        log: this.#log.child({ component: 'engine' }),
-      }),
-    );
+    const engine = await this.#openEngine(attachments, idMap);
     this.#engine = engine;
     attachments.serve(engine);
     this.#evacuateServiceCgroup(engine);
     this.#store = new WorkerStore(paths.workerDatabase, this.#log);
-    const membership = this.#newMembership({ engine, networks, store: this.#store });
+    const proxy = this.#newProxy();
+    const membership = this.#newMembership({ engine, networks, store: this.#store, proxy });
     this.#membership = membership;
     this.#swarm = connectSwarm(paths.managerSocket);
     this.#docker = new DockerApiServer({
@@ -152,11 +141,14 @@ export class Swarmd {
       hostname: this.#config.hostname,
       networkProblems: () => networks.stats().problems,
       conditions: () => this.#conditions.list(),
-      purge: () => purgeHost({ engine, networks }),
+      purge: () => purgeHost({ engine, networks, proxy }),
       log: this.#log.child({ component: 'local-api' }),
     });
     service.status('Starting: cluster membership');
     await membership.start();
+    if (this.#worker === undefined) {
+      await proxy.remove();
+    }
     await this.#listen(socket);
     this.#stopEvents = followSwarmEvents({
       managerSocket: paths.managerSocket,
@@ -165,9 +157,36 @@ export class Swarmd {
     });
     this.#upgradeManager(this.#swarm, membership);
     if (service.isEnabled) {
-      this.#watchdog = this.#newWatchdog(engine, membership);
+      const upgradeWait = (): string => this.#upgrade?.waitsFor ?? '';
+      const parts = { ...paths, service, engine, membership, upgradeWait };
+      this.#watchdog = newAgentWatchdog({ ...parts, log: this.#log });
       this.#watchdog.start();
     }
+  }
+
+  #openEngine(
+    attachments: ClusterAttachments,
+    idMap: ReturnType<typeof readUserRemapping> | undefined,
+  ): Promise<Engine> {
+    const { dataRoot, runRoot } = this.#config;
+    return Engine.open(
+      defined({
+        dataRoot,
+        runRoot,
+        cgroupParent: this.#config.cgroupParent,
+        apiSocket: agentPaths(this.#config).dockerSocket,
+        networks: attachments,
+        idMap,
+        registries: {
+          insecureRegistries: this.#config.insecureRegistries,
+          mirrors: this.#config.registryMirrors,
+          certificateDirectory: this.#config.registryCertificates,
+          proxies: this.#config.proxies,
+        },
+        imageWatermarks: this.#config.imageGc,
+        log: this.#log.child({ component: 'engine' }),
+      }),
+    );
   }
 
   #newAttachments(networks: NetworkManager): ClusterAttachments {
@@ -179,6 +198,20 @@ export class Swarmd {
       log: this.#log.child({ component: 'attachments' }),
     });
     return this.#attachments;
+  }
+
+  #newProxy(): NodeProxy {
+    const { proxyRunDir, logDir } = agentPaths(this.#config);
+    this.#proxy = new NodeProxy({
+      runDir: proxyRunDir,
+      logDir,
+      user: () => ensureServiceUser(PROXY_USER, 'for the proxy'),
+      adopt: (pid) => this.#cgroup?.move(pid),
+      conditions: this.#conditions,
+      timers: processTimers,
+      log: this.#log.child({ component: 'proxy' }),
+    });
+    return this.#proxy;
   }
 
   async #listen(socket: { readonly gid: number; readonly mode: number }): Promise<void> {
@@ -265,35 +298,8 @@ export class Swarmd {
     void upgrade.run();
   }
 
-  #newWatchdog(engine: Engine, membership: SwarmMembership): Watchdog {
-    const { dockerSocket, apiSocket } = agentPaths(this.#config);
-    return new Watchdog({
-      service: this.#host.service,
-      probes: [
-        { name: 'Docker API', probe: () => probeSocket(dockerSocket, '/_ping') },
-        { name: 'local API', probe: () => probeSocket(apiSocket, '/local/v1/info') },
-        { name: 'containers', probe: () => engine.containers.list() },
-      ],
-      describe: async () => {
-        const [running, { state, isManager, error }] = await Promise.all([
-          engine.containers.list(),
-          membership.info(),
-        ]);
-        const containers = `${String(running.length)} container${running.length === 1 ? '' : 's'}`;
-        const waitsFor = this.#upgrade?.waitsFor ?? '';
-        return [
-          `Running ${containers}`,
-          state === 'inactive' ? 'not in a cluster' : `${isManager ? 'manager' : 'worker'}, ${state}`,
-          ...(error === '' ? [] : [error]),
-          ...(waitsFor === '' ? [] : [`the manager upgrade is waiting for ${waitsFor}`]),
-        ].join('; ');
-      },
-      log: this.#log,
-    });
-  }
-
   /**
-   * Stops all components. Containers, networks and the manager keep running. During a host shutdown, containers stop
+   * Stops all components. Containers, networks, the proxy and the manager keep running. During a host shutdown, containers stop
    * before their networks and DNS do.
    */
   async stop({ withContainers = false }: { readonly withContainers?: boolean } = {}): Promise<void> {
@@ -310,6 +316,7 @@ export class Swarmd {
       ['Docker API socket', () => this.#releaseSocket()],
       ['manager connection', () => this.#swarm?.close()],
       ['membership', () => this.#membership?.stop({ isRestart: !withContainers })],
+      ['proxy', () => this.#proxy?.close()],
       ['service cgroup', () => this.#cgroup?.close()],
       [
         'containers',

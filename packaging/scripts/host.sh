@@ -153,6 +153,8 @@ stop_everything() {
   # For daemons that run without systemd. Stop swarmd first, or it would restart the manager.
   end_recorded /run/skep/swarmd.pid
   end_recorded /run/skep/manager/manager.pid
+  end_recorded /run/skep/proxy/proxy.pid
+  rm -rf /run/skep/proxy
   end_containers
   remove_networks
   remove_mounts
@@ -162,13 +164,15 @@ stop_everything() {
   fi
 }
 
-# Deletes images, containers, volumes, the node's identity, a manager's cluster state, and the skep user.
+# Deletes images, containers, volumes, the node's identity, a manager's cluster state, and Skep's users.
 purge_data() {
   remove_mounts
   # crun creates this empty directory even when it only prints its version.
   rmdir /run/crun 2>/dev/null || true
   rm -rf --one-file-system /run/skep /var/lib/skep || echo "skep: could not completely remove /var/lib/skep" >&2
-  if getent passwd skep >/dev/null; then
-    userdel skep 2>/dev/null || true
-  fi
+  for user in skep skep-proxy; do
+    if getent passwd "$user" >/dev/null; then
+      userdel "$user" 2>/dev/null || true
+    fi
+  done
 }

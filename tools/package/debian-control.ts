@@ -25,6 +25,8 @@ const RECOMMENDS: readonly string[] = [
   'apparmor',
   'ca-certificates',
   'git',
+  // The ingress proxy. Debian's own service listens on no port, so it is not in the way.
+  'haproxy',
   'openssh-client',
   // For archives in these formats.
   'bzip2',

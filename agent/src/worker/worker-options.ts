@@ -10,6 +10,7 @@ import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { NodeImages } from '../images/node-images.ts';
 import type { NetworkApi } from '../network/api/network-api.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
+import type { NodeProxy } from '../proxy/node-proxy.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import type { NodeConditions } from './report/node-conditions.ts';
 import type { Welcome } from './session/session-client.ts';
@@ -67,4 +68,6 @@ export interface WorkerOptions {
   readonly volumes?: NodeVolumes;
   /** Absent in a simulation. */
   readonly dataPath?: DataPathProbe;
+  /** Absent in a simulation. */
+  readonly proxy?: Pick<NodeProxy, 'follow' | 'remove' | 'metrics'>;
 }

@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import { limitConcurrency } from '@skep/io/concurrency';
 import { processTimers } from '@skep/io/timers';
 import { defined, errorMessage, hostOf } from '@skep/kernel';
-import { compareTaskStates, isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
+import { isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
 import {
   SESSION_PROTOCOL_VERSION,
   type AgentMessage,
@@ -17,6 +17,7 @@ import type { ContainerSummary } from '../engine/api/container-api.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
 import { AgentStreams } from './agent-streams.ts';
 import { NetworkFollower } from './network-follower.ts';
+import { ProxyFollower } from './proxy-follower.ts';
 import { ImagePuller, type ImagePullerOptions } from './pull/image-puller.ts';
 import { portConflictParams } from './report/node-conditions.ts';
 import { StatusReporter } from './report/status-reporter.ts';
@@ -28,6 +29,7 @@ import {
   isInSequence,
   type AssignmentState,
 } from './state/assignment-state.ts';
+import { adoptedStatus } from './task/adopted-status.ts';
 import type { TaskNode } from './task/task-files.ts';
 import { TaskRunner, observe, type RunnerPorts } from './task/task-runner.ts';
 import { VolumeWriters } from './task/volume-writers.ts';
@@ -54,6 +56,7 @@ export class Worker {
   readonly #streams: AgentStreams;
   readonly #usage: UsageReporter;
   readonly #network: NetworkFollower;
+  readonly #proxy: ProxyFollower;
   readonly #runners = new Map<string, TaskRunner>();
   readonly #writers: VolumeWriters;
   readonly #runnerPorts: RunnerPorts;
@@ -73,6 +76,7 @@ export class Worker {
     const { timers } = this.#runtime;
     this.#reporter = new StatusReporter(options.store, this.#send, timers);
     this.#network = new NetworkFollower(options.networks, options.log, timers, options.dataPath);
+    this.#proxy = new ProxyFollower(options);
     options.networks.watchPortConflicts?.((held) => {
       options.conditions?.set('portConflict', portConflictParams(held));
     });
@@ -98,6 +102,7 @@ export class Worker {
       engine: options.engine,
       log: options.log,
       containers: () => [...this.#runners].map(([taskId, { containerId }]) => ({ taskId, containerId })),
+      proxy: options.proxy,
       send: this.#send,
       random: () => this.#runtime.random(),
       timers,
@@ -180,6 +185,7 @@ export class Worker {
     if (this.#assignments.networks.size > 0) {
       this.#network.follow(() => this.#networkState());
     }
+    this.#proxy.refresh();
     this.#session.drop();
   }
 
@@ -205,6 +211,7 @@ export class Worker {
   /** Removes all task containers and the cluster state of this node. */
   async erase(): Promise<void> {
     await this.stop();
+    await this.#options.proxy?.remove();
     const containers = [...(await this.#taskContainers()).values()];
     const removals = limitConcurrency(REMOVAL_CONCURRENCY);
     await Promise.all(containers.map(({ id }) => removals(() => this.#removeContainer(id))));
@@ -256,6 +263,7 @@ export class Worker {
       node: () => this.#taskNode(),
       payloads: () => this.#assignments,
       networkReady: () => this.#network.ready(),
+      proxyReady: () => this.#proxy.applied(),
       report: (taskId, status) => {
         this.#reporter.report(taskId, status);
       },
@@ -338,7 +346,10 @@ export class Worker {
           this.#options.removed();
         }
       },
-      managersChanged: this.#options.managersChanged,
+      managersChanged: (managers) => {
+        this.#options.managersChanged(managers);
+        this.#proxy.refresh();
+      },
       random: () => this.#runtime.random(),
       timers: this.#runtime.timers,
       dial: this.#runtime.dial,
@@ -403,6 +414,7 @@ export class Worker {
     if (delta.hasNetworkChange || update.mode === 'complete') {
       this.#network.follow(() => this.#networkState());
     }
+    this.#proxy.assigned(this.#assignments, update);
     for (const taskId of delta.changedTaskIds) {
       this.#assignTask(taskId);
     }
@@ -480,13 +492,4 @@ export class Worker {
       }
     });
   }
-}
-
-/** Advances the status to match an existing container, because the managers' status may be stale. */
-function adoptedStatus(status: TaskStatus, container: ContainerSummary | undefined): TaskStatus {
-  if (container === undefined) {
-    return status;
-  }
-  const state = observe(container).kind === 'created' ? 'ready' : 'starting';
-  return compareTaskStates(status.state, state) >= 0 ? status : { ...status, state };
 }

@@ -139,7 +139,7 @@ export class FakeManager implements ControlPlane {
   handler: ForwardedRequestHandler | undefined;
   readonly forwarded: ForwardedRequest[] = [];
   /** Resource usage of nodes and tasks that `usage` returns. */
-  usageView: UsageView = { node: () => undefined, task: () => undefined };
+  usageView: UsageView = { node: () => undefined, task: () => undefined, route: () => undefined };
   /** Images on each node. */
   readonly imageIndex = new ImageIndex();
   readonly images = new ImageResolver({

@@ -97,6 +97,7 @@ function usage(nodeId: string): UsageView {
     perSecond: { cpuSecondsTotal: cpus },
   });
   return {
+    route: () => undefined,
     node: (id) =>
       id === nodeId && cpusUsed !== undefined
         ? measured({ memoryBytes: 1000, memoryFreeBytes: 250 }, 3 * cpusUsed)

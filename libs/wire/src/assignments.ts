@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { ConfigSpec, Task } from '@skep/model';
 
 import { WireEndpoint, WireNetwork, WirePeer, WireService } from './network-state.ts';
+import { WireCertificate, WireProxy, WireRoutes } from './proxy.ts';
 
 /** The content of a secret or config, sent to a node whose tasks use it. Never logged. */
 export const WirePayload = z.strictObject({
@@ -25,6 +26,9 @@ export const ASSIGNMENT_KINDS = [
   'peer',
   'service',
   'endpoint',
+  'proxy',
+  'routes',
+  'certificate',
 ] as const;
 export type AssignmentKind = (typeof ASSIGNMENT_KINDS)[number];
 
@@ -37,6 +41,10 @@ export const AssignmentChange = z.union([
   put('peer', WirePeer),
   put('service', WireService),
   put('endpoint', WireEndpoint),
+  // Only for agents with the gate `ingressProxy`.
+  put('proxy', WireProxy),
+  put('routes', WireRoutes),
+  put('certificate', WireCertificate),
   z.strictObject({ op: z.literal('remove'), kind: z.enum(ASSIGNMENT_KINDS), id: z.string() }),
 ]);
 export type AssignmentChange = z.infer<typeof AssignmentChange>;

@@ -1,5 +1,12 @@
 export { ATTACHED_CONTAINERS_MAX, WireAttachmentResult, WireContainer } from './attachments.ts';
-export { AssignmentChange, Assignments, WirePayload, type AssignmentKind } from './assignments.ts';
+export {
+  ASSIGNMENT_KINDS,
+  AssignmentChange,
+  Assignments,
+  WirePayload,
+  type AssignmentKind,
+} from './assignments.ts';
+export { PROXY_ASSIGNMENT_ID, PROXY_KEY_HEADER, WireCertificate, WireProxy, WireRoutes } from './proxy.ts';
 export { encodeAssignments } from './assignments-frame.ts';
 export { ErrorRecordSchema, fromWireError, toWireError } from './error-record.ts';
 export { isOnlyExpired } from './expired-certificate.ts';
@@ -49,7 +56,9 @@ export {
 } from './session.ts';
 export {
   HOST_METRICS,
+  ROUTE_METRICS,
   TASK_METRICS,
+  type RouteMetrics,
   packMetrics,
   unpackMetrics,
   type HostMetrics,

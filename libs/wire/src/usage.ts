@@ -39,9 +39,21 @@ export const HOST_METRICS = [
   'sentBytesTotal',
 ] as const;
 
+/** The metrics of a route on one node, with the same rules. `...Total` are counters since the proxy last reloaded. */
+export const ROUTE_METRICS = [
+  'requestsTotal',
+  'clientErrorsTotal',
+  'serverErrorsTotal',
+  /** The mean time to the response headers, over the last 1,024 requests. */
+  'latencyMs',
+  /** Requests for which no connection to a task could be opened. */
+  'connectErrorsTotal',
+] as const;
+
 /** Metric values by name. A missing value is unknown. */
 export type Metrics<Name extends string> = Partial<Readonly<Record<Name, number>>>;
 export type TaskMetrics = Metrics<(typeof TASK_METRICS)[number]>;
+export type RouteMetrics = Metrics<(typeof ROUTE_METRICS)[number]>;
 export type HostMetrics = Metrics<(typeof HOST_METRICS)[number]>;
 
 /** One sample of a node and its tasks. The values are packed, because hundreds of nodes send this periodically. */
@@ -51,6 +63,10 @@ export const UsageReport = z.strictObject({
   taskIds: z.array(z.string().max(64)).max(10_000),
   /** One fixed-width row per task, in the order of `taskIds`. */
   tasks: z.instanceof(Uint8Array),
+  /** One row per route that has had requests. Only from nodes that run the proxy. */
+  routes: z
+    .strictObject({ ids: z.array(z.string().max(64)).max(10_000), rows: z.instanceof(Uint8Array) })
+    .optional(),
 });
 export type UsageReport = z.infer<typeof UsageReport>;
 

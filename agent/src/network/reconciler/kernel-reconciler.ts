@@ -1,6 +1,7 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
+import { CoalescingRunner } from '../../process/coalescing-runner.ts';
 import type { FastPath } from '../fastpath/fast-path.ts';
 import { Firewalls } from '../firewall/firewalls.ts';
 import { applyKernelOps } from '../kernel/apply.ts';
@@ -15,7 +16,6 @@ import { applyOps, reconcile } from '../kernel/reconcile.ts';
 import { ourTableFamilies } from '../nft/parse-nft.ts';
 import type { NetworkPlan } from '../plan/plan.ts';
 import type { Naming } from '../state/naming.ts';
-import { CoalescingRunner } from './coalescing-runner.ts';
 import { NftTables } from './nft-tables.ts';
 
 export interface KernelReconcilerOptions {

@@ -87,6 +87,21 @@ export class ServiceCgroup {
     }
   }
 
+  /** Moves another process that must outlive the service. Its later children follow it. */
+  move(pid: number): void {
+    for (const { from, to } of this.#moves) {
+      try {
+        createCgroup(to);
+        writeFileSync(join(to, 'cgroup.procs'), String(pid));
+      } catch (error) {
+        this.#log.warn(
+          { cgroup: from, pid, err: errorMessage(error) },
+          'failed to move a process out of the service cgroup; it may be killed when the service stops',
+        );
+      }
+    }
+  }
+
   /** Moves all monitors that are still in the service's cgroup. */
   clear(): Promise<void> {
     return this.#moving.run(() => this.#clear());

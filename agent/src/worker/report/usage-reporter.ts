@@ -4,7 +4,9 @@ import { sleep } from '@skep/io/timers';
 import { errorMessage, type Timers } from '@skep/kernel';
 import {
   HOST_METRICS,
+  ROUTE_METRICS,
   TASK_METRICS,
+  type RouteMetrics,
   packMetrics,
   type HostMetrics,
   type TaskMetrics,
@@ -24,6 +26,7 @@ export interface UsagePorts {
     readonly containers: { usage(id: string): TaskMetrics | undefined };
     hostUsage(): Promise<HostMetrics>;
   };
+  readonly proxy?: { metrics(): Promise<ReadonlyMap<string, RouteMetrics> | undefined> } | undefined;
   readonly log: Logger;
   /** Returns this node's tasks and their containers, if they have one. */
   containers(): readonly { readonly taskId: string; readonly containerId: string | undefined }[];
@@ -87,6 +90,7 @@ export class UsageReporter {
   async #measure(generation: number): Promise<void> {
     const { engine } = this.#ports;
     const host = await engine.hostUsage();
+    const routes = this.#ports.proxy && (await this.#ports.proxy.metrics());
     const taskIds: string[] = [];
     const figures: TaskMetrics[] = [];
     for (const [index, { taskId, containerId }] of this.#ports.containers().slice(0, TASKS_MAX).entries()) {
@@ -105,6 +109,9 @@ export class UsageReporter {
         host: packMetrics(HOST_METRICS, [host]),
         taskIds,
         tasks: packMetrics(TASK_METRICS, figures),
+        ...(routes && {
+          routes: { ids: [...routes.keys()], rows: packMetrics(ROUTE_METRICS, [...routes.values()]) },
+        }),
       });
     }
   }

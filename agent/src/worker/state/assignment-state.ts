@@ -1,12 +1,16 @@
 import type { Task } from '@skep/model';
-import type {
-  AssignmentChange,
-  Assignments,
-  WireEndpoint,
-  WireNetwork,
-  WirePayload,
-  WirePeer,
-  WireService,
+import {
+  ASSIGNMENT_KINDS,
+  type AssignmentChange,
+  type Assignments,
+  type WireCertificate,
+  type WireEndpoint,
+  type WireNetwork,
+  type WirePayload,
+  type WirePeer,
+  type WireProxy,
+  type WireRoutes,
+  type WireService,
 } from '@skep/wire';
 
 /** This node's assignments, by kind and ID. */
@@ -18,6 +22,9 @@ export interface AssignmentState {
   readonly peers: Map<string, WirePeer>;
   readonly services: Map<string, WireService>;
   readonly endpoints: Map<string, WireEndpoint>;
+  readonly proxy: Map<string, WireProxy>;
+  readonly routes: Map<string, WireRoutes>;
+  readonly certificates: Map<string, WireCertificate>;
 }
 
 /** The changes that one update made. */
@@ -37,6 +44,9 @@ export function emptyAssignmentState(): AssignmentState {
     peers: new Map(),
     services: new Map(),
     endpoints: new Map(),
+    proxy: new Map(),
+    routes: new Map(),
+    certificates: new Map(),
   };
 }
 
@@ -56,14 +66,19 @@ export function tableOf(state: AssignmentState, kind: AssignmentChange['kind']):
       return state.services;
     case 'endpoint':
       return state.endpoints;
+    case 'proxy':
+      return state.proxy;
+    case 'routes':
+      return state.routes;
+    case 'certificate':
+      return state.certificates;
   }
 }
 
 /** Returns the removals that a complete update implies for everything it omits. */
 function impliedRemovals(state: AssignmentState, changes: readonly AssignmentChange[]): AssignmentChange[] {
   const listed = new Set(changes.map(({ kind, id }) => `${kind}:${id}`));
-  const kinds = ['task', 'secret', 'config', 'network', 'peer', 'service', 'endpoint'] as const;
-  return kinds.flatMap((kind) =>
+  return ASSIGNMENT_KINDS.flatMap((kind) =>
     [...tableOf(state, kind).keys()]
       .filter((id) => !listed.has(`${kind}:${id}`))
       .map((id): AssignmentChange => ({ op: 'remove', kind, id })),
@@ -95,6 +110,10 @@ export function applyAssignments(state: AssignmentState, update: Assignments): A
       case 'secret':
       case 'config':
         hasPayloadChange = true;
+        break;
+      case 'proxy':
+      case 'routes':
+      case 'certificate':
         break;
       default:
         hasNetworkChange = true;

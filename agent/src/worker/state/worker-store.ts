@@ -14,7 +14,7 @@ CREATE TABLE IF NOT EXISTS status (taskId TEXT PRIMARY KEY, value BLOB NOT NULL,
 CREATE TABLE IF NOT EXISTS shellEnd (value BLOB NOT NULL);
 `;
 
-/** Secrets and configs are excluded, so that their content stays in memory. */
+/** Secrets, configs and the proxy's assignments are excluded, so that their content stays in memory. */
 const PERSISTED_KINDS: ReadonlySet<string> = new Set(['task', 'network', 'peer', 'service', 'endpoint']);
 
 /**

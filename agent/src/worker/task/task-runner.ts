@@ -52,6 +52,8 @@ export interface RunnerPorts extends HookPorts {
   readonly payloads: () => Payloads;
   /** Resolves when the network state of the latest assignments has been applied. */
   networkReady(): Promise<void>;
+  /** Likewise for the routes of the ingress proxy, if there is one. It does not wait for long. */
+  proxyReady?(): Promise<unknown> | undefined;
   report(taskId: string, status: TaskStatus): void;
   onRemoved(taskId: string): void;
 }
@@ -459,11 +461,10 @@ export class TaskRunner {
   }
 
   /** Gives other nodes time to remove the endpoints. They received the update at the same time as this one. */
-  #waitForWithdrawal(): Promise<void> {
-    if (this.#task.networks.length === 0) {
-      return Promise.resolve();
+  async #waitForWithdrawal(): Promise<void> {
+    if (this.#task.networks.length > 0) {
+      await Promise.all([sleep(WITHDRAW_MS, { timers: this.#ports.timers }), this.#ports.proxyReady?.()]);
     }
-    return sleep(WITHDRAW_MS, { timers: this.#ports.timers });
   }
 
   async #remove(): Promise<boolean> {

@@ -143,7 +143,11 @@ test('shows measured usage, and only reservations without measurements', async (
   await openLive(page, '/node?name=manager-1');
   await expect(page.getByText('CPU usage')).toBeVisible();
   await expect(page.getByText(/ of 200 GiB/)).toBeVisible();
-  manager.world.cluster.first.usageView = { node: () => undefined, task: () => undefined };
+  manager.world.cluster.first.usageView = {
+    node: () => undefined,
+    task: () => undefined,
+    route: () => undefined,
+  };
   await openLive(page, '/node?name=manager-1');
   await expect(page.getByText('CPU reserved')).toBeVisible();
   await expect(page.getByText('CPU usage')).toHaveCount(0);

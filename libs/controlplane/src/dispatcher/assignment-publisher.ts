@@ -94,6 +94,8 @@ export class AssignmentPublisher {
       case 'network':
       case 'secret':
       case 'config':
+      case 'cluster':
+      case 'certificate':
         return { kind, id };
       default:
         return undefined;

@@ -47,7 +47,7 @@ function setUp(update: () => Promise<unknown>) {
     view: (fn) => fn(tx),
     update: update as NotificationPorts['update'],
     watch: vi.fn(),
-    usage: () => ({ node: () => undefined, task: () => undefined }),
+    usage: () => ({ node: () => undefined, task: () => undefined, route: () => undefined }),
     send: () => new Promise((resolve) => requests.push(resolve)),
     auditCredentialUse: vi.fn(),
   };

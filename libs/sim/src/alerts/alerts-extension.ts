@@ -145,6 +145,7 @@ export class AlertsExtension implements ControllersExtension {
 
   readonly #usage: UsageView = {
     task: () => undefined,
+    route: () => undefined,
     node: (nodeId) => {
       const { startMs = Infinity, endMs = Infinity } = this.#incidents.get(nodeId) ?? {};
       const { nowMs } = this.#context.world.queue;

@@ -16,14 +16,13 @@ function copyOf({ assignments, statuses }: Content): Content {
   const { tasks, networks, peers, services, endpoints } = assignments;
   return {
     assignments: {
+      // The other kinds are never persisted. The next session sends them again.
+      ...emptyAssignmentState(),
       tasks: new Map(tasks),
       networks: new Map(networks),
       peers: new Map(peers),
       services: new Map(services),
       endpoints: new Map(endpoints),
-      // Never persisted. The next session sends them again.
-      secrets: new Map(),
-      configs: new Map(),
     },
     statuses: new Map(statuses),
   };

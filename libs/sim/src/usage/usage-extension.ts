@@ -27,6 +27,7 @@ const STEP_MS = 30_000;
 const USAGE: UsageView = {
   node: () => ({ atMs: 0, everyMs: 10_000, figures: {}, perSecond: { cpuSecondsTotal: 1 } }),
   task: () => undefined,
+  route: () => undefined,
 };
 
 /** A history that reports each sample. */

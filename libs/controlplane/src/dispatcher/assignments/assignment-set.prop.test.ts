@@ -20,6 +20,8 @@ const step: fc.Arbitrary<Step> = fc.record({
     'secret',
     'service',
     'attachment',
+    'certificate',
+    'cluster',
   ),
   index: fc.nat(5),
   value: fc.nat(63),
@@ -95,6 +97,20 @@ test('a node gets secrets only of its own live tasks', () => {
       .map(({ id }) => id);
   expect(secretsOf('n2')).toEqual(['secret1']);
   expect(secretsOf('n1')).toEqual([]);
+});
+
+test('only nodes that run the proxy get certificates, and only while a domain exists', () => {
+  const cluster = new MemoryCluster();
+  const keysOf = (nodeId: string, level = SESSION_LEVEL): number =>
+    new AssignmentSet(nodeId, level).complete(cluster.view).filter(({ kind }) => kind === 'certificate')
+      .length;
+  // n1 has the label that the cluster's settings select.
+  [0, 1].forEach((index) => cluster.apply({ kind: 'node', index, value: index, isGone: false }));
+  cluster.apply({ kind: 'cluster', index: 0, value: 0, isGone: true });
+  cluster.apply({ kind: 'certificate', index: 0, value: 1, isGone: false });
+  expect(keysOf('n1')).toBe(0);
+  cluster.apply({ kind: 'service', index: 0, value: 1, isGone: false });
+  expect([keysOf('n1'), keysOf('n2'), keysOf('n1', 8)]).toEqual([1, 0, 0]);
 });
 
 test.each(['shutdown', 'remove'] as const)(

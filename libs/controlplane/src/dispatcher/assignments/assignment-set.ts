@@ -1,9 +1,15 @@
 import { defined } from '@skep/kernel';
-import { stopSettingsOf, sessionSupports, type Attachment, type Task } from '@skep/model';
-import type { AssignmentChange, AssignmentKind, WirePayload } from '@skep/wire';
+import { CONSOLE_ROUTE_ID, stopSettingsOf, sessionSupports, type Attachment, type Task } from '@skep/model';
+import {
+  PROXY_ASSIGNMENT_ID,
+  type AssignmentChange,
+  type AssignmentKind,
+  type WirePayload,
+} from '@skep/wire';
 
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
 import type { DesiredObject } from './change-cache.ts';
+import { PROXY_KINDS, desiredProxyObject, proxyIdsOf, runsProxy } from './proxy-assignments.ts';
 import { SentPeers } from './sent-peers.ts';
 import {
   EVERYWHERE,
@@ -25,6 +31,7 @@ const PUT_ORDER: readonly AssignmentKind[] = [
   'peer',
   'service',
   'endpoint',
+  ...PROXY_KINDS,
   'task',
 ];
 
@@ -98,6 +105,7 @@ export class AssignmentSet {
   readonly #fingerprints = new Map(PUT_ORDER.map((kind) => [kind, new Map<string, string>()]));
   readonly #peers: SentPeers;
   #scope: NodeScope = { networkIds: new Set(), secretIds: new Set(), configIds: new Set() };
+  #runsProxy = false;
 
   constructor(nodeId: string, sessionLevel: number) {
     this.nodeId = nodeId;
@@ -124,6 +132,8 @@ export class AssignmentSet {
       keys.add('service', id);
     }
     this.#addScopeKeys(view, this.#scope, keys);
+    this.#runsProxy = false;
+    this.#updateProxyRole(view, keys);
     const peers = view.peers();
     this.#peers.rebase(peers);
     return this.#changes(
@@ -143,6 +153,7 @@ export class AssignmentSet {
     if (isScopeStale) {
       this.#updateScope(view, keys);
     }
+    this.#updateProxyRole(view, keys);
     const changes = this.#changes(view, keys, []);
     if (this.#peers.needsRebase) {
       this.#peers.rebase(view.peers());
@@ -169,6 +180,7 @@ export class AssignmentSet {
         return false;
       case 'service':
         keys.add('service', object.id);
+        keys.add('routes', object.id);
         for (const task of view.tasks.onNode(this.nodeId)) {
           if (task.serviceId === object.id) {
             keys.add('task', task.id);
@@ -177,8 +189,24 @@ export class AssignmentSet {
         return false;
       case 'secret':
       case 'config':
+      case 'certificate':
         keys.add(object.kind, object.id);
         return false;
+      case 'cluster':
+        keys.add('proxy', PROXY_ASSIGNMENT_ID);
+        keys.add('routes', CONSOLE_ROUTE_ID);
+        return false;
+    }
+  }
+
+  /** Adds all of the proxy's keys if the node starts or stops running it. */
+  #updateProxyRole(view: AssignmentView, keys: Keys): void {
+    if (runsProxy(view, this.nodeId, this.#sessionLevel) !== this.#runsProxy) {
+      this.#runsProxy = !this.#runsProxy;
+      for (const kind of PROXY_KINDS) {
+        const ids = this.#runsProxy ? proxyIdsOf(view, kind) : [...this.#sent(kind).keys()];
+        ids.forEach((id) => keys.add(kind, id));
+      }
     }
   }
 
@@ -316,6 +344,8 @@ export class AssignmentSet {
       }
       case 'endpoint':
         return this.#desiredEndpoint(view, id);
+      default:
+        return this.#runsProxy ? desiredProxyObject(view, kind, id) : undefined;
     }
   }
 

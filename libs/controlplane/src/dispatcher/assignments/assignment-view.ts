@@ -1,4 +1,14 @@
-import type { Attachment, Config, Network, Node, Secret, Service, Task } from '@skep/model';
+import type {
+  Attachment,
+  Certificate,
+  Cluster,
+  Config,
+  Network,
+  Node,
+  Secret,
+  Service,
+  Task,
+} from '@skep/model';
 
 import type { ChangeCache } from './change-cache.ts';
 import type { PeerList } from './sent-peers.ts';
@@ -18,13 +28,24 @@ export interface AssignmentView {
   readonly peers: () => PeerList;
   readonly secrets: { get(id: string): Secret | undefined };
   readonly configs: { get(id: string): Config | undefined };
+  readonly cluster: () => Cluster | undefined;
+  readonly certificates: { get(id: string): Certificate | undefined; all(): Iterable<Certificate> };
   /** Changes already computed for other nodes. */
   readonly shared: ChangeCache;
 }
 
 /** Identifies a changed object. Its new value is read from the view. */
 export interface ChangedObject {
-  readonly kind: 'task' | 'service' | 'network' | 'node' | 'secret' | 'config' | 'attachment';
+  readonly kind:
+    | 'task'
+    | 'service'
+    | 'network'
+    | 'node'
+    | 'secret'
+    | 'config'
+    | 'attachment'
+    | 'cluster'
+    | 'certificate';
   readonly id: string;
   /** The networks on which a task or attachment had an address before the change. */
   readonly formerNetworkIds?: readonly string[];

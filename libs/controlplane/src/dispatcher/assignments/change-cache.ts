@@ -11,6 +11,9 @@ export interface DesiredObject {
   readonly fingerprint: string;
 }
 
+/** The kinds of which all nodes get the same change object. */
+const SHARED_KINDS: ReadonlySet<string> = new Set(['peer', 'endpoint', 'routes', 'certificate']);
+
 interface EndpointContext {
   readonly networkId: string;
   readonly node: Node | undefined;
@@ -78,7 +81,7 @@ export class ChangeCache {
   }
 
   encode(change: AssignmentChange): Uint8Array {
-    if (change.kind !== 'peer' && change.kind !== 'endpoint') {
+    if (!SHARED_KINDS.has(change.kind)) {
       return encodeCbor(change);
     }
     const key = change.op === 'put' ? change : `${change.kind}:${change.id}`;

@@ -72,6 +72,8 @@ export function assignmentView(
     peers: peerList(shared, () => tx.list('node')),
     secrets: { get: (id) => tx.get('secret', id) },
     configs: { get: (id) => tx.get('config', id) },
+    cluster: () => tx.cluster(),
+    certificates: { get: (id) => tx.get('certificate', id), all: () => tx.list('certificate') },
     shared,
   };
 }

@@ -40,7 +40,7 @@ describe('with 100 nodes, 10 of them on a network', () => {
       0,
       [
         { kind: 'node', index: 1, value: 0, isGone: false },
-        { kind: 'node', index: 1, value: 2, isGone: false },
+        { kind: 'node', index: 1, value: 6, isGone: false },
       ],
     ],
   ] as const)('%s affects %i', (_what, count, steps) => {

@@ -1,9 +1,9 @@
 import { isDeepEqual } from '@skep/kernel';
-import { stopSettingsOf, type Node, type Service, type Task } from '@skep/model';
+import { stopSettingsOf, type Cluster, type Node, type Service, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { defaultHostnameOf } from './task-hostnames.ts';
-import { EVERYWHERE, isAssigned, isLive, reachOf } from './wire-objects.ts';
+import { EVERYWHERE, ROUTED, isAssigned, isLive, reachOf } from './wire-objects.ts';
 
 /** A node that receives changes, with its networks as of the last assignments sent. */
 export interface Subscriber {
@@ -74,10 +74,31 @@ export class SubscriberIndex<L extends Subscriber> {
       case 'service':
         return this.#ofService(tx, event);
       case 'node':
-        return isSamePeer(event.old, event.new) ? [] : this.#byNode.values();
+        return isSamePeer(event.old, event.new) ? this.#ofLabels(event) : this.#byNode.values();
+      case 'cluster':
+        return isSameProxy(event.old, event.new) ? [] : this.#byNode.values();
+      case 'certificate':
+        return event.old?.bundle?.chainPem === event.new?.bundle?.chainPem ? [] : this.#byNode.values();
       default:
         return this.#byNode.values();
     }
+  }
+
+  /** A node's labels decide whether it runs the proxy. */
+  #ofLabels({
+    id,
+    old: before,
+    new: after,
+  }: {
+    readonly id: string;
+    readonly old?: Node;
+    readonly new?: Node;
+  }): Set<L> {
+    const affected = new Set<L>();
+    if (!isDeepEqual(before?.spec.labels, after?.spec.labels)) {
+      this.#addNode(affected, id);
+    }
+    return affected;
   }
 
   /** Returns the node of a task or container, and all nodes on its networks. */
@@ -94,7 +115,7 @@ export class SubscriberIndex<L extends Subscriber> {
   }
 
   /**
-   * A service affects the nodes on its networks. Its ingress ports affect all nodes, and its stop settings the nodes of
+   * A service affects the nodes on its networks. Its ingress ports and domains affect all nodes, and its stop settings the nodes of
    * its tasks.
    */
   #ofService(
@@ -102,7 +123,7 @@ export class SubscriberIndex<L extends Subscriber> {
     { id, old: before, new: after }: { readonly id: string; readonly old?: Service; readonly new?: Service },
   ): Iterable<L> {
     const reach = [before, after].flatMap((service) => (service === undefined ? [] : reachOf(service)));
-    if (reach.includes(EVERYWHERE)) {
+    if (reach.includes(EVERYWHERE) || reach.includes(ROUTED)) {
       return this.#byNode.values();
     }
     const affected = new Set<L>();
@@ -145,6 +166,10 @@ function isSamePeer(before: Node | undefined, after: Node | undefined): boolean 
     before.description?.hostname === after.description?.hostname &&
     (before.status.state === 'ready') === (after.status.state === 'ready')
   );
+}
+
+function isSameProxy(before: Cluster | undefined, after: Cluster | undefined): boolean {
+  return isDeepEqual(before?.proxy, after?.proxy) && before?.acmeThumbprint === after?.acmeThumbprint;
 }
 
 /** Whether a task change can alter any assignment. Most changes are status reports, which cannot. */

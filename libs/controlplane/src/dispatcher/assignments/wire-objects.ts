@@ -4,7 +4,9 @@ import {
   compareTaskStates,
   stopSettingsOf,
   evenPortsOf,
+  isServingTask,
   isTerminalState,
+  routesOf,
   withStopSettings,
   sessionSupports,
   type Attachment,
@@ -74,14 +76,19 @@ function ingressPortsOf(service: Service): PortConfig[] {
 /** A pseudo network ID for routing mesh ports, which are open on every node. */
 export const EVERYWHERE = '*';
 
+/** A pseudo network ID for services with domains, which every proxy node receives. */
+export const ROUTED = '@';
+
 /**
- * Returns the networks on which a service is reachable, including {@link EVERYWHERE}. Other nodes do not receive it.
+ * Returns the networks on which a service is reachable, including {@link EVERYWHERE} and {@link ROUTED}. Other nodes do
+ * not receive it.
  */
 export function reachOf(service: Service): string[] {
   const networkIds = [
     ...(service.spec.task.networks ?? []).map(({ target }) => target),
     ...(service.endpoint?.virtualIps ?? []).map(({ networkId }) => networkId),
     ...(ingressPortsOf(service).length === 0 ? [] : [EVERYWHERE]),
+    ...(service.pendingDelete === true || routesOf(service.spec).length === 0 ? [] : [ROUTED]),
   ];
   return [...new Set(networkIds)];
 }
@@ -159,7 +166,7 @@ export function toWireEndpoint(task: Task, networkId: string): WireEndpoint | un
     nodeId: task.nodeId,
     networkId,
     address: addressOf(address),
-    isServing: task.status.state === 'running' && compareTaskStates(task.desiredState, 'running') <= 0,
+    isServing: isServingTask(task),
   };
 }
 

@@ -8,13 +8,13 @@ import {
   type UsageReport,
 } from '@skep/wire';
 
+import { EXPIRY_INTERVALS, RouteTrafficCache, type RouteTraffic } from './route-traffic.ts';
+
 const INTERVAL_MIN_MS = 10_000;
 const INTERVAL_MAX_MS = 60_000;
 /** The interval grows with the task count. A sample costs the node about 0.2 ms per task, and the leader far less. */
 const INTERVAL_PER_NODE_TASK_MS = 20;
 const INTERVAL_PER_CLUSTER_TASK_MS = 0.2;
-/** A sample expires after this many intervals. */
-const EXPIRY_INTERVALS = 3;
 
 /** The per-second rates of the counters in `F`. */
 type PerSecond<F> = { readonly [Name in keyof F as Name extends `${string}Total` ? Name : never]?: number };
@@ -28,10 +28,11 @@ export interface Measured<F> {
   readonly perSecond: PerSecond<F>;
 }
 
-/** The latest resource usage of nodes and tasks. Undefined means unknown. */
+/** The latest resource usage of nodes and tasks, and the traffic of routes. Undefined means unknown. */
 export interface UsageView {
   node(nodeId: string): Measured<HostMetrics> | undefined;
   task(nodeId: string, taskId: string): Measured<TaskMetrics> | undefined;
+  route(routeId: string): RouteTraffic | undefined;
 }
 
 interface Sample {
@@ -51,6 +52,7 @@ interface Sample {
  */
 export class UsageCache implements UsageView {
   readonly #samples = new Map<string, { readonly last: Sample; readonly before: Sample | undefined }>();
+  readonly #routes = new RouteTrafficCache();
   readonly #clock: Clock;
   #taskCount = 0;
 
@@ -74,27 +76,21 @@ export class UsageCache implements UsageView {
     this.#taskCount += report.taskIds.length - (before?.report.taskIds.length ?? 0);
     const everyMs = this.intervalMs(report.taskIds.length);
     const host = unpackMetrics(HOST_METRICS, report.host);
-    this.#samples.set(nodeId, {
-      last: {
-        atMs: this.#clock.nowMs(),
-        receivedMs: this.#clock.monotonicMs(),
-        everyMs,
-        host,
-        report,
-        rows: undefined,
-      },
-      before,
-    });
+    const times = { atMs: this.#clock.nowMs(), receivedMs: this.#clock.monotonicMs(), everyMs };
+    this.#samples.set(nodeId, { last: { ...times, host, report, rows: undefined }, before });
+    this.#routes.record(nodeId, { ...times, atSeconds: host.atSeconds ?? 0, routes: report.routes });
     return everyMs;
   }
 
   forget(nodeId: string): void {
     this.#taskCount -= this.#samples.get(nodeId)?.last.report.taskIds.length ?? 0;
     this.#samples.delete(nodeId);
+    this.#routes.forget(nodeId);
   }
 
   clear(): void {
     this.#samples.clear();
+    this.#routes.clear();
     this.#taskCount = 0;
   }
 
@@ -111,6 +107,10 @@ export class UsageCache implements UsageView {
         ? undefined
         : unpackMetrics(TASK_METRICS, tasks, { index, count: taskIds.length });
     });
+  }
+
+  route(routeId: string): RouteTraffic | undefined {
+    return this.#routes.route(routeId, this.#clock.monotonicMs());
   }
 
   #measured<F extends object>(

@@ -211,7 +211,12 @@ export function splitPayloads(
     change.op === 'put' && (change.kind === 'secret' || change.kind === 'config')
       ? change.value.data.byteLength
       : 0;
-  if (changes.reduce((sum, change) => sum + sizeOf(change), 0) <= bytesMax) {
+  // Certificates stay in the head, because a proxy must never see a partial set. They count toward its size.
+  const certificateSize = (change: Assignments['changes'][number]): number =>
+    change.op === 'put' && change.kind === 'certificate'
+      ? change.value.bundle.chainPem.length + change.value.bundle.keyPem.length
+      : 0;
+  if (changes.reduce((sum, change) => sum + sizeOf(change) + certificateSize(change), 0) <= bytesMax) {
     return { head: changes, payloads: [] };
   }
   const payloads: Assignments['changes'][] = [];

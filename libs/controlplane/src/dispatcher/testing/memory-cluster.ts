@@ -1,5 +1,16 @@
 import { defined } from '@skep/kernel';
-import type { Attachment, Config, Network, Node, Secret, Service, Task, TaskState } from '@skep/model';
+import type {
+  Attachment,
+  Certificate,
+  Cluster,
+  Config,
+  Network,
+  Node,
+  Secret,
+  Service,
+  Task,
+  TaskState,
+} from '@skep/model';
 import type { StoreEvent } from '@skep/store';
 
 import type { ChangedObject, AssignmentView } from '../assignments/assignment-view.ts';
@@ -20,6 +31,8 @@ export class MemoryCluster {
   readonly secrets = new Map<string, Secret>();
   readonly configs = new Map<string, Config>();
   readonly attachments = new Map<string, Attachment>();
+  readonly certificates = new Map<string, Certificate>();
+  readonly clusters = new Map<string, Cluster>();
   changed: { readonly object: ChangedObject; readonly event: StoreEvent }[] = [];
   #version = 1;
 
@@ -46,6 +59,8 @@ export class MemoryCluster {
       peers: peerList(shared, () => this.nodes.values()),
       secrets: { get: (id) => this.secrets.get(id) },
       configs: { get: (id) => this.configs.get(id) },
+      cluster: () => this.clusters.get('cluster'),
+      certificates: { get: (id) => this.certificates.get(id), all: () => this.certificates.values() },
       shared,
     };
   }
@@ -93,6 +108,17 @@ export class MemoryCluster {
       case 'service':
         this.#put('service', this.services, id, step.isGone ? undefined : this.#service(id, step));
         break;
+      case 'certificate':
+        this.#put(
+          'certificate',
+          this.certificates,
+          id,
+          step.isGone ? undefined : this.#certificate(id, step),
+        );
+        break;
+      case 'cluster':
+        this.#put('cluster', this.clusters, 'cluster', clusterOf(step));
+        break;
     }
   }
 
@@ -114,6 +140,18 @@ export class MemoryCluster {
       object: defined<ChangedObject>({ kind, id, formerNetworkIds }),
       event: defined({ kind, op: 'update', id, old: former, new: next }) as unknown as StoreEvent,
     });
+  }
+
+  #certificate(id: string, { value }: Step): Certificate {
+    const bundle = {
+      hosts: ['a.test'],
+      chainPem: String(value),
+      keyPem: 'key',
+      issuer: '',
+      notBeforeMs: 0,
+      notAfterMs: value,
+    };
+    return { ...meta(id, this.#version), name: id, source: 'acme', ...(value % 4 === 0 ? {} : { bundle }) };
   }
 
   #attachment(id: string, step: Step): Attachment {
@@ -143,7 +181,7 @@ export class MemoryCluster {
   #node(id: string, step: Step): Node {
     return {
       ...meta(id, this.#version),
-      spec: { role: 'worker', availability: 'active' },
+      spec: { role: 'worker', availability: 'active', labels: step.value % 3 === 0 ? { edge: '' } : {} },
       status: { state: step.value % 2 === 0 ? 'ready' : 'down', addr: `10.0.0.${String(step.index)}:1` },
     };
   }
@@ -184,6 +222,7 @@ export class MemoryCluster {
       ...meta(id, this.#version),
       spec: {
         name: id,
+        labels: step.value % 3 === 0 ? {} : { 'skep.domain': `d${String(step.value)}.test` },
         mode: { type: 'global' },
         task: {
           container: {
@@ -207,8 +246,29 @@ export class MemoryCluster {
   }
 }
 
+/** Has only the fields that assignments depend on. */
+function clusterOf({ value, isGone }: Step): Cluster {
+  const proxy = defined({
+    httpPort: 80,
+    httpsPort: 443 + (value % 2),
+    trustedProxies: [],
+    nodeLabel: value % 3 === 0 ? 'edge' : undefined,
+    consoleDomain: isGone ? undefined : 'skep.test',
+  });
+  return { ca: { keyPem: 'key' }, proxy, acmeThumbprint: String(value % 5) } as unknown as Cluster;
+}
+
 export interface Step {
-  readonly kind: 'task' | 'report' | 'network' | 'node' | 'secret' | 'service' | 'attachment';
+  readonly kind:
+    | 'task'
+    | 'report'
+    | 'network'
+    | 'node'
+    | 'secret'
+    | 'service'
+    | 'attachment'
+    | 'certificate'
+    | 'cluster';
   readonly index: number;
   readonly value: number;
   readonly isGone: boolean;

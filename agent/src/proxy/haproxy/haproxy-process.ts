@@ -1,0 +1,142 @@
+import { closeSync, existsSync, openSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { spawn } from '@skep/io/process';
+import { pollUntil } from '@skep/io/timers';
+import { SwarmError } from '@skep/kernel';
+
+import { readFileOrEmpty } from '../../process/optional-files.ts';
+import {
+  isProcessAlive,
+  readPidFile,
+  recordProcess,
+  writePidFile,
+} from '../../supervise/host/process-record.ts';
+import type { ServiceUser } from '../../supervise/host/service-user.ts';
+import { CONFIG_FILE } from './proxy-files.ts';
+import type { RuntimeApi } from './runtime-api.ts';
+
+const PID_FILE = 'proxy.pid';
+const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+/** Loading thousands of certificates takes several seconds. */
+const START_TIMEOUT_MS = 60_000;
+const STOP_TIMEOUT_MS = 5000;
+const POLL_MS = 10;
+const BIND_CAPABILITY = '-all,+net_bind_service';
+/** The master's message after a failed reload, since and before version 2.5. */
+const RELOAD_FAILED = /Loading failure|Reexecuting Master process in waitpid mode/;
+
+export interface ProcessFiles {
+  readonly directory: string;
+  /** HAProxy's standard output and standard error. */
+  readonly accessLog: string;
+  readonly errorLog: string;
+}
+
+/** Returns the path of HAProxy, or undefined if it is not installed. */
+export function findHaproxy(): string | undefined {
+  return `${process.env['PATH'] ?? ''}:${SYSTEM_PATH}`
+    .split(':')
+    .filter((directory) => directory.startsWith('/'))
+    .map((directory) => join(directory, 'haproxy'))
+    .find((path) => existsSync(path));
+}
+
+/** HAProxy's master process. It runs in its own session and outlives swarmd, which finds it again by its PID file. */
+export class HaproxyProcess {
+  readonly #files: ProcessFiles;
+  readonly #api: RuntimeApi;
+
+  constructor(files: ProcessFiles, api: RuntimeApi) {
+    this.#files = files;
+    this.#api = api;
+  }
+
+  get pid(): number | undefined {
+    return readPidFile(join(this.#files.directory, PID_FILE))?.pid;
+  }
+
+  /**
+   * Starts HAProxy as `user`, with only the capability to bind ports below 1024. `adopt` gets the PID before it forks.
+   * @throws SwarmError `failed_precondition` with HAProxy's own message.
+   */
+  async start(program: string, user: ServiceUser, adopt: (pid: number) => void): Promise<void> {
+    const { directory, accessLog, errorLog } = this.#files;
+    const logs = [openSync(accessLog, 'a', 0o640), openSync(errorLog, 'a', 0o640)];
+    const logOffset = this.#logSize();
+    const child = spawn(
+      'setpriv',
+      [
+        ...[`--reuid=${String(user.uid)}`, `--regid=${String(user.gid)}`, '--clear-groups', '--no-new-privs'],
+        ...['--inh-caps', '--ambient-caps', '--bounding-set'].map((flag) => `${flag}=${BIND_CAPABILITY}`),
+        ...['--', program, '-W', '-f', CONFIG_FILE],
+      ],
+      { stdio: ['ignore', ...logs], detached: true, cwd: directory, env: { PATH: SYSTEM_PATH } },
+    );
+    logs.forEach((fd) => closeSync(fd));
+    child.on('error', () => undefined).unref();
+    if (child.pid === undefined) {
+      throw new SwarmError('failed_precondition', 'cannot run setpriv; install the package util-linux');
+    }
+    adopt(child.pid);
+    writePidFile(join(directory, PID_FILE), recordProcess(child.pid));
+    await this.#waitForWorker(undefined, logOffset);
+  }
+
+  /**
+   * Starts a new worker with the current files. It takes over the listening sockets, and the old one finishes its
+   * connections. After a failure, the old worker keeps serving.
+   * @throws SwarmError `failed_precondition` with HAProxy's own message.
+   */
+  async reload(): Promise<void> {
+    const before = await this.#api.workerPid();
+    const logOffset = this.#logSize();
+    this.#signal('SIGUSR2');
+    await this.#waitForWorker(before, logOffset);
+  }
+
+  async stop(): Promise<void> {
+    const record = readPidFile(join(this.#files.directory, PID_FILE));
+    if (record === undefined) {
+      return;
+    }
+    // The process group includes the workers.
+    process.kill(-record.pid, 'SIGTERM');
+    if (
+      !(await pollUntil(() => !isProcessAlive(record), { timeoutMs: STOP_TIMEOUT_MS, intervalMs: POLL_MS }))
+    ) {
+      process.kill(-record.pid, 'SIGKILL');
+    }
+  }
+
+  #signal(signal: NodeJS.Signals): void {
+    const { pid } = this;
+    if (pid !== undefined) {
+      process.kill(pid, signal);
+    }
+  }
+
+  #logSize(): number {
+    return statSync(this.#files.errorLog, { throwIfNoEntry: false })?.size ?? 0;
+  }
+
+  async #waitForWorker(before: number | undefined, logOffset: number): Promise<void> {
+    const output = (): string =>
+      Buffer.from(readFileOrEmpty(this.#files.errorLog)).subarray(logOffset).toString();
+    const isReady = async (): Promise<boolean> => ((await this.#api.workerPid()) ?? before) !== before;
+    const hasFailed = (): boolean => this.pid === undefined || RELOAD_FAILED.test(output());
+    await pollUntil(async () => (await isReady()) || hasFailed(), {
+      timeoutMs: START_TIMEOUT_MS,
+      intervalMs: POLL_MS,
+    });
+    if (!(await isReady())) {
+      throw new SwarmError('failed_precondition', failureIn(output()));
+    }
+  }
+}
+
+/** Returns HAProxy's first alert without its PID, so that the same failure gives the same node condition. */
+function failureIn(output: string): string {
+  const alert = /^\[ALERT\][^:]*: *(.*)$/m.exec(output)?.[1] ?? output.trim().split('\n').at(-1) ?? '';
+  return alert === '' ? 'HAProxy did not start' : alert.slice(0, 500);
+}

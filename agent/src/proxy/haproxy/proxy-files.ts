@@ -1,0 +1,120 @@
+import { hash } from 'node:crypto';
+import { chmodSync, chownSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { readTextIfPresent } from '@skep/io/fs';
+import { tryParseJson } from '@skep/kernel';
+
+import type { ServiceUser } from '../../supervise/host/service-user.ts';
+import { CERTIFICATE_LIST_FILE, SOCKET_DIRECTORY, renderBackends } from '../plan/haproxy-config.ts';
+import { MAP_FILE } from '../plan/http-rules.ts';
+import type { Listeners } from '../plan/proxy-input.ts';
+import type { PlannedProxy, ProxyPlan } from '../plan/proxy-plan.ts';
+import { CA_FILE } from '../plan/servers.ts';
+
+export const CONFIG_FILE = 'haproxy.cfg';
+const CERTIFICATE_DIRECTORY = 'certificates';
+/** The name has a version, because the next swarmd reads it. Without the file, it restarts the proxy. */
+const RECORD_FILE = 'record-1.json';
+
+/** A host name can be longer than a file name. */
+export function certificateFile(host: string): string {
+  return `${CERTIFICATE_DIRECTORY}/${hash('sha256', host).slice(0, 24)}.pem`;
+}
+
+/** The state of the running process. */
+export interface AppliedState {
+  readonly plan: ProxyPlan;
+  /** Disabled servers, as `backend/server`, that still had connections. */
+  readonly draining: readonly string[];
+}
+
+/** What is known about the running process. */
+export interface ProxyRecord {
+  /** The ports that it holds. */
+  readonly listeners?: Listeners | undefined;
+  /** Absent during a change, and after one has failed. */
+  readonly applied?: AppliedState | undefined;
+}
+
+/**
+ * The proxy's directory. It is under the run root, so keys stay in memory. The files always have the complete plan, so
+ * HAProxy can restart from them without a manager. The proxy's user can read them, but not change them.
+ */
+export class ProxyFiles {
+  readonly directory: string;
+  /** The content of each file that this process wrote. */
+  readonly #written = new Map<string, string>();
+
+  constructor(directory: string) {
+    this.directory = directory;
+  }
+
+  write(
+    { plan, pems }: PlannedProxy,
+    { user, caPem }: { readonly user: ServiceUser; readonly caPem: string },
+  ): void {
+    const isFirst = this.#written.size === 0;
+    if (isFirst) {
+      this.#createDirectories(user);
+    }
+    const hosts = [...pems.keys()].map((host) => ({ host, file: certificateFile(host) }));
+    const list = hosts.map(({ host, file }) => `${file} ${host}\n`).join('');
+    const isListChanged = this.#written.get(CERTIFICATE_LIST_FILE) !== list;
+    hosts.forEach(({ host, file }) => this.#put(file, pems.get(host) ?? ''));
+    this.#put(CERTIFICATE_LIST_FILE, list);
+    this.#put(CA_FILE, caPem);
+    this.#put(MAP_FILE, plan.map.map((line) => `${line}\n`).join(''));
+    this.#put(CONFIG_FILE, `${plan.frontends}\n${renderBackends(plan.slots.capacity, plan.servers)}`);
+    if (isListChanged) {
+      this.#removeCertificatesExcept(new Set(hosts.map(({ file }) => file)));
+    }
+  }
+
+  readRecord(): ProxyRecord {
+    return tryParseJson(readTextIfPresent(join(this.directory, RECORD_FILE)) ?? '') ?? {};
+  }
+
+  writeRecord(record: ProxyRecord): void {
+    this.#put(RECORD_FILE, JSON.stringify(record));
+  }
+
+  removeAll(): void {
+    rmSync(this.directory, { recursive: true, force: true });
+    this.#written.clear();
+  }
+
+  #createDirectories({ uid, gid }: ServiceUser): void {
+    for (const [name, owner, mode] of [
+      ['', 0, 0o750],
+      [CERTIFICATE_DIRECTORY, 0, 0o750],
+      [SOCKET_DIRECTORY, uid, 0o700],
+    ] as const) {
+      const path = join(this.directory, name);
+      mkdirSync(path, { recursive: true, mode: 0o700 });
+      chownSync(path, owner, gid);
+      chmodSync(path, mode);
+    }
+  }
+
+  #put(name: string, content: string): void {
+    if (this.#written.get(name) !== content) {
+      const path = join(this.directory, name);
+      writeFileSync(`${path}.new`, content);
+      // The directory keeps other users out. The mode must not depend on the umask.
+      chmodSync(`${path}.new`, 0o644);
+      renameSync(`${path}.new`, path);
+      this.#written.set(name, content);
+    }
+  }
+
+  #removeCertificatesExcept(kept: ReadonlySet<string>): void {
+    for (const name of readdirSync(join(this.directory, CERTIFICATE_DIRECTORY))) {
+      const file = `${CERTIFICATE_DIRECTORY}/${name}`;
+      if (!kept.has(file)) {
+        rmSync(join(this.directory, file), { force: true });
+        this.#written.delete(file);
+      }
+    }
+  }
+}

@@ -1,0 +1,161 @@
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { Agent } from 'node:https';
+
+import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
+
+import type { ProxyAssignment } from './plan/proxy-input.ts';
+import { assignment, endpoint, owner } from './testing/assignments.ts';
+import { ProxyFixture, freePort, selfSigned } from './testing/proxy-fixture.ts';
+import { fetchVia } from './testing/web-client.ts';
+
+const [httpPort, httpsPort, appPort] = [await freePort(), await freePort(), await freePort()];
+const tasks = ['127.0.1.1', '127.0.1.2', '127.0.1.3'].map((address) =>
+  createServer((req, res) => res.end(`${address} ${req.socket.remotePort ?? ''}`)).listen(appPort, address),
+);
+const app = (id: string, labels = {}) => owner(id, { '': `${id}.test`, '.port': String(appPort), ...labels });
+const base = assignment({
+  settings: { httpPort, httpsPort, trustedProxies: [] },
+  owners: [app('app')],
+  certificates: [selfSigned('first', '*.test')],
+  endpoints: [endpoint('app', '127.0.1.1')],
+});
+const get = (host = 'app.test', agent?: Agent) => fetchVia(httpsPort, `https://${host}/`, agent && { agent });
+const taskOf = async (host?: string) => (await get(host)).body.split(' ')[0];
+
+let fixture: ProxyFixture;
+const apply = (parts: Partial<ProxyAssignment> = {}) => fixture.apply({ ...base, ...parts });
+const conditions = () => fixture.conditions.list();
+
+beforeEach(() => {
+  fixture = new ProxyFixture();
+});
+afterEach(() => fixture.remove());
+afterAll(() => tasks.forEach((task) => task.close()));
+
+/** Sends requests over persistent connections while `work` runs. Returns the distinct outcomes. */
+async function underLoad(work: () => Promise<void>): Promise<unknown[]> {
+  const agent = new Agent({ keepAlive: true });
+  const outcomes = new Set<unknown>();
+  const done = new AbortController();
+  const clients = Array.from({ length: 4 }, async () => {
+    while (!done.signal.aborted) {
+      outcomes.add(await get('app.test', agent).then(({ status }) => status, String));
+    }
+  });
+  await work().finally(() => done.abort());
+  await Promise.all(clients);
+  agent.destroy();
+  return [...outcomes];
+}
+
+test('runs without root, and leaves nothing when it is no longer assigned', async () => {
+  await apply();
+  for (const pid of [fixture.masterPid, await fixture.api.workerPid()]) {
+    const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+    expect(status).toMatch(/^Uid:(\t[1-9]\d*){4}$/m);
+    // Only CAP_NET_BIND_SERVICE.
+    expect(status).toMatch(/^CapBnd:\t0+400$/m);
+    expect(status).toMatch(/^NoNewPrivs:\t1$/m);
+  }
+  await fixture.apply(undefined);
+  expect(existsSync(fixture.runDir)).toBe(false);
+  await expect(get()).rejects.toMatchObject({ code: 'ECONNREFUSED' });
+});
+
+test('changes tasks, routes and certificates without a reload or a failed request', async () => {
+  await apply();
+  const worker = await fixture.api.workerPid();
+  const renewed = [selfSigned('second', '*.test')];
+  const outcomes = await underLoad(async () => {
+    for (const address of ['127.0.1.2', '127.0.1.1', '127.0.1.3']) {
+      await apply({ endpoints: [endpoint('app', address)] });
+      expect(await taskOf()).toBe(address);
+    }
+    const endpoints = [...base.endpoints, endpoint('new', '127.0.1.2')];
+    await apply({ owners: [app('app', { '.timeout': '9s' }), app('new')], endpoints, certificates: renewed });
+    expect([await taskOf('new.test'), (await get()).subject]).toEqual(['127.0.1.2', 'second']);
+    await apply();
+    await expect(get('new.test')).rejects.toThrow('unrecognized name');
+  });
+  expect([outcomes, await fixture.api.workerPid(), fixture.warnings]).toEqual([[200], worker, []]);
+  const serverCount = async () => (await fixture.api.send('show stat -1 4 -1')).split('\n').length - 1;
+  await expect.poll(serverCount, { timeout: 30_000 }).toBe(1);
+});
+
+test('reuses its connections to a task that was added while it ran', async () => {
+  await apply();
+  await apply({ endpoints: [endpoint('app', '127.0.1.2')] });
+  const agent = new Agent({ keepAlive: true });
+  expect((await get('app.test', agent)).body).toBe((await get('app.test', agent)).body);
+  agent.destroy();
+});
+
+test('reloads without a failed request when it runs out of spare backends', async () => {
+  await apply();
+  const worker = await fixture.api.workerPid();
+  const many = Array.from({ length: 300 }, (_, index) => app(`s${index}`));
+  const outcomes = await underLoad(async () => {
+    await apply({
+      owners: [app('app'), ...many],
+      endpoints: [...base.endpoints, endpoint('s299', '127.0.1.3')],
+    });
+    expect(await taskOf('s299.test')).toBe('127.0.1.3');
+    const reloaded = await fixture.api.workerPid();
+    // The map is now longer than one command.
+    const longer = many.map(({ id }) => app(id, { '': `${id}.test/${'x'.repeat(100)}` }));
+    await apply({ owners: [app('app'), ...longer] });
+    expect([(await get('s299.test')).status, await fixture.api.workerPid()]).toEqual([404, reloaded]);
+    expect(reloaded).not.toBe(worker);
+  });
+  expect([outcomes, fixture.warnings]).toEqual([[200], []]);
+});
+
+test('sends a request to another task if one refuses the connection', async () => {
+  await apply({ endpoints: [...base.endpoints, endpoint('app', '127.0.1.9')] });
+  expect([await taskOf(), await taskOf(), await taskOf()]).toEqual(Array(3).fill('127.0.1.1'));
+});
+
+test('keeps serving across a restart of the agent, which restarts it without any assignment', async () => {
+  await apply();
+  const worker = await fixture.api.workerPid();
+  await fixture.restartAgent();
+  await apply({ endpoints: [endpoint('app', '127.0.1.2')] });
+  expect([await taskOf(), await fixture.api.workerPid()]).toEqual(['127.0.1.2', worker]);
+  await fixture.restartAgent();
+  process.kill(worker ?? Number.NaN, 'SIGKILL');
+  await expect.poll(() => taskOf().catch(String), { timeout: 30_000 }).toBe('127.0.1.2');
+});
+
+test('reports a port that is in use, serves on the other, and takes the port once it is free', async () => {
+  const other = createServer((_req, res) => res.end('other')).listen(httpPort, '127.0.0.1');
+  await once(other, 'listening');
+  await apply();
+  expect(conditions()).toEqual([{ kind: 'proxyPortInUse', params: { ports: String(httpPort) } }]);
+  expect([(await fetchVia(httpPort, 'http://app.test')).body, await taskOf()]).toEqual([
+    'other',
+    '127.0.1.1',
+  ]);
+  other.close();
+  await expect.poll(conditions, { timeout: 30_000 }).toEqual([]);
+  expect((await fetchVia(httpPort, 'http://app.test')).status).toBe(308);
+});
+
+test('leaves the ports that a service publishes', async () => {
+  await apply({ publishedPorts: new Set([httpPort, httpsPort]) });
+  expect([fixture.masterPid, conditions()[0]?.params]).toEqual([
+    undefined,
+    { ports: `${httpPort}, ${httpsPort}` },
+  ]);
+});
+
+test('keeps the old routes and reports the cause when HAProxy rejects a change', async () => {
+  await apply();
+  const broken = selfSigned('broken', '*.test');
+  await apply({ certificates: [{ ...broken, bundle: { ...broken.bundle, keyPem: 'none' } }] });
+  expect(conditions()).toEqual([{ kind: 'proxyFailed', params: { error: expect.stringMatching(/key/i) } }]);
+  expect((await get()).subject).toBe('first');
+  await apply({ certificates: [broken] });
+  expect([conditions(), (await get()).subject]).toEqual([[], 'broken']);
+});

@@ -1,0 +1,256 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+
+import type { Logger } from 'pino';
+
+import { errorMessage, type Timers } from '@skep/kernel';
+import type { RouteMetrics } from '@skep/wire';
+
+import { CoalescingRunner } from '../process/coalescing-runner.ts';
+import type { ServiceUser } from '../supervise/host/service-user.ts';
+import { HaproxyProcess, findHaproxy } from './haproxy/haproxy-process.ts';
+import { deleteServers, disableRemovedServers, updateLive } from './haproxy/live-update.ts';
+import { CONFIG_FILE, ProxyFiles, type AppliedState } from './haproxy/proxy-files.ts';
+import { BACKEND_STATS_COMMAND, parseRouteStats } from './haproxy/route-stats.ts';
+import { RuntimeApi } from './haproxy/runtime-api.ts';
+import { findListeners } from './listen-ports.ts';
+import { RUNTIME_SOCKET } from './plan/haproxy-config.ts';
+import type { Listeners, ProxyAssignment } from './plan/proxy-input.ts';
+import { planProxy, type PlannedProxy } from './plan/proxy-plan.ts';
+import { rotateLog } from './proxy-logs.ts';
+
+/** How often to check that HAProxy runs. Every few checks also retry what failed, and clean up. */
+const CHECK_INTERVAL_MS = 1000;
+const CHECKS_PER_RETRY = 5;
+const ACCESS_LOG_BYTES_MAX = 50 * 1024 * 1024;
+const ERROR_LOG_BYTES_MAX = 1024 * 1024;
+
+export interface NodeProxyOptions {
+  readonly runDir: string;
+  readonly logDir: string;
+  /** Returns the unprivileged user, and creates it if needed. */
+  readonly user: () => ServiceUser;
+  /** Moves a new process out of swarmd's service, so that it outlives it. */
+  readonly adopt: (pid: number) => void;
+  readonly conditions: { set(kind: string, params: Readonly<Record<string, string>> | undefined): void };
+  readonly timers: Timers;
+  readonly log: Logger;
+}
+
+/** Returns the latest assignment, or undefined if this node must not run the proxy. */
+export type ProxySource = () => ProxyAssignment | undefined;
+
+/**
+ * Runs HAProxy on this node and keeps it in line with the assignments. Until the first {@link follow}, it only keeps
+ * the proxy of the previous swarmd running, so that a node without managers keeps serving.
+ */
+export class NodeProxy {
+  readonly #options: NodeProxyOptions;
+  readonly #files: ProxyFiles;
+  readonly #api: RuntimeApi;
+  readonly #process: HaproxyProcess;
+  readonly #logs: { readonly accessLog: string; readonly errorLog: string };
+  readonly #runner = new CoalescingRunner(() => this.#pass(), 'the proxy is shutting down');
+  #source: ProxySource | undefined;
+  #caPem: () => Promise<string> = () => Promise.resolve('');
+  #applied: AppliedState | undefined;
+  /** The ports of the running process. Unlike {@link #applied}, they stay known after a failed change. */
+  #held: Listeners | undefined;
+  #hasProblem = false;
+  #cancelCheck: (() => void) | undefined;
+
+  constructor(options: NodeProxyOptions) {
+    const { runDir, logDir } = options;
+    this.#options = options;
+    this.#files = new ProxyFiles(runDir);
+    this.#api = new RuntimeApi(join(runDir, RUNTIME_SOCKET));
+    this.#logs = { accessLog: join(logDir, 'access.log'), errorLog: join(logDir, 'proxy.log') };
+    this.#process = new HaproxyProcess({ directory: runDir, ...this.#logs }, this.#api);
+    const record = this.#files.readRecord();
+    this.#applied = record.applied;
+    this.#held = record.listeners;
+    if (existsSync(join(runDir, CONFIG_FILE))) {
+      this.#scheduleCheck(0);
+    }
+  }
+
+  /** Applies the latest assignment. Calls that arrive during a change share the next one. Never rejects. */
+  follow(source: ProxySource, caPem: () => Promise<string>): Promise<void> {
+    this.#source = source;
+    this.#caPem = caPem;
+    return this.#run();
+  }
+
+  /** Stops the proxy and removes its files, when the node leaves the cluster. */
+  remove(): Promise<void> {
+    return this.follow(() => undefined, this.#caPem);
+  }
+
+  /** Stops following. The proxy keeps running. */
+  async close(): Promise<void> {
+    await this.#runner.close();
+    this.#cancelCheck?.();
+  }
+
+  /** Returns the metrics of the routes that have had requests, or undefined if the proxy does not run. */
+  async metrics(): Promise<ReadonlyMap<string, RouteMetrics> | undefined> {
+    const applied = this.#applied;
+    const csv = applied && (await this.#api.send(BACKEND_STATS_COMMAND).catch(() => undefined));
+    // A reload in between renumbers the backends.
+    const isCurrent =
+      applied !== undefined && this.#applied?.plan.slots.capacity === applied.plan.slots.capacity;
+    return csv === undefined || !isCurrent ? undefined : parseRouteStats(csv, applied.plan.slots.byRoute);
+  }
+
+  #run(): Promise<void> {
+    return this.#runner.run().catch(() => undefined);
+  }
+
+  #scheduleCheck(count: number): void {
+    this.#cancelCheck = this.#options.timers.after(CHECK_INTERVAL_MS, () => {
+      this.#scheduleCheck(count + 1);
+      const isRetry = count % CHECKS_PER_RETRY === 0;
+      const isDraining = (this.#applied?.draining.length ?? 0) > 0;
+      if (this.#hasProblem ? isRetry : this.#process.pid === undefined || (isRetry && isDraining)) {
+        void this.#run();
+      }
+      if (isRetry) {
+        void this.#rotateLogs();
+      }
+    });
+  }
+
+  async #rotateLogs(): Promise<void> {
+    try {
+      await rotateLog(this.#logs.accessLog, ACCESS_LOG_BYTES_MAX);
+      await rotateLog(this.#logs.errorLog, ERROR_LOG_BYTES_MAX);
+    } catch (error) {
+      this.#options.log.warn({ err: errorMessage(error) }, 'failed to rotate the logs of the proxy');
+    }
+  }
+
+  async #pass(): Promise<void> {
+    let problem: Problem | undefined;
+    try {
+      problem = await this.#reconcile();
+    } catch (error) {
+      problem = { kind: 'proxyFailed', params: { error: errorMessage(error).slice(0, 1000) } };
+    }
+    if (problem !== undefined && !this.#hasProblem) {
+      this.#options.log.error(
+        { ...problem.params, condition: problem.kind },
+        'the proxy does not serve all domains',
+      );
+    }
+    this.#hasProblem = problem !== undefined;
+    for (const kind of PROBLEM_KINDS) {
+      this.#options.conditions.set(kind, problem?.kind === kind ? problem.params : undefined);
+    }
+  }
+
+  async #reconcile(): Promise<Problem | undefined> {
+    const isRunning = this.#process.pid !== undefined;
+    if (this.#source === undefined) {
+      return isRunning ? undefined : this.#start();
+    }
+    const assignment = this.#source();
+    if (assignment === undefined) {
+      this.#cancelCheck?.();
+      this.#cancelCheck = undefined;
+      await this.#stop();
+      return undefined;
+    }
+    if (this.#cancelCheck === undefined) {
+      this.#scheduleCheck(1);
+    }
+    if (isRunning && this.#held === undefined) {
+      // Its ports are unknown, so they would look as if another process used them.
+      await this.#process.stop();
+    }
+    const listeners = await findListeners(
+      assignment,
+      this.#process.pid === undefined ? undefined : this.#held,
+    );
+    const conflict = portConflictOf(assignment, listeners);
+    if (listeners.http === undefined && listeners.https === undefined) {
+      await this.#stop();
+      return conflict;
+    }
+    return (await this.#apply(assignment, listeners)) ?? conflict;
+  }
+
+  async #apply(assignment: ProxyAssignment, listeners: Listeners): Promise<Problem | undefined> {
+    const before = this.#process.pid === undefined ? undefined : this.#applied;
+    const planned = planProxy(assignment, listeners, before?.plan);
+    this.#files.write(planned, { user: this.#options.user(), caPem: await this.#caPem() });
+    this.#files.writeRecord({ listeners: this.#held });
+    let draining = before && !planned.needsReload ? await this.#tryLiveUpdate(before, planned) : undefined;
+    if (draining === undefined) {
+      this.#applied = undefined;
+      if (before !== undefined) {
+        await disableRemovedServers(this.#api, before.plan, planned.plan);
+      }
+      const problem = await this.#startOrReload();
+      if (problem !== undefined) {
+        return problem;
+      }
+      draining = [];
+    }
+    this.#applied = { plan: planned.plan, draining };
+    this.#held = listeners;
+    this.#files.writeRecord({ listeners, applied: this.#applied });
+    return undefined;
+  }
+
+  /** Returns the servers that are still draining, or undefined if the proxy needs a reload. */
+  async #tryLiveUpdate(before: AppliedState, planned: PlannedProxy): Promise<string[] | undefined> {
+    try {
+      const disabled = await updateLive(this.#api, before.plan, planned);
+      return await deleteServers(this.#api, [...before.draining, ...disabled], planned.plan);
+    } catch (error) {
+      this.#options.log.warn(
+        { err: errorMessage(error) },
+        'failed to update the running proxy; reloading it',
+      );
+      return undefined;
+    }
+  }
+
+  async #start(): Promise<Problem | undefined> {
+    const program = findHaproxy();
+    if (program === undefined) {
+      return { kind: 'proxyMissing', params: {} };
+    }
+    await this.#process.start(program, this.#options.user(), this.#options.adopt);
+    this.#options.log.info({ pid: this.#process.pid }, 'proxy started');
+    return undefined;
+  }
+
+  async #startOrReload(): Promise<Problem | undefined> {
+    if (this.#process.pid === undefined) {
+      return this.#start();
+    }
+    await this.#process.reload();
+    this.#options.log.info('proxy reloaded');
+    return undefined;
+  }
+
+  async #stop(): Promise<void> {
+    await this.#process.stop();
+    this.#files.removeAll();
+    this.#applied = undefined;
+    this.#held = undefined;
+  }
+}
+
+const PROBLEM_KINDS = ['proxyMissing', 'proxyPortInUse', 'proxyFailed'] as const;
+
+interface Problem {
+  readonly kind: (typeof PROBLEM_KINDS)[number];
+  readonly params: Readonly<Record<string, string>>;
+}
+
+function portConflictOf({ settings }: ProxyAssignment, { http, https }: Listeners): Problem | undefined {
+  const ports = [...(http ? [] : [settings.httpPort]), ...(https ? [] : [settings.httpsPort])];
+  return ports.length === 0 ? undefined : { kind: 'proxyPortInUse', params: { ports: ports.join(', ') } };
+}

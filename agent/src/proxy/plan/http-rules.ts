@@ -1,0 +1,163 @@
+import { PROXY_KEY_HEADER, type WireProxy } from '@skep/wire';
+
+import { ROUTE_FIELDS, type RouteField, type RouteFlag } from './route-map.ts';
+
+/* The rules that interpret the route map. They are the same for all routes, and their order matters. */
+
+export const MAP_FILE = 'routes.map';
+
+const LOOKUP = `map_beg(${MAP_FILE})`;
+
+/** `txn.host` with `*` for its first label. */
+export const WILDCARD_HOST = 'var(txn.host),field(2,.,0),regsub(^,*.)';
+
+export const field = (name: RouteField): string =>
+  `var(txn.route),field(${String(ROUTE_FIELDS.indexOf(name) + 1)},|)`;
+export const has = (flag: RouteFlag): string => `{ var(txn.flags) -m sub ${flag} }`;
+const isSet = (variable: string): string => `{ var(txn.${variable}) -m found }`;
+/** Whether the map has an entry for `/KIND/FIRST/SECOND/`, where the last two are variables. */
+const isListed = (kind: string, first: string, second: string): string =>
+  `{ str(/${kind}/),concat(,txn.${first},/),concat(,txn.${second},/),${LOOKUP} -m found }`;
+const respond = (status: number, message: string, headers = ''): string =>
+  `http-request return status ${String(status)} content-type text/plain string "${message}\\n"${headers}`;
+
+/** Returns rules that deny a client whose address, in hexadecimal in `txn.client`, is not on the route's allow list. */
+export function allowRules(directive: string, deny: string): string[] {
+  const isIpv4 = '{ var(txn.client) -m len 8 }';
+  return [
+    `${directive} set-var(txn.backend) ${field('backend')} if ${has('allow')}`,
+    `${deny} if ${has('allow')} ${isIpv4} !${isListed('allow4', 'backend', 'client')}`,
+    `${deny} if ${has('allow')} !${isIpv4} !${isListed('allow6', 'backend', 'client')}`,
+  ];
+}
+
+/** Returns the rules of the HTTP frontend. */
+export function frontendRules(settings: WireProxy, hasAccessLog: boolean): string[] {
+  return [
+    ...forwardedRules(settings),
+    ...lookupRules(),
+    ...(hasAccessLog
+      ? ['http-request set-log-level silent', `http-request set-log-level err if ${has('log')}`]
+      : []),
+    ...acmeRules(),
+    `${respond(404, 'no service has this domain')} unless ${isSet('route')}`,
+    ...redirectRules(settings),
+    ...guardRules(),
+    ...rewriteRules(),
+    `use_backend %[${field('backend')}]`,
+  ];
+}
+
+/** The rules of each HTTP backend. */
+export const BACKEND_RULES: readonly string[] = [
+  `http-request set-timeout server var(txn.timeout) if ${isSet('timeout')}`,
+  // A request that may have had an effect is not sent twice.
+  'http-request disable-l7-retry unless METH_GET || METH_OPTIONS',
+  `use-server %[var(txn.task)] if ${isSet('task')}`,
+];
+
+/** Replaces the client's `X-Forwarded-*` headers, unless it is a trusted proxy. Defines the ACL `secure`. */
+function forwardedRules({ trustedProxies }: WireProxy): string[] {
+  const isBehindProxy = trustedProxies.length > 0;
+  const trust = [
+    // Once per connection, because `set-src` changes the address for its later requests in HAProxy 2.4.
+    ...trustedProxies.map(
+      (network) => `tcp-request session set-var(sess.trusted) bool(1) if { src ${network} }`,
+    ),
+    'acl trusted var(sess.trusted) -m found',
+    'http-request set-var(txn.proto) req.hdr(x-forwarded-proto,-1) if trusted',
+    'http-request set-src req.hdr_ip(x-forwarded-for,-1) if trusted',
+    'acl secure var(txn.proto) -m str https',
+  ];
+  return [
+    'acl secure ssl_fc',
+    ...(isBehindProxy ? trust : []),
+    'http-request del-header x-forwarded- -m beg',
+    'http-request del-header forwarded',
+    'http-request set-header x-real-ip %[src]',
+    'http-request add-header x-forwarded-for %[src]',
+    'http-request add-header x-forwarded-host %[req.fhdr(host)]',
+    'http-request add-header x-forwarded-proto https if secure',
+    'http-request add-header x-forwarded-proto http unless secure',
+  ];
+}
+
+/**
+ * Finds the route. The path is matched as an application may read it: decoded, in lower case, and without repeated
+ * slashes or parameters. Otherwise another spelling would get past a route's allow list or password.
+ */
+function lookupRules(): string[] {
+  return [
+    'http-request set-var(txn.host) req.fhdr(host),field(1,:/),lower,rtrim(.)',
+    'http-request set-var(txn.path) path,lower',
+    String.raw`acl unusual path -m reg '[%;\\]|/[/.]'`,
+    String.raw`http-request set-var(txn.path) "path,url_dec,lower,regsub(';[^/]*','',g),regsub('[/\\\\]+','/',g)" if unusual`,
+    String.raw`${respond(400, 'the path has a dot segment')} if unusual { var(txn.path) -m reg '/\.\.?(/|$)' }`,
+    `${respond(400, 'the path is not validly encoded')} if unusual !{ path,url_dec -m found } || unusual { path_sub %00 }`,
+    `http-request set-var(txn.route) var(txn.host),concat(,txn.path,/),${LOOKUP} if { var(txn.host) -m len 1: }`,
+    `http-request set-var(txn.route) ${WILDCARD_HOST},concat(,txn.path,/),${LOOKUP} unless ${isSet('route')}`,
+    `http-request set-var(txn.flags) ${field('flags')}`,
+  ];
+}
+
+/** Responds to every HTTP-01 token without knowing the order. Only the holder of the account key can use the response. */
+function acmeRules(): string[] {
+  const isChallenge = String.raw`{ path_beg /.well-known/acme-challenge/ } { path_reg '^/[^/]+/[^/]+/[\w-]{1,256}$' }`;
+  return [
+    `http-request set-var(txn.thumbprint) str(/acme/),concat(,txn.host,/),${LOOKUP} if ${isChallenge}`,
+    `http-request return status 200 content-type text/plain lf-string %[path,field(4,/)].%[var(txn.thumbprint)] if ${isSet('thumbprint')}`,
+  ];
+}
+
+/** A redirect names the proxy's port only if the request had a port. Otherwise a router forwards the standard ones. */
+function redirectRules({ httpPort, httpsPort }: WireProxy): string[] {
+  const redirect = (scheme: string, target: string, condition: string): string[] => {
+    const [port, standard] = scheme === 'https' ? [httpsPort, 443] : [httpPort, 80];
+    const rule = (suffix: string): string =>
+      `http-request redirect code 308 location ${scheme}://${target.replace('{port}', suffix)}%[pathq] if ${condition}`;
+    return [
+      ...(port === standard ? [] : [`${rule(`:${String(port)}`)} { req.fhdr(host) -m sub : }`]),
+      rule(''),
+    ];
+  };
+  const other = `%[${field('redirect')}]{port}%[${field('prefix')}]`;
+  return [
+    ...redirect('https', '%[var(txn.host)]{port}', `!secure ${has('https')}`),
+    ...redirect('https', other, `${has('redirect')} !${has('plain')}`),
+    ...redirect('http', other, has('redirect')),
+  ];
+}
+
+function guardRules(): string[] {
+  const hasLength = '{ req.hdr(content-length) -m found }';
+  const challenge = ` hdr www-authenticate 'Basic realm="Restricted", charset="UTF-8"'`;
+  return [
+    `http-request set-var(txn.client) src,hex if ${has('allow')}`,
+    ...allowRules('http-request', respond(403, 'your address is not allowed')),
+    `http-request set-var(txn.backend) ${field('backend')} if ${has('auth')}`,
+    `http-request set-var(txn.user) "req.fhdr(authorization),word(2,' '),b64dec,sha2(256),hex" if ${has('auth')}`,
+    `${respond(401, 'authentication is required', challenge)} if ${has('auth')} !${isListed('user', 'backend', 'user')}`,
+    `http-request set-var(txn.limit) ${field('maxBody')},add(0) if ${has('limit')}`,
+    `${respond(413, 'the request body is too large')} if ${isSet('limit')} { req.hdr_val(content-length),sub(txn.limit) gt 0 }`,
+    // HAProxy cannot count a streamed body. In HTTP/2, only its first byte shows that there is one.
+    `http-request wait-for-body time 10s at-least 1 if ${isSet('limit')} !${hasLength}`,
+    `${respond(411, 'this route limits the body size, so the request needs a Content-Length')} if ${isSet('limit')} !${hasLength} { req.body_len gt 0 }`,
+  ];
+}
+
+/** A pattern cannot contain a variable, so the rules put the variable before the text and match a back reference. */
+function rewriteRules(): string[] {
+  const cookie = `%[${field('cookie')}]=%[srv_name]; Path=/; HttpOnly; SameSite=Lax`;
+  const isNewTask = `${has('sticky')} { srv_name -m found } !{ srv_name,strcmp(txn.task) eq 0 }`;
+  return [
+    `http-request set-var(txn.timeout) ${field('timeout')},add(0) if ${has('timeout')}`,
+    `http-request set-header ${PROXY_KEY_HEADER} %[${field('key')}] if ${has('console')}`,
+    `http-request set-var(txn.text) path if ${has('strip')}`,
+    `http-request add-header x-forwarded-prefix %[${field('prefix')}] if ${has('strip')}`,
+    String.raw`http-request set-path "%[${field('prefix')},concat(' ',txn.text),regsub('^(\\S+) (\\1/?|/)','/',i)]" if ${has('strip')}`,
+    `http-request set-var(txn.text) req.fhdr(cookie) if ${has('sticky')}`,
+    String.raw`http-request set-var(txn.task) "${field('cookie')},concat(' ',txn.text),regsub('^(\\S+) .*?\\b\\1=(\\w+).*','\\2')" if ${has('sticky')}`,
+    `http-response add-header set-cookie "${cookie}; Secure" if ${isNewTask} secure`,
+    `http-response add-header set-cookie "${cookie}" if ${isNewTask} !secure`,
+  ];
+}

@@ -1,0 +1,36 @@
+import type {
+  ManagerAddress,
+  WireCertificate,
+  WireEndpoint,
+  WirePeer,
+  WireProxy,
+  WireRoutes,
+} from '@skep/wire';
+
+/** The part of the cluster's state from which a node configures its proxy. */
+export interface ProxyAssignment {
+  readonly settings: WireProxy;
+  readonly owners: readonly WireRoutes[];
+  readonly certificates: readonly WireCertificate[];
+  /** The tasks on the ingress network. */
+  readonly endpoints: readonly WireEndpoint[];
+  readonly peers: readonly WirePeer[];
+  readonly managers: readonly ManagerAddress[];
+  readonly self: { readonly nodeId: string; readonly dataPathAddr: string };
+  /** The TCP ports that services publish on this node. */
+  readonly publishedPorts: ReadonlySet<number>;
+}
+
+/** A port that the proxy can listen on. */
+export interface Listener {
+  readonly port: number;
+  readonly hasIpv6: boolean;
+}
+
+/** A port is absent while something else uses it. */
+export interface Listeners {
+  readonly http?: Listener | undefined;
+  readonly https?: Listener | undefined;
+}
+
+export type AssignedRoute = WireRoutes['routes'][number];

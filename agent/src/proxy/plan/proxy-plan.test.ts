@@ -1,0 +1,72 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+
+import { assignment, endpoint, owner } from '../testing/assignments.ts';
+import type { ProxyAssignment } from './proxy-input.ts';
+import { planProxy } from './proxy-plan.ts';
+
+const listeners = { http: { port: 80, hasIpv6: true }, https: { port: 443, hasIpv6: true } };
+const web = owner('web', { '': 'a.test' });
+const serversOf = (parts: Partial<ProxyAssignment>) =>
+  Object.values(planProxy(assignment({ owners: [web], ...parts }), listeners).plan.servers).flatMap((each) =>
+    Object.values(each),
+  );
+
+test('no text of a route reaches the configuration, or breaks a line of the map', () => {
+  const reference = planProxy(assignment({ owners: [web] }), listeners).plan.frontends;
+  const text = fc.string({
+    unit: fc.constantFrom('a', '.', '/', ' ', '\n', '\r', '#', ';', '"', '\\', '%[', '\0'),
+  });
+  fc.assert(
+    fc.property(text, text, (host, other) => {
+      const route = {
+        ...web.routes[0]!,
+        domains: [{ host, path: other }],
+        redirectFrom: [other],
+        stripPrefix: true,
+      };
+      const owners = [
+        { ...web, routes: [{ ...route, allow: [other], basicAuth: other, userDigests: [other] }] },
+      ];
+      const settings = { httpPort: 80, httpsPort: 443, trustedProxies: [other], acmeThumbprint: other };
+      const { plan } = planProxy(assignment({ owners, settings }), listeners);
+      expect(plan.frontends).toBe(reference);
+      expect(plan.map.filter((line) => !/^[^\s#;]+ [^\s#;]+$/.test(line))).toEqual([]);
+    }),
+  );
+});
+
+test('a new route never gets the backend of a removed one before a reload', () => {
+  const first = planProxy(assignment({ owners: [web] }), listeners).plan;
+  const second = planProxy(assignment({ owners: [owner('next', { '': 'a.test' })] }), listeners, first);
+  expect([second.needsReload, second.plan.slots.byRoute]).toEqual([false, { next: 'http1' }]);
+  const exhausted = { ...first, slots: { ...first.slots, used: first.slots.capacity } };
+  const third = planProxy(assignment({ owners: [owner('next', { '': 'a.test' })] }), listeners, exhausted);
+  expect([third.needsReload, third.plan.slots.byRoute]).toEqual([true, { next: 'http0' }]);
+});
+
+test('uses only serving tasks, and those of nodes that are not ready only if there is no other', () => {
+  const peers = [{ nodeId: 'down', hostname: 'down', addr: '192.0.2.2', isReady: false }];
+  const [lost, local] = [endpoint('web', '10.0.0.2', 'down'), endpoint('web', '10.0.0.3')];
+  const self = { nodeId: 'self', dataPathAddr: '192.0.2.1' };
+  expect(serversOf({ peers, self, endpoints: [lost, local] })).toEqual([
+    expect.stringMatching(/^10\.0\.0\.3:80 source 192\.0\.2\.1 /),
+  ]);
+  expect(serversOf({ peers, endpoints: [lost, { ...local, isServing: false }] })).toEqual([
+    expect.stringMatching(/^10\.0\.0\.2:80 pool/),
+  ]);
+});
+
+test('verifies managers, and sends nothing to another host without TLS', () => {
+  const managers = [
+    { nodeId: 'self', addr: '', apiUrl: 'http://127.0.0.1:8377' },
+    { nodeId: 'plain', addr: '', apiUrl: 'http://192.0.2.2:8377' },
+    { nodeId: 'secure', addr: '', apiUrl: 'https://[2001:db8::3]:8377' },
+    { nodeId: 'old', addr: '' },
+  ];
+  const peers = managers.map(({ nodeId }) => ({ nodeId, hostname: '', addr: '', isReady: true }));
+  expect(serversOf({ owners: [owner('console', { '': 'skep.test' })], managers, peers })).toEqual([
+    expect.stringMatching(/^127\.0\.0\.1:8377 (?!.*ssl)/),
+    expect.stringMatching(/^\[2001:db8::3\]:8377 .* ssl verify required/),
+  ]);
+});

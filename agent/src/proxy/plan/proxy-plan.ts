@@ -1,0 +1,98 @@
+import { hash } from 'node:crypto';
+
+import { certificateChooser, domainClaimsOf, routeIdOf, terminatesTls } from '@skep/model';
+import type { WireCertificate } from '@skep/wire';
+
+import { extendSlots, newSlots, type BackendSlots, type SlotRequest } from './backend-slots.ts';
+import { renderFrontends } from './haproxy-config.ts';
+import type { Listeners, ProxyAssignment } from './proxy-input.ts';
+import { renderRouteMap, type ServedClaim } from './route-map.ts';
+import { serverFinder, type Servers } from './servers.ts';
+
+/** The desired state of HAProxy, as JSON data. It has no private keys. */
+export interface ProxyPlan {
+  readonly frontends: string;
+  readonly slots: BackendSlots;
+  /** By backend. */
+  readonly servers: Readonly<Record<string, Servers>>;
+  readonly map: readonly string[];
+  /** The digest of each host's certificate. */
+  readonly certificates: Readonly<Record<string, string>>;
+}
+
+export interface PlannedProxy {
+  readonly plan: ProxyPlan;
+  /** Whether the running process cannot reach the plan through its runtime API. */
+  readonly needsReload: boolean;
+  /** Each host's chain and key. */
+  readonly pems: ReadonlyMap<string, string>;
+}
+
+const SAFE_HOST = /^(\*\.)?[a-z0-9][a-z0-9.-]*$/;
+
+/** Plans the proxy. Routes keep the backends that they have in `running`, unless it has too few spare ones. */
+export function planProxy(
+  assignment: ProxyAssignment,
+  listeners: Listeners,
+  running?: ProxyPlan,
+): PlannedProxy {
+  const { settings, owners } = assignment;
+  const claims: ServedClaim[] = domainClaimsOf(owners).filter(({ shadowedBy }) => shadowedBy === undefined);
+  const routes = new Map(claims.map((claim) => [routeIdOf(claim.owner.id, claim.route.name), claim]));
+  const requests = [...routes].map(([routeId, { route }]): SlotRequest => ({
+    routeId,
+    mode: route.protocol === 'passthrough' ? 'tcp' : 'http',
+  }));
+  const extended = running && extendSlots(running.slots, requests);
+  const slots = extended ?? newSlots(requests);
+  const hasAccessLog = claims.some(({ route }) => route.accessLog);
+  const serversOf = serverFinder(assignment);
+  const served = listeners.https === undefined ? [] : certificatesOf(claims, assignment.certificates);
+  const frontends = renderFrontends({ settings, listeners, capacity: slots.capacity, hasAccessLog });
+  return {
+    needsReload: extended === undefined || frontends !== running?.frontends,
+    plan: {
+      frontends,
+      slots,
+      servers: Object.fromEntries(
+        [...routes].map(([id, { owner, route }]) => [slots.byRoute[id] ?? '', serversOf(owner.id, route)]),
+      ),
+      map: renderRouteMap(claims, slots.byRoute, settings),
+      certificates: Object.fromEntries(served.map(([host, { digest }]) => [host, digest])),
+    },
+    pems: new Map(served.map(([host, { pem }]) => [host, pem])),
+  };
+}
+
+interface Pem {
+  readonly pem: string;
+  readonly digest: string;
+}
+
+/** Each host gets its own copy of its certificate, so that HAProxy can replace it in one step. */
+function certificatesOf(
+  claims: readonly ServedClaim[],
+  certificates: readonly WireCertificate[],
+): (readonly [string, Pem])[] {
+  const choose = certificateChooser(certificates);
+  const hosts = new Set(claims.filter(({ route }) => terminatesTls(route)).map(({ host }) => host));
+  return [...hosts].flatMap((host) => {
+    const certificate = SAFE_HOST.test(host) ? choose(host) : undefined;
+    return certificate === undefined ? [] : [[host, pemOf(certificate)] as const];
+  });
+}
+
+const pems = new WeakMap<WireCertificate, Pem>();
+
+/** Keeps only the lines of PEM, because an empty line would end the payload of a runtime command. */
+function pemOf(certificate: WireCertificate): Pem {
+  let result = pems.get(certificate);
+  if (result === undefined) {
+    const { chainPem, keyPem } = certificate.bundle;
+    const lines = `${chainPem}\n${keyPem}`.split(/\r?\n/);
+    const pem = `${lines.filter((line) => /^([A-Za-z0-9+/=]+|-----[A-Z ]+-----)$/.test(line)).join('\n')}\n`;
+    result = { pem, digest: hash('sha256', pem).slice(0, 16) };
+    pems.set(certificate, result);
+  }
+  return result;
+}

@@ -1,0 +1,163 @@
+import { hash } from 'node:crypto';
+
+import { parsePrefix } from '@skep/kernel';
+import { CONSOLE_ROUTE_ID, routeIdOf, terminatesTls, type DomainClaim } from '@skep/model';
+import type { WireProxy, WireRoutes } from '@skep/wire';
+
+import type { AssignedRoute } from './proxy-input.ts';
+
+/*
+ * All text that users write reaches HAProxy as entries of one map, never as configuration. The map is matched by
+ * longest prefix, and replaced atomically. A key that starts with `/` cannot be reached through the Host header.
+ *
+ *   HOST/PATH/                  the fields of ROUTE_FIELDS, separated by `|`
+ *   /sni/HOST/                  the same, for a passthrough route
+ *   /tls/HOST/                  `yes`, if the proxy terminates TLS and passthrough routes exist
+ *   /acme/HOST/                 the account's thumbprint
+ *   /user/BACKEND/SHA256/       `yes`
+ *   /allow4/BACKEND/HEX_PREFIX  `yes`; likewise /allow6/
+ */
+
+export const ROUTE_FIELDS = [
+  'backend',
+  'flags',
+  'maxBody',
+  'timeout',
+  'prefix',
+  'redirect',
+  'cookie',
+  'key',
+] as const;
+export type RouteField = (typeof ROUTE_FIELDS)[number];
+
+/** No flag is part of another, because HAProxy finds them by substring. */
+export type RouteFlag =
+  | 'https'
+  | 'redirect'
+  | 'plain'
+  | 'allow'
+  | 'auth'
+  | 'limit'
+  | 'timeout'
+  | 'strip'
+  | 'sticky'
+  | 'log'
+  | 'console';
+
+export type ServedClaim = Omit<DomainClaim<WireRoutes>, 'route'> & { readonly route: AssignedRoute };
+
+type Entry = readonly [key: string, value: string];
+
+/** The characters that a map file and the runtime API take literally. */
+const SAFE_TEXT = /^[\w.,|/*~@+=-]+$/;
+
+/** Returns the lines of the map. An entry with other characters than the API accepts is left out. */
+export function renderRouteMap(
+  claims: readonly ServedClaim[],
+  backends: Readonly<Record<string, string>>,
+  settings: WireProxy,
+): string[] {
+  const entries = new Map<string, string>();
+  const guarded = new Set<AssignedRoute>();
+  const hasPassthrough = claims.some(({ route }) => route.protocol === 'passthrough');
+  for (const claim of claims) {
+    const backend = backends[routeIdOf(claim.owner.id, claim.route.name)] ?? '';
+    const guards = guarded.has(claim.route) ? [] : guardEntries(claim.route, backend);
+    guarded.add(claim.route);
+    const terminated =
+      hasPassthrough && terminatesTls(claim.route) ? [[`/tls/${claim.host}/`, 'yes'] as const] : [];
+    for (const [key, value] of [...domainEntries(claim, backend, settings), ...terminated, ...guards]) {
+      if (SAFE_TEXT.test(key) && SAFE_TEXT.test(value)) {
+        entries.set(key, value);
+      }
+    }
+  }
+  return [...entries].map(([key, value]) => `${key} ${value}`);
+}
+
+function domainEntries(claim: ServedClaim, backend: string, settings: WireProxy): Entry[] {
+  const { host, path, route } = claim;
+  if (route.protocol === 'passthrough') {
+    return [
+      [`/sni/${host}/`, formatRoute({ backend }, { allow: route.allow.length > 0 })],
+      [`${host}/`, formatRoute({}, { https: true })],
+    ];
+  }
+  const { acmeThumbprint } = settings;
+  return [
+    [`${host}${path}/`, claim.isRedirect ? redirectValue(route) : routeValue(claim, backend, settings)],
+    ...(terminatesTls(route) && acmeThumbprint !== undefined
+      ? [[`/acme/${host}/`, acmeThumbprint] as const]
+      : []),
+  ];
+}
+
+function redirectValue(route: AssignedRoute): string {
+  const [{ host, path } = { host: '', path: '' }] = route.domains;
+  return formatRoute({ redirect: host, prefix: path }, { redirect: true, plain: !terminatesTls(route) });
+}
+
+function routeValue({ owner, route, path }: ServedClaim, backend: string, { consoleKey }: WireProxy): string {
+  const isConsole = owner.id === CONSOLE_ROUTE_ID;
+  const isStripped = route.stripPrefix && path !== '';
+  return formatRoute(
+    {
+      backend,
+      maxBody: route.maxBodyBytes,
+      timeout: route.timeoutMs,
+      prefix: isStripped ? path : undefined,
+      // One cookie per route, because routes can share a host.
+      cookie: route.sticky
+        ? `skep_${hash('sha256', routeIdOf(owner.id, route.name)).slice(0, 8)}`
+        : undefined,
+      key: isConsole ? consoleKey : undefined,
+    },
+    {
+      https: terminatesTls(route) && !route.allowHttp,
+      allow: route.allow.length > 0,
+      auth: route.basicAuth !== undefined,
+      limit: route.maxBodyBytes !== undefined,
+      timeout: route.timeoutMs !== undefined,
+      strip: isStripped,
+      sticky: route.sticky,
+      log: route.accessLog,
+      console: isConsole,
+    },
+  );
+}
+
+function formatRoute(
+  fields: Partial<Record<RouteField, string | number | undefined>>,
+  flags: Partial<Record<RouteFlag, boolean>>,
+): string {
+  const set = Object.entries(flags).flatMap(([flag, isSet]) => (isSet ? [flag] : []));
+  const values = { ...fields, flags: set.join(',') };
+  return ROUTE_FIELDS.map((field) => String(values[field] ?? ''))
+    .join('|')
+    .replace(/\|+$/, '');
+}
+
+function guardEntries({ allow, userDigests = [] }: AssignedRoute, backend: string): Entry[] {
+  return [
+    ...allow.flatMap((network) => networkKeys(network, backend)),
+    ...userDigests.map((digest) => `/user/${backend}/${digest.toUpperCase()}/`),
+  ].map((key) => [key, 'yes']);
+}
+
+/**
+ * Converts a network to prefixes of an address in hexadecimal, since an IP map cannot include the route in its key. A
+ * length that is not a multiple of four takes up to eight prefixes.
+ */
+function networkKeys(network: string, backend: string): string[] {
+  const prefix = parsePrefix(network);
+  if (prefix === undefined) {
+    return [];
+  }
+  const { family, first, prefixLength } = prefix;
+  const digits = Math.ceil(prefixLength / 4);
+  const base = first >> BigInt((family === 4 ? 32 : 128) - 4 * digits);
+  return Array.from({ length: 2 ** (4 * digits - prefixLength) }, (_, index) => {
+    const hex = (base + BigInt(index)).toString(16).toUpperCase().padStart(digits, '0').slice(0, digits);
+    return `/allow${String(family)}/${backend}/${hex}`;
+  });
+}

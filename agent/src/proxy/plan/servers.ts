@@ -1,0 +1,87 @@
+import { hash } from 'node:crypto';
+
+import { formatHostPort, isLoopbackHost, parseIp } from '@skep/kernel';
+import { CONSOLE_ROUTE_ID, type Route } from '@skep/model';
+import type { WireEndpoint } from '@skep/wire';
+
+import type { ProxyAssignment } from './proxy-input.ts';
+
+/** HAProxy's server definitions, by server name. */
+export type Servers = Readonly<Record<string, string>>;
+
+/** The cluster CA's certificate, relative to the proxy's directory. */
+export const CA_FILE = 'cluster-ca.pem';
+
+/** Servers that are added at run time keep no idle connections unless they ask for it. */
+const POOLED = 'pool-max-conn -1 pool-purge-delay 5s';
+
+const PROTOCOL_OPTIONS: Readonly<Record<Route['protocol'], string>> = {
+  http: POOLED,
+  h2c: `${POOLED} proto h2`,
+  // A task's address is in no certificate. It comes from the leader, so there is no name to verify.
+  https: `${POOLED} ssl verify none alpn h2,http/1.1`,
+  passthrough: '',
+};
+
+/** Returns a function that lists the servers of a route. */
+export function serverFinder(assignment: ProxyAssignment): (ownerId: string, route: Route) => Servers {
+  const { endpoints, peers, self } = assignment;
+  const ready = new Set([self.nodeId, ...peers.filter(({ isReady }) => isReady).map(({ nodeId }) => nodeId)]);
+  const serving = Map.groupBy(
+    endpoints.filter(({ isServing, address }) => isServing && parseIp(address)?.family === 4),
+    ({ serviceId }) => serviceId,
+  );
+  /** As in the routing mesh, nodes that are not ready count only if there is no other. */
+  const reachable = <T extends { readonly nodeId: string }>(all: readonly T[]): readonly T[] => {
+    const onReadyNodes = all.filter(({ nodeId }) => ready.has(nodeId));
+    return onReadyNodes.length > 0 ? onReadyNodes : all;
+  };
+  return (ownerId, route) =>
+    Object.fromEntries(
+      ownerId === CONSOLE_ROUTE_ID
+        ? reachable(assignment.managers).flatMap((manager) => managerServer(manager, self.nodeId))
+        : reachable(serving.get(ownerId) ?? []).map((endpoint) => taskServer(endpoint, route, self)),
+    );
+}
+
+type Server = readonly [name: string, definition: string];
+
+/** The name is the same on all nodes, because it is the value of the cookie for sticky sessions. */
+function serverName(...identity: readonly string[]): string {
+  return `s${hash('sha256', identity.join(' ')).slice(0, 12)}`;
+}
+
+/**
+ * Connects from the node's own address. The default would be the network's gateway, which every host owns, so the
+ * reply of a remote task would never leave its host.
+ */
+function taskServer(
+  { taskId, address }: WireEndpoint,
+  { port, protocol }: Route,
+  { dataPathAddr }: ProxyAssignment['self'],
+): Server {
+  const target = `${address}:${String(port)}`;
+  const hasSource = parseIp(dataPathAddr)?.family === 4 && !isLoopbackHost(dataPathAddr);
+  const parts = [target, hasSource ? `source ${dataPathAddr}` : '', PROTOCOL_OPTIONS[protocol]];
+  return [serverName(taskId, target, protocol), parts.filter((part) => part !== '').join(' ')];
+}
+
+/** Only managers have server certificates from the cluster CA. An API without TLS is used only on its own host. */
+function managerServer(
+  { nodeId, apiUrl = '' }: ProxyAssignment['managers'][number],
+  selfId: string,
+): Server[] {
+  const url = URL.parse(apiUrl);
+  const host = url?.hostname.replace(/^\[|\]$/g, '') ?? '';
+  const isSecure = url?.protocol === 'https:';
+  if (
+    url === null ||
+    parseIp(host) === undefined ||
+    (nodeId !== selfId && (!isSecure || isLoopbackHost(host)))
+  ) {
+    return [];
+  }
+  const target = formatHostPort(host, Number(url.port || (isSecure ? 443 : 80)));
+  const tls = isSecure ? ` ssl verify required ca-file ${CA_FILE}` : '';
+  return [[serverName(nodeId, apiUrl), `${target} ${POOLED}${tls}`]];
+}

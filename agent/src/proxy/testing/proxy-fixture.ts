@@ -1,0 +1,91 @@
+import { execFileSync } from 'node:child_process';
+import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { pino } from 'pino';
+
+import { processTimers } from '@skep/io/timers';
+import type { WireCertificate } from '@skep/wire';
+
+import { readPidFile } from '../../supervise/host/process-record.ts';
+import { ensureServiceUser } from '../../supervise/host/service-user.ts';
+import { NodeConditions } from '../../worker/report/node-conditions.ts';
+import { RuntimeApi } from '../haproxy/runtime-api.ts';
+import { NodeProxy } from '../node-proxy.ts';
+import { RUNTIME_SOCKET } from '../plan/haproxy-config.ts';
+import type { ProxyAssignment } from '../plan/proxy-input.ts';
+
+export function selfSigned(id: string, ...hosts: string[]): WireCertificate {
+  const names = `subjectAltName=${hosts.map((host) => `DNS:${host}`).join(',')}`;
+  const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-keyout', '-'];
+  const pem = execFileSync('openssl', ['req', '-x509', ...key, '-subj', `/CN=${id}`, '-addext', names], {
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  const split = pem.indexOf('-----BEGIN CERTIFICATE');
+  return {
+    id,
+    source: 'internal',
+    bundle: { hosts, chainPem: pem.slice(split), keyPem: pem.slice(0, split), notAfterMs: 0 },
+  };
+}
+
+export async function freePort(): Promise<number> {
+  const server = createServer();
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const { port } = server.address() as AddressInfo;
+  await new Promise((resolve) => server.close(resolve));
+  return port;
+}
+
+/** A {@link NodeProxy} with a real HAProxy, in a temporary directory. */
+export class ProxyFixture {
+  readonly root = mkdtempSync(join(tmpdir(), 'skep-proxy-'));
+  readonly runDir = join(this.root, 'run');
+  readonly api = new RuntimeApi(join(this.runDir, RUNTIME_SOCKET));
+  readonly conditions = new NodeConditions();
+  readonly warnings: string[] = [];
+  proxy = this.#open();
+
+  get masterPid(): number | undefined {
+    return readPidFile(join(this.runDir, 'proxy.pid'))?.pid;
+  }
+
+  apply(next: ProxyAssignment | undefined, caPem = ''): Promise<void> {
+    return this.proxy.follow(
+      () => next,
+      () => Promise.resolve(caPem),
+    );
+  }
+
+  /** Replaces the {@link NodeProxy}, as a restart of swarmd does. */
+  async restartAgent(): Promise<void> {
+    await this.proxy.close();
+    this.proxy = this.#open();
+  }
+
+  log(name: string): string {
+    return readFileSync(join(this.root, name), 'utf8');
+  }
+
+  async remove(): Promise<void> {
+    await this.proxy.remove();
+    await this.proxy.close();
+    rmSync(this.root, { recursive: true });
+  }
+
+  #open(): NodeProxy {
+    chmodSync(this.root, 0o755);
+    return new NodeProxy({
+      runDir: this.runDir,
+      logDir: this.root,
+      user: () => ensureServiceUser('skep-proxy', 'for the proxy'),
+      adopt: () => undefined,
+      conditions: this.conditions,
+      timers: processTimers,
+      log: pino({ level: 'warn' }, { write: (line) => void this.warnings.push(line) }),
+    });
+  }
+}

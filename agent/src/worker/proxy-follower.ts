@@ -1,0 +1,79 @@
+import { resolvesWithin } from '@skep/io/timers';
+import { isTerminalState } from '@skep/model';
+import { PROXY_ASSIGNMENT_ID, type Assignments } from '@skep/wire';
+
+import type { ProxyAssignment } from '../proxy/plan/proxy-input.ts';
+import type { AssignmentState } from './state/assignment-state.ts';
+import type { WorkerOptions } from './worker-options.ts';
+
+type Options = Pick<WorkerOptions, 'proxy' | 'state' | 'identity'>;
+
+/** A proxy that is stuck must not keep tasks from stopping. */
+const APPLY_TIMEOUT_MS = 3000;
+const UNRELATED_KINDS: ReadonlySet<string> = new Set(['secret', 'config', 'task']);
+
+/** Passes the assignments on to the ingress proxy. They are not stored, so nothing is passed on before the first session. */
+export class ProxyFollower {
+  readonly #options: Options;
+  #assignments: AssignmentState | undefined;
+  #applied: Promise<void> | undefined;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** Called after `update` was applied to `assignments`. */
+  assigned(assignments: AssignmentState, { mode, changes }: Assignments): void {
+    const isInvolved = assignments.proxy.size > 0 || changes.some(({ kind }) => kind === 'proxy');
+    this.#assignments = assignments;
+    if (mode === 'complete' || (isInvolved && changes.some(({ kind }) => !UNRELATED_KINDS.has(kind)))) {
+      this.refresh();
+    }
+  }
+
+  /** Called when the managers or the node's address have changed. */
+  refresh(): void {
+    const { proxy, state, identity } = this.#options;
+    const assignments = this.#assignments;
+    if (assignments !== undefined) {
+      this.#applied = proxy?.follow(
+        () => proxyAssignmentOf(assignments, state()),
+        async () => (await identity()).caPem,
+      );
+    }
+  }
+
+  /** Resolves when the proxy has the latest assignments, or after a timeout. Undefined if there is no proxy. */
+  applied(): Promise<unknown> | undefined {
+    return this.#applied && resolvesWithin(this.#applied, APPLY_TIMEOUT_MS);
+  }
+}
+
+function proxyAssignmentOf(
+  assignments: AssignmentState,
+  { nodeId, advertiseAddr, dataPathAddr, managers }: ReturnType<Options['state']>,
+): ProxyAssignment | undefined {
+  const settings = assignments.proxy.get(PROXY_ASSIGNMENT_ID);
+  if (settings === undefined) {
+    return undefined;
+  }
+  const ingress = [...assignments.networks.values()].find(({ isIngress }) => isIngress);
+  const ports = [
+    ...[...assignments.services.values()].flatMap(({ ingressPorts }) => ingressPorts),
+    ...[...assignments.tasks.values()]
+      .filter(({ status, desiredState }) => !isTerminalState(status.state) && !isTerminalState(desiredState))
+      .flatMap(({ endpointPorts = [] }) => endpointPorts.filter(({ publishMode }) => publishMode === 'host')),
+  ];
+  return {
+    settings,
+    owners: [...assignments.routes.values()],
+    certificates: [...assignments.certificates.values()],
+    endpoints: [...assignments.endpoints.values()].filter(({ networkId }) => networkId === ingress?.id),
+    peers: [...assignments.peers.values()],
+    managers,
+    self: { nodeId, dataPathAddr: dataPathAddr ?? advertiseAddr },
+    publishedPorts: new Set(
+      ports.filter(({ protocol }) => protocol === 'tcp').map(({ publishedPort = 0 }) => publishedPort),
+    ),
+  };
+}

@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+
+import { ROUTE_METRICS, packMetrics, type RouteMetrics } from '@skep/wire';
+
+import { RouteTrafficCache } from './route-traffic.ts';
+
+function report(cache: RouteTrafficCache, nodeId: string, atSeconds: number, web?: RouteMetrics): void {
+  const routes = {
+    ids: web === undefined ? [] : ['web'],
+    rows: packMetrics(ROUTE_METRICS, web === undefined ? [] : [web]),
+  };
+  cache.record(nodeId, {
+    atMs: atSeconds * 1000,
+    receivedMs: atSeconds * 1000,
+    everyMs: 10_000,
+    atSeconds,
+    routes,
+  });
+}
+
+test('sums the rates of all nodes, and weights their latencies', () => {
+  const cache = new RouteTrafficCache();
+  report(cache, 'a', 0, { requestsTotal: 500, serverErrorsTotal: 5, latencyMs: 1 });
+  report(cache, 'b', 0);
+  expect(cache.route('web', 0)).toBeUndefined();
+  report(cache, 'a', 10, { requestsTotal: 530, serverErrorsTotal: 15, latencyMs: 10 });
+  report(cache, 'b', 10, { requestsTotal: 10, latencyMs: 50 });
+  expect(cache.route('web', 10_000)).toMatchObject({
+    totals: { requestsTotal: 40, serverErrorsTotal: 10 },
+    perSecond: { requestsTotal: 4, clientErrorsTotal: 0, serverErrorsTotal: 1 },
+    latencyMs: 20,
+  });
+  expect(cache.route('idle', 10_000)).toMatchObject({
+    perSecond: { requestsTotal: 0 },
+    latencyMs: undefined,
+  });
+});
+
+test('totals keep rising across a reload and the loss of a node, and old reports expire', () => {
+  const cache = new RouteTrafficCache();
+  [0, 100, 7].forEach((requestsTotal, index) => report(cache, 'a', 10 * index, { requestsTotal }));
+  [0, 1].forEach((requestsTotal, index) => report(cache, 'b', 10 + 10 * index, { requestsTotal }));
+  cache.forget('a');
+  expect(cache.route('web', 20_000)).toMatchObject({
+    totals: { requestsTotal: 108 },
+    perSecond: { requestsTotal: 0.1 },
+  });
+  expect(cache.route('web', 51_000)).toBeUndefined();
+});
+
+test('a route counts as refused from an interval in which no request connects, until one does or time passes', () => {
+  const cache = new RouteTrafficCache();
+  const steps = [
+    [0, 0],
+    [2, 1],
+    [4, 3],
+    [4, 3],
+    [5, 3],
+    [6, 4],
+  ].map(([requestsTotal = 0, connectErrorsTotal = 0], index) => {
+    report(cache, 'a', 10 * index, { requestsTotal, connectErrorsTotal });
+    return cache.route('web', 10_000 * index)?.isRefused;
+  });
+  expect(steps).toEqual([undefined, false, true, true, false, true]);
+  report(cache, 'a', 400, { requestsTotal: 6, connectErrorsTotal: 4 });
+  expect(cache.route('web', 400_000)?.isRefused).toBe(false);
+});

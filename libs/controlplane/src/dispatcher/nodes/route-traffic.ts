@@ -1,0 +1,163 @@
+import { ROUTE_METRICS, unpackMetrics, type RouteMetrics, type UsageReport } from '@skep/wire';
+
+const COUNTERS = ['requestsTotal', 'clientErrorsTotal', 'serverErrorsTotal', 'connectErrorsTotal'] as const;
+type Counts = Record<(typeof COUNTERS)[number], number>;
+
+/** The traffic of a route on all proxy nodes. */
+export interface RouteTraffic {
+  /** The time of the latest report, by the leader's clock, and its interval. */
+  readonly atMs: number;
+  readonly everyMs: number;
+  /** Counted since this manager became the leader. */
+  readonly totals: Readonly<Counts>;
+  readonly perSecond: Readonly<Counts>;
+  /** Weighted by each node's request rate. Absent without requests. */
+  readonly latencyMs?: number | undefined;
+  /** Whether the latest requests, in the last few minutes, could not connect to any task. */
+  readonly isRefused: boolean;
+}
+
+export interface RouteSample {
+  readonly atMs: number;
+  /** The arrival time by the leader's monotonic clock. */
+  readonly receivedMs: number;
+  readonly everyMs: number;
+  /** The time of the sample by the node's monotonic clock. */
+  readonly atSeconds: number;
+  readonly routes: UsageReport['routes'];
+}
+
+interface NodeTraffic {
+  readonly sample: RouteSample;
+  readonly metrics: ReadonlyMap<string, RouteMetrics>;
+  /** The routes with requests since the previous sample. Absent after the first one. */
+  readonly rates: ReadonlyMap<string, Counts> | undefined;
+  /** By route: whether all requests of its last interval with requests failed to connect, and when that was. */
+  readonly outcomes: Map<string, { readonly isRefused: boolean; readonly receivedMs: number }>;
+}
+
+/** A sample expires after this many intervals. */
+export const EXPIRY_INTERVALS = 3;
+/** Long enough for a user to try a domain and then ask why it fails. */
+const REFUSAL_MEMORY_MS = 300_000;
+/** Bounds the totals of routes that no longer exist. */
+const TOTALS_MAX = 20_000;
+
+const noCounts = (): Counts => ({
+  requestsTotal: 0,
+  clientErrorsTotal: 0,
+  serverErrorsTotal: 0,
+  connectErrorsTotal: 0,
+});
+
+/** Sums the route metrics of the proxy nodes. The totals keep rising when a proxy resets its counters or goes away. */
+export class RouteTrafficCache {
+  readonly #nodes = new Map<string, NodeTraffic>();
+  readonly #totals = new Map<string, Counts>();
+
+  record(nodeId: string, sample: RouteSample): void {
+    if (sample.routes === undefined) {
+      return;
+    }
+    const { ids, rows } = sample.routes;
+    const metrics = new Map(
+      ids.map((id, index) => [id, unpackMetrics(ROUTE_METRICS, rows, { index, count: ids.length })]),
+    );
+    const before = this.#nodes.get(nodeId);
+    const seconds = sample.atSeconds - (before?.sample.atSeconds ?? Number.POSITIVE_INFINITY);
+    const rates =
+      before === undefined || seconds <= 0 ? undefined : this.#count(metrics, before.metrics, seconds);
+    const outcomes = new Map([...(before?.outcomes ?? [])].filter(([id]) => metrics.has(id)));
+    rates?.forEach(({ requestsTotal, connectErrorsTotal }, id) => {
+      const isRefused = connectErrorsTotal > 0 && connectErrorsTotal >= requestsTotal;
+      outcomes.set(id, { isRefused, receivedMs: sample.receivedMs });
+    });
+    this.#nodes.set(nodeId, { sample, metrics, rates, outcomes });
+  }
+
+  forget(nodeId: string): void {
+    this.#nodes.delete(nodeId);
+  }
+
+  clear(): void {
+    this.#nodes.clear();
+    this.#totals.clear();
+  }
+
+  /** Returns undefined unless a proxy has reported twice, and recently. */
+  route(routeId: string, monotonicMs: number): RouteTraffic | undefined {
+    const perSecond = noCounts();
+    let latest: RouteSample | undefined;
+    let weightedMs: number | undefined;
+    for (const { sample, metrics, rates } of this.#nodes.values()) {
+      if (rates === undefined || monotonicMs - sample.receivedMs > EXPIRY_INTERVALS * sample.everyMs) {
+        continue;
+      }
+      latest = latest === undefined || sample.atMs > latest.atMs ? sample : latest;
+      const rate = rates.get(routeId);
+      if (rate !== undefined) {
+        COUNTERS.forEach((name) => (perSecond[name] += rate[name]));
+        const { latencyMs } = metrics.get(routeId) ?? {};
+        weightedMs =
+          latencyMs === undefined ? weightedMs : (weightedMs ?? 0) + latencyMs * rate.requestsTotal;
+      }
+    }
+    const latencyMs =
+      weightedMs === undefined || perSecond.requestsTotal === 0
+        ? undefined
+        : weightedMs / perSecond.requestsTotal;
+    const totals = this.#totals.get(routeId) ?? noCounts();
+    return (
+      latest && {
+        atMs: latest.atMs,
+        everyMs: latest.everyMs,
+        totals,
+        perSecond,
+        latencyMs,
+        isRefused: this.#isRefused(routeId, monotonicMs),
+      }
+    );
+  }
+
+  /** The node that had requests last decides, so that one good request clears the problem. */
+  #isRefused(routeId: string, monotonicMs: number): boolean {
+    let latest = { isRefused: false, receivedMs: monotonicMs - REFUSAL_MEMORY_MS };
+    for (const { outcomes } of this.#nodes.values()) {
+      const outcome = outcomes.get(routeId);
+      latest = outcome !== undefined && outcome.receivedMs >= latest.receivedMs ? outcome : latest;
+    }
+    return latest.isRefused;
+  }
+
+  /** Adds the increase of each counter to the totals, and returns it as a rate. */
+  #count(
+    metrics: ReadonlyMap<string, RouteMetrics>,
+    before: ReadonlyMap<string, RouteMetrics>,
+    seconds: number,
+  ): Map<string, Counts> {
+    const rates = new Map<string, Counts>();
+    for (const [id, current] of metrics) {
+      const earlier = before.get(id) ?? {};
+      const isReset = COUNTERS.some((name) => (current[name] ?? 0) < (earlier[name] ?? 0));
+      const [rate, totals] = [noCounts(), this.#totals.get(id) ?? noCounts()];
+      for (const name of COUNTERS) {
+        const increase = (current[name] ?? 0) - (isReset ? 0 : (earlier[name] ?? 0));
+        totals[name] += increase;
+        rate[name] = increase / seconds;
+      }
+      if (COUNTERS.some((name) => rate[name] > 0)) {
+        rates.set(id, rate);
+        // Insertion order puts the route that has been idle for longest first.
+        this.#totals.delete(id);
+        this.#totals.set(id, totals);
+      }
+    }
+    for (const id of this.#totals.keys()) {
+      if (this.#totals.size <= TOTALS_MAX) {
+        break;
+      }
+      this.#totals.delete(id);
+    }
+    return rates;
+  }
+}

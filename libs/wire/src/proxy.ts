@@ -1,0 +1,42 @@
+import { z } from 'zod';
+
+import { CertificateBundle, CertificateSource, ProxySettings, Route } from '@skep/model';
+
+/** The ID of a node's only `proxy` assignment. */
+export const PROXY_ASSIGNMENT_ID = 'proxy';
+
+/** The header with which a proxy proves to a manager that the `X-Forwarded-For` header is its own. */
+export const PROXY_KEY_HEADER = 'x-skep-proxy-key';
+
+/** Orders a node to run the ingress proxy. Only such nodes receive routes and certificates. */
+export const WireProxy = z.strictObject({
+  ...ProxySettings.pick({ httpPort: true, httpsPort: true, trustedProxies: true }).shape,
+  acmeThumbprint: z.string().optional(),
+  /** The value of {@link PROXY_KEY_HEADER}. Only while the console has a domain. Never logged. */
+  consoleKey: z.string().optional(),
+});
+export type WireProxy = z.infer<typeof WireProxy>;
+
+/** The routes of a service, or of the console. */
+export const WireRoutes = z.strictObject({
+  id: z.string(),
+  createdAtMs: z.int(),
+  routes: z.array(
+    z.strictObject({
+      ...Route.shape,
+      /** For basic authentication: the SHA-256 of each `user:password`, in hexadecimal. Never logged. */
+      userDigests: z.array(z.string()).optional(),
+    }),
+  ),
+});
+export type WireRoutes = z.infer<typeof WireRoutes>;
+
+/** An issued certificate with its key. Never logged, and never written to the node's disk. */
+export const WireCertificate = z.strictObject({
+  id: z.string(),
+  source: CertificateSource,
+  bundle: z.strictObject(
+    CertificateBundle.pick({ hosts: true, chainPem: true, keyPem: true, notAfterMs: true }).shape,
+  ),
+});
+export type WireCertificate = z.infer<typeof WireCertificate>;
