@@ -17,6 +17,7 @@ import { Bytes } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import express, { type NextFunction, type Request, type Response } from 'express';
 
+import { consoleProxyKeyOf } from '@skep/controlplane';
 import { deployerPermissionsIn } from './access/authorization.ts';
 import { AppModule } from './app.module.ts';
 import { Authenticator } from './auth/authenticator.ts';
@@ -172,17 +173,21 @@ export class ApiServer {
     handler: express.Express,
   ): AnyServer {
     const { hostname } = this.#parts.config;
+    const proxyKey = (): string | undefined => {
+      const cluster = this.#parts.controlPlane.view((tx) => tx.cluster());
+      return cluster?.proxy?.consoleDomain === undefined ? undefined : consoleProxyKeyOf(cluster);
+    };
     server.keepAliveTimeout = KEEP_ALIVE_MS;
     server.headersTimeout = HEADERS_MS;
     server.requestTimeout = 0;
     server.on('request', (request: IncomingMessage, response: ServerResponse) => {
-      const { requestId } = openContext(request, { ...source, hostname });
+      const { requestId } = openContext(request, { ...source, hostname, proxyKey });
       setBodyTimeout(request, response);
       response.setHeader('x-request-id', requestId);
       handler(request, response);
     });
     server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-      openContext(request, { ...source, hostname });
+      openContext(request, { ...source, hostname, proxyKey });
       this.#sockets?.upgrade(request, socket, head);
     });
     this.#servers.push(server);

@@ -1,4 +1,5 @@
 import { certificatesEn } from './certificates-en.ts';
+import { domainsEn } from './domains-en.ts';
 
 /**
  * The English texts, which are the reference: `problems` and their `next` steps. A message can use its
@@ -8,6 +9,7 @@ import { certificatesEn } from './certificates-en.ts';
 export const en = {
   problems: {
     ...certificatesEn.problems,
+    ...domainsEn.problems,
     'sched.constraint': 'No node satisfies the constraint {constraint}.',
     'sched.constraintNode': '{node} does not satisfy the constraint {constraint}.',
     'sched.resources': 'Not enough {res}: {need} required, at most {max} available (on {node}).',
@@ -132,6 +134,7 @@ export const en = {
   },
   next: {
     ...certificatesEn.next,
+    ...domainsEn.next,
     'sched.constraint': 'Make a node satisfy the constraint, or change the placement constraints of {self}.',
     'sched.resources': 'Lower the reservations of {self}, or add a node.',
     'sched.port': 'Publish a different port, or stop the service that uses it.',

@@ -1,9 +1,11 @@
 import { certificatesFr } from './certificates-fr.ts';
+import { domainsFr } from './domains-fr.ts';
 import type { Texts } from './texts.ts';
 
 export const fr: Texts = {
   problems: {
     ...certificatesFr.problems,
+    ...domainsFr.problems,
     'sched.constraint': 'Aucun nœud ne satisfait la contrainte {constraint}.',
     'sched.constraintNode': '{node} ne satisfait pas la contrainte {constraint}.',
     'sched.resources': 'Pas assez de {res} : {need} requis, au plus {max} disponibles (sur {node}).',
@@ -137,6 +139,7 @@ export const fr: Texts = {
   },
   next: {
     ...certificatesFr.next,
+    ...domainsFr.next,
     'sched.constraint':
       'Adaptez un nœud à la contrainte, ou modifiez les contraintes de placement de {self}.',
     'sched.resources': 'Réduisez les réservations de {self}, ou ajoutez un nœud.',

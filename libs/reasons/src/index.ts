@@ -54,4 +54,5 @@ export {
 } from './view-state.ts';
 export { groupByLacks, lacksOf, smallestChange, type RejectedNodes, type NodeFit } from './fit.ts';
 export { dataPathFindings, isDataPathFinding, overlayNodeIds, unprobedNodes } from './data-path.ts';
+export { proxyFinding } from './proxy-findings.ts';
 export { portConflictFindings } from './port-conflicts.ts';

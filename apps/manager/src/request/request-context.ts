@@ -1,9 +1,11 @@
-import { randomBytes } from 'node:crypto';
+import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
+import { isIP } from 'node:net';
 
 import type { Access } from '@skep/contract';
 import type { ErrorCode } from '@skep/kernel';
 import type { Actor } from '@skep/model';
+import { PROXY_KEY_HEADER } from '@skep/wire';
 
 import type { Principal } from '../access/principal.ts';
 
@@ -46,7 +48,13 @@ const contexts = new WeakMap<IncomingMessage, RequestContext>();
 /** Creates the context of a request. Call it once, when the request arrives. */
 export function openContext(
   request: IncomingMessage,
-  source: { readonly listener: ListenerKind; readonly isSecure: boolean; readonly hostname: string },
+  source: {
+    readonly listener: ListenerKind;
+    readonly isSecure: boolean;
+    readonly hostname: string;
+    /** Returns the key of the cluster's ingress proxies. */
+    readonly proxyKey?: () => string | undefined;
+  },
 ): RequestContext {
   const isLocal = source.listener === 'local';
   const isForwarded = isLocal && request.headers[FORWARD_KEY_HEADER] === FORWARD_KEY;
@@ -61,10 +69,25 @@ export function openContext(
         ? forwardedFrom
         : isLocal
           ? source.hostname
-          : plainAddress(request.socket.remoteAddress),
+          : (proxiedClient(request, source.proxyKey) ?? plainAddress(request.socket.remoteAddress)),
   };
   contexts.set(request, context);
   return context;
+}
+
+/** Returns the client's address if the request came through the cluster's own ingress proxy. */
+function proxiedClient(
+  { headers }: IncomingMessage,
+  proxyKey: (() => string | undefined) | undefined,
+): string | undefined {
+  const { [PROXY_KEY_HEADER]: presented, 'x-forwarded-for': client } = headers;
+  if (typeof presented !== 'string' || typeof client !== 'string' || isIP(client) === 0) {
+    return undefined;
+  }
+  const [actual, expected] = [Buffer.from(presented), Buffer.from(proxyKey?.() ?? '')];
+  const isTrusted =
+    expected.length > 0 && actual.length === expected.length && timingSafeEqual(actual, expected);
+  return isTrusted ? client : undefined;
 }
 
 /** Converts an IPv4-mapped IPv6 address to IPv4. */

@@ -25,8 +25,10 @@ export const DomainView = z.object({
   targets: z.int(),
   /** The certificate that is served or being obtained. Absent for plain HTTP and passthrough. */
   certificateId: z.string().optional(),
-  /** What keeps the domain from working, as `code` and an English message with the remedy. Empty if nothing is known. */
-  problems: z.array(z.object({ code: z.string(), message: z.string() })),
+  /** What keeps the domain from working, with the remedy, in the language of `Accept-Language`. Empty if nothing is known. */
+  problems: z.array(
+    z.object({ code: z.string(), params: z.record(z.string(), z.string()).optional(), message: z.string() }),
+  ),
 });
 export type DomainView = z.infer<typeof DomainView>;
 
@@ -63,7 +65,7 @@ export const RouteUsage = z.object({
       /** Responses with a 4xx status, and with a 5xx status. */
       clientErrorsPerSecond: rate,
       serverErrorsPerSecond: rate,
-      /** The mean time to the response headers. Absent without requests. */
+      /** The mean time to the response headers, over each node's last 1,024 requests. Absent without requests. */
       latencyMs: rate.optional(),
     })
     .optional(),
@@ -80,6 +82,7 @@ export const domainEndpoints = {
     tag: 'domains',
     summary: 'List the domains of all services, with their routes and problems',
     access: 'service.read',
+    isAtLeader: true,
     query: z.strictObject({ ...listShape, ...byService }),
     response: page(DomainView),
   }),

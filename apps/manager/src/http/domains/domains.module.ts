@@ -1,4 +1,6 @@
 import { Module } from '@nestjs/common';
 
-@Module({})
+import { DomainsController } from './domains.controller.ts';
+
+@Module({ controllers: [DomainsController] })
 export class DomainsModule {}

@@ -4,6 +4,7 @@ import type { UsageMetrics } from './usage-metrics.ts';
 
 const NODE = ['node', 'node_id'] as const;
 const TASK = ['service', 'task', 'task_id', 'node'] as const;
+const ROUTE = ['service', 'domain'] as const;
 
 /**
  * The metrics that are collected on each scrape: help text, then labels. Names and units follow Prometheus conventions.
@@ -90,6 +91,16 @@ const GAUGES = {
   skep_task_disk_written_bytes_total: ['Total bytes written to disk by the task.', ...TASK],
   skep_task_processes: ['Number of processes and threads of the task.', ...TASK],
   skep_task_oom_kills_total: ['Total processes of the task killed by the OOM killer.', ...TASK],
+  skep_route_requests_total: [
+    'Total requests to the route on all proxy nodes, since the leader was elected.',
+    ...ROUTE,
+  ],
+  skep_route_client_errors_total: ['Total responses of the route with a 4xx status.', ...ROUTE],
+  skep_route_server_errors_total: ['Total responses of the route with a 5xx status.', ...ROUTE],
+  skep_route_latency_seconds: [
+    'Mean time to the response headers of recent requests to the route, in seconds.',
+    ...ROUTE,
+  ],
   skep_build_info: ['Always 1, labelled with the version of this manager.', 'version'],
   skep_ws_clients: ['Open WebSockets.'],
 } as const satisfies Readonly<Record<string, readonly [help: string, ...labels: string[]]>>;

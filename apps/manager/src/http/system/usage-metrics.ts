@@ -3,6 +3,7 @@ import { defined } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
 
 import { nodeName, taskName } from '../../core/lookup.ts';
+import { measureRoutes } from '../domains/route-usage.ts';
 import { isRunning } from '../usage/current-usage.ts';
 import { firstByName } from './series-limit.ts';
 
@@ -36,13 +37,20 @@ const TASK_METRICS = {
   oomKillsTotal: 'skep_task_oom_kills_total',
 } as const;
 
-/** The metrics of one node or task. Unknown values are absent. */
+const ROUTE_METRICS = {
+  requestsTotal: 'skep_route_requests_total',
+  clientErrorsTotal: 'skep_route_client_errors_total',
+  serverErrorsTotal: 'skep_route_server_errors_total',
+  latencySeconds: 'skep_route_latency_seconds',
+} as const;
+
+/** The metrics of one node, task or route. Unknown values are absent. */
 export interface UsageMetrics {
   readonly labels: Readonly<Record<string, string>>;
   readonly values: Readonly<Record<string, number>>;
 }
 
-/** Returns the resource usage of nodes and tasks as Prometheus metrics. */
+/** Returns the resource usage of nodes and tasks, and the traffic of routes, as Prometheus metrics. */
 export function usageMetrics(tx: ReadTx, usage: UsageView): UsageMetrics[] {
   const nodes = firstByName(tx.list('node'), nodeName).map((node) => ({
     labels: { node: nodeName(node), node_id: node.id },
@@ -65,7 +73,19 @@ export function usageMetrics(tx: ReadTx, usage: UsageView): UsageMetrics[] {
       ),
     };
   });
-  return [...nodes, ...tasks].filter(({ values }) => Object.keys(values).length > 0);
+  const routes = firstByName(measureRoutes(tx, usage), ({ domain }) => domain).map(
+    ({ domain, service, traffic }) => ({
+      labels: { service: service?.name ?? '', domain },
+      values: named(
+        traffic && {
+          ...traffic.totals,
+          latencySeconds: traffic.latencyMs === undefined ? undefined : traffic.latencyMs / 1000,
+        },
+        ROUTE_METRICS,
+      ),
+    }),
+  );
+  return [...nodes, ...tasks, ...routes].filter(({ values }) => Object.keys(values).length > 0);
 }
 
 function named(

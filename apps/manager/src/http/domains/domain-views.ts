@@ -1,0 +1,144 @@
+import type { DomainView } from '@skep/contract';
+import type { UsageView } from '@skep/controlplane';
+import { defined } from '@skep/kernel';
+import {
+  certificateChooser,
+  domainClaimsOf,
+  formatDomain,
+  isServingTask,
+  isWildcardHost,
+  proxySettingsOf,
+  routeIdOf,
+  terminatesTls,
+  type Certificate,
+  type Domain,
+  type DomainClaim,
+  type ProxySettings,
+  type Route,
+} from '@skep/model';
+import { certificateStatusOf, routeOwnersOf, type StoredRouteOwner } from '@skep/orchestrator';
+import { certificateProblem, type Finding, type Reader } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
+
+import { messageOf, proxyStateOf } from './proxy-view.ts';
+
+type Problem = DomainView['problems'][number];
+type Claim = DomainClaim<StoredRouteOwner>;
+
+/** The nodes that a message names. The others are counted. */
+const NODES_NAMED_MAX = 3;
+
+/** Returns the address under which a route serves a domain. */
+function urlOf(domain: Domain, route: Route, { httpPort, httpsPort }: ProxySettings): string {
+  const [scheme, port, standard] =
+    route.certificate === 'none' ? ['http', httpPort, 80] : ['https', httpsPort, 443];
+  return `${scheme}://${domain.host}${port === standard ? '' : `:${String(port)}`}${domain.path}`;
+}
+
+export interface DomainContext {
+  readonly nowMs: number;
+  readonly reader: Reader;
+  readonly usage: Pick<UsageView, 'route'>;
+}
+
+/** Lists all domains with what is known to keep each from working. */
+export function toDomainViews(tx: ReadTx, { nowMs, reader, usage }: DomainContext): DomainView[] {
+  const settings = proxySettingsOf(tx.cluster());
+  const toProblem = (finding: Finding): Problem => ({
+    ...toProblemFinding(finding),
+    message: messageOf(finding, reader),
+  });
+  const proxyProblems = proxyFindings(tx, settings).map(toProblem);
+  const certificateOf = certificateFinder(tx.list('certificate'));
+  const owners = routeOwnersOf(tx);
+  const targetCounts = new Map(owners.map((owner) => [owner, countTargets(tx, owner)]));
+  return domainClaimsOf(owners).map((claim) => {
+    const { host, path, owner, route, isRedirect } = claim;
+    const { domains, redirectFrom: _redirects, ...options } = route;
+    const routeId = routeIdOf(owner.id, route.name);
+    const certificate = terminatesTls(route) ? certificateOf(host) : undefined;
+    const targets = targetCounts.get(owner) ?? 0;
+    const findings = [
+      routeFinding(claim, targets, usage.route(routeId)?.isRefused === true),
+      terminatesTls(route) ? certificateFinding(host, certificate, nowMs) : undefined,
+    ];
+    return defined<DomainView>({
+      domain: formatDomain(claim),
+      host,
+      path,
+      url: isWildcardHost(host) ? undefined : urlOf(claim, route, settings),
+      service: owner.service && { id: owner.id, name: owner.service.spec.name },
+      routeId,
+      route: options,
+      redirectTo: isRedirect && domains[0] ? urlOf(domains[0], route, settings) : undefined,
+      targets,
+      certificateId: certificate?.id,
+      problems: [...findings.filter((finding) => finding !== undefined).map(toProblem), ...proxyProblems],
+    });
+  });
+}
+
+function toProblemFinding({ code, params }: Finding): Omit<Problem, 'message'> {
+  const known = Object.entries(params).flatMap(([key, value]) =>
+    value === undefined ? [] : [[key, value] as const],
+  );
+  return { code, params: Object.fromEntries(known) };
+}
+
+/** Finds the certificate that is served for a host, or else the one that is being obtained. */
+function certificateFinder(certificates: readonly Certificate[]): (host: string) => Certificate | undefined {
+  const served = certificateChooser(certificates);
+  const automatic = certificates.filter(({ source }) => source !== 'uploaded');
+  const byName = new Map(automatic.map((certificate) => [certificate.name, certificate]));
+  return (host) => served(host) ?? byName.get(host);
+}
+
+function countTargets(tx: ReadTx, { service }: StoredRouteOwner): number {
+  return service === undefined
+    ? tx.list('node').filter(({ manager }) => manager?.reachability === 'reachable').length
+    : tx.tasksByService(service.id).filter((task) => isServingTask(task) && task.networks.length > 0).length;
+}
+
+function routeFinding(claim: Claim, targets: number, isRefused: boolean): Finding | undefined {
+  const { owner, route, isRedirect, shadowedBy } = claim;
+  const params = { domain: formatDomain(claim), service: owner.service?.spec.name };
+  if (shadowedBy !== undefined) {
+    const holder = shadowedBy.owner.service?.spec.name ?? shadowedBy.owner.id;
+    return { code: 'domain.conflict', params: { ...params, other: formatDomain(shadowedBy), holder } };
+  }
+  if (isRedirect || owner.service === undefined) {
+    return undefined;
+  }
+  if (targets === 0) {
+    return { code: 'domain.noTasks', params };
+  }
+  return isRefused ? { code: 'domain.refused', params: { ...params, port: String(route.port) } } : undefined;
+}
+
+function certificateFinding(
+  host: string,
+  certificate: Certificate | undefined,
+  nowMs: number,
+): Finding | undefined {
+  return certificateProblem(
+    certificate === undefined
+      ? { name: host, source: 'acme', state: 'pending' }
+      : {
+          name: certificate.name,
+          source: certificate.source,
+          notAfterMs: certificate.bundle?.notAfterMs,
+          ...certificateStatusOf(certificate, nowMs),
+        },
+  );
+}
+
+function proxyFindings(tx: ReadTx, settings: ProxySettings): Finding[] {
+  const states = tx.list('node').map((node) => proxyStateOf(node, settings));
+  if (states.every(({ state }) => state === 'excluded')) {
+    return [{ code: 'proxy.noNodes', params: { label: settings.nodeLabel } }];
+  }
+  const findings = states.flatMap(({ finding }) => finding ?? []);
+  const count = findings.length - NODES_NAMED_MAX;
+  const others = count > 0 ? [{ code: 'proxy.others', params: { count: String(count) } }] : [];
+  return [...findings.slice(0, NODES_NAMED_MAX), ...others];
+}

@@ -1,0 +1,88 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+
+import { MANAGER_LEVEL, SESSION_LEVEL, SESSION_LEVEL_LABEL, type NodeCondition } from '@skep/model';
+
+import { FakeCluster } from './fake-cluster.ts';
+import { TestApiServer } from './test-api-server.ts';
+
+const cluster = new FakeCluster(1);
+let server: TestApiServer;
+
+function setNode(level: number, conditions: NodeCondition[] = []): void {
+  cluster.commit((tx) => {
+    const node = tx.get('node', cluster.first.nodeId)!;
+    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(level) } };
+    tx.update('node', {
+      ...node,
+      description: { ...node.description!, engine },
+      manager: { ...node.manager!, level: MANAGER_LEVEL },
+      status: { ...node.status, conditions },
+    });
+  });
+}
+
+beforeAll(async () => {
+  server = await TestApiServer.start(cluster.first);
+  setNode(SESSION_LEVEL);
+  expect((await server.local().call('getProxy')).nodes).toMatchObject([{ state: 'idle' }]);
+  const labels = {
+    'skep.domain': 'a.test/shop',
+    'skep.domain.certificate': 'none',
+    'skep.domain.redirect-from': 'b.test',
+  };
+  const task = { container: { image: 'nginx' } };
+  await server
+    .local()
+    .call('createService', { body: { name: 'web', labels, task, mode: { type: 'global' } } });
+});
+
+afterAll(() => server.stop());
+
+test('a viewer lists the domains with their addresses and problems', async () => {
+  const { items } = await server
+    .client(await server.bearer('viewer'))
+    .call('listDomains', { query: { service: 'web' } });
+  expect(items).toMatchObject([
+    { domain: 'a.test/shop', url: 'http://a.test/shop', targets: 0, problems: [{ code: 'domain.noTasks' }] },
+    { domain: 'b.test', redirectTo: 'http://a.test/shop', problems: [] },
+  ]);
+  expect((await server.local().call('listDomains', { query: { service: 'other' } })).items).toEqual([]);
+});
+
+test('a node whose proxy cannot run is named, for the proxy and for each domain', async () => {
+  setNode(SESSION_LEVEL, [{ kind: 'proxyPortInUse', params: { ports: '80' }, sinceMs: 1 }]);
+  const message = expect.stringContaining('manager-1 cannot serve domains on port 80') as string;
+  expect((await server.local().call('getProxy')).nodes).toMatchObject([{ state: 'failed', message }]);
+  expect((await server.local().call('listDomains', {})).items[1]?.problems).toMatchObject([{ message }]);
+  setNode(8);
+  expect((await server.local().call('getProxy')).nodes).toMatchObject([{ state: 'outdated' }]);
+  setNode(SESSION_LEVEL);
+});
+
+test('only an administrator changes the settings', async () => {
+  const body = { httpPort: 8080 };
+  const deployer = server.client(await server.bearer('deployer'));
+  await expect(deployer.call('updateProxy', { body })).rejects.toMatchObject({ code: 'permission_denied' });
+  expect((await server.local().call('updateProxy', { body })).item.settings).toMatchObject(body);
+  expect((await server.local().call('listDomains', {})).items[0]?.url).toBe('http://a.test:8080/shop');
+});
+
+test('traffic is absent until it is measured', async () => {
+  const usage = async () => (await server.local().call('listRouteUsage', {})).items;
+  expect(await usage()).toEqual([
+    { id: expect.any(String), domain: 'a.test/shop', service: expect.anything() },
+  ]);
+  const counts = { requestsTotal: 4, clientErrorsTotal: 2, serverErrorsTotal: 1, connectErrorsTotal: 0 };
+  const traffic = {
+    atMs: 1,
+    everyMs: 10_000,
+    totals: counts,
+    perSecond: counts,
+    latencyMs: 30,
+    isRefused: false,
+  };
+  cluster.first.usageView = { ...cluster.first.usageView, route: () => traffic };
+  expect(await usage()).toMatchObject([
+    { usage: { requestsPerSecond: 4, serverErrorsPerSecond: 1, latencyMs: 30 } },
+  ]);
+});

@@ -1,0 +1,31 @@
+/** The English texts about domains and the ingress proxy. */
+export const domainsEn = {
+  problems: {
+    'domain.conflict': '{domain} is not served, because it conflicts with {other} of {holder}.',
+    'domain.noTasks': 'Requests to {domain} fail, because no task of {service} is running.',
+    'domain.refused':
+      'Requests to {domain} fail, because the tasks of {service} accept no connections on port {port}.',
+    'proxy.noNodes': 'No proxy runs, because no node has the label {label}.',
+    'proxy.unreachable':
+      '{node} is not connected to the leader, so its proxy is down or has outdated routes.',
+    'proxy.outdated': '{node} cannot serve domains: its version of Skep has no proxy.',
+    'proxy.others': 'Other nodes that cannot serve domains: {count}.',
+    'node.proxyMissing': '{node} cannot serve domains: HAProxy is not installed.',
+    'node.proxyPortInUse':
+      '{node} cannot serve domains on port {ports}: another process or a service is using it.',
+    'node.proxyFailed': 'The proxy on {node} does not have the current routes: {error}',
+  },
+  next: {
+    'domain.conflict': 'Remove the domain from one of them.',
+    'domain.noTasks': 'Check the tasks of {service}.',
+    'domain.refused': 'Set the port of the domain to the one that the application listens on, at 0.0.0.0.',
+    'proxy.noNodes': 'Add the label to a node, or remove it from the proxy settings.',
+    'proxy.unreachable': 'Remove its address from DNS until it is back.',
+    'proxy.outdated': 'Upgrade the node.',
+    'proxy.others': 'Check the state of the proxy on each node.',
+    'node.proxyMissing': 'Install the package haproxy on that host. The node retries automatically.',
+    'node.proxyPortInUse':
+      'Free the port, or select other ports or nodes in the proxy settings. The node retries automatically.',
+    'node.proxyFailed': 'Read log/proxy.log in the data root of that host. The node retries automatically.',
+  },
+} as const;

@@ -1,0 +1,34 @@
+/** The French texts about domains and the ingress proxy. */
+export const domainsFr = {
+  problems: {
+    'domain.conflict': '{domain} n’est pas servi, car il est en conflit avec {other} de {holder}.',
+    'domain.noTasks':
+      'Les requêtes vers {domain} échouent, car aucune tâche de {service} n’est en cours d’exécution.',
+    'domain.refused':
+      'Les requêtes vers {domain} échouent, car les tâches de {service} n’acceptent aucune connexion sur le port {port}.',
+    'proxy.noNodes': 'Aucun proxy ne fonctionne, car aucun nœud n’a le label {label}.',
+    'proxy.unreachable':
+      '{node} n’est pas connecté au leader : son proxy est arrêté ou ses routes sont périmées.',
+    'proxy.outdated': '{node} ne peut pas servir les domaines : sa version de Skep n’a pas de proxy.',
+    'proxy.others': 'Autres nœuds qui ne peuvent pas servir les domaines : {count}.',
+    'node.proxyMissing': '{node} ne peut pas servir les domaines : HAProxy n’est pas installé.',
+    'node.proxyPortInUse':
+      '{node} ne peut pas servir les domaines sur le port {ports} : un autre processus ou un service l’utilise.',
+    'node.proxyFailed': 'Le proxy de {node} n’a pas les routes actuelles : {error}',
+  },
+  next: {
+    'domain.conflict': 'Retirez le domaine de l’un des deux.',
+    'domain.noTasks': 'Vérifiez les tâches de {service}.',
+    'domain.refused':
+      'Indiquez pour le domaine le port sur lequel l’application écoute, à l’adresse 0.0.0.0.',
+    'proxy.noNodes': 'Ajoutez le label à un nœud, ou retirez-le des réglages du proxy.',
+    'proxy.unreachable': 'Retirez son adresse du DNS jusqu’à son retour.',
+    'proxy.outdated': 'Mettez le nœud à niveau.',
+    'proxy.others': 'Vérifiez l’état du proxy sur chaque nœud.',
+    'node.proxyMissing': 'Installez le paquet haproxy sur cet hôte. Le nœud réessaie automatiquement.',
+    'node.proxyPortInUse':
+      'Libérez le port, ou choisissez d’autres ports ou nœuds dans les réglages du proxy. Le nœud réessaie automatiquement.',
+    'node.proxyFailed':
+      'Lisez log/proxy.log dans le répertoire de données de cet hôte. Le nœud réessaie automatiquement.',
+  },
+} as const;
