@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import { InvalidArgumentError, type Command, type Option } from 'commander';
 
 import { errorMessage, parseBytes, parseDurationMs, type Result } from '@skep/kernel';
-import { parseConstraint } from '@skep/model';
+import { parseDomain, parseHostName, parseConstraint } from '@skep/model';
 
 import { parseHost } from '../connection/target.ts';
 import { parseContexts, parseOutput, parseSecrets } from '../flags/build.ts';
@@ -86,9 +86,15 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   format,
   group: nonEmpty,
   'hh:mm': matches(/^([01]\d|2[0-3]):[0-5]\d$/, 'a time of day such as 03:30'),
+  'host/path': (text) =>
+    text
+      .split(',')
+      .map((domain) => parses(parseDomain)(domain.trim()))
+      .find(Boolean),
   'host:port': nonEmpty,
   'https-url': matches(/^https:\/\/\S+$/, 'a URL such as https://ca.example.com/acme/directory'),
   'id=source': (text) => void parseSecrets([text], process.env),
+  hostname: (text) => (text === '' ? undefined : parses(parseHostName)(text)),
   image: matches(/^[^\s-]\S*$/, 'an image such as nginx:1.27'),
   ip: (text) => (isIP(text) === 0 ? 'expected an IP address' : undefined),
   'ip:port': matches(/^\S+$/, 'an address such as 0.0.0.0:2377'),
@@ -97,6 +103,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   'key=value': pair,
   kind: nonEmpty,
   'kind=count': matches(/^[^=\s]+=\d+$/, 'kind=count, such as gpu=1'),
+  label: (text) => (text.startsWith('=') ? 'expected key or key=value' : undefined),
   lines: matches(/^(\d{1,9}|all)$/, 'a number of lines, or all'),
   filter: matches(/^[^=]+=/, 'a filter such as name=web'),
   mode: nonEmpty,
@@ -107,6 +114,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   'name=value': pair,
   names: matches(/^[^,\s]+(,[^,\s]+)*$/, 'a comma-separated list of names, such as data,uploads'),
   network: parseNetworkFlag,
+  networks: matches(/^[\da-f.:/,\s]*$/i, 'addresses or subnets such as 192.0.2.1,10.5.0.0/24'),
   node: nonEmpty,
   number: matches(/^\d{1,15}$/, 'an integer'),
   option: nonEmpty,
@@ -123,6 +131,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   stage: nonEmpty,
   strategy: matches(/^(spread=)?(node|engine)\.[\w.-]+$/i, 'spread=node.labels.<key>'),
   target: matches(/^[\d:]+(\/(tcp|udp|sctp))?$/, 'a port such as 80 or 53/udp'),
+  'tcp-port': (text) => integer(text) ?? between(1, 65_535)(text),
   text: nonEmpty,
   time,
   token: nonEmpty,

@@ -7,6 +7,7 @@ import { terminalReader } from '../terminal/locale.ts';
 import { noteWarnings } from '../terminal/output.ts';
 import { converge } from './converge.ts';
 import type { ServiceTarget } from './convergence.ts';
+import { noteDomains } from './domain-notes.ts';
 
 /** The flags of every command that waits for its result. */
 export interface WaitFlags {
@@ -29,6 +30,7 @@ export async function waitForConvergence(
   if (flags.detach !== true) {
     await converge(connection, services, { isQuiet: flags.quiet === true, limitMs: timeoutMs(flags) });
     await warnOnPortConflicts(connection, services);
+    await noteDomains(connection, services, flags.quiet === true);
   }
 }
 

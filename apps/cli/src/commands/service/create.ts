@@ -24,6 +24,7 @@ export function registerServiceCreate(service: Command): void {
     .description('create a service')
     .examples(
       'swarm service create --name web --replicas 3 --publish 8080:80 nginx:alpine',
+      'swarm service create --name app --domain app.example.com nginx:alpine',
       "swarm service create --name clock busybox sh -c 'while date; do sleep 1; done'",
     )
     .option('--name <name>', 'service name (default: derived from the image name)')

@@ -14,6 +14,7 @@ import {
   parsePublishFlag,
   parseUlimit,
 } from '../../flags/parse.ts';
+import { changeDomainOptions, changeDomains } from './domain-flags.ts';
 import type { SpecFlags } from './spec-flags.ts';
 
 /** The flag values to add to and remove from one list. */
@@ -130,6 +131,22 @@ export const LIST_FLAGS: readonly ListFlag[] = [
       });
       return { ...spec, endpoint: compact({ ...spec.endpoint, ports }) };
     },
+  },
+  {
+    name: 'domain',
+    value: 'host/path',
+    key: 'host/path',
+    what: 'a domain with automatic HTTPS',
+    syntax: 'app.example.com or example.com/api',
+    change: changeDomains,
+  },
+  {
+    name: 'domain-opt',
+    value: 'name=value',
+    key: 'name',
+    what: 'an option of the domains',
+    syntax: 'port=3000, sticky or redirect-from=www.example.com',
+    change: changeDomainOptions,
   },
   {
     name: 'mount',
