@@ -98,8 +98,8 @@ export class HostQueryHandler {
       case 'pullImage':
         return this.#pull(query);
       case 'resolveImage': {
-        const { digest } = await tryCredentials(query.logins.map(defined), (login) =>
-          images.resolveDigest(query.image, login),
+        const digest = await tryCredentials(query.logins.map(defined), (login) =>
+          images.registryDigest(query.image, login),
         );
         return { digest };
       }

@@ -79,6 +79,10 @@ export class FakeImages implements ImageApi {
     return { digest: `sha256:${'d'.repeat(64)}`, sizeBytes: 528 };
   }
 
+  async registryDigest(reference: string): Promise<string> {
+    return (await this.resolveDigest(reference)).digest;
+  }
+
   async resolveDigest(reference: string): ReturnType<ImageApi['resolveDigest']> {
     if (reference.startsWith('missing')) {
       throw new SwarmError('not_found', `manifest for ${reference} not found: manifest unknown`);

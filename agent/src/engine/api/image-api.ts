@@ -137,6 +137,11 @@ export interface ImageApi {
    */
   checkLogin(credentials: RegistryCredentials, domain?: string): Promise<void>;
   /**
+   * Returns the digest of a reference in its registry. It sends a HEAD request, which Docker Hub does not count as a pull,
+   * and downloads the manifest only if the response has no digest.
+   */
+  registryDigest(reference: string, options?: PullOptions): Promise<string>;
+  /**
    * Resolves a reference to a digest without pulling, as `docker service create` does to pin an image. With
    * `isForAllNodes`, also resolves images that exist only on nodes.
    */

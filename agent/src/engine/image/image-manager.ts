@@ -134,6 +134,18 @@ export class ImageManager implements ImageApi {
     await checkRegistryLogin(domain, this.#registries, credentials);
   }
 
+  async registryDigest(text: string, options: PullOptions = {}): Promise<string> {
+    const reference = unwrap(parseReference(text));
+    const target = reference.digest ?? reference.tag ?? 'latest';
+    return this.#withClient(
+      reference,
+      options,
+      async (client) =>
+        (await client.findDigest(target, options.signal)) ??
+        (await client.getManifest(target, options.signal)).digest,
+    );
+  }
+
   async resolveDigest(
     text: string,
     options: PullOptions & { readonly isForAllNodes?: boolean } = {},
