@@ -1,5 +1,6 @@
 import { Module } from '@nestjs/common';
 
+import { WebhookReceiver } from '../../forwarding/webhook-receiver.ts';
 import { HistoryModule } from '../../history/history.module.ts';
 import { PlanningModule } from '../../planning/planning.module.ts';
 import { gitSyncProvider } from './git-sync.provider.ts';
@@ -10,6 +11,6 @@ import { WebhookController } from './webhook.controller.ts';
 @Module({
   imports: [HistoryModule, PlanningModule],
   controllers: [StackGitController, StacksController, WebhookController],
-  providers: [gitSyncProvider],
+  providers: [WebhookReceiver, gitSyncProvider],
 })
 export class StacksModule {}

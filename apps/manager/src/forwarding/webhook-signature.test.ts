@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { isSameSecret } from '../../access/credential.ts';
+import { isSameSecret } from '../access/credential.ts';
 import { proofOf } from './webhook-signature.ts';
 
 test('extracts a signature or a token from the headers', () => {
