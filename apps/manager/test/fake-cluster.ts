@@ -147,6 +147,7 @@ export class FakeManager implements ControlPlane {
     clock: { monotonicMs: () => performance.now() },
     view: (fn) => this.view(fn),
   });
+  readonly logins: ControlPlane['logins'] = { credentialsOf: () => Promise.resolve([]) };
   /** `TestApiServer.stop` removes the directory. */
   readonly packages = new PackageStore(join(tmpdir(), `skep-shelf-${newId()}`));
   /** Implements `openStream`. */

@@ -43,6 +43,7 @@ export { NotificationChannelView } from './endpoints/notifications.ts';
 export { PruneItem } from './endpoints/prune.ts';
 export { RegistryLoginView } from './endpoints/registries.ts';
 export { BootstrapView, PASSWORD_LENGTH_MIN, Password, SetupTokenView } from './endpoints/session.ts';
+export { RedeployQuery, RedeployResult } from './endpoints/redeploy.ts';
 export { WebhookCreated, type StackGitDeployed } from './endpoints/stack-git.ts';
 export { StackDeployed } from './endpoints/stacks.ts';
 export { UPLOAD_PART_BYTES, UpgradePlanView, UpgradeView } from './endpoints/upgrade.ts';

@@ -174,6 +174,14 @@ export {
   ResourceRequirements,
   ResourceReservations,
 } from './resources.ts';
+export {
+  IMAGE_WATCH_LABEL,
+  RedeployState,
+  ServiceWebhook,
+  parseWatchInterval,
+  pinnedDigestOf,
+  taggedNameOf,
+} from './redeploy.ts';
 export { Secret, SecretSpec, SECRET_BYTES_MAX } from './secret.ts';
 export {
   DependencyWait,

@@ -5,6 +5,7 @@ import { Counter64 } from './counter.ts';
 import { HostAddress } from './host-address.ts';
 import { DurationNs, Labels, Uint64, changedFromShape, objectMetaShape } from './meta.ts';
 import { ObjectName } from './name.ts';
+import { RedeployState } from './redeploy.ts';
 import { ResourceRequirements } from './resources.ts';
 
 export const RestartPolicy = z.strictObject({
@@ -183,6 +184,9 @@ export const Service = z.strictObject({
   endpoint: ServiceEndpoint.optional(),
   updateStatus: UpdateStatus.optional(),
   waitingFor: DependencyWait.optional(),
+  redeploy: RedeployState.optional(),
+  /** Present while the service has a redeploy webhook. It changes with the secret. */
+  webhookId: z.string().optional(),
   /** For jobs: incremented at each run. Tasks record the iteration that they belong to. */
   jobIteration: z.int().nonnegative().optional(),
   /** True from the request to remove the service until its last task is gone. */

@@ -32,7 +32,7 @@ export { applyCertificateChanges, planCertificates, type CertificatePlan } from 
 export { preflightFailure, unsupportedHostFailure, type Probe } from './certificates/preflight.ts';
 export { certificateStatusOf, type CertificateStatus } from './certificates/status.ts';
 export { forecastTasks } from './forecast/forecast.ts';
-export { canStoreRolloutState } from './nodes/manager-level.ts';
+export { canRedeploy, canStoreRolloutState } from './nodes/manager-level.ts';
 export { nodeTitle } from './nodes/node-name.ts';
 export { fitsOf, hasLocalData } from './placement/fit.ts';
 export { groupTasks, scheduleTasks } from './placement/schedule-tasks.ts';

@@ -310,6 +310,9 @@ export const fr: Texts = {
     'service.created': '{by} a créé le service {name}.',
     'service.updated': '{by} a modifié le service {name}.',
     'service.removed': '{by} a supprimé le service {name}.',
+    'service.watchFailed': 'La surveillance de l’image du service {name} a échoué : {why}',
+    'service.imageSkipped':
+      'La surveillance de l’image du service {name} a ignoré {image}, qui a fait l’objet d’un rollback.',
     'stack.deployed': '{by} a déployé la révision {revision} de la stack {name}.',
     'stack.removed': '{by} a supprimé la stack {name}.',
     'stack.gitFailed': 'La synchronisation Git de la stack {name} a échoué : {why}',
@@ -350,6 +353,8 @@ export const fr: Texts = {
     linkUsed: 'mot de passe défini par un lien',
     newVersion: 'nouvelle version',
     forServices: 'pour {what}',
+    byWebhook: 'par webhook',
+    byWatch: 'par la surveillance de l’image',
     pulled: 'nouveau pull',
     login: 'avec des identifiants de registre',
     joined: 'a rejoint le cluster comme {what}',

@@ -96,6 +96,7 @@ test('marks the kinds that older managers do not know as ignorable', () => {
     'volumeTransfer',
     'certificate',
     'certificateConfig',
+    'serviceWebhook',
   ]);
 });
 

@@ -12,6 +12,7 @@ import type {
   Node,
   Secret,
   Service,
+  ServiceWebhook,
   Session,
   Stack,
   Task,
@@ -43,6 +44,7 @@ export interface ObjectOf {
   volumeTransfer: VolumeTransfer;
   certificate: Certificate;
   certificateConfig: CertificateConfig;
+  serviceWebhook: ServiceWebhook;
 }
 
 export type Kind = keyof ObjectOf;
@@ -69,13 +71,20 @@ export const KINDS = [
   'volumeTransfer',
   'certificate',
   'certificateConfig',
+  'serviceWebhook',
 ] as const satisfies readonly Kind[];
 
 /**
  * Kinds that an older manager may skip, which keeps a downgrade possible. Their objects are only created and removed,
  * unconditionally, so that a manager that lacks them rejects no entry.
  */
-const IGNORABLE: ReadonlySet<string> = new Set<Kind>(['login', 'backupPlan', 'backup', 'upgrade']);
+const IGNORABLE: ReadonlySet<string> = new Set<Kind>([
+  'login',
+  'backupPlan',
+  'backup',
+  'upgrade',
+  'serviceWebhook',
+]);
 
 /**
  * Ignorable kinds whose objects change. They are written with the `merge` action, which cannot fail, so one entry can hold
@@ -140,6 +149,7 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   volumeTransfer: 'volume transfer',
   certificate: 'certificate',
   certificateConfig: 'certificate settings',
+  serviceWebhook: 'webhook',
 };
 
 /** Returns an object's name for messages, or its ID if it has none. */

@@ -20,6 +20,7 @@ const RECORDED = [
   'node.join',
   'notificationChannel.set',
   'service.pause',
+  'service.redeploy',
   'service.resume',
   'session.create',
   'session.remove',

@@ -10,6 +10,7 @@ import type {
 } from '../broker/channel-messages.ts';
 import type { NodeVolumes } from '../broker/node-volumes.ts';
 import type { StreamChannel, StreamRequest } from '../broker/stream-api.ts';
+import type { CredentialService } from '../credentials/credential-service.ts';
 import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
 import type { ImageResolver } from '../images/image-resolver.ts';
 import type { DutyRole, LeaderDuty } from '../leadership/leadership.ts';
@@ -66,6 +67,9 @@ export interface ControlPlane extends ChangesState {
 
   /** Resolves the names of images that exist only on nodes, using the inventories reported to the leader. */
   readonly images: ImageResolver;
+
+  /** The registry credentials of services, including those from credential helpers. */
+  readonly logins: Pick<CredentialService, 'credentialsOf'>;
 
   /** The upgrade packages uploaded to this manager. The leader serves them to the nodes. */
   readonly packages: PackageStore;

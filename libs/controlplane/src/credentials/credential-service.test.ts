@@ -55,7 +55,7 @@ function newCluster(
   );
   const requestCredentials = (changes: object = {}, nodeId = 'n1'): Promise<RpcResponse<'pullCredentials'>> =>
     loopback.client(nodeId).call('pullCredentials', { taskId: 't1', image: IMAGE, refused: [], ...changes });
-  return { requestCredentials, run };
+  return { requestCredentials, run, service };
 }
 
 const credentials = { username: 'ada', password: 'pw' };
@@ -121,4 +121,18 @@ test('a node gets credentials for an image that its task mounts', async () => {
   const container = { image: 'web', imageMounts: [{ image: IMAGE, target: '/a' }] };
   run((tx) => tx.patch('task', 't1', { spec: { container } }));
   expect(await requestCredentials()).toMatchObject({ login: { credentials } });
+});
+
+test('lists all credentials of a service, and fails only if a broken helper leaves none', async () => {
+  const helped = { username: 'helped', password: 'pw' };
+  const logins = [
+    { helper: 'ecr-login' },
+    { serviceId: 's1', credentials },
+    { serviceId: 's2', credentials },
+  ];
+  const { service } = newCluster(logins, { getHelperCredentials: () => Promise.resolve(helped) });
+  expect(await service.credentialsOf('s1', IMAGE)).toEqual([credentials, helped]);
+  const broken = newCluster(logins).service;
+  expect(await broken.credentialsOf('s1', IMAGE)).toEqual([credentials]);
+  await expect(broken.credentialsOf('s3', IMAGE)).rejects.toThrow('no login');
 });

@@ -15,6 +15,8 @@ import type { CredentialUse } from './credential-audit.ts';
 
 /** A helper's result is cached for this long, so that concurrent pulls share it. */
 const HELPER_CACHE_MS = 30_000;
+/** Maximum number of credentials in one request to a node. */
+const CREDENTIALS_MAX = 10;
 
 export interface CredentialPorts {
   readonly clock: Clock;
@@ -29,6 +31,12 @@ interface CachedCredentials {
   readonly credentials: Promise<RegistryCredentials>;
   readonly untilMs: number;
 }
+
+const targetOf = ({ id, registry }: Login): CredentialUse['target'] => ({
+  kind: 'registryLogin',
+  id,
+  name: registry,
+});
 
 /** Gives a node the registry credentials that one of its tasks needs, and no others. */
 export class CredentialService {
@@ -52,7 +60,7 @@ export class CredentialService {
     const failures: unknown[] = [];
     for (const login of logins) {
       const use = {
-        target: { kind: 'registryLogin', id: login.id, name: login.registry },
+        target: targetOf(login),
         sentTo: `node ${nodeId} for ${login.registry}`,
       };
       try {
@@ -72,6 +80,30 @@ export class CredentialService {
       throw failures[0];
     }
     return { t: 'login' };
+  }
+
+  /**
+   * Returns all credentials for an image of a service, in the order to try them, for a request to its registry.
+   * @throws a credential helper's error if there are no other credentials.
+   */
+  async credentialsOf(serviceId: string, image: string): Promise<RegistryCredentials[]> {
+    const logins = this.#ports.view((tx) => credentialsFor(tx, { serviceId, image }));
+    const found: RegistryCredentials[] = [];
+    const failures: unknown[] = [];
+    for (const login of logins.slice(0, CREDENTIALS_MAX)) {
+      const use = { target: targetOf(login), sentTo: `nodes for a request to ${login.registry}` };
+      try {
+        found.push(login.credentials ?? (await this.#fromHelper(login)));
+        this.#ports.audit(use);
+      } catch (error) {
+        this.#ports.audit({ ...use, error });
+        failures.push(error);
+      }
+    }
+    if (found.length === 0 && failures.length > 0) {
+      throw failures[0];
+    }
+    return found;
   }
 
   #loginsOf(nodeId: string, { taskId, image, refused }: RpcRequest<'pullCredentials'>): readonly Login[] {

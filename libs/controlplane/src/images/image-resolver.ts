@@ -67,6 +67,16 @@ export class ImageResolver {
     return manifest === undefined ? image : withDigest(name, manifest);
   }
 
+  /** Whether a tag is known to come from a registry, or exists only on nodes. `unknown` if no ready node has it. */
+  sourceOf(tx: ReadTx, image: string): 'registry' | 'nodes' | 'unknown' {
+    const name = parseImageName(image);
+    const { is } = resolveTag(name, readyCopies(tx, this.#ports.index, name));
+    if (is === 'nothing') {
+      return 'unknown';
+    }
+    return is === 'registry' ? 'registry' : 'nodes';
+  }
+
   /** The local build that has taken over the tag of a pinned image, and the nodes that have it. */
   newerBuildOf(
     tx: ReadTx,

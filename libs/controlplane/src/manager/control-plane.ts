@@ -208,6 +208,10 @@ class Manager implements ControlPlane {
     return this.#components.packages;
   }
 
+  get logins(): ControlPlane['logins'] {
+    return this.#components.logins;
+  }
+
   get images(): ImageResolver {
     return this.#components.imageNames;
   }

@@ -19,6 +19,7 @@ import { ingressNetwork } from '../allocator/vip.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
+import { assertImageWatch } from './image-watch-label.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { resolveNetwork } from './resolve.ts';
 import { assertRoutes } from './service-routes.ts';
@@ -34,6 +35,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   assertContainer(spec.task);
   assertPlacement(spec.task);
   assertMode(spec);
+  assertImageWatch(tx, spec, ownId === undefined ? undefined : tx.get('service', ownId)?.spec);
   assertPorts(spec);
   if (spec.endpoint?.ports?.some(({ hostIp }) => hostIp !== undefined) === true) {
     assertManagersSupport(tx, 'staticAddresses', 'ports published on a specific host IP');

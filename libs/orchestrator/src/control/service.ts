@@ -2,6 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import { FILE_DIGEST_LABEL, nextCount, type Service, type ServiceSpec, type UpdateStatus } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
+import { rollbackRecord } from '../tasks/rolled-back.ts';
 import { specChange } from '../tasks/spec-change.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
 import { pruneServiceCredentials } from './credentials.ts';
@@ -43,6 +44,8 @@ export interface UpdateServiceInput {
   readonly version?: number | undefined;
   /** See `DomainCheck`. */
   readonly isStackDeploy?: boolean;
+  /** `spec` is an earlier revision, so the current image counts as rolled back. */
+  readonly isRollback?: boolean | undefined;
 }
 
 /**
@@ -62,7 +65,9 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
     throw new SwarmError('unimplemented', 'renaming services is not supported');
   }
   assertDomainsFree(tx, input.spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
-  return replaceSpec(tx, service, resolveServiceSpec(tx, input.spec, service.id));
+  const spec = resolveServiceSpec(tx, input.spec, service.id);
+  const record = input.isRollback === true ? rollbackRecord(tx, service, spec) : {};
+  return replaceSpec(tx, { ...service, ...record }, spec);
 }
 
 function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec): Service {
@@ -137,6 +142,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
   } as const;
   return tx.update('service', {
     ...rest,
+    ...rollbackRecord(tx, service, spec),
     changedFrom: service.version,
     spec,
     specVersion: nextSpecVersion(tx, service),
@@ -200,5 +206,8 @@ export function removeService(tx: WriteTx, ref: string): Service {
   const service = resolveService(tx, ref);
   tx.update('service', { ...service, pendingDelete: true });
   pruneServiceCredentials(tx, service.id);
+  if (service.webhookId !== undefined) {
+    tx.remove('serviceWebhook', service.webhookId);
+  }
   return service;
 }

@@ -10,6 +10,9 @@ export const canStoreRolloutState = (tx: ReadTx): boolean => managersWithout(tx,
 /** Whether all managers know certificates. */
 export const canStoreCertificates = (tx: ReadTx): boolean => managersWithout(tx, 'domains').length === 0;
 
+/** Whether all managers support redeploy webhooks and image watches. */
+export const canRedeploy = (tx: ReadTx): boolean => managersWithout(tx, 'redeploys').length === 0;
+
 function managersWithout(tx: ReadTx, feature: ManagerFeature): string[] {
   return tx
     .list('node')

@@ -9,6 +9,7 @@ import {
 } from '@skep/model';
 import type { NewObject, WriteTx } from '@skep/store';
 
+import { rollbackRecord } from '../tasks/rolled-back.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
 import type { NewTask, PlannedEvent, TaskPlan } from './task-plan.ts';
 
@@ -104,6 +105,7 @@ function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
     'service',
     service.id,
     {
+      ...rollbackRecord(tx, service, previousSpec),
       updateStatus: plan.updateStatus,
       spec: previousSpec,
       specVersion,

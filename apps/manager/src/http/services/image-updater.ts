@@ -3,7 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError } from '@skep/kernel';
-import type { Service, Task } from '@skep/model';
+import { taggedNameOf, type Service, type Task } from '@skep/model';
 import { resolveService } from '@skep/orchestrator/control/resolve';
 import { withImage } from '@skep/orchestrator/control/service';
 import type { ReadTx } from '@skep/store';
@@ -11,11 +11,11 @@ import type { ReadTx } from '@skep/store';
 import { HostsService, unavailableReason } from '../../agents/hosts.service.ts';
 import { ImagePins } from '../../planning/image-pins.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { isRunByAll, tagOf } from './image-tag.ts';
+import { isRunByAll } from './image-tag.ts';
 import { ServicesService } from './services.service.ts';
 
 /** Leaves time to query the service's nodes before a follower's request to the leader times out. */
-const RESOLVE_MS = 15_000;
+export const RESOLVE_MS = 15_000;
 
 interface PullTarget {
   readonly service: Service;
@@ -62,7 +62,7 @@ export class ImageUpdater {
         query: target.query,
         detail: coded('pulled'),
         toSpec: (spec) => {
-          if (tagOf(spec.task.container.image) !== tag) {
+          if (taggedNameOf(spec.task.container.image) !== tag) {
             throw new SwarmError(
               'version_conflict',
               `the image of service ${spec.name} changed during the request; try again`,
@@ -109,7 +109,7 @@ export class ImageUpdater {
 function find(tx: ReadTx, ref: string): PullTarget {
   const service = resolveService(tx, ref);
   const { image } = service.spec.task.container;
-  const tag = tagOf(image);
+  const tag = taggedNameOf(image);
   if (tag === undefined) {
     throw new SwarmError(
       'failed_precondition',

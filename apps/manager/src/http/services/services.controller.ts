@@ -111,7 +111,7 @@ export class ServicesController {
       specVersion: body.revision,
     });
     return this.services.replace(
-      { ...target, toSpec: () => spec, detail: coded('toRevision', String(body.revision)) },
+      { ...target, toSpec: () => spec, isRollback: true, detail: coded('toRevision', String(body.revision)) },
       caller,
     );
   }

@@ -118,6 +118,7 @@ export class ServicesService {
     change: Target & {
       readonly toSpec: (spec: ServiceSpec) => ServiceSpec;
       readonly detail?: AuditDetail;
+      readonly isRollback?: boolean;
       /** If absent, the service keeps its credentials. */
       readonly registryLogin?: RegistryCredentials;
     },
@@ -132,7 +133,12 @@ export class ServicesService {
     return this.#change(command, caller, (tx) => {
       const before = resolveService(tx, change.ref);
       const spec = this.pins.pinned(tx, change.toSpec(before.spec), before.spec);
-      const after = updateService(tx, { service: before.id, spec, version: change.query.version });
+      const after = updateService(tx, {
+        service: before.id,
+        spec,
+        version: change.query.version,
+        isRollback: change.isRollback,
+      });
       this.#setCredentials(tx, after, change.registryLogin);
       return { before, after };
     });

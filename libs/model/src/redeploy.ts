@@ -1,0 +1,70 @@
+import { z } from 'zod';
+
+import { fail, ok, parseDurationMs, type Result } from '@skep/kernel';
+
+import { objectMetaShape } from './meta.ts';
+import { StackGitOwner } from './stack-git.ts';
+
+/** The service label that enables the image watch. Its value is the poll interval, or `off`. */
+export const IMAGE_WATCH_LABEL = 'skep.image.watch';
+
+const INTERVAL_MS_MIN = 60_000;
+const INTERVAL_MS_MAX = 7 * 24 * 3_600_000;
+
+/** Parses the value of {@link IMAGE_WATCH_LABEL}. Returns the interval in milliseconds, or undefined if the watch is off. */
+export function parseWatchInterval(text: string | undefined): Result<number | undefined> {
+  if (text === undefined || text === 'off') {
+    return ok(undefined);
+  }
+  const parsed = parseDurationMs(text);
+  if (parsed.ok && parsed.value >= INTERVAL_MS_MIN && parsed.value <= INTERVAL_MS_MAX) {
+    return ok(parsed.value);
+  }
+  const reason = parsed.ok ? 'is out of range' : 'is not a duration';
+  return fail(
+    'invalid_argument',
+    `"${text.slice(0, 64)}" ${reason}; use an interval from 1m to 7d, such as 5m`,
+  );
+}
+
+/**
+ * Returns an image reference as `name:tag`, without its digest. The tag is `tag`, or else that of the reference, which
+ * defaults to `latest`. Returns undefined for a reference that has only a digest.
+ */
+export function taggedNameOf(image: string, tag?: string): string | undefined {
+  const [name = '', digest] = image.split('@');
+  const [, repository = name, ownTag] = /^(.*):([^/:]+)$/.exec(name) ?? [];
+  const selected = tag ?? ownTag ?? (digest === undefined ? 'latest' : undefined);
+  return selected === undefined ? undefined : `${repository}:${selected}`;
+}
+
+/** Returns the digest in an image reference, if it has one. */
+export function pinnedDigestOf(image: string): string | undefined {
+  return image.split('@')[1];
+}
+
+/** What automatic redeploys of a service must know after a failover. It is written on a change, not at each poll. */
+export const RedeployState = z.strictObject({
+  /** The digests that were rolled back, newest first. Neither the webhook nor the image watch deploys them again. */
+  rolledBackDigests: z.array(z.string()).optional(),
+  /** The last image (`name:tag@digest`) that the watch handled. It acts only when the tag refers to another one. */
+  watchedImage: z.string().optional(),
+  /** `watchedImage` existed only on nodes. A registry image of the same name must not replace it while they are down. */
+  isLocalImage: z.boolean().optional(),
+  /** Why the image watch fails. */
+  watchError: z.strictObject({ message: z.string(), sinceMs: z.int() }).optional(),
+});
+export type RedeployState = z.infer<typeof RedeployState>;
+
+/**
+ * The redeploy webhook of a service. It is not a field of the service, because an older manager would return that field
+ * to every reader. Rotation replaces the object.
+ */
+export const ServiceWebhook = z.strictObject({
+  ...objectMetaShape,
+  /** Stored in full, because it is the key of HMAC signatures. */
+  secret: z.string(),
+  /** The principal whose current permissions apply to each call. */
+  owner: StackGitOwner,
+});
+export type ServiceWebhook = z.infer<typeof ServiceWebhook>;

@@ -1,0 +1,121 @@
+import { SwarmError, defined, isDeepEqual } from '@skep/kernel';
+import { isTerminalState, pinnedDigestOf, taggedNameOf, type RedeployState, type Service } from '@skep/model';
+import type { PatchFields, ReadTx, WriteTx } from '@skep/store';
+
+import { changedFromOf } from './env.ts';
+import { updateService, withImage } from './service.ts';
+
+/** What the running tasks of a service without a pinned digest were started from. */
+export interface RunningImages {
+  /** All of them run the digest that the tag refers to now. */
+  readonly isCurrent: boolean;
+  /** The most common other digest, if it is known. */
+  readonly previousDigest?: string | undefined;
+}
+
+export interface RedeployFacts {
+  readonly trigger: 'webhook' | 'watch';
+  readonly service: Service;
+  /** What the tag refers to now, as `name:tag@digest`. */
+  readonly image: string;
+  /** Absent if the service pins a digest, or has no running task. */
+  readonly running?: RunningImages | undefined;
+}
+
+export type RedeployDecision =
+  | { readonly type: 'unchanged' }
+  | { readonly type: 'rolledBack' }
+  /** `rollbackImage` pins the previous spec. Without it, a rollback would resolve the tag to the new image. */
+  | { readonly type: 'update'; readonly rollbackImage?: string };
+
+/** Decides whether a service is updated to the image that its tag refers to. */
+export function decideRedeploy(facts: RedeployFacts): RedeployDecision {
+  const { trigger, service, image, running } = facts;
+  const digest = pinnedDigestOf(image) ?? '';
+  const pinned = pinnedDigestOf(service.spec.task.container.image);
+  if (pinned === digest || running?.isCurrent === true) {
+    return { type: 'unchanged' };
+  }
+  const { rolledBackDigests = [], watchedImage } = service.redeploy ?? {};
+  if (rolledBackDigests.includes(digest)) {
+    return { type: 'rolledBack' };
+  }
+  if (trigger === 'watch' && watchedImage === image) {
+    return { type: 'unchanged' };
+  }
+  return pinned === undefined ? decideUnpinned(facts) : { type: 'update' };
+}
+
+/** Without a digest in the spec, the current image is known only from the tasks or from the last check. */
+function decideUnpinned({ trigger, service, image, running }: RedeployFacts): RedeployDecision {
+  const tag = taggedNameOf(service.spec.task.container.image) ?? '';
+  const { watchedImage = '' } = service.redeploy ?? {};
+  const watchedDigest = watchedImage.startsWith(`${tag}@`) ? pinnedDigestOf(watchedImage) : undefined;
+  // With nothing to compare, the first check only records the digest. An update would run a completed job again.
+  if (trigger === 'watch' && running === undefined && watchedDigest === undefined) {
+    return { type: 'unchanged' };
+  }
+  const previous = running?.previousDigest ?? watchedDigest;
+  return previous === undefined || previous === pinnedDigestOf(image)
+    ? { type: 'update' }
+    : { type: 'update', rollbackImage: `${tag}@${previous}` };
+}
+
+/**
+ * Whether the image watch must wait: an update, a rollback or a run of a job is in progress, or a user paused it. An
+ * update that failures paused does not count, because the next image may be the fix.
+ */
+export function isBusy(tx: ReadTx, { id, jobIteration, updateStatus }: Service): boolean {
+  if (jobIteration !== undefined) {
+    return tx
+      .tasksByService(id)
+      .some((task) => task.jobIteration === jobIteration && !isTerminalState(task.status.state));
+  }
+  const state = updateStatus?.state;
+  return state === 'updating' || state === 'rollback_started' || updateStatus?.pausedBy !== undefined;
+}
+
+/**
+ * Returns the current state of a service on which a decision was based.
+ * @throws SwarmError `version_conflict` if it was updated, rolled back or removed since, which makes the decision stale.
+ */
+export function requireUnchanged(tx: ReadTx, seen: Service): Service {
+  const service = tx.get('service', seen.id);
+  if (service?.specVersion !== seen.specVersion || service.pendingDelete === true) {
+    throw new SwarmError(
+      'version_conflict',
+      `service ${seen.spec.name} changed during the redeploy; try again`,
+    );
+  }
+  return service;
+}
+
+/** Starts a rolling update to `image`, with the update policy of the service. */
+export function redeployService(
+  tx: WriteTx,
+  { id, spec }: Service,
+  { image, rollbackImage }: { readonly image: string; readonly rollbackImage?: string },
+): Service {
+  const updated = updateService(tx, { service: id, spec: withImage(spec, image) });
+  return rollbackImage === undefined
+    ? updated
+    : tx.update('service', { ...updated, previousSpec: withImage(spec, rollbackImage) });
+}
+
+/** Returns the state with some fields changed, or undefined if no field is left. */
+export function withRedeployState(
+  state: RedeployState | undefined,
+  changes: PatchFields<RedeployState>,
+): RedeployState | undefined {
+  const next = defined<RedeployState>({ ...state, ...changes });
+  return Object.keys(next).length === 0 ? undefined : next;
+}
+
+/** Changes the redeploy state of a service. It is not a user's change, so it does not invalidate the version that a client read. */
+export function setRedeployState(tx: WriteTx, service: Service, changes: PatchFields<RedeployState>): void {
+  const redeploy = withRedeployState(service.redeploy, changes);
+  if (!isDeepEqual(redeploy, service.redeploy)) {
+    // The version check keeps this write from overwriting the record of a concurrent rollback.
+    tx.update('service', defined<Service>({ ...service, changedFrom: changedFromOf(service), redeploy }));
+  }
+}

@@ -1,0 +1,24 @@
+import { pinnedDigestOf, type Service, type ServiceSpec } from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { canRedeploy } from '../nodes/manager-level.ts';
+
+const DIGESTS_MAX = 20;
+
+/**
+ * Returns the fields that a rollback to `restored` changes besides the spec. The digest is recorded in the entry of the
+ * rollback, so that no later leader can miss it.
+ */
+export function rollbackRecord(
+  tx: ReadTx,
+  service: Service,
+  restored: ServiceSpec,
+): Pick<Service, 'redeploy'> {
+  const from = pinnedDigestOf(service.spec.task.container.image);
+  const to = pinnedDigestOf(restored.task.container.image);
+  if (from === undefined || from === to || !canRedeploy(tx)) {
+    return {};
+  }
+  const others = (service.redeploy?.rolledBackDigests ?? []).filter((each) => each !== from && each !== to);
+  return { redeploy: { ...service.redeploy, rolledBackDigests: [from, ...others].slice(0, DIGESTS_MAX) } };
+}
