@@ -1,5 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { run, waitUntil, type CommandResult } from '@skep/lab';
 
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
+import { describeRedeploys } from './redeploys.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'skep-registries-'));
 // The hosts find credential helpers here, so this file must be the one that starts the lab. The manager's user reads it.
@@ -25,10 +26,10 @@ let host = '';
 
 const imageOf = (name: string): string => `${host}/team/${name}:1`;
 /** Writes a Docker config directory as `docker login` does. */
-const dockerConfig = (password: string): string => {
+const dockerConfig = (password: string, server = host): string => {
   const config = mkdtempSync(join(folder, 'docker-'));
   const auth = Buffer.from(`ada:${password}`).toString('base64');
-  writeFileSync(join(config, 'config.json'), JSON.stringify({ auths: { [host]: { auth } } }));
+  writeFileSync(join(config, 'config.json'), JSON.stringify({ auths: { [server]: { auth } } }));
   return config;
 };
 const login = (password: string, ...args: string[]): Promise<CommandResult> =>
@@ -67,7 +68,10 @@ beforeAll(async () => {
   registry = spawn(
     enter,
     [namespace.replace(/client$/, 'registry'), 'docker-registry', 'serve', join(folder, 'registry.yml')],
-    { stdio: 'ignore', env: { ...process.env, OTEL_TRACES_EXPORTER: 'none' } },
+    {
+      stdio: ['ignore', openSync(join(folder, 'access.log'), 'w'), 'ignore'],
+      env: { ...process.env, OTEL_TRACES_EXPORTER: 'none' },
+    },
   );
   const push = (name: string): Promise<CommandResult> =>
     fixture.client(
@@ -164,4 +168,10 @@ test('a credential helper on the manager provides the credentials and runs unpri
   await fixture.swarmOk('h1', 'registry', 'login', '--credential-helper', 'lab', `${host}/team/helped`);
   await create('helped');
   await fixture.waitReplicas('h1', 'helped', '2/2');
+});
+
+describeRedeploys(fixture, {
+  folder,
+  host: () => host,
+  dockerConfig: (server) => dockerConfig(PASSWORD, server),
 });

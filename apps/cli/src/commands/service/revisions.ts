@@ -26,14 +26,15 @@ export function registerRevisions(service: Command): void {
       printList(
         {
           items,
-          header: ['NUMBER', 'REVISION ID', 'IMAGE', 'BY', 'VIA', 'CREATED'],
-          row: ({ number, revision, spec, actor, atMs }) => [
+          header: ['NUMBER', 'REVISION ID', 'IMAGE', 'BY', 'VIA', 'CREATED', 'MESSAGE'],
+          row: ({ number, revision, spec, actor, atMs, message }) => [
             number === undefined ? '' : String(number),
             String(revision),
             spec.task.container.image,
             actor.name,
             actor.via,
             ago(atMs, nowMs),
+            message ?? '',
           ],
           id: ({ revision }) => String(revision),
           // Template fields of 0.1.0 and 0.2.0.

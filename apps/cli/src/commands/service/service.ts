@@ -27,6 +27,7 @@ import { registerRevisions } from './revisions.ts';
 import { rolloutNote } from './rollout-notes.ts';
 import { registerRollout } from './rollout.ts';
 import { registerServiceUpdate } from './update.ts';
+import { registerWebhook } from './webhook.ts';
 
 const FILTERS = ['name', 'id', 'label', 'mode'];
 
@@ -39,6 +40,7 @@ export function registerService(program: Command): void {
   registerScale(service);
   registerRevisions(service);
   registerRollout(service);
+  registerWebhook(service);
   registerRestartAndRm(service);
   registerLogs(service, 'service');
 }

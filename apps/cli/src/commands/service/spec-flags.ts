@@ -49,6 +49,8 @@ export interface SpecFlags extends UpdateConfigFlags {
   readonly capDrop?: readonly string[];
   readonly logDriver?: string;
   readonly logOpt?: readonly string[];
+  /** False for `--no-image-watch`. */
+  readonly imageWatch?: string | false;
 }
 
 export function addSpecFlags(command: Command): Command {
@@ -57,6 +59,8 @@ export function addSpecFlags(command: Command): Command {
     .option('-w, --workdir <path>', 'working directory in the container')
     .option('--hostname <name>', 'container hostname; supports templates such as {{.Node.Hostname}}')
     .option('--entrypoint <command>', 'override the entrypoint of the image')
+    .option('--image-watch <duration>', 'poll the image tag at this interval and deploy new digests')
+    .option('--no-image-watch', 'disable the image watch')
     .option('--stop-signal <signal>', 'signal that stops the container')
     .option('--stop-grace-period <duration>', 'time between the stop signal and SIGKILL (default: 10s)')
     .option('--read-only', 'mount the root filesystem read-only')

@@ -7,6 +7,7 @@ import { parseCount, splitWords } from '../../flags/parse.ts';
 import { noteWarnings, print } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { collect, type Command } from '../command.ts';
+import { applyImageWatch } from './image-watch.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
@@ -78,7 +79,7 @@ export function applyUpdateFlags(
     networkIds.get(name) ?? name,
   ]);
   const withLists = applyListFlags(spec, { ...all, networkRm: removed }, { add: '-add', remove: '-rm' });
-  const next = changeCapabilities(withLists, flags);
+  const next = changeCapabilities(applyImageWatch(withLists, flags.imageWatch), flags);
   const { task } = next;
   const container = {
     ...task.container,
