@@ -59,16 +59,18 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   pruneWholeBackups: ['storage', 5, 'anytime_newestBackupIsKept'],
   forgetSentAlerts: ['controllers', 2, 'anytime_oneAlertPerIncident'],
   sendAlertBeforeCommit: ['controllers', 1, 'anytime_alertIsRecordedFirst'],
-  ignoreSendFailure: ['controllers', 11, 'eventually_alertsAreDelivered'],
+  ignoreSendFailure: ['controllers', 7, 'eventually_alertsAreDelivered'],
   followerSamplesUsage: ['controllers', 1, 'anytime_onlyLeaderSamples'],
   discardFetchedUsage: ['controllers', 1, 'anytime_newLeaderHasHistory'],
-  discardUsageBackfill: ['controllers', 4, 'eventually_usageIsReplicated'],
-  forgetInstallation: ['controllers', 1, 'anytime_upgradeLimitHolds'],
+  discardUsageBackfill: ['controllers', 11, 'eventually_usageIsReplicated'],
+  forgetInstallation: ['controllers', 3, 'anytime_upgradeLimitHolds'],
   noTakeover: ['controllers', 1, 'eventually_upgradeCompletes'],
   forgetDeployedCommit: ['controllers', 2, 'anytime_oneDeployPerCommit'],
   fetchFromStaleMirror: ['controllers', 1, 'anytime_commitsDeployInOrder'],
-  deposedLeaderAcksWebhook: ['controllers', 3, 'anytime_webhookReachesLeader'],
+  deposedLeaderAcksWebhook: ['controllers', 4, 'anytime_webhookReachesLeader'],
   missHeadCommit: ['controllers', 1, 'eventually_headIsDeployed'],
+  forgetWatchedDigests: ['controllers', 5, 'anytime_oneUpdatePerDigest'],
+  watchIgnoresUpdates: ['controllers', 5, 'anytime_watchWaitsForUpdate'],
 };
 
 describe('detects the planted bug', () => {

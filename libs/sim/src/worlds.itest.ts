@@ -42,6 +42,9 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
     gitWebhooks: 0,
     gitFailures: 1,
     gitFailovers: 0,
+    watchUpdates: 1,
+    watchRollbacks: 0,
+    watchFailures: 0,
   },
 };
 

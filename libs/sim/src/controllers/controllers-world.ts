@@ -3,6 +3,7 @@ import { Prng } from '@skep/kernel';
 import { AlertsExtension } from '../alerts/alerts-extension.ts';
 import type { ControllersPlant } from '../core/plants.ts';
 import { GitOpsExtension } from '../gitops/gitops-extension.ts';
+import { ImageWatchExtension } from '../redeploy/image-watch-extension.ts';
 import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
 import { SwarmWorld, type SwarmRun } from '../swarm/swarm-world.ts';
@@ -16,6 +17,7 @@ const EXTENSIONS: Readonly<Record<string, (context: ExtensionContext) => Control
   usage: (context) => new UsageExtension(context),
   upgrade: (context) => new UpgradeExtension(context),
   gitops: (context) => new GitOpsExtension(context),
+  imageWatch: (context) => new ImageWatchExtension(context),
 };
 
 /** A swarm scenario with frequent failovers. Few service changes keep a seed cheap. */

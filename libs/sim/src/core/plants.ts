@@ -59,6 +59,8 @@ export const CONTROLLERS_PLANTS = [
   'fetchFromStaleMirror',
   'deposedLeaderAcksWebhook',
   'missHeadCommit',
+  'forgetWatchedDigests',
+  'watchIgnoresUpdates',
 ] as const;
 
 export type ControllersPlant = (typeof CONTROLLERS_PLANTS)[number];

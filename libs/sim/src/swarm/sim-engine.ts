@@ -52,7 +52,8 @@ export interface SimEngineOptions {
 /**
  * Fake container engine of one host. The image name determines a container's behaviour: `good:1` runs forever,
  * `crash:1` fails after a while, `done:1` exits with 0, `nostart:1` fails to start, and `absent:1` fails to pull. Two
- * have a health check: `slow:1` becomes healthy after a delay, and `sick:1` never does.
+ * have a health check: `slow:1` becomes healthy after a delay, and `sick:1` never does. An image whose digest ends in
+ * `-nostart` also fails to start.
  */
 export class SimEngine {
   readonly containers = new Map<string, SimContainer>();
@@ -228,7 +229,8 @@ export class SimEngine {
     if (container.state === 'running') {
       return false;
     }
-    if (container.image.startsWith('nostart:') || this.#fails(this.#options.startFailureShare)) {
+    const isBroken = container.image.startsWith('nostart:') || container.image.endsWith('-nostart');
+    if (isBroken || this.#fails(this.#options.startFailureShare)) {
       container.exitCode = START_FAILED_EXIT_CODE;
       container.error = 'the runtime could not start the container';
       throw new SwarmError('internal', container.error);
