@@ -67,6 +67,12 @@ const cliVersion = (version) => ({
     })),
 });
 
+/** Drops the deprecated `forge` API of acme-client. It is unused, and its 600 kB of source would stay in memory. */
+const withoutNodeForge = {
+  name: 'without-node-forge',
+  setup: ({ onLoad }) => onLoad({ filter: /acme-client\/src\/crypto\/forge\.js$/ }, () => ({ contents: '' })),
+};
+
 /**
  * Escapes the non-ASCII characters that esbuild leaves in regular expressions and comments. A single one makes V8 store
  * the entire source with two bytes per character.
@@ -108,6 +114,7 @@ export async function bundle(name, { root = ROOT, version } = {}) {
     format: 'esm',
     logLevel: 'warning',
     metafile: true,
+    plugins: [withoutNodeForge, ...(isRelease ? [cliVersion(version)] : [])],
     external: [...NATIVE, ...OPTIONAL],
     // CommonJS dependencies inside an ES module still call require.
     banner: {
@@ -121,7 +128,6 @@ export async function bundle(name, { root = ROOT, version } = {}) {
           minifySyntax: true,
           legalComments: 'none',
           define: { 'process.env.SKEP_BUILD': JSON.stringify(version) },
-          plugins: [cliVersion(version)],
         }
       : { sourcemap: 'linked' }),
   });

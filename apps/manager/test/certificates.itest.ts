@@ -138,13 +138,13 @@ describe('HTTP-01', () => {
 
   test('resumes an order after a failover', async () => {
     const orders = acme.orderCount;
-    const validation = Promise.withResolvers<void>();
+    const validation = Promise.withResolvers<undefined>();
     beforeValidation = async () => {
       beforeValidation = () => validation.promise;
       cluster.elect(cluster.managers[1]);
       client = servers[1]!.local();
       await new Promise((resolve) => setTimeout(resolve, 300));
-      validation.resolve();
+      validation.resolve(undefined);
     };
     acme.setAddresses('failover.example.com', [PROXY]);
     await valid(await deploy('failover'));

@@ -28,9 +28,14 @@ export {
   type AttemptFailure,
   type ChallengeType,
 } from './certificates/outcome.ts';
-export { applyCertificateChanges, planCertificates, type CertificatePlan } from './certificates/plan.ts';
+export {
+  applyCertificateChanges,
+  planCertificates,
+  type CertificateChange,
+  type CertificatePlan,
+} from './certificates/plan.ts';
 export { preflightFailure, unsupportedHostFailure, type Probe } from './certificates/preflight.ts';
-export { certificateStatusOf, type CertificateStatus } from './certificates/status.ts';
+export { certificateStatusOf, usedCertificates } from './certificates/status.ts';
 export { forecastTasks } from './forecast/forecast.ts';
 export { canRedeploy, canStoreRolloutState } from './nodes/manager-level.ts';
 export { nodeTitle } from './nodes/node-name.ts';

@@ -1,4 +1,4 @@
-import { SwarmError, backoffMs, errorMessage, formatDurationMs, isDeepEqual } from '@skep/kernel';
+import { backoffMs, errorMessage, formatDurationMs, isDeepEqual } from '@skep/kernel';
 import {
   type Certificate,
   type CertificateBundle,
@@ -206,22 +206,15 @@ export class AcmeAttempt {
     log[isNew ? 'warn' : 'debug'](entry, 'failed to obtain a certificate');
   }
 
-  /**
-   * Retries a write until the attempt is aborted, because a lost write would cause another order. It writes nothing if
-   * the certificate was removed or has another issuer by now.
-   */
+  /** Retries a write until the attempt is aborted, because a lost write would cause another order. */
   async #store(fields: PatchFields<Certificate>, events: readonly EventDraft[] = []): Promise<void> {
-    const { id, directoryUrl, name } = this.#certificate;
+    const { id, name } = this.#certificate;
     for (;;) {
       this.#context.signal.throwIfAborted();
       try {
-        await this.#ports.update(leaderContext(this.#ports, events), (tx) => {
-          const current = tx.get('certificate', id);
-          if (current === undefined || current.directoryUrl !== directoryUrl) {
-            throw new SwarmError('failed_precondition', `certificate ${name} has changed`);
-          }
-          tx.patch('certificate', id, fields);
-        });
+        await this.#ports.update(leaderContext(this.#ports, events), (tx) =>
+          tx.patch('certificate', id, fields),
+        );
         this.#certificate = { ...this.#certificate, ...fields } as Certificate;
         return;
       } catch (error) {

@@ -6,11 +6,12 @@ import {
   certificateConfigOf,
   patchCertificateConfig,
   planCertificates,
+  type CertificateChange,
   type CertificatePlan,
 } from '@skep/orchestrator';
 import { setAcmeThumbprint } from '@skep/orchestrator/control/certificate';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
-import type { StoreEvent, Subscription, WriteTx } from '@skep/store';
+import type { PatchFields, StoreEvent, Subscription, WriteTx } from '@skep/store';
 
 import type { RootCa } from '../ca/authority.ts';
 import type { Controller, Term } from '../leadership/controller.ts';
@@ -30,7 +31,6 @@ const IDLE_MAX_MS = 3_600_000;
 
 interface RunningAttempt {
   readonly abort: AbortController;
-  readonly directoryUrl: string | undefined;
   readonly settingsRevision: number;
 }
 
@@ -54,11 +54,11 @@ export class CertificateController implements Controller {
   async reconcile(): Promise<number | undefined> {
     const { clock } = this.#ports;
     await this.#rewriteIfDue();
-    this.#abortOutdated();
     const plan = this.#ports.view((tx) => planCertificates(tx, clock.nowMs()));
-    if (plan.changes.length > 0) {
+    this.#abortOutdated(plan);
+    if (this.#applicable(plan).length > 0) {
       await this.#write((tx) =>
-        applyCertificateChanges(tx, planCertificates(tx, clock.nowMs()).changes.slice(0, BATCH_MAX)),
+        applyCertificateChanges(tx, this.#applicable(planCertificates(tx, clock.nowMs()))),
       );
       return 0;
     }
@@ -118,18 +118,23 @@ export class CertificateController implements Controller {
     }
   }
 
-  /** Aborts attempts whose certificate was removed, or whose issuer or settings have changed. */
-  #abortOutdated(): void {
-    this.#ports.view((tx) => {
-      const { settingsRevision } = certificateConfigOf(tx);
-      for (const [id, attempt] of this.#attempts) {
-        const current = tx.get('certificate', id);
-        const hasIssuer = current !== undefined && current.directoryUrl === attempt.directoryUrl;
-        if (!hasIssuer || attempt.settingsRevision !== settingsRevision) {
-          attempt.abort.abort();
-        }
+  /** Aborts attempts whose certificate is removed, or whose issuer or settings change. */
+  #abortOutdated({ changes }: CertificatePlan): void {
+    const { settingsRevision } = this.#ports.view(certificateConfigOf);
+    for (const [id, attempt] of this.#attempts) {
+      const isRemoved = this.#ports.view((tx) => tx.get('certificate', id)) === undefined;
+      const isReplaced = changes.some((change) => change.id === id && endsAttempt(change));
+      if (isRemoved || isReplaced || attempt.settingsRevision !== settingsRevision) {
+        attempt.abort.abort();
       }
-    });
+    }
+  }
+
+  /** Defers a change until the attempt that it ends has ended, because their writes could interleave. */
+  #applicable({ changes }: CertificatePlan): CertificateChange[] {
+    return changes
+      .filter((change) => !(this.#attempts.has(change.id) && endsAttempt(change)))
+      .slice(0, BATCH_MAX);
   }
 
   /** Starts attempts up to the limit. Returns false if the proxies do not have the account's thumbprint yet. */
@@ -146,13 +151,13 @@ export class CertificateController implements Controller {
   }
 
   #start(certificate: Certificate, work: (attempt: AcmeAttempt) => Promise<void>): void {
-    const { id, name, directoryUrl } = certificate;
+    const { id, name } = certificate;
     if (this.#attempts.has(id) || this.#attempts.size >= ATTEMPTS_MAX || this.#term.signal.aborted) {
       return;
     }
     const { settings, settingsRevision } = this.#ports.view(certificateConfigOf);
     const abort = new AbortController();
-    this.#attempts.set(id, { abort, directoryUrl, settingsRevision });
+    this.#attempts.set(id, { abort, settingsRevision });
     void work(new AcmeAttempt(this.#ports, certificate, { settings, settingsRevision, signal: abort.signal }))
       .catch((error: unknown) => {
         this.#ports.log.debug({ host: name, reason: errorMessage(error) }, 'certificate attempt aborted');
@@ -179,16 +184,13 @@ export class CertificateController implements Controller {
     const { crypto, clock, random } = this.#ports;
     const root = await this.#internalCa();
     const nowMs = clock.nowMs();
-    const issued = await Promise.all(
-      certificates.map(async (certificate) => {
-        const bundle = await crypto.issueInternal(root, certificate.name, nowMs);
-        return {
-          id: certificate.id,
-          fields: afterIssuance(bundle, nowMs, random()),
-          event: issuedEvent(certificate, bundle),
-        };
-      }),
-    );
+    const issued: { id: string; fields: PatchFields<Certificate>; event: EventDraft }[] = [];
+    // One at a time, so that the event loop serves requests between them.
+    for (const certificate of certificates) {
+      const bundle = await crypto.issueInternal(root, certificate.name, nowMs);
+      const fields = afterIssuance(bundle, nowMs, random());
+      issued.push({ id: certificate.id, fields, event: issuedEvent(certificate, bundle) });
+    }
     await this.#write(
       (tx) => issued.forEach(({ id, fields }) => tx.patch('certificate', id, fields)),
       issued.map(({ event }) => event),
@@ -214,6 +216,10 @@ export class CertificateController implements Controller {
     this.#term.signal.throwIfAborted();
     return (await this.#ports.update(leaderContext<T>(this.#ports, events), fn)).value;
   }
+}
+
+function endsAttempt(change: CertificateChange): boolean {
+  return change.op !== 'patch' || 'order' in change.fields;
 }
 
 function isManagerUpgrade(event: StoreEvent): boolean {

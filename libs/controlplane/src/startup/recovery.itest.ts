@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@skep/kernel/testing';
+import { certificateConfigOf, patchCertificateConfig } from '@skep/orchestrator';
 import { updateCluster, requireCluster } from '@skep/orchestrator/control/cluster';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
@@ -148,6 +149,19 @@ describe('backup and restore', () => {
     cluster = group;
     const first = await group.bootstrap();
     await addConfig(first, 'kept');
+    const internalCa = { certificatePem: 'root', keyPem: 'root key' };
+    const bundle = {
+      hosts: ['shop'],
+      chainPem: 'chain',
+      keyPem: 'key',
+      issuer: 'CA',
+      notBeforeMs: 0,
+      notAfterMs: 1,
+    };
+    await first.update(context(), (tx) => {
+      patchCertificateConfig(tx, { internalCa });
+      tx.create('certificate', { id: 'shop', name: 'shop', source: 'uploaded', bundle });
+    });
     const before = first.view((tx) => tx.cluster());
     const { file, rev } = await first.backup(PASSPHRASE);
     await addConfig(first, 'too-late');
@@ -158,6 +172,8 @@ describe('backup and restore', () => {
     const restored = await group.restore({ logIndex: header.logIndex, data });
     expect(restored.status()).toMatchObject({ isLeader: true, clusterId: before?.id });
     expect(configs(restored)).toEqual(['kept']);
+    expect(restored.view(certificateConfigOf).internalCa).toEqual(internalCa);
+    expect(restored.view((tx) => tx.get('certificate', 'shop')?.bundle)).toEqual(bundle);
     const after = restored.view((tx) => tx.cluster());
     expect([after?.ca, after?.joinTokens]).toEqual([before?.ca, before?.joinTokens]);
     expect(restored.view((tx) => tx.get('node', first.nodeId)?.spec.role)).toBe('worker');

@@ -150,7 +150,7 @@ describe('an automatic certificate', () => {
     expect(due()).toHaveLength(1);
     fail({ code: 'certificate.rateLimited', retryAfterMs: 2 * DAY });
     expect(settle()).toMatchObject({ due: [], nextAtMs: 2 * DAY });
-    expect(store.errorOf((tx) => renewCertificate(tx, HOST))).toContain('before 1970-01-03');
+    expect(store.errorOf((tx) => renewCertificate(tx, HOST))).toContain('for another 1d 23h');
   });
 
   test('keeps its order after a transient failure, for up to a day', () => {

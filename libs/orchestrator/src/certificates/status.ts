@@ -1,6 +1,8 @@
 import { defined } from '@skep/kernel';
 import type { Certificate, CertificateFailure } from '@skep/model';
+import type { ReadTx } from '@skep/store';
 
+import { certificateUsage } from './demand.ts';
 import { PREFLIGHT_CODES, isAmong } from './outcome.ts';
 
 /** The first checks of a new domain can fail while the proxies still load it. They are not reported. */
@@ -26,4 +28,19 @@ export function certificateStatusOf(certificate: Certificate, nowMs: number): Ce
   const warningMs = source === 'uploaded' ? Math.min(UPLOAD_WARNING_MAX_MS, lifetimeMs / 3) : lifetimeMs / 6;
   const isExpiring = failure !== undefined || leftMs < warningMs;
   return defined({ state: leftMs <= 0 ? 'expired' : isExpiring ? 'expiring' : 'valid', failure });
+}
+
+interface UsedCertificate extends CertificateStatus, Pick<Certificate, 'id' | 'name' | 'source'> {
+  readonly notAfterMs: number | undefined;
+}
+
+/** Returns the status of the certificates that domains use. Only they can cause alerts. */
+export function usedCertificates(tx: ReadTx, nowMs: number): UsedCertificate[] {
+  const ids = tx.list('certificate').length === 0 ? [] : [...certificateUsage(tx).keys()];
+  return ids
+    .flatMap((id) => tx.get('certificate', id) ?? [])
+    .map((certificate) => {
+      const { id, name, source, bundle } = certificate;
+      return { id, name, source, notAfterMs: bundle?.notAfterMs, ...certificateStatusOf(certificate, nowMs) };
+    });
 }

@@ -1,4 +1,4 @@
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError, defined, formatDurationMs } from '@skep/kernel';
 import {
   DEFAULT_CERTIFICATE_SETTINGS,
   type Certificate,
@@ -53,7 +53,7 @@ export function renewCertificate(tx: WriteTx, ref: string): Certificate {
   if (failure?.retryAtMs !== undefined && failure.retryAtMs > tx.nowMs) {
     throw new SwarmError(
       'failed_precondition',
-      `the CA accepts no request for ${name} before ${new Date(failure.retryAtMs).toISOString()}; the next attempt is automatic`,
+      `the CA accepts no request for ${name} for another ${formatDurationMs(failure.retryAtMs - tx.nowMs)}; the next attempt is automatic`,
     );
   }
   return tx.patch('certificate', id, { nextAttemptAtMs: undefined });

@@ -1,4 +1,4 @@
-import acme, { type Authorization, type Client, type Order } from 'acme-client';
+import type { Authorization, Client, Order } from 'acme-client';
 
 import { isRecord } from '@skep/kernel';
 import type { ChallengeType } from '@skep/orchestrator';
@@ -7,13 +7,19 @@ import type { AcmeAccount, NetworkContext, OrderState } from '../certificate-por
 import { IssuanceError } from '../issuance-error.ts';
 import { AcmeProblem, acmeAdapter, currentCall, type AcmeCall } from './acme-transport.ts';
 
-acme.axios.defaults.adapter = acmeAdapter;
-
 type Challenge = Authorization['challenges'][number];
+
+/** The library is large, so only a leader that orders a certificate loads it. */
+async function loadLibrary() {
+  const { default: acme } = await import('acme-client');
+  acme.axios.defaults.adapter = acmeAdapter;
+  return acme;
+}
 
 /** Finds the account of a key and updates its contact, or registers one and accepts the CA's terms of service. */
 export async function openAccount(accountKey: string, context: NetworkContext): Promise<AcmeAccount> {
   const { directoryUrl, email, externalAccount } = context.settings;
+  const acme = await loadLibrary();
   const client = new acme.Client({
     directoryUrl,
     accountKey,
@@ -62,6 +68,7 @@ class LibraryAccount implements AcmeAccount {
   }
 
   async finalize(finalize: string, host: string, keyPem: string): Promise<void> {
+    const acme = await loadLibrary();
     const [, csr] = await acme.crypto.createCsr({ altNames: [host] }, keyPem);
     await this.#call(() => this.#client.finalizeOrder({ finalize } as Order, csr));
   }
@@ -87,7 +94,11 @@ class LibraryAccount implements AcmeAccount {
     if (order.status === 'processing' || order.status === 'valid') {
       return { status: 'processing', retryAfterMs: call.retryAfterMs };
     }
-    // An order for one name has one authorization.
+    return this.#readAuthorization(order, type, call);
+  }
+
+  /** Returns the state of a pending or invalid order. An order for one name has one authorization. */
+  async #readAuthorization(order: Order, type: ChallengeType, call: AcmeCall): Promise<OrderState> {
     const [authorization] = await this.#client.getAuthorizations(order);
     const challenges = authorization?.challenges ?? [];
     if (order.status === 'invalid' || !['pending', 'valid'].includes(authorization?.status ?? '')) {

@@ -45,7 +45,7 @@ function problemTypeOf(body: unknown): string {
 }
 
 /** Parses `Retry-After`, which is a number of seconds or an HTTP date. */
-export function parseRetryAfter(header: string | undefined, nowMs: number): number | undefined {
+function parseRetryAfter(header: string | undefined, nowMs: number): number | undefined {
   const delayMs = /^\d+$/.test(header ?? '') ? Number(header) * 1000 : Date.parse(header ?? '') - nowMs;
   return delayMs > 0 ? delayMs : undefined;
 }

@@ -38,25 +38,38 @@ export function createInternalCa(clusterId: string, nowMs: number): Promise<Root
   return createRootCa(nowMs, `Skep Internal CA ${clusterId.slice(0, 12)}`);
 }
 
+async function loadSigner({ certificatePem, keyPem }: RootCa) {
+  const { subjectName, publicKey } = new X509Certificate(certificatePem);
+  return {
+    issuer: subjectName,
+    signingKey: await importPrivateKey(keyPem),
+    authorityKeyId: await AuthorityKeyIdentifierExtension.create(publicKey),
+  };
+}
+
+/** Parsing the root takes about as long as issuing a certificate. */
+const signers = new WeakMap<RootCa, Awaited<ReturnType<typeof loadSigner>>>();
+
 /** Issues a server certificate for one host, with a new key. */
 export async function issueInternal(root: RootCa, host: string, nowMs: number): Promise<CertificateBundle> {
-  const issuer = new X509Certificate(root.certificatePem);
+  const signer = signers.get(root) ?? (await loadSigner(root));
+  signers.set(root, signer);
   const keyPem = createKey();
   const certificate = await X509CertificateGenerator.create({
     serialNumber: serialNumber(),
     subject: [{ CN: [host.slice(0, COMMON_NAME_MAX)] }],
-    issuer: issuer.subjectName,
+    issuer: signer.issuer,
     notBefore: new Date(nowMs - BACKDATE_MS),
     notAfter: new Date(nowMs + VALID_MS),
     publicKey: new PublicKey(createPublicKey(keyPem).export({ format: 'der', type: 'spki' })),
-    signingKey: await importPrivateKey(root.keyPem),
+    signingKey: signer.signingKey,
     signingAlgorithm: SIGNING,
     extensions: [
       new BasicConstraintsExtension(false, undefined, true),
       new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
       new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth], false),
       new SubjectAlternativeNameExtension([{ type: 'dns', value: host }]),
-      await AuthorityKeyIdentifierExtension.create(issuer.publicKey),
+      signer.authorityKeyId,
     ],
   });
   return bundleOf(toPem('CERTIFICATE', new Uint8Array(certificate.rawData)), keyPem);

@@ -102,8 +102,9 @@ function hasWeakSignature(certificate: X509Certificate): boolean {
   if (certificate.issuer === certificate.subject && certificate.verify(certificate.publicKey)) {
     return false;
   }
-  const { name, hash }: { name: string; hash?: { name: string } } = new ParsedCertificate(certificate.raw)
-    .signatureAlgorithm;
+  // The library's type extends one of the DOM, which this package does not load.
+  const algorithm: unknown = new ParsedCertificate(certificate.raw).signatureAlgorithm;
+  const { name, hash } = algorithm as { name: string; hash?: { name: string } };
   return !/^(SHA-(256|384|512)|Ed25519|Ed448)$/.test(hash?.name ?? name);
 }
 
