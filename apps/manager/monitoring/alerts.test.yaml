@@ -30,6 +30,7 @@ tests:
           series: 'skep_node_certificate_expiry_timestamp_seconds{node="host-1", node_id="n1"}',
           values: '4e6x60',
         }
+      - { series: 'skep_certificate_state{certificate="a", state="valid"}', values: '1x60' }
       # One failure, followed by a success ten minutes later.
       - { series: 'skep_backup_failures{instance="a"}', values: '0x20 1x10 0x30' }
       - { series: 'skep_history_database_up{instance="a"}', values: '1x60' }
@@ -93,6 +94,8 @@ tests:
           series: 'skep_node_certificate_expiry_timestamp_seconds{node="host-1", node_id="n1"}',
           values: '93600x90',
         }
+      - { series: 'skep_certificate_state{certificate="a", state="failed"}', values: '1x90' }
+      - { series: 'skep_certificate_state{certificate="b", state="expiring"}', values: '1x90' }
       - { series: 'skep_backup_failures{instance="a"}', values: '1x90' }
       - { series: 'skep_history_database_up{instance="a"}', values: '0x90' }
       - { series: 'skep_http_refusals_total{instance="a", code="internal"}', values: '0+1x90' }
@@ -149,6 +152,8 @@ tests:
           - { labels: '{alertname="SkepTasksFail"}', value: 1 }
           - { labels: '{alertname="SkepUpdatePaused"}', value: 1 }
           - { labels: '{alertname="SkepCertificateEnds"}', value: 1 }
+          - { labels: '{alertname="SkepDomainCertificateMissing"}', value: 1 }
+          - { labels: '{alertname="SkepDomainCertificateExpiring"}', value: 1 }
           - { labels: '{alertname="SkepBackupsFail"}', value: 1 }
           - { labels: '{alertname="SkepHistoryDown"}', value: 1 }
           - { labels: '{alertname="SkepInternalErrors"}', value: 1 }

@@ -160,6 +160,23 @@ groups:
           summary: The certificate of node {{ $labels.node }} expires in {{ $value | humanizeDuration }}
           description: The node was offline for weeks, or cannot reach the managers. It renews the certificate automatically when it reconnects.
 
+      - alert: SkepDomainCertificateMissing
+        expr: max by (certificate) (skep_certificate_state{state=~"failed|expired"})
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: Certificate {{ $labels.certificate }} is missing or has expired
+          description: Run "swarm certificate ls" to see the cause.
+
+      - alert: SkepDomainCertificateExpiring
+        # An automatic renewal has failed, or an uploaded certificate must be replaced.
+        expr: max by (certificate) (skep_certificate_state{state="expiring"})
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Certificate {{ $labels.certificate }} has not been renewed
+          description: Run "swarm certificate ls" to see its expiry and the cause.
+
       - alert: SkepBackupsFail
         # A failed backup is retried every 10 minutes.
         expr: max(skep_backup_failures) > 0

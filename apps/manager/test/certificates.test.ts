@@ -56,8 +56,8 @@ async function deploy(name: string, domain: string): Promise<void> {
 
 const get = (certificate: string) => client.call('getCertificate', { params: { certificate } });
 const list = async (): Promise<CertificateView[]> => (await client.call('listCertificates', {})).items;
-const reaches = (name: string, state: string, timeoutMs?: number): Promise<void> =>
-  until(async () => (await list()).some((each) => each.name === name && each.state === state), timeoutMs);
+const reaches = (name: string, state: string): Promise<void> =>
+  until(async () => (await list()).some((each) => each.name === name && each.state === state));
 
 describe('the internal CA', () => {
   test('does not exist before the first private domain', async () => {
@@ -185,6 +185,41 @@ test("the HTTPS port serves the certificate of the console's domain only for tha
   }
 });
 
+test('a failure appears in the metrics and as one event', async () => {
+  await deploy('public', 'app.example.com');
+  await reaches('app.example.com', 'failed');
+  await client.call('renewCertificate', { params: { certificate: 'app.example.com' } });
+  await until(async () => (await get('app.example.com')).nextAttemptAtMs !== undefined);
+  const { text } = await server.request('GET', '/metrics', { headers: await server.bearer('viewer') });
+  expect(text).toContain(
+    'skep_certificate_state{certificate="app.example.com",source="acme",state="failed",reason="reserved"} 1',
+  );
+  const expiry = (await get('app.localhost')).notAfterMs! / 1000;
+  expect(text).toContain(
+    `_expiry_timestamp_seconds{certificate="app.localhost",source="internal"} ${expiry}`,
+  );
+  const history = JSON.stringify(cluster.first.historyAfter(0));
+  expect(history.match(/Failed to obtain a certificate for app.example.com/g)).toHaveLength(1);
+});
+
+test('a manager that ran an earlier version gets the certificates when it is upgraded', async () => {
+  const own = new FakeCluster(2);
+  const leader = await TestApiServer.start(own.first);
+  const proxy = { httpPort: 80, httpsPort: 443, trustedProxies: [], consoleDomain: 'skep.internal' };
+  const upgraded = own.managers.pop()!;
+  const stateOf = (manager: typeof upgraded) =>
+    manager.view((tx) => [tx.list('certificate')[0]?.bundle, certificateConfigOf(tx).internalCa]);
+  try {
+    own.commit((tx) => tx.patch('cluster', own.clusterId, { proxy }));
+    await until(() => stateOf(own.first)[0] !== undefined);
+    own.managers.push(upgraded);
+    own.commit((tx) => tx.patch('node', upgraded.nodeId, { manager: { level: 7 } as never }));
+    await expect.poll(() => stateOf(upgraded)).toEqual(stateOf(own.first));
+  } finally {
+    await leader.stop();
+  }
+});
+
 describe('the settings', () => {
   const update = (body: object) => client.call('updateCertificateSettings', { body });
   const rfc2136 = { type: 'rfc2136', server: '127.0.0.1:53', keyName: 'acme', algorithm: 'hmac-sha256' };
@@ -213,8 +248,6 @@ describe('the settings', () => {
       dnsProvider: { ...rfc2136, secret: 'PLANTEDtsig=' },
     });
     await client.call('uploadCertificate', { body: { name: 'shop', chainPem, keyPem: leaf.keyPem } });
-    await deploy('public', 'app.example.com');
-    await reaches('app.example.com', 'failed');
     const headers = await server.bearer('admin');
     const outputs: string[] = [];
     for (const [operation, { method, path }] of Object.entries<Endpoint>(ENDPOINTS)) {

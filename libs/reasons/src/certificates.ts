@@ -22,7 +22,7 @@ export function certificateFailureFinding(host: string, { code, params }: Failur
 
 /** Returns the problem of a certificate, or undefined if it is valid. */
 export function certificateProblem(certificate: CertificateFacts): Finding | undefined {
-  const { name, source, state, notAfterMs = 0, failure } = certificate;
+  const { name, source, state, notAfterMs, failure } = certificate;
   const isUploaded = source === 'uploaded';
   const codes: Readonly<Record<string, string>> = {
     pending: 'certificate.pending',
@@ -31,8 +31,12 @@ export function certificateProblem(certificate: CertificateFacts): Finding | und
     expired: isUploaded ? 'certificate.uploadExpired' : 'certificate.expired',
   };
   const code = codes[state];
-  const expiry = `${new Date(notAfterMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
   return code === undefined
     ? undefined
-    : { code, params: { name, expiry }, cause: failure && certificateFailureFinding(name, failure) };
+    : {
+        code,
+        params: { name },
+        expiryMs: notAfterMs,
+        cause: failure && certificateFailureFinding(name, failure),
+      };
 }

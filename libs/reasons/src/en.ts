@@ -389,7 +389,7 @@ export const en = {
     rollout: '{count} updates are stalled',
     node: '{count} nodes are down',
     manager: '{count} managers are unreachable',
-    certificate: '{count} certificates expire soon',
+    certificate: '{count} certificates need attention',
     disk: '{count} disks are almost full',
     updated: '{count} updates completed',
     rolledBack: '{count} updates were rolled back',

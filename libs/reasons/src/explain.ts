@@ -6,6 +6,8 @@ export interface Finding {
   readonly code: string;
   readonly params: Params;
   readonly sinceMs?: number | undefined;
+  /** The time for `{expiry}`. */
+  readonly expiryMs?: number | undefined;
   /** The underlying cause. */
   readonly cause?: Finding | undefined;
 }
@@ -84,11 +86,15 @@ export function explainFinding(finding: Finding, reader: Reader): Why {
   };
 }
 
-function explainWithoutCause({ code, params: reported, sinceMs }: Finding, { texts, time }: Reader): Why {
+function explainWithoutCause(
+  { code, params: reported, sinceMs, expiryMs }: Finding,
+  { texts, time }: Reader,
+): Why {
   const terms: Readonly<Record<string, string>> = texts.terms;
   const params: Record<string, string | undefined> = {
     ...reported,
     ...(sinceMs === undefined ? {} : { since: time(sinceMs) }),
+    ...(expiryMs === undefined ? {} : { expiry: time(expiryMs) }),
   };
   for (const name of TRANSLATED_PARAMS) {
     const value = params[name];

@@ -400,7 +400,7 @@ export const fr: Texts = {
     rollout: '{count} mises à jour sont bloquées',
     node: '{count} nœuds sont hors ligne',
     manager: '{count} managers sont injoignables',
-    certificate: '{count} certificats expirent bientôt',
+    certificate: '{count} certificats nécessitent votre attention',
     disk: '{count} disques sont presque pleins',
     updated: '{count} mises à jour terminées',
     rolledBack: '{count} mises à jour annulées par un rollback',

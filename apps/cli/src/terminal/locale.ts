@@ -19,7 +19,7 @@ export function terminalReader(nowMs: number, environment: Environment = process
       new Intl.DateTimeFormat(language, {
         timeStyle: 'short',
         hourCycle: 'h23',
-        ...(nowMs - atMs > DAY_MS ? { dateStyle: 'medium' } : {}),
+        ...(Math.abs(nowMs - atMs) > DAY_MS ? { dateStyle: 'medium' } : {}),
       }).format(atMs),
   };
 }

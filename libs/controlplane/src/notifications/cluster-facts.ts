@@ -1,4 +1,4 @@
-import { missingBackupParts } from '@skep/orchestrator';
+import { missingBackupParts, usedCertificates } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import { certificateExpiryMs } from '../ca/certificate-expiry.ts';
@@ -22,6 +22,7 @@ export function clusterFacts(
     services: tx.list('service').map((service) => ({ service, summary: serviceSummary(tx, service, nowMs) })),
     diskOf: (nodeId) => usage.node(nodeId)?.figures,
     caExpiryMs: cluster === undefined ? undefined : certificateExpiryMs(cluster.ca.certificatePem),
+    domainCertificates: usedCertificates(tx, nowMs),
     backup:
       backup === undefined || !isScheduled
         ? undefined

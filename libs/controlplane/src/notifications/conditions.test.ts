@@ -40,6 +40,7 @@ function evaluate({ services = [], nodes = [], ...more }: Given) {
     services: services.map((each) => ({ service: each, summary: summarise(each, [], () => undefined, NOW) })),
     diskOf: () => ({ diskBytes: 100e9, diskFreeBytes: 50e9 }),
     caExpiryMs: NOW + 1000 * DAY,
+    domainCertificates: [],
     backup: undefined,
     isRecovering: false,
     incidents: [],
@@ -160,4 +161,25 @@ test('each condition of a node is one alert, which does not end while the node i
     'error disk:w1 node.diskPressure',
   ]);
   expect([...evaluate({ nodes: nodes('down') }).indeterminate]).toEqual(['node:w1:node.cloned', 'disk:w1']);
+});
+
+test('the certificate of a domain alerts if it is missing, is not renewed or has expired', () => {
+  const failure = { code: 'certificate.noRecord' };
+  const domainCertificates = [
+    { id: 'valid', state: 'valid' },
+    { id: 'new', state: 'pending' },
+    { id: 'missing', state: 'failed', failure },
+    { id: 'overdue', state: 'expiring', failure },
+    { id: 'expired', state: 'expired' },
+    { id: 'upload', state: 'expiring', source: 'uploaded' },
+  ].map((each) => ({ name: `${each.id}.example.com`, source: 'acme', ...each }));
+  expect(alerts({ domainCertificates })).toEqual([
+    'error tls:missing certificate.missing',
+    'warning tls:overdue certificate.renewal',
+    'error tls:expired certificate.expired',
+    'warning tls:upload certificate.uploadExpiring',
+  ]);
+  const { conditions, subjectOf } = evaluate({ domainCertificates });
+  expect(conditions.map(({ holdMs }) => holdMs)).toEqual([900_000, 900_000, 0, 0]);
+  expect([subjectOf('tls:valid')?.name, subjectOf('tls:removed')]).toEqual(['valid.example.com', undefined]);
 });

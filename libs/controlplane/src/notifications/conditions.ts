@@ -6,6 +6,7 @@ import {
   type NotificationSeverity,
 } from '@skep/model';
 import {
+  certificateProblem,
   conditionFindings,
   isWaitingForLostVolume,
   nodeName,
@@ -13,6 +14,7 @@ import {
   problemsOf,
   serviceProblem,
   stackOf,
+  type CertificateFacts,
   type Finding,
   type NodeFacts,
   type NodeLookup,
@@ -59,6 +61,8 @@ export interface ClusterFacts {
   readonly services: readonly SummarisedService[];
   readonly diskOf: (nodeId: string) => DiskFacts | undefined;
   readonly caExpiryMs: number | undefined;
+  /** The TLS certificates that domains use. */
+  readonly domainCertificates: readonly (CertificateFacts & { readonly id: string })[];
   /** The newest scheduled backup and its missing parts. */
   readonly backup:
     | (Pick<BackupRecord, 'rev' | 'error'> & { readonly missing: readonly string[] })
@@ -98,6 +102,8 @@ const SERVICE_HOLD_MS: Readonly<Record<string, number>> = {
   'service.unplaced': 2 * MINUTE_MS,
 };
 const DEGRADED_HOLD_MS = 5 * MINUTE_MS;
+/** The leader retries a failed issuance, and new DNS records take time to appear. */
+const ISSUANCE_HOLD_MS = 15 * MINUTE_MS;
 const RECOVERY_HOLD_MS = 60 * MINUTE_MS;
 
 export function evaluateConditions(facts: ClusterFacts): Evaluation {
@@ -114,6 +120,7 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
       ...facts.incidents.map(incidentCondition),
       ...nodes.flatMap(nodeConditions),
       ...certificateConditions(facts),
+      ...facts.domainCertificates.flatMap((each) => domainCertificateCondition(each) ?? []),
       ...disks.flatMap((found) => (typeof found === 'object' ? found : [])),
       ...backupConditions(facts),
     ],
@@ -122,6 +129,7 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
       ...nodes.filter(({ status }) => status.state !== 'ready').flatMap(conditionKeys),
       // One alert per host: an unreachable manager implies its node.
       ...problems.flatMap((problem) => (problem.kind === 'manager' ? `node:${problem.node.id}` : [])),
+      ...facts.domainCertificates.flatMap(({ id, state }) => (state === 'pending' ? `tls:${id}` : [])),
       ...services.filter(isUnsettled).map(({ service }) => `service:${service.id}`),
     ]),
     subjectOf: (key) => {
@@ -139,6 +147,8 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
         case 'disk':
         case 'certificate':
           return id === 'root' ? { kind: 'certificate', name: 'CA' } : node && { kind, name: nodeName(node) };
+        case 'tls':
+          return domainCertificateSubject(facts, id);
         case 'backup':
           return facts.backup === undefined && !facts.isRecovering ? undefined : { kind, name: 'backup' };
         default:
@@ -279,6 +289,29 @@ function certificateConditions({ nodes, caExpiryMs, nowMs }: ClusterFacts): read
   }
   const finding = { code: 'cluster.root', params: { days: daysLeft(caExpiryMs) } };
   return [...overdue, { ...common, key: 'certificate:root', name: 'CA', finding }];
+}
+
+function domainCertificateSubject({ domainCertificates }: ClusterFacts, id: string): Subject | undefined {
+  const certificate = domainCertificates.find((each) => each.id === id);
+  return certificate && { kind: 'certificate', name: certificate.name };
+}
+
+function domainCertificateCondition(
+  certificate: ClusterFacts['domainCertificates'][number],
+): Condition | undefined {
+  const { id, name, source, state } = certificate;
+  const finding = certificateProblem(certificate);
+  if (finding === undefined || state === 'pending') {
+    return undefined;
+  }
+  return {
+    key: `tls:${id}`,
+    kind: 'certificate',
+    name,
+    severity: state === 'expiring' ? 'warning' : 'error',
+    finding,
+    holdMs: source === 'uploaded' || state === 'expired' ? 0 : ISSUANCE_HOLD_MS,
+  };
 }
 
 function diskCondition(node: NodeFacts, disk: DiskFacts | undefined): Condition | 'unknown' | undefined {

@@ -30,7 +30,14 @@ function messages(factsAt: (nowMs: number) => Partial<ClusterFacts>): (Message &
   let memory: AlertState = { notified: { things: {}, sentMs: [] }, observations: new Map() };
   return Array.from({ length: 120 }, (_, tick) => tick * 10).flatMap((afterS) => {
     const nowMs = START + afterS * 1000;
-    const empty = { nodes: [], services: [], incidents: [], caExpiryMs: undefined, backup: undefined };
+    const empty = {
+      nodes: [],
+      services: [],
+      incidents: [],
+      domainCertificates: [],
+      caExpiryMs: undefined,
+      backup: undefined,
+    };
     const facts = { ...empty, diskOf: () => undefined, isRecovering: false, nowMs, ...factsAt(nowMs) };
     const {
       notices,

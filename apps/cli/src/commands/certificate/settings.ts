@@ -156,7 +156,7 @@ function dnsProviderOf(flags: SettingsFlags): DnsProvider | undefined {
   return { type: 'rfc2136', server, keyName, algorithm: tsigAlgorithm ?? 'hmac-sha256', secret };
 }
 
-export function renderSettings(settings: CertificateSettingsView): string {
+function renderSettings(settings: CertificateSettingsView): string {
   const { dnsProvider: provider, externalAccount, dnsWaitMs } = settings;
   const rows = {
     Directory: settings.directoryUrl,

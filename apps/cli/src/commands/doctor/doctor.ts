@@ -9,16 +9,18 @@ import { terminalReader } from '../../terminal/locale.ts';
 import { ago, print } from '../../terminal/output.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
 import { findCrashLoops, formatProblem } from '../../wait/slot-problems.ts';
+import { usedCertificates } from '../certificate/problems.ts';
 import { rolloutNote } from '../service/rollout-notes.ts';
 import { readPlacements } from '../volume/placements.ts';
 import { checkLoopback, checkMasking } from './access.ts';
+import { checkCertificates } from './certificates.ts';
 import { checkConditions, checkHostConditions } from './conditions.ts';
 import type { Finding } from './finding.ts';
 import { checkDataPath, checkHostNetwork, formatNodeNames } from './network.ts';
 import { checkVolumes } from './volumes.ts';
 
 /** These checks read the manager's copy of the state, which is outdated without a quorum. */
-const NEED_QUORUM: ReadonlySet<string> = new Set(['nodes', 'volumes', 'backups']);
+const NEED_QUORUM: ReadonlySet<string> = new Set(['nodes', 'certificates', 'volumes', 'backups']);
 
 type Check = (connection: Connection) => Promise<readonly Finding[]>;
 
@@ -45,6 +47,8 @@ const CHECKS: Readonly<Record<string, Check>> = {
     ];
   },
   services: checkServices,
+  certificates: async ({ client }) =>
+    checkCertificates(await usedCertificates(client), terminalReader(Date.now())),
   volumes: async ({ client }) => {
     const placements = await readPlacements(client);
     if (placements === undefined) {

@@ -100,6 +100,23 @@ const raft = {
   advice: [],
 };
 
+const unissued = {
+  ...meta,
+  id: 'certificate',
+  name: 'app.example.com',
+  source: 'acme',
+  hosts: ['app.example.com'],
+  usedBy: ['app.example.com'],
+  state: 'failed',
+  failure: {
+    code: 'certificate.portClosed',
+    message: '',
+    atMs: 1,
+    params: { addresses: '192.0.2.1', port: '80', nodes: '10.0.0.1' },
+  },
+};
+
+let labels = {};
 let nodes = [node];
 let webTask = failed;
 let hasQuorum = true;
@@ -111,6 +128,7 @@ let requestedLanguage: string | undefined;
 beforeEach(() => {
   printed = '';
   canExplain = true;
+  labels = {};
   [nodes, webTask, hasQuorum] = [[node], failed, true];
   vi.stubEnv('LC_ALL', 'C');
   vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
@@ -135,7 +153,9 @@ function respond(path: string): unknown {
     case '/nodes/node-1':
       return nodes[0];
     case '/services/web':
-      return { ...service, tasks: { running: 0, desired: 1 } };
+      return { ...service, spec: { ...service.spec, labels }, tasks: { running: 0, desired: 1 } };
+    case '/certificates':
+      return page([unissued]);
     case '/tasks':
       return page(path.includes('service=') ? [webTask] : [webTask, waiting]);
     case '/tasks/task-db-1/explain':
@@ -169,6 +189,20 @@ async function swarm(...args: string[]): Promise<string> {
 }
 
 describe('swarm why', () => {
+  test.each(['web', 'app.example.com'])('reports a missing certificate for %s', async (name) => {
+    [webTask, labels] = [running, { 'skep.domain': 'app.example.com/shop' }];
+    const text = await swarm('why', name);
+    expect(text).toContain(
+      `${name}: app.example.com has no certificate. app.example.com resolves to 192.0.2.1, where port 80 is closed`,
+    );
+    expect(text).toContain('swarm certificate renew app.example.com');
+  });
+
+  test('ignores the certificates of other services', async () => {
+    labels = { 'skep.domain': 'other.example.com' };
+    expect(await swarm('why', 'web')).not.toContain('certificate');
+  });
+
   test('reports the failure of a service with its age, remedy and last log lines', async () => {
     const text = await swarm('why', 'web');
     expect(text).toContain(

@@ -24,6 +24,7 @@ import { terminalLanguage, terminalReader } from '../../terminal/locale.ts';
 import { print, printObject } from '../../terminal/output.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
 import { slotName } from '../../wait/slot-problems.ts';
+import { domainProblems, serviceCertificateProblems } from '../certificate/problems.ts';
 import type { Command } from '../command.ts';
 import { formatNodeNames } from '../doctor/network.ts';
 import { findTask } from '../task/find-task.ts';
@@ -53,7 +54,7 @@ interface Diagnosis {
 export function registerWhy(program: Command): void {
   program
     .command('why <name>')
-    .description('diagnose a service, task or node, and suggest a fix')
+    .description('diagnose a service, task, node or domain, and suggest a fix')
     .examples('swarm why web', 'swarm why web.1', 'swarm why --format json worker-2')
     .option(
       '--format <format>',
@@ -74,7 +75,7 @@ export function registerWhy(program: Command): void {
     });
 }
 
-/** Diagnoses the service, task or node with this name, in that order. */
+/** Diagnoses the service, task, node or domain with this name, in that order. */
 async function diagnose(
   connection: Connection,
   name: string,
@@ -95,6 +96,10 @@ async function diagnose(
   }
   const node = await connection.client.call('getNode', { params: { node: name } }).catch(ignoreNotFound);
   if (node === undefined) {
+    const problems = await domainProblems(connection.client, name);
+    if (problems !== undefined) {
+      return { name, finding: problems[0], others: problems.slice(1), overlayIds: new Set() };
+    }
     throw new SwarmError(
       'not_found',
       `no service, task or node named "${name}"; see "swarm service ls", "swarm ps" and "swarm node ls"`,
@@ -115,11 +120,12 @@ async function diagnoseService(
   const summary = summarise(service, items.map(taskFacts), nodeOf, nowMs);
   const task = items.find(({ id }) => id === summary.culprit?.id);
   const problem = serviceProblem(service, summary, nodeOf);
-  const [conflict, ...others] = portConflictFindings(service, nodes);
+  const certificates = await serviceCertificateProblems(client, service);
+  const [conflict, ...others] = [...portConflictFindings(service, nodes), ...certificates];
   const base = { name: service.spec.name, state: stateOf(summary.state), overlayIds: overlayNodeIds(items) };
   return problem === undefined && conflict !== undefined
     ? { ...base, finding: conflict, others }
-    : { ...base, finding: problem, task };
+    : { ...base, finding: problem, task, others: certificates };
 }
 
 function stateOf({ family, label }: { readonly family: string; readonly label: string }): string | undefined {

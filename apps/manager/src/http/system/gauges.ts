@@ -27,6 +27,18 @@ const GAUGES = {
   skep_ca_certificate_expiry_timestamp_seconds: [
     'Expiry of the cluster CA certificate, in seconds since the Unix epoch.',
   ],
+  skep_certificate_expiry_timestamp_seconds: [
+    'Expiry of a TLS certificate that a domain uses, in seconds since the Unix epoch.',
+    'certificate',
+    'source',
+  ],
+  skep_certificate_state: [
+    'The state of a TLS certificate that a domain uses, and the reason of its last failure. Always 1.',
+    'certificate',
+    'source',
+    'state',
+    'reason',
+  ],
   skep_service_replicas_wanted: ['Desired number of tasks of the service.', 'service'],
   skep_service_replicas_running: ['Number of running tasks of the service.', 'service'],
   skep_services_short: ['Number of services with fewer running tasks than desired.'],

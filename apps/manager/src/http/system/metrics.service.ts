@@ -10,6 +10,7 @@ import type { ManagerConfig } from '../../core/config.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
 import { HealthService } from '../../health/health.service.ts';
 import { SocketAdapter } from '../../ws/socket-adapter.ts';
+import { certificateSamples } from './certificate-samples.ts';
 import { clusterSamples } from './cluster-samples.ts';
 import { GaugeSet, type Sample } from './gauges.ts';
 import { FAILURE_REASONS, FailureWatch } from './task-failures.ts';
@@ -36,7 +37,7 @@ export class MetricsService implements OnApplicationShutdown {
     @Inject(HealthService) private readonly health: HealthService,
     @Inject(SocketAdapter) private readonly sockets: SocketAdapter,
     @Inject(UsageMetricsService) private readonly usage: UsageMetricsService,
-    @Inject(CLOCK) clock: Clock,
+    @Inject(CLOCK) private readonly clock: Clock,
   ) {
     const registers = [this.#registry];
     collectDefaultMetrics({ register: this.#registry });
@@ -113,6 +114,7 @@ export class MetricsService implements OnApplicationShutdown {
     }
     const samples = this.controlPlane.view((tx) => [
       ...clusterSamples(tx),
+      ...certificateSamples(tx, this.clock.nowMs()),
       ...caSamples(tx.cluster()?.ca.certificatePem ?? ''),
     ]);
     return [
