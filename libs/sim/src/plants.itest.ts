@@ -71,6 +71,10 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   missHeadCommit: ['controllers', 1, 'eventually_headIsDeployed'],
   forgetWatchedDigests: ['controllers', 5, 'anytime_oneUpdatePerDigest'],
   watchIgnoresUpdates: ['controllers', 5, 'anytime_watchWaitsForUpdate'],
+  forgetPendingOrder: ['controllers', 1, 'anytime_oneOrderPerHost'],
+  useOrderBeforeCommit: ['controllers', 1, 'anytime_orderIsStoredFirst'],
+  forgetBackoff: ['controllers', 1, 'anytime_backoffIsRespected'],
+  renewTooLate: ['controllers', 1, 'anytime_renewedBeforeExpiry'],
 };
 
 describe('detects the planted bug', () => {

@@ -45,6 +45,9 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
     watchUpdates: 1,
     watchRollbacks: 0,
     watchFailures: 0,
+    certificatesIssued: 5,
+    ordersRejected: 0,
+    ordersResumed: 0,
   },
 };
 

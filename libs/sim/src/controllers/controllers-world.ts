@@ -1,6 +1,7 @@
 import { Prng } from '@skep/kernel';
 
 import { AlertsExtension } from '../alerts/alerts-extension.ts';
+import { CertificatesExtension } from '../certificates/certificates-extension.ts';
 import type { ControllersPlant } from '../core/plants.ts';
 import { GitOpsExtension } from '../gitops/gitops-extension.ts';
 import { ImageWatchExtension } from '../redeploy/image-watch-extension.ts';
@@ -18,6 +19,7 @@ const EXTENSIONS: Readonly<Record<string, (context: ExtensionContext) => Control
   upgrade: (context) => new UpgradeExtension(context),
   gitops: (context) => new GitOpsExtension(context),
   imageWatch: (context) => new ImageWatchExtension(context),
+  certificates: (context) => new CertificatesExtension(context),
 };
 
 /** A swarm scenario with frequent failovers. Few service changes keep a seed cheap. */

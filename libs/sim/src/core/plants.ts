@@ -61,6 +61,10 @@ export const CONTROLLERS_PLANTS = [
   'missHeadCommit',
   'forgetWatchedDigests',
   'watchIgnoresUpdates',
+  'forgetPendingOrder',
+  'useOrderBeforeCommit',
+  'forgetBackoff',
+  'renewTooLate',
 ] as const;
 
 export type ControllersPlant = (typeof CONTROLLERS_PLANTS)[number];
