@@ -148,6 +148,7 @@ const folderLayers = {
   'apps/manager/src/http': [
     'accounts',
     'backups',
+    'builds',
     'certificates',
     'cluster',
     'domains',
@@ -294,6 +295,7 @@ module.exports = {
           '^libs/controlplane/src/driver/thread/raft-thread\\.ts$',
           '^libs/controlplane/src/(parts|[^/]+/index)\\.ts$',
           '^libs/orchestrator/src/(checkers/index\\.ts$|control/)',
+          '^libs/buildkit/src/patterns/index\\.ts$',
           '^libs/oci/src/confined\\.ts$',
           '^libs/wire/src/tree-codec\\.ts$',
           '^libs/(kernel|oci)/src/testing/index\\.ts$',

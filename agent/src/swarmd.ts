@@ -464,6 +464,8 @@ export class Swarmd {
       identity: () => identity.readTls(),
       ...newNodeData({
         engine: parts.engine,
+        networks: parts.networks,
+        dataRoot: this.#config.dataRoot,
         port: this.#config.imagePort,
         bytesPerSecond: this.#config.imageBytesPerSecond,
         state: callbacks.state,

@@ -1,5 +1,5 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import type { ChildProcess } from 'node:child_process';
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { run, waitUntil, type CommandResult } from '@skep/lab';
 
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
+import { REGISTRY_PASSWORD as PASSWORD, startPrivateRegistry } from './lab-servers.ts';
 import { describeRedeploys } from './redeploys.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'skep-registries-'));
@@ -17,9 +18,6 @@ process.env['PATH'] = `${process.env['PATH'] ?? ''}:${folder}`;
 
 /** Tests services from a registry that requires authentication, on a manager and a worker. */
 const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
-const PASSWORD = 'open sesame';
-/** bcrypt of the password, for `ada`. */
-const HTPASSWD = 'ada:$2b$05$jpueFhy5EmOLjeInF2X/KuPai.qkHrxs99KnBOd2kcCZf1aN97fZ6\n';
 
 let registry: ChildProcess | undefined;
 let host = '';
@@ -51,28 +49,7 @@ const errorsOf = async (name: string): Promise<string> =>
 
 beforeAll(async () => {
   host = fixture.report.registry.replace(/:\d+$/, ':5001');
-  mkdirSync(join(folder, 'data'));
-  writeFileSync(join(folder, 'htpasswd'), HTPASSWD);
-  writeFileSync(
-    join(folder, 'registry.yml'),
-    [
-      'version: 0.1',
-      'log: {level: error}',
-      `storage: {filesystem: {rootdirectory: ${join(folder, 'data')}}}`,
-      `http: {addr: "${host}"}`,
-      `auth: {htpasswd: {realm: skep, path: ${join(folder, 'htpasswd')}}}`,
-      '',
-    ].join('\n'),
-  );
-  const [enter = '', namespace = ''] = fixture.lab.client([]);
-  registry = spawn(
-    enter,
-    [namespace.replace(/client$/, 'registry'), 'docker-registry', 'serve', join(folder, 'registry.yml')],
-    {
-      stdio: ['ignore', openSync(join(folder, 'access.log'), 'w'), 'ignore'],
-      env: { ...process.env, OTEL_TRACES_EXPORTER: 'none' },
-    },
-  );
+  registry = startPrivateRegistry(fixture.lab, host, folder);
   const push = (name: string): Promise<CommandResult> =>
     fixture.client(
       ...['skopeo', 'copy', '--src-tls-verify=false', '--dest-tls-verify=false'],

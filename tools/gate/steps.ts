@@ -121,7 +121,15 @@ const SUITES: readonly Suite[] = [
     step: 'cluster',
     id: 'cluster-two-hosts',
     inputs: [...LAB_INPUTS, 'docs/clients.md'],
-    paths: itests('tests/integration', 'registries', 'api', 'planted-secrets', 'swarm-cli', 'lost-cluster'),
+    paths: itests(
+      'tests/integration',
+      'registries',
+      'api',
+      'planted-secrets',
+      'builds',
+      'swarm-cli',
+      'lost-cluster',
+    ),
   },
   {
     ...IN_LAB,

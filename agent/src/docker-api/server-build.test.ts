@@ -93,8 +93,8 @@ test('passes every parameter to the engine', async () => {
     ...{ buildArgs: { A: '1' }, labels: { l: 'v' }, extraHosts: ['a:1.2.3.4'] },
     cacheFrom: ['c:1', 'd'],
   });
-  expect(request?.credentials?.('r:5000')).toEqual({ username: 'u', password: 'p' });
-  expect(request?.credentials?.('other')).toBeUndefined();
+  expect(request?.credentials?.('r:5000', 'r:5000/app')).toEqual({ username: 'u', password: 'p' });
+  expect(request?.credentials?.('other', 'other/app')).toBeUndefined();
 });
 
 test.each([

@@ -6,6 +6,7 @@ import type { Logger } from 'pino';
 import { SwarmError, toErrorRecord, type Timers } from '@skep/kernel';
 import { type AgentMessage, type StreamOpen, type StreamPart, type VolumeStreamOpen } from '@skep/wire';
 
+import type { NodeBuilds } from '../builds/node-builds.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
 import { loadImage, saveImage } from '../volume/image-archives.ts';
@@ -14,7 +15,8 @@ import type { VolumeDetails } from '../volume/local/volume-api.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import { ExecSessions, type ExecSessionStore } from './exec/exec-sessions.ts';
 import { NO_SHELL, serveExec } from './exec/exec-stream.ts';
-import { HostQueryHandler, requireVolumes } from './host-queries.ts';
+import { HostQueryHandler, requireBuilds, requireVolumes } from './host-queries.ts';
+import { buildChannelOf } from './stream/build-stream.ts';
 import { serveLogs } from './stream/log-stream.ts';
 import { OpenStream, inputOf, pump } from './stream/open-stream.ts';
 import { serveStats } from './stream/stats-stream.ts';
@@ -32,6 +34,7 @@ export interface AgentStreamPorts {
   /** Image source for pulls that users request. Defaults to the registry. */
   readonly obtainImage?: ObtainImage | undefined;
   readonly volumes?: NodeVolumes | undefined;
+  readonly builds?: NodeBuilds | undefined;
   readonly isTaskEnded?: (taskId: string) => boolean;
 }
 
@@ -177,6 +180,11 @@ export class AgentStreams {
         return;
       case 'writeFile':
         await engine.volumes.writeFile(open.volume, open.path, inputOf(stream));
+        return;
+      case 'build':
+      case 'uploadImage':
+      case 'buildLog':
+        await requireBuilds(this.#ports.builds).serve(open, buildChannelOf(stream));
         return;
       default:
         await this.#serveBackup(stream, open);

@@ -2,6 +2,7 @@ import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import {
   FILES_MAX,
+  isBuildRequest,
   type HostResponse,
   type HostContainer,
   type HostImage,
@@ -11,6 +12,7 @@ import {
   type VolumeFile,
 } from '@skep/wire';
 
+import type { NodeBuilds } from '../builds/node-builds.ts';
 import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import type { ContainerApi, ContainerSummary } from '../engine/api/container-api.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
@@ -37,6 +39,7 @@ interface Measured {
 
 interface HostQueryOptions {
   readonly volumes?: NodeVolumes | undefined;
+  readonly builds?: NodeBuilds | undefined;
   /** Whether a task will not start or run again. */
   readonly isTaskEnded?: (taskId: string) => boolean;
 }
@@ -47,6 +50,14 @@ export function requireVolumes(volumes: NodeVolumes | undefined): NodeVolumes {
     throw new SwarmError('unimplemented', 'this node does not support volume transfers and snapshots');
   }
   return volumes;
+}
+
+/** @throws SwarmError `unimplemented` for a worker without a builder, such as a simulated one. */
+export function requireBuilds(builds: NodeBuilds | undefined): NodeBuilds {
+  if (builds === undefined) {
+    throw new SwarmError('unimplemented', 'this node does not support builds');
+  }
+  return builds;
 }
 
 /** Handles the managers' queries and commands for this host's containers, images and volumes, with root privileges. */
@@ -113,7 +124,9 @@ export class HostQueryHandler {
         await this.#removeVolume(query.volume, query.withEndedTasks === true);
         return null;
       default:
-        return requireVolumes(this.#worker.volumes).handle(query);
+        return isBuildRequest(query)
+          ? requireBuilds(this.#worker.builds).handle(query)
+          : requireVolumes(this.#worker.volumes).handle(query);
     }
   }
 

@@ -4,6 +4,7 @@ import type { Timers } from '@skep/kernel';
 import type { NodeDescription, NodeRole } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 
+import type { NodeBuilds } from '../builds/node-builds.ts';
 import type { MembershipState, NodeTls } from '../cluster/identity-store.ts';
 import type { DialManager } from '../cluster/manager-client.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
@@ -66,6 +67,8 @@ export interface WorkerOptions {
   readonly conditions?: NodeConditions;
   /** Absent in a simulation: volumes are not reported, transferred or backed up. */
   readonly volumes?: NodeVolumes;
+  /** Absent in a simulation. */
+  readonly builds?: NodeBuilds;
   /** Absent in a simulation. */
   readonly dataPath?: DataPathProbe;
   /** Absent in a simulation. */

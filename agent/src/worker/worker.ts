@@ -90,6 +90,7 @@ export class Worker {
       store: options.store,
       obtainImage: options.images?.obtain,
       volumes: options.volumes,
+      builds: options.builds,
       isTaskEnded: (taskId) => isTerminalState(this.#runners.get(taskId)?.status.state ?? 'shutdown'),
     });
     this.#writers = new VolumeWriters({

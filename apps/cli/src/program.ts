@@ -1,5 +1,6 @@
 import { registerAccess } from './commands/access.ts';
 import { registerBuild } from './commands/build/build.ts';
+import { registerBuilds } from './commands/build/builds.ts';
 import { registerCertificate } from './commands/certificate/certificate.ts';
 import { registerCluster } from './commands/cluster/cluster.ts';
 import { registerRecovery } from './commands/cluster/recovery.ts';
@@ -69,6 +70,7 @@ export function createProgram(): Command {
   registerEngine(program);
   registerVolume(program);
   registerBuild(program);
+  registerBuilds(program);
   registerLogs(program, 'any');
   registerWhy(program);
   registerExec(program);

@@ -9,6 +9,7 @@ import { LeaderInterceptor } from './forwarding/leader.interceptor.ts';
 import { HistoryModule } from './history/history.module.ts';
 import { AccountsModule } from './http/accounts/accounts.module.ts';
 import { BackupsModule } from './http/backups/backups.module.ts';
+import { BuildsModule } from './http/builds/builds.module.ts';
 import { CertificatesModule } from './http/certificates/certificates.module.ts';
 import { ClusterModule } from './http/cluster/cluster.module.ts';
 import { DomainsModule } from './http/domains/domains.module.ts';
@@ -40,6 +41,7 @@ import { WebSocketModule } from './ws/ws.module.ts';
     AuditModule,
     AuthModule,
     BackupsModule,
+    BuildsModule,
     CertificatesModule,
     ClusterModule,
     DomainsModule,

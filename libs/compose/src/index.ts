@@ -19,6 +19,7 @@ export {
   type StackResult,
   type StackSpecs,
 } from './parse-stack.ts';
+export { buildOptionsOf } from './builds/build-options.ts';
 export { formatBuiltImages, parseBuiltImages, type BuiltImages } from './builds/built-images.ts';
 export type { BuildRecipe, StackBuild } from './builds/builds.ts';
 export { FILE_LABEL } from './specs/bundled-files.ts';

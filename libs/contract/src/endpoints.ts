@@ -2,6 +2,7 @@ import type { z } from 'zod';
 
 import { accessEndpoints } from './endpoints/access.ts';
 import { backupEndpoints } from './endpoints/backups.ts';
+import { buildEndpoints } from './endpoints/builds.ts';
 import { certificateEndpoints } from './endpoints/certificates.ts';
 import { clusterEndpoints } from './endpoints/cluster.ts';
 import { containerEndpoints } from './endpoints/containers.ts';
@@ -45,6 +46,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof usageTrendEndpoints &
   typeof containerEndpoints &
   typeof imageEndpoints &
+  typeof buildEndpoints &
   typeof volumeEndpoints &
   typeof volumePlacementEndpoints &
   typeof volumeTransferEndpoints &
@@ -76,6 +78,7 @@ export const ENDPOINTS: Endpoints = {
   ...usageTrendEndpoints,
   ...containerEndpoints,
   ...imageEndpoints,
+  ...buildEndpoints,
   ...volumeEndpoints,
   ...volumePlacementEndpoints,
   ...volumeTransferEndpoints,

@@ -37,6 +37,12 @@ export { CertificateSettingsView, CertificateView } from './endpoints/certificat
 export { DomainView, ProxyNodeView, ProxyView, RouteUsage } from './endpoints/domains.ts';
 export { MergePatch } from './endpoints/cluster.ts';
 export { ContainerView } from './endpoints/containers.ts';
+export {
+  BUILD_OPTIONS_BYTES_MAX,
+  BUILD_UPLOAD_BYTES_MAX,
+  type BuildEvent,
+  type BuildView,
+} from './endpoints/builds.ts';
 export { ImageView } from './endpoints/images.ts';
 export { NodePatch } from './endpoints/nodes.ts';
 export { NotificationChannelView } from './endpoints/notifications.ts';

@@ -14,6 +14,7 @@ export { assertVolumeBackupsSupported, type NodeVolumes } from './broker/node-vo
 export type { StreamChannel, StreamInput, StreamItem, StreamRequest } from './broker/stream-api.ts';
 export { certificateExpiryMs } from './ca/certificate-expiry.ts';
 export { RepeatedUses, credentialEntry, type CredentialUse } from './credentials/credential-audit.ts';
+export { getHelperCredentials } from './credentials/credential-helper.ts';
 export type { Measured, UsageView } from './dispatcher/nodes/usage-cache.ts';
 export { ImageIndex } from './images/image-index.ts';
 export { ImageResolver } from './images/image-resolver.ts';

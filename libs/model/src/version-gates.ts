@@ -30,6 +30,8 @@ export const VERSION_GATES = {
   containerOptions: { session: 9 },
   /** The assignments of the ingress proxy, and route metrics. */
   ingressProxy: { session: 9 },
+  /** Builds and image uploads through a manager. */
+  clusterBuilds: { session: 9 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },

@@ -8,6 +8,7 @@ const text = (en: string, fr: string): Localized => ({ en, fr });
 /** Templates by verb, with a placeholder for the noun. */
 const VERBS: Readonly<Record<string, Localized>> = {
   begin: text('Start {what}', 'Lancer {what}'),
+  build: text('Build {what}', 'Construire {what}'),
   cancel: text('Cancel {what}', 'Annuler {what}'),
   check: text('Check {what}', 'Vérifier {what}'),
   compare: text('Compare {what}', 'Comparer {what}'),
@@ -55,6 +56,9 @@ const NOUNS: Readonly<Record<string, Localized>> = {
   backupSchedule: text('the backup schedule', 'la planification des sauvegardes'),
   backups: text('backups', 'les sauvegardes'),
   bootstrap: text('the initial console data', 'les données initiales de la console'),
+  build: text('a build', 'un build'),
+  buildLog: text('the log of a build', 'le log d’un build'),
+  builds: text('builds', 'les builds'),
   certificate: text('a certificate', 'un certificat'),
   certificateAuthority: text('the internal CA', 'la CA interne'),
   certificateSettings: text('the certificate settings', 'les paramètres des certificats'),

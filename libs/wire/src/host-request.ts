@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { RegistryCredentials } from '@skep/model';
 
+import { BUILD_REQUESTS, BUILD_RESPONSES } from './builds.ts';
 import { VOLUME_REQUESTS, VOLUME_RESPONSES } from './volumes.ts';
 
 const Path = z.string().max(4096);
@@ -61,6 +62,7 @@ export const HostRequest = z.discriminatedUnion('ask', [
     withEndedTasks: z.boolean().optional(),
   }),
   ...VOLUME_REQUESTS,
+  ...BUILD_REQUESTS,
 ]);
 export type HostRequest = z.infer<typeof HostRequest>;
 
@@ -197,6 +199,7 @@ export const HOST_RESPONSES = {
   removeImage: z.object({ untagged: z.array(z.string()), deleted: z.array(z.string()) }),
   removeVolume: z.null(),
   ...VOLUME_RESPONSES,
+  ...BUILD_RESPONSES,
 } as const satisfies Record<HostRequest['ask'], z.ZodType>;
 
 export type HostResponse<A extends HostRequest['ask']> = z.infer<(typeof HOST_RESPONSES)[A]>;

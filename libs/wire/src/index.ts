@@ -78,3 +78,11 @@ export { CHUNK_BYTES, type SnapshotSummary, type TreeEntry, type TreeRecord } fr
 export { TreeRecordReader, decodeTreeEntry, encodeTreeEntry, encodeTreeRecord } from './tree-codec.ts';
 export { type ConditionReport } from './conditions.ts';
 export { type DataPathReport, type DataPathResult } from './data-path.ts';
+export {
+  BuildMessage,
+  isBuildRequest,
+  type BuildHostRequest,
+  type BuildJob,
+  type BuildRestrictions,
+  type BuildStreamOpen,
+} from './builds.ts';

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { NodeDescription, NodeRole, TaskStatus } from '@skep/model';
 
 import { Assignments } from './assignments.ts';
+import { BUILD_STREAMS } from './builds.ts';
 import { ConditionReport } from './conditions.ts';
 import { DataPathReport } from './data-path.ts';
 import { HostRequest } from './host-request.ts';
@@ -65,6 +66,7 @@ export const HostStreamOpen = z.discriminatedUnion('kind', [
   /** Creates or replaces a file of a volume, after all its data has arrived. */
   z.strictObject({ kind: z.literal('writeFile'), volume: z.string(), path: z.string().max(4096) }),
   ...VOLUME_STREAMS,
+  ...BUILD_STREAMS,
 ]);
 export type HostStreamOpen = z.infer<typeof HostStreamOpen>;
 

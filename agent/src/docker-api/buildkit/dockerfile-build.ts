@@ -1,11 +1,11 @@
 import type { Readable } from 'node:stream';
 
 import type { FileStat, FrontendSolve } from '@skep/buildkit';
+import { ignoreLines } from '@skep/buildkit/patterns';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
 import type { BuildRequest, BuildSource, NamedContext } from '../../engine/api/build-api.ts';
 import type { EngineApi } from '../../engine/api/engine-api.ts';
-import { ignoreLines } from '../../engine/dockerfile/ignore-patterns.ts';
 import { decodeBuildFile } from '../../engine/dockerfile/parse-dockerfile.ts';
 import { showWarnings, toCallResult, type CallResult } from './build-calls.ts';
 import { toGrpcError, type SourceFile } from './build-failure.ts';

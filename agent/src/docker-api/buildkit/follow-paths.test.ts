@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 
-import { ignoreLines } from '../../engine/dockerfile/ignore-patterns.ts';
+import { ignoreLines } from '@skep/buildkit/patterns';
+
 import { followPaths } from './follow-paths.ts';
 
 test('parses the lines of an ignore file into patterns', () => {

@@ -187,8 +187,8 @@ describe('BuildKit API', () => {
         secret?.('known').then(String),
         secret?.('unknown'),
         sshAgent?.('default'),
-        credentials?.('docker.io'),
-        credentials?.('registry.lan'),
+        credentials?.('docker.io', 'docker.io/library/app'),
+        credentials?.('registry.lan', 'registry.lan/app'),
       ]);
     };
     await build(client, { session });

@@ -1,6 +1,5 @@
+import { nameMatcher } from '@skep/buildkit/patterns';
 import { SwarmError } from '@skep/kernel';
-
-import { nameMatcher } from '../../engine/dockerfile/wildcards.ts';
 
 const PATTERN_CHARS_MAX = 512;
 

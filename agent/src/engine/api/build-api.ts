@@ -76,9 +76,17 @@ export interface BuildRequest {
   /** `name:address`. */
   readonly extraHosts?: readonly string[];
   readonly resources?: BuildResources;
-  /** Returns the credentials for a registry host. */
+  /** Builds share cached steps and cache mounts only within one scope. The default is that of the host's users. */
+  readonly cacheScope?: string;
+  /**
+   * Isolates the build from the host. It cannot reach these addresses and subnets, nor any address of the host. The
+   * caller must not allow another network than `bridge` or `none`.
+   */
+  readonly blockedNetworks?: readonly string[];
+  /** Returns the credentials for a registry host. `repository` includes that host. */
   readonly credentials?: (
     registry: string,
+    repository: string,
   ) => RegistryCredentials | undefined | Promise<RegistryCredentials | undefined>;
   /** Called once the Dockerfile is parsed. Any later error is the failure of a step. */
   readonly onAccepted?: () => void;

@@ -100,6 +100,13 @@ export interface ImageRemoval {
   readonly deleted: readonly string[];
 }
 
+export interface LoadOptions {
+  readonly onProgress?: ProgressListener;
+  readonly platform?: string;
+  /** Returns the tags in the archive without assigning them. */
+  readonly skipsTags?: boolean;
+}
+
 export interface ImportOptions {
   /** Cancels the download of a URL. */
   readonly signal?: AbortSignal;
@@ -184,7 +191,7 @@ export interface ImageApi {
    */
   load(
     tar: Readable,
-    options?: { readonly onProgress?: ProgressListener; readonly platform?: string },
+    options?: LoadOptions,
   ): Promise<readonly { readonly imageId: string; readonly tags: readonly string[] }[]>;
   /** Creates a single-layer image from a root filesystem tar (`docker import`). Returns the image ID. */
   importRootfs(tar: Readable | URL, options?: ImportOptions): Promise<string>;

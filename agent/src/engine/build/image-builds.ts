@@ -26,6 +26,7 @@ import { StepCache } from './cache/step-cache.ts';
 import { FilePool } from './files/file-pool.ts';
 import { ImageViews } from './image-files.ts';
 import { inspectBuild } from './inspect-build.ts';
+import { removeBuildFirewalls } from './run/build-firewall.ts';
 import { buildCgroups } from './run/run-spec.ts';
 import { removeBuildCgroup } from './run/run-step.ts';
 import type { Build, Builder } from './session/build.ts';
@@ -83,6 +84,11 @@ export class ImageBuilds implements BuildApi {
       await removeRunDirectories(context.paths);
       if (existsSync(builds)) {
         await mkdir(this.#work, { recursive: true, mode: 0o700 });
+        if ((await readdir(this.#work)).length > 0) {
+          await removeBuildFirewalls().catch((err: unknown) => {
+            context.log.warn({ err }, 'failed to remove the firewall rules of interrupted builds');
+          });
+        }
         await removeWorkspaces(this.#work);
         for (const name of (await readdir(builds)).filter((each) => !Object.values(ENTRIES).includes(each))) {
           await rm(join(builds, name), { recursive: true, force: true });

@@ -1,7 +1,7 @@
+import { matchEnds, modifierTokens } from '@skep/buildkit/patterns';
 import type { SwarmError } from '@skep/kernel';
 
 import { invalid } from './errors.ts';
-import { matchEnds, modifierTokens } from './wildcards.ts';
 
 export type Variables = ReadonlyMap<string, string>;
 

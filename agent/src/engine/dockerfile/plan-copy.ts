@@ -1,6 +1,8 @@
 import { posix } from 'node:path';
 import { unescape as percentDecode } from 'node:querystring';
 
+import { hasWildcard } from '@skep/buildkit/patterns';
+
 import type { Input, Selection, Source } from './build-plan.ts';
 import { invalid } from './errors.ts';
 import { expandText } from './expand-word.ts';
@@ -8,7 +10,6 @@ import { parseModeChange } from './file-mode.ts';
 import { flagValue } from './flags.ts';
 import type { Instruction } from './instruction.ts';
 import type { PlannedStep, StepScope } from './step-scope.ts';
-import { hasWildcard } from './wildcards.ts';
 
 const GIT_URL = /^(?:git:\/\/|ssh:\/\/|\w[\w.-]*@[\w.-]+:|https?:\/\/[^#?]*\.git(?:[#?]|$))/;
 const CHECKSUM = /^(?:sha256:[0-9a-f]{64}|sha384:[0-9a-f]{96}|sha512:[0-9a-f]{128})$/;

@@ -40,7 +40,7 @@ import type {
   ImageRemoval,
   ImageSummary,
   ImportOptions,
-  ProgressListener,
+  LoadOptions,
   PullOptions,
   PullResult,
   RegistryCredentials,
@@ -333,7 +333,7 @@ export class ImageManager implements ImageApi {
 
   async load(
     tar: Readable,
-    options: { readonly onProgress?: ProgressListener; readonly platform?: string } = {},
+    options: LoadOptions = {},
   ): Promise<readonly { imageId: string; tags: readonly string[] }[]> {
     const { scratch } = this.#context.paths;
     await mkdir(scratch, { recursive: true });
@@ -343,6 +343,7 @@ export class ImageManager implements ImageApi {
       scratchRoot: scratch,
       platform: choosePlatform(options.platform),
       isPlatformRequired: options.platform !== undefined,
+      skipsTags: options.skipsTags === true,
       onLayer: (diffId, currentBytes) => {
         options.onProgress?.({ id: shortDigest(diffId), status: 'Loading layer', currentBytes });
       },

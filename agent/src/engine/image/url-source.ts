@@ -1,18 +1,23 @@
+import { lookup } from 'node:dns/promises';
 import { createWriteStream, createReadStream } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
+import type { LookupFunction } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { sendRequest } from '@skep/io/http';
-import type { ProxySettings } from '@skep/io/proxy';
+import { proxyFor, type ProxySettings } from '@skep/io/proxy';
 import { SwarmError, VERSION, errorMessage, fail, formatBytes, ok, type Result } from '@skep/kernel';
 
 /** A download fails after this long without data. */
 const IDLE_TIMEOUT_MS = 60_000;
 const REDIRECTS_MAX = 10;
 const BYTES_MAX = 64 * 1024 ** 3;
+
+/** Throws if a download must not connect to `address`, which `host` resolves to. */
+type AddressCheck = (host: string, address: string) => void;
 
 /** Parses the HTTP or HTTPS URL of an archive or a Dockerfile. For git URLs, see `parseGitUrl`. */
 export function parseSourceUrl(text: string): Result<URL> {
@@ -25,7 +30,12 @@ export function parseSourceUrl(text: string): Result<URL> {
 /** Downloads a URL to a file. The modification time is 0 if the server reports none. */
 export async function fetchSource(
   url: URL,
-  to: { readonly path: string; readonly signal: AbortSignal; readonly proxies: ProxySettings | undefined },
+  to: {
+    readonly path: string;
+    readonly signal: AbortSignal;
+    readonly proxies: ProxySettings | undefined;
+    readonly checkAddress?: AddressCheck | undefined;
+  },
 ): Promise<{ readonly modifiedAtMs: number }> {
   const idle = new AbortController();
   const timer = setTimeout(() => {
@@ -35,7 +45,7 @@ export async function fetchSource(
   // Omit the query, which may contain a secret.
   const shown = `${url.origin}${url.pathname}`;
   try {
-    const response = await get(url, { signal, proxies: to.proxies ?? {} });
+    const response = await get(url, { signal, proxies: to.proxies ?? {}, checkAddress: to.checkAddress });
     const bounded = async function* (chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
       let bytes = 0;
       for await (const chunk of chunks) {
@@ -66,11 +76,17 @@ export async function fetchSource(
 /** Follows redirects. Unlike `fetch`, it accepts credentials in the URL and never decompresses the body. */
 async function get(
   url: URL,
-  options: { readonly signal: AbortSignal; readonly proxies: ProxySettings },
+  options: {
+    readonly signal: AbortSignal;
+    readonly proxies: ProxySettings;
+    readonly checkAddress: AddressCheck | undefined;
+  },
   redirects = 0,
 ): Promise<IncomingMessage> {
   const headers = { 'user-agent': `skep/${VERSION}`, accept: '*/*' };
-  const response = await sendRequest(url, { ...options, headers });
+  const { signal, proxies, checkAddress } = options;
+  const checked = checkAddress && (await checkedLookup(url, proxies, checkAddress));
+  const response = await sendRequest(url, { signal, proxies, headers, lookup: checked });
   const {
     statusCode = 0,
     headers: { location },
@@ -86,6 +102,25 @@ async function get(
     'failed_precondition',
     `${url.origin}${url.pathname}: invalid response status ${statusCode}`,
   );
+}
+
+/**
+ * Checks the addresses of a URL's host, and returns a lookup that yields only those, so that a second DNS response cannot
+ * change them. An HTTP proxy resolves the name itself, and may know names that this host does not.
+ */
+async function checkedLookup(
+  url: URL,
+  proxies: ProxySettings,
+  check: AddressCheck,
+): Promise<LookupFunction | undefined> {
+  const isDirect = proxyFor(url, proxies) === undefined;
+  const resolving = lookup(url.hostname.replace(/^\[|\]$/g, ''), { all: true });
+  const found = await (isDirect ? resolving : resolving.catch(() => []));
+  found.forEach(({ address }) => check(url.host, address));
+  return isDirect
+    ? (_name, { all }, callback) =>
+        callback(null, all === true ? found : (found[0]?.address ?? ''), found[0]?.family)
+    : undefined;
 }
 
 /** Downloads a URL to a temporary file in `scratch`, and removes the file after `read` has finished. */

@@ -1,11 +1,15 @@
+import { join } from 'node:path';
+
 import type { Logger } from 'pino';
 
 import { processTimers } from '@skep/io/timers';
 import type { ManagerAddress } from '@skep/wire';
 
+import { NodeBuilds } from '../../builds/node-builds.ts';
 import type { MembershipState } from '../../cluster/identity-store.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { NodeImages, type NodeImagesOptions } from '../../images/node-images.ts';
+import type { NetworkApi } from '../../network/api/network-api.ts';
 import { DataPathProbe } from '../../network/probe/data-path-probe.ts';
 import { ProbeSocket } from '../../network/probe/probe-socket.ts';
 import { NodeVolumes } from '../../volume/node-volumes.ts';
@@ -13,6 +17,8 @@ import { announcementRoute } from '../address/address-announcer.ts';
 
 interface NodeDataOptions extends Pick<NodeImagesOptions, 'port' | 'bytesPerSecond' | 'identity'> {
   readonly engine: Engine;
+  readonly networks: Pick<NetworkApi, 'listNetworks'>;
+  readonly dataRoot: string;
   readonly state: () => Pick<MembershipState, 'nodeId' | 'advertiseAddr' | 'managers'>;
   /** A manager has announced a new address. Returns whether it is used. */
   readonly managerMoved: (manager: ManagerAddress) => boolean;
@@ -23,6 +29,7 @@ interface NodeDataOptions extends Pick<NodeImagesOptions, 'port' | 'bytesPerSeco
 export function newNodeData(options: NodeDataOptions): {
   readonly images: NodeImages;
   readonly volumes: NodeVolumes;
+  readonly builds: NodeBuilds;
   readonly dataPath: DataPathProbe;
 } {
   const { engine, state, identity, log } = options;
@@ -41,11 +48,24 @@ export function newNodeData(options: NodeDataOptions): {
     nowMs: () => Date.now(),
     log: log.child({ component: 'images' }),
   });
+  const builds = new NodeBuilds({
+    engine,
+    directory: join(options.dataRoot, 'cluster-builds'),
+    // The subnet of a macvlan network is that of the LAN.
+    containerSubnets: () =>
+      options.networks
+        .listNetworks()
+        .filter(({ driver }) => driver === 'bridge' || driver === 'overlay')
+        .flatMap(({ ipam }) => ipam.flatMap(({ subnet }) => subnet ?? [])),
+    imagesReported: () => images.flushed(),
+    nowMs: () => Date.now(),
+    log: log.child({ component: 'builds' }),
+  });
   const dataPath = new DataPathProbe({
     link: new ProbeSocket(),
     timers: processTimers,
     random: () => Math.random(),
     log: log.child({ component: 'data-path' }),
   });
-  return { images, volumes, dataPath };
+  return { images, volumes, builds, dataPath };
 }

@@ -5,9 +5,19 @@ import type { Duplex, Readable } from 'node:stream';
 
 import { WebSocket } from 'ws';
 
-import { API_PREFIX, Problem, createClient, fromProblem, type Client, type Transport } from '@skep/contract';
+import {
+  API_PREFIX,
+  ENDPOINTS,
+  Problem,
+  createClient,
+  fromProblem,
+  toHttpRequest,
+  type Client,
+  type Operation,
+  type Transport,
+} from '@skep/contract';
 import { HttpPool } from '@skep/io/http-pool';
-import { SwarmError, defined, errorMessage, type ErrorCode } from '@skep/kernel';
+import { SwarmError, defined, errorMessage, isSwarmError, tryParseJson, type ErrorCode } from '@skep/kernel';
 
 import { note } from '../terminal/output.ts';
 import { DEFAULT_CONTEXT, readContexts, type Context } from './contexts.ts';
@@ -22,12 +32,20 @@ export interface GlobalOptions {
   readonly context?: string;
 }
 
+interface StreamInput {
+  readonly params?: Readonly<Record<string, unknown>>;
+  readonly query?: Readonly<Record<string, unknown>>;
+  readonly body?: Readable;
+}
+
 /** The clients for a manager's API, and for the local host API and engine. */
 export interface Connection {
   readonly target: Target;
   readonly client: Client;
   /** Opens a WebSocket under `/api/v1`. */
   openSocket(path: string): WebSocket;
+  /** Calls an operation whose response has one JSON value per line. `body` is streamed. */
+  stream(operation: Operation, input: StreamInput): Promise<AsyncIterable<unknown>>;
   /** Calls the host API of the local swarmd (`/local/v1`). */
   local(method: string, path: string, body?: unknown): Promise<unknown>;
   /** Posts a file to the host API. */
@@ -94,8 +112,18 @@ export function connect(target: Target): Connection {
     const response = await send(path, { method: 'POST', body: file, headers: requestHeaders });
     return parseHostResponse(response.statusCode, await response.body.text());
   };
+  const stream: Connection['stream'] = async (operation, { body, ...input }) => {
+    const { method, path, headers: common } = toHttpRequest(ENDPOINTS[operation], input, headers);
+    const content = body && { body, headers: { ...common, 'content-type': 'application/octet-stream' } };
+    const response = await send(path, { method, headers: common, ...content });
+    if (response.statusCode >= 400) {
+      throw fromProblem(response.statusCode, tryParseJson(await response.body.text()));
+    }
+    return jsonLines(response.body);
+  };
   return withTokenCheck<Connection>({
     target,
+    stream,
     client: createClient(transport, headers),
     openSocket: (path) => openSocket(target, `${API_PREFIX}${path}`, headers),
     local: target.kind === 'socket' ? jsonClient(send) : requireLocalSocket,
@@ -116,7 +144,8 @@ function senderFor(target: Target, pool = poolFor(target)) {
   const origin = target.kind === 'socket' ? 'http://localhost' : target.url;
   return (path: string, options: Parameters<HttpPool['request']>[1]) =>
     pool.request(`${origin}${path}`, options).catch((error: unknown) => {
-      throw unreachable(target, error);
+      // The source of a streamed body has failed.
+      throw isSwarmError(error) ? error : unreachable(target, error);
     });
 }
 

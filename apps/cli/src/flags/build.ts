@@ -1,8 +1,9 @@
 import { existsSync, statSync } from 'node:fs';
 
 import { SwarmError } from '@skep/kernel';
+import { BuildTimeoutMs } from '@skep/model';
 
-import { splitPair } from './parse.ts';
+import { parseMilliseconds, splitPair } from './parse.ts';
 
 export type SecretSource = { readonly path: string } | { readonly text: string };
 
@@ -118,4 +119,13 @@ export function parseContexts(flags: readonly string[]): ReadonlyMap<string, str
       return [name, source];
     }),
   );
+}
+
+/** Parses the time limit of a build through a manager. */
+export function parseBuildTimeout(flag: string, text: string | undefined): number | undefined {
+  const timeoutMs = parseMilliseconds(flag, text);
+  if (text !== undefined && !BuildTimeoutMs.safeParse(timeoutMs).success) {
+    throw invalidFlag(flag, text, 'expected a duration from 1s to 24h, such as 30m');
+  }
+  return timeoutMs;
 }

@@ -1,6 +1,7 @@
 import { Module } from '@nestjs/common';
 
+import { BuildsService } from './builds.service.ts';
 import { HostsService } from './hosts.service.ts';
 
-@Module({ providers: [HostsService], exports: [HostsService] })
+@Module({ providers: [BuildsService, HostsService], exports: [BuildsService, HostsService] })
 export class AgentsModule {}

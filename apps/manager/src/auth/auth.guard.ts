@@ -13,7 +13,7 @@ import { contextOf } from '../request/request-context.ts';
 import { Authenticator, assertSameOrigin } from './authenticator.ts';
 import { SessionExtender } from './session-extender.ts';
 
-/** Reads whose denial is audited like that of a write. */
+/** Operations that do not write to the store, but whose denial is audited like that of a write. */
 const SENSITIVE_READS: ReadonlySet<Operation> = new Set([
   'getJoinTokens',
   'getUnlockKey',
@@ -21,6 +21,9 @@ const SENSITIVE_READS: ReadonlySet<Operation> = new Set([
   'downloadVolume',
   'downloadVolumeFile',
   'uploadVolumeFile',
+  'buildImage',
+  'uploadImage',
+  'cancelBuild',
 ]);
 
 /** Admits a request if its principal has the access that the endpoint table requires. */

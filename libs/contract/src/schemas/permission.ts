@@ -27,6 +27,8 @@ export const PERMISSIONS = [
   'image.write',
   'volume.read',
   'volume.write',
+  /** Run builds and upload images through a manager, read their logs and cancel them. */
+  'image.build',
   'network.read',
   'network.write',
   'secret.read',
@@ -111,6 +113,7 @@ const DEPLOYER: readonly Permission[] = [
   ...OPERATOR,
   'service.write',
   'task.exec',
+  'image.build',
   'network.write',
   'secret.write',
   'config.write',

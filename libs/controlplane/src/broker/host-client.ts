@@ -10,7 +10,7 @@ import {
   type HostStreamOpen,
 } from '@skep/wire';
 
-import { controlsOf, readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
+import { controlsOf, exchangePipe, readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
 import type { StreamChannel, StreamRequest } from './stream-api.ts';
 
 /** The maximum size of a node's response, such as a container list. */
@@ -61,6 +61,11 @@ export class HostClient {
   /** Writes to a node with backpressure. Resolves when the node has processed the data. */
   async write(nodeId: string, open: HostStreamOpen, source: AsyncIterable<Uint8Array>): Promise<void> {
     await writePipe(pipeOf(await this.open(nodeId, open)), source);
+  }
+
+  /** Writes to a node while reading its output, as {@link read} and {@link write} do. */
+  async exchange(nodeId: string, open: HostStreamOpen, source: AsyncIterable<Uint8Array>): Promise<Readable> {
+    return exchangePipe(pipeOf(await this.open(nodeId, open)), source);
   }
 
   /** @throws SwarmError `unimplemented` when the node or the leader is too old for it. */

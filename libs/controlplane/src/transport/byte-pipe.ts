@@ -97,6 +97,27 @@ export async function writePipe(pipe: BytePipe, source: AsyncIterable<Uint8Array
   }
 }
 
+/**
+ * Writes `source` to a pipe while it returns the pipe's output, both with backpressure. An error of `source` fails the
+ * output, and destroying the output cancels the operation on the node.
+ */
+export function exchangePipe(pipe: BytePipe, source: AsyncIterable<Uint8Array>): Readable {
+  const listeners: ((error?: SwarmError) => void)[] = [];
+  const onClose: BytePipe['onClose'] = (callback) => void listeners.push(callback);
+  const notify = (error?: SwarmError): void => listeners.splice(0).forEach((listener) => listener(error));
+  const close = (): void => {
+    pipe.close();
+    notify();
+  };
+  const ignore = (): void => undefined;
+  const output = readPipe({ ...pipe, onClose, close });
+  writePipe({ ...pipe, onClose, onData: ignore, close: ignore }, source).catch((error: unknown) => {
+    output.destroy(error as Error);
+  });
+  pipe.onClose(notify);
+  return output;
+}
+
 type StreamControls = Pick<BytePipe, 'onClose' | 'onDrain' | 'pause' | 'resume' | 'close'>;
 
 /** Delegates flow control and closing to `stream`, for adapters that convert only its data. */

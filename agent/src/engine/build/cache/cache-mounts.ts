@@ -22,7 +22,7 @@ const indexSchema = z.record(
 );
 type Index = z.infer<typeof indexSchema>;
 
-/** The directories of `RUN --mount=type=cache`. Each is named by an id of 16 hexadecimal digits. */
+/** The directories of `RUN --mount=type=cache`. Each is named by an id of 16 hexadecimal digits, or 32 in a cache scope. */
 export class CacheMounts {
   readonly #directory: string;
   readonly #mutex = new Mutex();
@@ -60,7 +60,7 @@ export class CacheMounts {
     const index = await this.#update(async (stored) => {
       const present: Index = {};
       const names = existsSync(this.#directory) ? await readdir(this.#directory) : [];
-      for (const id of names.filter((name) => /^[0-9a-f]{16}$/.test(name))) {
+      for (const id of names.filter((name) => /^(?:[0-9a-f]{16}){1,2}$/.test(name))) {
         const path = join(this.#directory, id);
         const createdAtMs = (await stat(path)).birthtimeMs;
         const entry = stored[id] ?? {

@@ -1,12 +1,12 @@
 // Worker thread for the file operations of builds. Calls are synchronous, because only this thread is confined.
 import { closeSync, openSync, rmSync, rmdirSync, unlinkSync } from 'node:fs';
 
+import { IgnorePatterns } from '@skep/buildkit/patterns';
 import { rawPath, readNames } from '@skep/io/raw-path';
 import { chrootThread } from '@skep/io/syscalls';
 import { SwarmError, assert, errorMessage, isSwarmError } from '@skep/kernel';
 import { ConfinedWorker } from '@skep/oci/confined';
 
-import { IgnorePatterns } from '../../dockerfile/ignore-patterns.ts';
 import { copyFiles } from './copy-files.ts';
 import { digestFiles } from './digest-files.ts';
 import type { FileJob } from './file-job.ts';

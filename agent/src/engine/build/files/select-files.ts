@@ -1,11 +1,10 @@
 import { lstatSync, type Stats } from 'node:fs';
 import { posix } from 'node:path';
 
+import { IgnorePatterns, hasWildcard, nameMatcher } from '@skep/buildkit/patterns';
 import { rawPath, readNames } from '@skep/io/raw-path';
 import { SwarmError } from '@skep/kernel';
 
-import { IgnorePatterns } from '../../dockerfile/ignore-patterns.ts';
-import { hasWildcard, nameMatcher } from '../../dockerfile/wildcards.ts';
 import type { SelectedFiles } from './file-job.ts';
 import { resolveInRoot, statOf } from './root-path.ts';
 

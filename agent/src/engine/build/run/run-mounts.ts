@@ -75,7 +75,10 @@ export class RunMounts {
     // As in Docker, another owner, mode or initial content gives another cache.
     const isPlain = seed === undefined && uid === 0 && gid === 0 && mode === 0o755;
     const content = seed && (await files.run('digest', seed, signal));
-    const id = (isPlain ? hash('sha256', name) : cacheKey(name, uid, gid, mode, content)).slice(0, 16);
+    const key = isPlain ? hash('sha256', name) : cacheKey(name, uid, gid, mode, content);
+    // A scoped ID is longer, so it never equals that of one of the host's caches.
+    const { cacheScope } = this.#build.request;
+    const id = cacheScope === undefined ? key.slice(0, 16) : cacheKey(cacheScope, key).slice(0, 32);
     const create = async (): Promise<string> => {
       const root = workspace.newDirectory();
       if (seed !== undefined) {

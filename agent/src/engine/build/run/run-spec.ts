@@ -22,6 +22,8 @@ export interface RunContainer {
   readonly mounts: readonly OciMount[];
   /** Otherwise the container uses the network namespace in which the runtime starts. */
   readonly isIsolated: boolean;
+  /** Raw sockets would bypass the firewall of the build. */
+  readonly hasFirewall: boolean;
   readonly resources: BuildResources;
 }
 
@@ -47,7 +49,11 @@ export function runSpec(context: EngineContext, container: RunContainer): OciSpe
   });
   const spec = unwrap(
     buildOciSpec({
-      config: { image: '', resources },
+      config: {
+        image: '',
+        resources,
+        ...(container.hasFirewall ? { security: { capDrop: ['NET_RAW'] } } : {}),
+      },
       effective: {
         ...operation,
         cmd: operation.args,

@@ -65,6 +65,7 @@ export async function runCommand(
     user,
     mounts,
     isIsolated: network.isIsolated === true,
+    hasFirewall: request.blockedNetworks !== undefined,
     resources: request.resources ?? {},
   });
   writeFileSync(`${bundle}/config.json`, JSON.stringify(withCompiledSeccomp(context, runtime, spec)));

@@ -4,7 +4,9 @@ import { newHexId } from '@skep/kernel';
 
 import { readFileOrEmpty } from '../../../process/optional-files.ts';
 import { joinedContainer } from '../../container/process/namespaces.ts';
+import { blockedNetworksOf } from '../session/blocked-networks.ts';
 import { memoized, type Build } from '../session/build.ts';
+import { addBuildFirewall } from './build-firewall.ts';
 
 export interface RunNetwork {
   /** Only a loopback interface. */
@@ -32,7 +34,7 @@ export class StageNetwork {
   }
 
   async #prepare(mode: string): Promise<RunNetwork> {
-    const { context, workspace } = this.#build;
+    const { context, request, workspace } = this.#build;
     const { networks } = context;
     if (mode.startsWith('container:')) {
       const { id, state } = joinedContainer(context, mode);
@@ -60,7 +62,18 @@ export class StageNetwork {
       labels: {},
       sysctls: {},
     });
-    workspace.defer(() => networks.release(id));
+    let removeFirewall: (() => Promise<void>) | undefined;
+    // The next container with this address gets the same MAC address, so the firewall goes first.
+    workspace.defer(async () => {
+      try {
+        await removeFirewall?.();
+      } finally {
+        await networks.release(id);
+      }
+    });
+    if (request.blockedNetworks !== undefined) {
+      removeFirewall = await addBuildFirewall(id, prepared, blockedNetworksOf(request.blockedNetworks));
+    }
     return {
       namespacePath: prepared.netnsPath,
       resolvConf: prepared.resolvConf,

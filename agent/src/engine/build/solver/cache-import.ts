@@ -3,6 +3,7 @@ import {
   RegistryClient,
   parseImageConfig,
   parseReference,
+  repositoryName,
   type ImageHistory,
   type ImageManifest,
   type Platform,
@@ -62,7 +63,11 @@ export class CacheImport {
   }
 
   find(key: string): StepResult | undefined {
-    return this.#results.get(key);
+    const result = this.#results.get(key);
+    // The step cache stores a result under its own keys, which the author of the image could take from another scope.
+    return result === undefined || this.#build.request.cacheScope === undefined
+      ? result
+      : { ...result, contentKey: key, definitionKey: key };
   }
 
   forget({ contentKey, definitionKey }: StepResult): void {
@@ -108,7 +113,7 @@ export class CacheImport {
     const client = new RegistryClient(
       reference,
       registries,
-      (await request.credentials?.(reference.domain)) ?? {},
+      (await request.credentials?.(reference.domain, repositoryName(reference))) ?? {},
     );
     workspace.defer(() => client.close());
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(METADATA_TIMEOUT_MS)]);

@@ -1,13 +1,13 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 
+import { IgnorePatterns } from '@skep/buildkit/patterns';
 import { rawPath } from '@skep/io/raw-path';
 import { defined, isSwarmError } from '@skep/kernel';
 import { decompress, decompressArchive, detectCompression } from '@skep/oci';
 
 import { readUserDatabase } from '../../container/process/container-spec.ts';
 import type { CopyOperation } from '../../dockerfile/build-plan.ts';
-import { IgnorePatterns } from '../../dockerfile/ignore-patterns.ts';
 import { resolveUser } from '../../state/user-lookup.ts';
 import type { Owner } from '../files/file-job.ts';
 import { makeDirectories, resolveInRoot, statOf } from '../files/root-path.ts';

@@ -74,14 +74,15 @@ export class StepKeys {
     for (const input of inputs) {
       inputKeys.push(await atLines(lines, () => keyOf(input)));
     }
-    const { networkMode = '', extraHosts = [], resources = {} } = this.#request;
+    const { networkMode = '', extraHosts = [], resources = {}, cacheScope } = this.#request;
     const environment = operation?.kind === 'run' && [
       [config.os, config.architecture, config.variant],
       networkMode.replace(/^(?:default|bridge)$/, ''),
       extraHosts.map((entry) => entry.replace(/[:=].*/, '')).sort(),
       [resources.shmBytes ?? 0, (resources.ulimits ?? []).map((limit) => cacheKey(limit)).sort()],
     ];
-    return cacheKey(VERSION, parentKey, operation, environment, inputKeys);
+    const key = cacheKey(VERSION, parentKey, operation, environment, inputKeys);
+    return cacheScope === undefined ? key : cacheKey(cacheScope, key);
   }
 
   async #sourceKey(source: Source): Promise<string> {

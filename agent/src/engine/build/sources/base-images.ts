@@ -8,6 +8,7 @@ import {
   platformDistance,
   platformFromNodeArch,
   pullImage,
+  repositoryName,
   type ImageReference,
   type Platform,
   type StoredImage,
@@ -82,7 +83,7 @@ async function download(
   reference: ImageReference,
   { platform, foreign }: PullTarget,
 ): Promise<StoredImage> {
-  const credentials = await request.credentials?.(reference.domain);
+  const credentials = await request.credentials?.(reference.domain, repositoryName(reference));
   const options = defined({ credentials, signal, onProgress: request.onProgress });
   if (isHost(platform) && foreign === undefined) {
     return context.images.get((await images.pull(formatReference(reference), options)).imageId);

@@ -3,16 +3,17 @@ import { readFile, rm, stat } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 
+import { ignoreLines } from '@skep/buildkit/patterns';
 import { SwarmError, unwrap } from '@skep/kernel';
 import { parseBooleanOption } from '@skep/model';
 import { decompressArchive, hasArchiveHeader } from '@skep/oci';
 
 import type { BuildSource, ClientDirectory, ListedFile } from '../../api/build-api.ts';
-import { ignoreLines } from '../../dockerfile/ignore-patterns.ts';
 import { decodeBuildFile } from '../../dockerfile/parse-dockerfile.ts';
 import { fetchSource, parseSourceUrl } from '../../image/url-source.ts';
 import { cacheKey } from '../cache/cache-key.ts';
 import { contextChanges, type ContextCopy } from '../cache/context-copies.ts';
+import { downloadCheckOf } from '../session/blocked-networks.ts';
 import type { Build } from '../session/build.ts';
 import { checkOut } from './remote-inputs.ts';
 
@@ -81,6 +82,7 @@ export async function openSource(
         path,
         signal,
         proxies: build.registries.proxies,
+        checkAddress: downloadCheckOf(request.blockedNetworks),
       });
       if (!hasArchiveHeader(await buffer(createReadStream(path, { end: 511 })))) {
         return { directory: workspace.newDirectory(), text: await readShortText(path) };

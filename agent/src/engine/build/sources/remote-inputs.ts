@@ -11,6 +11,7 @@ import type { Input } from '../../dockerfile/build-plan.ts';
 import { fetchSource, parseSourceUrl } from '../../image/url-source.ts';
 import { cacheKey } from '../cache/cache-key.ts';
 import { resolveInRoot, statOf } from '../files/root-path.ts';
+import { downloadCheckOf } from '../session/blocked-networks.ts';
 import type { Build } from '../session/build.ts';
 import { newRunDirectory } from '../session/run-directory.ts';
 import { forwardSshAgent } from '../session/ssh-socket.ts';
@@ -25,13 +26,19 @@ export interface FetchedInput {
 
 /** Downloads the file of `ADD URL` into a new directory, and verifies its checksum. */
 export async function download(
-  { workspace, signal, registries }: Build,
+  { request, workspace, signal, registries }: Build,
   { url, name, checksum }: Extract<Input, { kind: 'url' }>,
 ): Promise<FetchedInput> {
   const directory = workspace.newDirectory();
   const path = join(directory, name);
   const { proxies } = registries;
-  const { modifiedAtMs } = await fetchSource(unwrap(parseSourceUrl(url)), { path, signal, proxies });
+  const checkAddress = downloadCheckOf(request.blockedNetworks);
+  const { modifiedAtMs } = await fetchSource(unwrap(parseSourceUrl(url)), {
+    path,
+    signal,
+    proxies,
+    checkAddress,
+  });
   await utimes(path, modifiedAtMs / 1000, modifiedAtMs / 1000);
   const algorithm = checksum.replace(/:.*/, '') || 'sha256';
   const hash = createHash(algorithm);
@@ -48,7 +55,14 @@ export async function checkOut(
   build: Build,
   { url, keepsGitDir, checksum }: Omit<Extract<Input, { kind: 'git' }>, 'kind' | 'exclude'>,
 ): Promise<FetchedInput> {
-  const { workspace, files, signal } = build;
+  const { request, workspace, files, signal } = build;
+  // Git runs as root on the host: it has the host's network, and ssh reads the keys of that user.
+  if (request.blockedNetworks !== undefined) {
+    throw new SwarmError(
+      'permission_denied',
+      'a Git URL as a context or in ADD is fetched from the host network, which requires the permission host.network; clone the repository into the context, add it as a submodule, or use RUN git clone',
+    );
+  }
   const source = parseGitUrl(url);
   const root = workspace.newDirectory();
   const commit = await fetchGitSource(source, root, signal, await gitEnvironment(build, source.repository));

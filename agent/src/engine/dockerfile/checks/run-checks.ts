@@ -1,9 +1,9 @@
+import { IgnorePatterns } from '@skep/buildkit/patterns';
 import type { SwarmError } from '@skep/kernel';
 
 import type { CheckWarning } from '../../api/build-report.ts';
 import { invalid } from '../errors.ts';
 import { splitAssignment } from '../flags.ts';
-import { IgnorePatterns } from '../ignore-patterns.ts';
 import type { Instruction } from '../instruction.ts';
 import { DIRECTIVE } from '../syntax.ts';
 import { commentsAbove, type Analysis } from './analysis.ts';

@@ -1,9 +1,9 @@
+import type { IgnorePatterns } from '@skep/buildkit/patterns';
 import { formatPlatform, parsePlatform } from '@skep/oci';
 
 import { PROXY } from '../build-arguments.ts';
 import { MAIN_CONTEXT } from '../build-plan.ts';
 import { splitAssignment } from '../flags.ts';
-import type { IgnorePatterns } from '../ignore-patterns.ts';
 import type { Instruction } from '../instruction.ts';
 import type { StageDefinition } from '../parse-dockerfile.ts';
 import type { StageState } from '../plan-stage.ts';

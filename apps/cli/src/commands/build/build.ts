@@ -3,12 +3,20 @@ import { writeFileSync } from 'node:fs';
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { isRemoteSource, parseAgents, parseContexts, parseOutput, parseSecrets } from '../../flags/build.ts';
-import { note } from '../../terminal/output.ts';
-import { sanitizeKeepingColors } from '../../terminal/sanitize.ts';
+import {
+  isRemoteSource,
+  parseAgents,
+  parseBuildTimeout,
+  parseContexts,
+  parseOutput,
+  parseSecrets,
+} from '../../flags/build.ts';
+import { note, print, shortId } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
+import { outputWriter } from './build-events.ts';
+import { buildOnCluster, usesCluster } from './cluster-build.ts';
 import { openContext, parsePairs, type BuildContext } from './context.ts';
-import { openBuildSession, type BuildSession } from './session.ts';
+import { openBuildSession, type SessionResources } from './session.ts';
 
 interface BuildFlags {
   readonly tag?: string[];
@@ -28,6 +36,8 @@ interface BuildFlags {
   readonly buildContext?: readonly string[];
   readonly output?: string;
   readonly iidfile?: string;
+  readonly node?: string;
+  readonly timeout?: string;
 }
 
 /** One message of the JSON stream of a build or pull, in Docker's format. */
@@ -44,13 +54,12 @@ export interface BuildLine {
 export function registerBuild(program: Command): void {
   program
     .command('build <context>')
-    .description(
-      'build an image on this host from a directory, a Git URL, or an archive or Dockerfile on stdin (-)',
-    )
+    .description('build an image from a directory, a Git URL, or an archive or Dockerfile on stdin (-)')
     .examples(
       'swarm build --tag shop:2 .',
       'swarm build --tag shop:2 --secret id=npm,src=.npmrc --ssh default .',
       'swarm build --output dist .',
+      'swarm build --node worker-1 --tag shop:2 .',
     )
     .option('-t, --tag <name>', 'image name and optional tag (repeatable)', collect)
     .option('-f, --file <path>', 'path to the Dockerfile (default: Dockerfile in the context)')
@@ -83,34 +92,78 @@ export function registerBuild(program: Command): void {
       'export the files of the image to a directory, or to an archive with type=tar,dest=FILE',
     )
     .option('--iidfile <path>', 'write the image ID to a file')
+    .option(
+      '--node <name>',
+      'node to build on (default: this host, or the default build node of a remote manager)',
+    )
+    .option('--timeout <duration>', 'with --node or a remote manager: time limit of the build (default: 1h)')
     .option('-q, --quiet', 'print only the image ID')
     .handle<BuildFlags>(async ({ connection, options, args }) => {
       const [source = '.'] = args;
-      const session = await openSession(connection, options);
-      try {
-        const context = await openContext(source, options.file, process.stdin);
-        const query = buildQuery({ ...options, session: session?.id }, context);
-        const lines = await connection.engineStream(`/build?${query}`, context.archive);
-        const imageId = await printBuildOutput(lines as AsyncIterable<BuildLine>, options);
-        if (options.iidfile !== undefined && imageId !== undefined) {
-          writeFileSync(options.iidfile, imageId);
-        }
-      } finally {
-        session?.close();
+      const build = usesCluster(connection, options.node) ? buildThroughManager : buildOnHost;
+      const imageId = await build(connection, source, options);
+      if (options.iidfile !== undefined && imageId !== undefined) {
+        writeFileSync(options.iidfile, imageId);
       }
     });
 }
 
-function openSession(
+async function buildOnHost(
   connection: Connection,
-  { secret = [], ssh = [], buildContext = [], output }: BuildFlags,
-): Promise<BuildSession | undefined> {
-  return openBuildSession(connection, {
+  source: string,
+  flags: BuildFlags,
+): Promise<string | undefined> {
+  if (flags.timeout !== undefined) {
+    throw new SwarmError(
+      'invalid_argument',
+      '--timeout requires --node or a remote manager; for this host, use --node self',
+    );
+  }
+  const session = await openBuildSession(connection, resourcesOf(flags));
+  try {
+    const context = await openContext(source, flags.file, process.stdin);
+    const query = buildQuery({ ...flags, session: session?.id }, context);
+    const lines = await connection.engineStream(`/build?${query}`, context.archive);
+    return await printBuildOutput(lines as AsyncIterable<BuildLine>, flags);
+  } finally {
+    session?.close();
+  }
+}
+
+async function buildThroughManager(
+  connection: Connection,
+  source: string,
+  flags: BuildFlags,
+): Promise<string | undefined> {
+  const { tag, target, platform, network, addHost, cacheFrom, pull, quiet: isQuiet = false } = flags;
+  const { images } = await buildOnCluster(connection, {
+    placement: { node: flags.node, timeoutMs: parseBuildTimeout('--timeout', flags.timeout) },
+    options: {
+      ...{ tags: tag, target, platform, network, pull, extraHosts: addHost, noCache: !flags.cache },
+      cacheFrom: cacheFrom && [...cacheFrom],
+      buildArgs: parsePairs(flags.buildArg ?? [], process.env),
+      labels: parsePairs(flags.label ?? [], {}),
+    },
+    resources: resourcesOf(flags),
+    openContext: () => openContext(source, flags.file, process.stdin, { isFiltered: true }),
+    isQuiet,
+    onStarted: ({ id, node }) => (isQuiet ? undefined : note(`build ${shortId(id)} on ${node}`)),
+    onOutput: isQuiet ? () => undefined : outputWriter(process.stdout),
+  });
+  const imageId = images[0]?.id;
+  if (isQuiet && imageId !== undefined) {
+    print(imageId);
+  }
+  return imageId;
+}
+
+function resourcesOf({ secret = [], ssh = [], buildContext = [], output }: BuildFlags): SessionResources {
+  return {
     secrets: parseSecrets(secret, process.env),
     agents: parseAgents(ssh, process.env),
     contexts: parseContexts(buildContext),
     output: output === undefined ? undefined : parseOutput(output),
-  });
+  };
 }
 
 /** Builds the query string of `POST /build`. */
@@ -160,7 +213,7 @@ async function printBuildOutput(
   { output }: Pick<BuildFlags, 'output'>,
 ): Promise<string | undefined> {
   const isStdoutInUse = output !== undefined && parseOutput(output).path === '-';
-  const out = isStdoutInUse ? process.stderr : process.stdout;
+  const write = outputWriter(isStdoutInUse ? process.stderr : process.stdout);
   let imageId: string | undefined;
   for await (const line of lines) {
     imageId = line.aux?.ID ?? imageId;
@@ -168,7 +221,7 @@ async function printBuildOutput(
       throw new SwarmError('failed_precondition', line.errorDetail.message);
     }
     if (line.stream !== undefined) {
-      out.write(out.isTTY ? sanitizeKeepingColors(line.stream) : line.stream);
+      write(line.stream);
     } else if (line.status !== undefined && line.progressDetail?.current === undefined) {
       note(`${line.id === undefined ? '' : `${line.id}: `}${line.status}`);
     }

@@ -6,7 +6,9 @@ import { PassThrough, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 
 import { spawn, waitForExit } from '@skep/io/process';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
+
+import { listContextFiles } from './context-files.ts';
 
 const TAR_MAGIC_OFFSET = 257;
 const COMPRESSION_MAGICS: readonly Buffer[] = [
@@ -35,11 +37,15 @@ export function isArchive(head: Buffer): boolean {
   return isTar || COMPRESSION_MAGICS.some((magic) => head.subarray(0, magic.length).equals(magic));
 }
 
-/** Opens the context argument of `swarm build`: a directory, `-` for stdin, or a Git URL. */
+/**
+ * Opens the context argument of `swarm build`: a directory, `-` for stdin, or a Git URL. With `isFiltered`, the archive
+ * omits ignored files.
+ */
 export async function openContext(
   context: string,
   file: string | undefined,
   input: Readable,
+  { isFiltered = false }: { readonly isFiltered?: boolean } = {},
 ): Promise<BuildContext> {
   const named = file === undefined ? {} : { dockerfile: file };
   if (isGitUrl(context)) {
@@ -51,8 +57,9 @@ export async function openContext(
   }
   assertDirectory(context);
   // Validate before starting tar, so that an error does not leak the process.
-  const dockerfile = file === undefined ? {} : { dockerfile: pathInContext(context, file) };
-  return { archive: packDirectory(context), ...dockerfile };
+  const dockerfile = file === undefined ? undefined : pathInContext(context, file);
+  const files = isFiltered ? listContextFiles(context, dockerfile) : undefined;
+  return defined<BuildContext>({ archive: packDirectory(context, { files }), dockerfile });
 }
 
 function assertDirectory(context: string): void {
@@ -79,15 +86,21 @@ interface Overlay {
   readonly names: readonly string[];
 }
 
-/** Streams a directory as a tar archive. The engine applies .dockerignore. */
-export function packDirectory(directory: string, overlay?: Overlay): Readable {
+/** Streams a directory, or only its `files`, as a tar archive. The engine applies .dockerignore. */
+export function packDirectory(
+  directory: string,
+  { overlay, files }: { readonly overlay?: Overlay; readonly files?: readonly string[] | undefined } = {},
+): Readable {
   const output = new PassThrough();
   const overlayArgs = overlay === undefined ? [] : [`--directory=${overlay.directory}`, ...overlay.names];
+  const selection = files === undefined ? ['.'] : ['--no-recursion', '--null', '--files-from=-'];
   const tar = spawn(
     'tar',
-    ['--create', '--file=-', '--numeric-owner', `--directory=${directory}`, '.', ...overlayArgs],
-    { stdio: ['ignore', 'pipe', 'pipe'] },
+    ['--create', '--file=-', '--numeric-owner', `--directory=${directory}`, ...selection, ...overlayArgs],
+    { stdio: ['pipe', 'pipe', 'pipe'] },
   );
+  // The exit code reports a failure.
+  tar.stdin.on('error', () => undefined).end(files && ['', ...files].map((name) => `./${name}\0`).join(''));
   waitForExit(tar).then(
     ({ exitCode, stderr }) =>
       exitCode === 0
@@ -125,7 +138,7 @@ export function withDockerfile(directory: string, dockerfile: string | Uint8Arra
   writeFileSync(join(overlay, EXTERNAL_DOCKERFILE), dockerfile);
   writeFileSync(join(overlay, IGNORE_FILE), `${ignored}\n${EXTERNAL_DOCKERFILE}\n`);
   const names = [EXTERNAL_DOCKERFILE, IGNORE_FILE].map((name) => `./${name}`);
-  const archive = packDirectory(directory, { directory: overlay, names });
+  const archive = packDirectory(directory, { overlay: { directory: overlay, names } });
   archive.once('close', () => {
     rmSync(overlay, { recursive: true, force: true });
   });

@@ -4,6 +4,7 @@ import { ago, note, print, printList } from '../../terminal/output.ts';
 import type { BuildLine } from '../build/build.ts';
 import { collect, type Command } from '../command.ts';
 import { selectsNodes, printHostList, type ResourceKind, type NodeOptions } from './cluster-lists.ts';
+import { registerImageLoad } from './image-load.ts';
 import { shortDigest } from './image-names.ts';
 import { registerImagePush } from './image-push.ts';
 
@@ -70,6 +71,7 @@ export function registerEngine(program: Command): void {
   const image = registerResource(program, IMAGES);
   registerImagePull(image);
   registerImagePush(image);
+  registerImageLoad(image);
 }
 
 function registerResource(program: Command, resource: EngineResource): Command {

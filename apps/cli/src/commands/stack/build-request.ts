@@ -3,12 +3,13 @@ import { homedir } from 'node:os';
 import { relative, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 
-import { isRemoteContext, type BuildRecipe, type StackBuild } from '@skep/compose';
+import { buildOptionsOf, isRemoteContext, type BuildRecipe, type StackBuild } from '@skep/compose';
 import { SwarmError, defined } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { isRemoteSource, parseAgents, parseContexts } from '../../flags/build.ts';
 import { buildQuery, type BuildLine } from '../build/build.ts';
+import type { ClusterBuild } from '../build/cluster-build.ts';
 import { openContext, withDockerfile, type BuildContext } from '../build/context.ts';
 import { openBuildSession, type SessionResources } from '../build/session.ts';
 
@@ -64,6 +65,28 @@ export async function* sendBuild(
   }
 }
 
+/** Converts one build of a Compose file to a build through a manager. */
+export function toClusterBuild(
+  build: StackBuild,
+  folder: string,
+): Pick<ClusterBuild, 'options' | 'resources' | 'openContext'> {
+  const { recipe } = build;
+  const options = buildOptionsOf(build);
+  const resources = sessionResources(recipe, folder);
+  if (isRemoteContext(recipe.context)) {
+    return { options, resources, openContext: () => openBuild(build, folder) };
+  }
+  const { directory, path, external } = locateBuild(recipe, folder);
+  return {
+    options: { ...options, dockerfileText: external?.toString() },
+    resources,
+    openContext: () =>
+      openContext(directory, external === undefined ? path : undefined, Readable.from([]), {
+        isFiltered: true,
+      }),
+  };
+}
+
 /** Resolves the secrets, SSH agents and named contexts of a build on this host. */
 function sessionResources({ contexts, ssh, secrets }: BuildRecipe, folder: string): SessionResources {
   const resolvePath = (path: string): string => resolve(folder, path.replace(/^~(?=\/|$)/, homedir()));
@@ -92,16 +115,27 @@ function requireSecretFile(path: string): string {
 
 /** Opens the build context. The Dockerfile may be inline or outside the context. */
 async function openBuild({ recipe }: StackBuild, folder: string): Promise<BuildContext> {
-  const { context, dockerfile, dockerfileText } = recipe;
+  const { context, dockerfile } = recipe;
   if (isRemoteContext(context)) {
     return { remote: context, ...(dockerfile === undefined ? {} : { dockerfile }) };
   }
+  const { directory, path, external } = locateBuild(recipe, folder);
+  return external === undefined
+    ? openContext(directory, path, Readable.from([]))
+    : withDockerfile(directory, external);
+}
+
+/** Resolves a local context and its Dockerfile. `external` is the content of one that is inline or outside the context. */
+function locateBuild(
+  { context, dockerfile, dockerfileText }: BuildRecipe,
+  folder: string,
+): {
+  readonly directory: string;
+  readonly path: string | undefined;
+  readonly external: string | Buffer | undefined;
+} {
   const directory = resolve(folder, context.replace(/^~(?=\/|$)/, homedir()));
-  if (dockerfileText !== undefined) {
-    return withDockerfile(directory, dockerfileText);
-  }
   const path = dockerfile === undefined ? undefined : resolve(directory, dockerfile);
-  return path !== undefined && relative(directory, path).startsWith('..')
-    ? withDockerfile(directory, readFileSync(path))
-    : openContext(directory, path, Readable.from([]));
+  const isOutside = path !== undefined && relative(directory, path).startsWith('..');
+  return { directory, path, external: dockerfileText ?? (isOutside ? readFileSync(path) : undefined) };
 }

@@ -156,11 +156,6 @@ describe('a deploy', () => {
       { warnings: [{ path: 'services.web.build', message: 'build: nothing is built here' }] },
       'the managers are too old to run locally built images',
     ],
-    [
-      'a remote connection',
-      { isRemote: true },
-      'cannot build web, other over a remote connection; run the command on a node',
-    ],
   ])('does not build with %s', async (_name, host, message) => {
     await expect(deploy(host)).rejects.toThrow(message);
     expect(calls.filter((path) => path.startsWith('/build?'))).toEqual([]);

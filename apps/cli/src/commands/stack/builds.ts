@@ -10,10 +10,12 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { ignoreNotFound } from '../../connection/errors.ts';
-import { note } from '../../terminal/output.ts';
-import { sanitizeKeepingColors } from '../../terminal/sanitize.ts';
+import { note, shortId } from '../../terminal/output.ts';
+import { outputWriter } from '../build/build-events.ts';
+import type { BuildLine } from '../build/build.ts';
+import { buildOnCluster, usesCluster, type BuildPlacement } from '../build/cluster-build.ts';
 import { BuildSteps } from '../build/steps.ts';
-import { sendBuild } from './build-request.ts';
+import { sendBuild, toClusterBuild } from './build-request.ts';
 import type { StackInput, StackText } from './input.ts';
 import { isLegacyBuildWarning } from './legacy-warnings.ts';
 import { pinnedReference, type FindImage } from './pinned-reference.ts';
@@ -25,6 +27,8 @@ interface Deploy {
   readonly connection: Connection;
   readonly stack: string;
   readonly input: StackInput;
+  /** The node and time limit of builds through a manager. */
+  readonly placement?: BuildPlacement;
 }
 
 /**
@@ -36,17 +40,49 @@ export async function withBuiltImages(
   planOptions: Pick<BodyOf<'planStack'>, 'prune' | 'reset'>,
   isQuiet: boolean,
 ): Promise<StackText> {
-  const { connection, stack, input } = deploy;
+  const { connection, input } = deploy;
   if (input.builds.length === 0) {
     return withExistingImages(deploy);
   }
-  assertEngine(connection, input.builds);
+  const isOnCluster = usesCluster(connection, deploy.placement?.node);
+  if (!isOnCluster && deploy.placement?.timeoutMs !== undefined) {
+    const message =
+      '--build-timeout requires --build-node, --git or a remote manager; for this host, use --build-node self';
+    throw new SwarmError('invalid_argument', message);
+  }
   await preflight(deploy, planOptions);
+  return withImages(input, await (isOnCluster ? buildThroughManager : buildOnHost)(deploy, isQuiet));
+}
+
+async function buildThroughManager(
+  { connection, stack, input, placement }: Deploy,
+  isQuiet: boolean,
+): Promise<BuiltImages> {
+  const built = new Map<string, string>();
+  for (const build of input.builds) {
+    const digest = await showBuild(build, isQuiet, async (onOutput) => {
+      const { images } = await buildOnCluster(connection, {
+        ...toClusterBuild(build, input.folder),
+        placement: { ...placement, stack },
+        isQuiet,
+        onStarted: ({ id, node }) => (isQuiet ? undefined : note(`  build ${shortId(id)} on ${node}`)),
+        onOutput,
+      });
+      return images[0]?.digest;
+    });
+    build.images.forEach((name) => built.set(name, `${name}@${digest}`));
+  }
+  return built;
+}
+
+async function buildOnHost({ connection, stack, input }: Deploy, isQuiet: boolean): Promise<BuiltImages> {
   const present = await deployedImages(connection, stack);
   const find = localImageFinder(connection);
   const built = new Map<string, string>();
   for (const build of input.builds) {
-    const id = await runBuild(connection, build, { folder: input.folder, isQuiet });
+    const id = await showBuild(build, isQuiet, (onOutput) =>
+      readImageId(sendBuild(connection, build, input.folder), onOutput),
+    );
     const image = await find(id);
     for (const name of build.images) {
       const reference = image && (await pinnedReference(name, { image, present: present.get(name) }, find));
@@ -59,7 +95,7 @@ export async function withBuiltImages(
       built.set(name, reference);
     }
   }
-  return withImages(input, built);
+  return built;
 }
 
 /** Returns the source with the digests of existing images: local ones first, then those that the stack runs. */
@@ -101,16 +137,6 @@ function withImages(input: StackText, images: BuiltImages): StackText {
     ...textOf(input),
     variables: text === '' ? variables : { ...variables, [STACK_IMAGES]: text },
   };
-}
-
-function assertEngine({ target }: Connection, builds: readonly StackBuild[]): void {
-  if (target.kind !== 'socket') {
-    const services = builds.flatMap((build) => build.services).join(', ');
-    throw new SwarmError(
-      'failed_precondition',
-      `cannot build ${services} over a remote connection; run the command on a node, without --host and --context, or build and push the images and deploy with --no-build`,
-    );
-  }
 }
 
 const PLACEHOLDER_DIGEST = `sha256:${'0'.repeat(64)}`;
@@ -157,43 +183,51 @@ function localImageFinder(connection: Connection): FindImage {
   };
 }
 
-/** Runs a build and returns the image ID. @throws SwarmError that names the service. */
-async function runBuild(
-  connection: Connection,
+async function readImageId(
+  lines: AsyncIterable<BuildLine>,
+  onOutput: (text: string) => void,
+): Promise<string | undefined> {
+  let id: string | undefined;
+  for await (const line of lines) {
+    if (line.errorDetail !== undefined) {
+      throw new SwarmError('failed_precondition', line.errorDetail.message);
+    }
+    id = line.aux?.ID ?? id;
+    onOutput(line.stream ?? '');
+  }
+  return id;
+}
+
+/** Shows the output of `run` unless all steps are cached, and returns its image. @throws SwarmError that names the service. */
+async function showBuild(
   build: StackBuild,
-  { folder, isQuiet }: { readonly folder: string; readonly isQuiet: boolean },
+  isQuiet: boolean,
+  run: (onOutput: (text: string) => void) => Promise<string | undefined>,
 ): Promise<string> {
   const title = `${build.services.join(', ')} (${build.images.join(', ')})`;
   const steps = new BuildSteps({ isQuiet });
-  const write = (text: string): void => {
-    process.stderr.write(process.stderr.isTTY ? sanitizeKeepingColors(text) : text);
-  };
+  const write = outputWriter(process.stderr);
   if (!isQuiet) {
     note(`building ${title}`);
   }
   let timer: NodeJS.Timeout | undefined;
   try {
-    let id = '';
-    for await (const line of sendBuild(connection, build, folder)) {
+    const image = await run((text) => {
       clearTimeout(timer);
-      if (line.errorDetail !== undefined) {
-        throw new SwarmError('failed_precondition', line.errorDetail.message);
-      }
-      id = line.aux?.ID ?? id;
-      write(steps.take(line.stream ?? ''));
+      write(steps.take(text));
       if (!isQuiet && !steps.isShown) {
         timer = setTimeout(() => {
           write(steps.reveal());
         }, REVEAL_AFTER_MS);
       }
-    }
-    if (id === '') {
+    });
+    if (image === undefined) {
       throw new SwarmError('unavailable', 'the build ended without an image or an error');
     }
     if (!isQuiet && !steps.isShown) {
       note('  up to date: all steps are cached');
     }
-    return id;
+    return image;
   } catch (error) {
     write(steps.isShown ? '' : steps.reveal());
     const code = isSwarmError(error) ? error.code : 'failed_precondition';

@@ -1,6 +1,7 @@
 import type { Plan, ServiceView, StackRevisionView, StackView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 
+import { parseBuildTimeout } from '../../flags/build.ts';
 import { ago, note, print, printJson, printList, printRaw, type ListOptions } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
@@ -30,6 +31,8 @@ interface PlanOptions extends FileOptions, GitOptions, TemplateOptions {
 
 interface DeployOptions extends PlanOptions, WaitFlags {
   readonly message?: string;
+  readonly buildNode?: string;
+  readonly buildTimeout?: string;
 }
 
 const REVISIONS_MAX = 100;
@@ -94,7 +97,7 @@ function addFileOptions(command: Command): Command {
       collect,
     )
     .option('--profile <name>', 'enable a Compose profile (repeatable)', collect)
-    .option('--build', 'build the images of services that have a build section, on this host (default)')
+    .option('--build', 'build the images of services that have a build section (default)')
     .option('--no-build', 'use existing images instead of building')
     .option('--no-prune', 'keep services that are no longer in the Compose file')
     .option('--reset', RESET_HELP);
@@ -158,6 +161,11 @@ function registerDeployAndPlan(stack: Command): void {
       'swarm stack deploy --git https://git.example/team/shop.git --ref main --poll-interval 5m shop',
     );
   addSyncOptions(addGitOptions(addFileOptions(deploy)))
+    .option(
+      '--build-node <name>',
+      'node to build on (default: this host, or the default build node of a remote manager)',
+    )
+    .option('--build-timeout <duration>', 'time limit of each build through a manager (default: 1h)')
     .option('-m, --message <text>', 'deploy message for the stack history')
     .waitOptions('for the services to converge')
     .handle<DeployOptions>(async ({ connection, options, args }) => {
@@ -166,7 +174,8 @@ function registerDeployAndPlan(stack: Command): void {
       const gitSource = parseGitSource(options);
       if (gitSource === undefined) {
         const input = inputOf(name, options, template);
-        const deploy = { connection, stack: name, input };
+        const timeoutMs = parseBuildTimeout('--build-timeout', options.buildTimeout);
+        const deploy = { connection, stack: name, input, placement: { node: options.buildNode, timeoutMs } };
         const text = await withBuiltImages(deploy, planOptions(options), options.quiet === true);
         const { plan } = await connection.client.call('deployStack', {
           params: { stack: name },

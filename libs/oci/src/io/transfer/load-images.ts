@@ -36,12 +36,14 @@ export interface LoadRequest {
   readonly platform: Platform;
   /** Whether to skip images for other platforms. */
   readonly isPlatformRequired?: boolean;
+  /** Returns the references in the archive without assigning them. */
+  readonly skipsTags?: boolean;
   readonly onLayer?: (diffId: Digest, currentBytes: number) => void;
 }
 
 export interface LoadedImage {
   readonly image: StoredImage;
-  /** The full references that were assigned to the image. */
+  /** The full references that the archive gives the image. */
   readonly references: readonly string[];
 }
 
@@ -163,7 +165,12 @@ async function loadDockerArchive(
     const layerPaths = await Promise.all((entry.Layers ?? []).map((name) => source.require(name)));
     const references = (entry.RepoTags ?? []).map(fullReference);
     loaded.push({
-      image: await storeImage(request.store, { ...request, configBytes, layerPaths, references }),
+      image: await storeImage(request.store, {
+        ...request,
+        configBytes,
+        layerPaths,
+        references: request.skipsTags === true ? [] : references,
+      }),
       references,
     });
   }
@@ -198,7 +205,12 @@ async function loadOciLayout(request: LoadRequest, source: ArchiveDirectory): Pr
     );
     const references = name === undefined ? [] : [fullReference(name)];
     loaded.push({
-      image: await storeImage(request.store, { ...request, configBytes, layerPaths, references }),
+      image: await storeImage(request.store, {
+        ...request,
+        configBytes,
+        layerPaths,
+        references: request.skipsTags === true ? [] : references,
+      }),
       references,
     });
   }

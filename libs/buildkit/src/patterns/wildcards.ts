@@ -1,4 +1,4 @@
-import { invalid } from './errors.ts';
+import { SwarmError } from '@skep/kernel';
 
 /** Matches one item, or as `'any'` every sequence of items. */
 export type Token = 'any' | ((item: string) => boolean);
@@ -50,7 +50,8 @@ export function nameMatcher(pattern: string): (name: string) => boolean {
   }
   const tokens = (pattern.match(/\[(?:\\.|[^\]\\])+\]|\\?./gsu) ?? []).map((text) => {
     if (text === '[') {
-      throw invalid(`syntax error in pattern "${pattern}": write [[] for a literal bracket`);
+      const message = `syntax error in pattern "${pattern.slice(0, 900)}": write [[] for a literal bracket`;
+      throw new SwarmError('invalid_argument', message);
     }
     return text.startsWith('[') ? characterClass(text.slice(1, -1)) : tokenOf(text);
   });
