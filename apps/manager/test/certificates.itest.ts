@@ -161,6 +161,8 @@ describe('HTTP-01', () => {
 
 describe('DNS-01', () => {
   test('needs a provider with the right key', async () => {
+    // This record also matches the name of the challenge, but does not delegate it.
+    acme.update(['add *.apps.example.com. 1 CNAME app.example.com.']);
     const host = await deploy('wildcard', '*.apps.example.com');
     await failureOf(host, 'certificate.noProvider');
     const secret = Buffer.alloc(32, 'wrong').toString('base64');

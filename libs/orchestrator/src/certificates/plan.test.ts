@@ -175,6 +175,15 @@ describe('an automatic certificate', () => {
   });
 });
 
+test('resetting the directory also resets its CA file and its external account', () => {
+  const externalAccount = { keyId: 'kid', hmacKey: 'key' };
+  store.run((tx) =>
+    updateCertificateSettings(tx, { directoryUrl: 'https://ca.internal', caPem: 'CA', externalAccount }),
+  );
+  const settings = store.run((tx) => updateCertificateSettings(tx, { directoryUrl: null }));
+  expect(settings).toEqual(DEFAULT_CERTIFICATE_SETTINGS);
+});
+
 test('an uploaded certificate is expiring in its last 30 days', () => {
   const uploaded = store.run((tx) => uploadCertificate(tx, 'shop', bundleOf(HOST, 365 * DAY)));
   expect([334, 336].map((days) => certificateStatusOf(uploaded, days * DAY).state)).toEqual([

@@ -81,7 +81,9 @@ export type SettingsPatch = {
 export function updateCertificateSettings(tx: WriteTx, patch: SettingsPatch): CertificateSettings {
   assertManagersSupport(tx, 'domains', 'certificates');
   const current = certificateConfigOf(tx);
-  const merged = Object.entries({ ...current.settings, ...defined<SettingsPatch>(patch) });
+  // The CA file and the binding of another directory would make every request to the default one fail.
+  const implied = patch.directoryUrl === null ? { caPem: null, externalAccount: null } : {};
+  const merged = Object.entries({ ...current.settings, ...implied, ...defined<SettingsPatch>(patch) });
   const settings: CertificateSettings = {
     ...DEFAULT_CERTIFICATE_SETTINGS,
     ...Object.fromEntries(merged.filter(([, value]) => value !== null)),
