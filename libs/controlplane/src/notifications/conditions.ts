@@ -150,7 +150,7 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
         case 'tls':
           return domainCertificateSubject(facts, id);
         case 'backup':
-          return facts.backup === undefined && !facts.isRecovering ? undefined : { kind, name: 'backup' };
+          return backupSubject(facts);
         default:
           return undefined;
       }
@@ -344,6 +344,10 @@ function diskCondition(node: NodeFacts, disk: DiskFacts | undefined): Condition 
     return { ...common, severity: severityOf(filesFree / files), finding };
   }
   return undefined;
+}
+
+function backupSubject({ backup, isRecovering }: ClusterFacts): Subject | undefined {
+  return backup === undefined && !isRecovering ? undefined : { kind: 'backup', name: 'backup' };
 }
 
 function backupConditions({ backup, isRecovering }: ClusterFacts): readonly Condition[] {
