@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
+import { build } from 'esbuild';
 import { describe, expect, test } from 'vitest';
 
 import { HUES } from '../ui/charts/series.tsx';
@@ -47,6 +48,16 @@ test('zod stays out of the bundle: only types are imported from the contract and
       /import (?!type)[^;]*from '(?:@skep\/(?:contract|model|kernel)|zod)'/.test(readFileSync(path, 'utf8')),
     );
   expect(offenders.map((path) => relative(ROOT, path))).toEqual([]);
+});
+
+test.each(['route-labels', 'domain-name'])('@skep/model/%s does not load zod', async (name) => {
+  const { metafile } = await build({
+    entryPoints: [join(ROOT, `../../libs/model/src/${name}.ts`)],
+    bundle: true,
+    write: false,
+    metafile: true,
+  });
+  expect(Object.keys(metafile.inputs).filter((path) => path.includes('node_modules'))).toEqual([]);
 });
 
 type Rgb = readonly [number, number, number];

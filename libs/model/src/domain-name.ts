@@ -1,4 +1,4 @@
-import { fail, ok, type Result } from '@skep/kernel';
+import { fail, ok, type Result } from '@skep/kernel/errors';
 
 /** A host name with an optional path prefix, both in lower case. `path` is empty, or has no trailing slash. */
 export interface Domain {

@@ -1,20 +1,14 @@
-import {
-  closest,
-  defined,
-  fail,
-  formatPrefix,
-  ok,
-  parseBytes,
-  parseDurationMs,
-  parseIp,
-  parsePrefix,
-  prefixOf,
-  type Result,
-} from '@skep/kernel';
+import { closest } from '@skep/kernel/closest';
+import { fail, ok, type Result } from '@skep/kernel/errors';
+import { formatPrefix, parseIp, parsePrefix, prefixOf } from '@skep/kernel/ip';
+import { parseBytes, parseDurationMs } from '@skep/kernel/units';
 
 import { formatDomain, isWildcardHost, parseDomain, parseHostName } from './domain-name.ts';
-import { RouteCertificate, RouteProtocol, claimedDomainsOf, type Route } from './route.ts';
+import { ROUTE_CERTIFICATES, ROUTE_PROTOCOLS, claimedDomainsOf } from './route-basics.ts';
+import type { Route, RouteProtocol } from './route.ts';
 import type { PortConfig } from './service.ts';
+
+export { ROUTE_CERTIFICATES, ROUTE_PROTOCOLS };
 
 /**
  * The service label that lists the domains of a route. `skep.domain.OPTION` sets an option, and `skep.domain-NAME` starts
@@ -108,8 +102,8 @@ function field<K extends keyof Route>(key: K, parse: (text: string) => Result<Ro
 
 const OPTIONS = {
   port: field('port', port),
-  protocol: field('protocol', oneOf(RouteProtocol.options)),
-  certificate: field('certificate', oneOf(RouteCertificate.options)),
+  protocol: field('protocol', oneOf(ROUTE_PROTOCOLS)),
+  certificate: field('certificate', oneOf(ROUTE_CERTIFICATES)),
   'redirect-from': field('redirectFrom', listOf(parseHostName)),
   'allow-http': field('allowHttp', flag),
   'strip-prefix': field('stripPrefix', flag),
@@ -209,7 +203,7 @@ function parseRoute(
       'the proxy cannot read passthrough traffic; remove the label',
     );
   }
-  const route = defined<Route>({
+  const route: Route = {
     name,
     redirectFrom: [],
     port: defaultPort(spec, protocol),
@@ -222,7 +216,7 @@ function parseRoute(
     ...options,
     domains,
     protocol,
-  });
+  };
   return contradictionIn(route) ?? { ok: true, routes: [route] };
 }
 

@@ -1,19 +1,21 @@
 import { z } from 'zod';
 
-import type { Domain } from './domain-name.ts';
+import { ROUTE_CERTIFICATES, ROUTE_PROTOCOLS } from './route-basics.ts';
+
+export { claimedDomainsOf } from './route-basics.ts';
 
 /**
  * What the proxy speaks to the tasks. `h2c` is HTTP/2 without TLS, as gRPC servers expect. With `passthrough`, the proxy
  * forwards the TLS connection by its server name (SNI), and the task has the certificate.
  */
-export const RouteProtocol = z.enum(['http', 'h2c', 'https', 'passthrough']);
+export const RouteProtocol = z.enum(ROUTE_PROTOCOLS);
 export type RouteProtocol = z.infer<typeof RouteProtocol>;
 
 /**
  * Who issues the certificates of a route, unless an uploaded one matches. `auto` is `internal` for private names and
  * `acme` for all others. `none` serves only plain HTTP.
  */
-export const RouteCertificate = z.enum(['auto', 'acme', 'internal', 'none']);
+export const RouteCertificate = z.enum(ROUTE_CERTIFICATES);
 export type RouteCertificate = z.infer<typeof RouteCertificate>;
 
 /** Domains that lead to one port of a service. It is parsed from the service's labels; see `parseRoutes`. */
@@ -44,11 +46,6 @@ export type Route = z.infer<typeof Route>;
 /** Identifies a route in the cluster. */
 export function routeIdOf(serviceId: string, routeName: string): string {
   return routeName === '' ? serviceId : `${serviceId}-${routeName}`;
-}
-
-/** Returns all domains that a route claims, including those that only redirect. */
-export function claimedDomainsOf({ domains, redirectFrom }: Route): Domain[] {
-  return [...domains, ...redirectFrom.map((host) => ({ host, path: '' }))];
 }
 
 /** Whether the proxy needs a certificate for the hosts of a route. */
