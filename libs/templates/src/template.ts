@@ -8,9 +8,9 @@ export interface TemplateParameter {
   readonly name: string;
   /**
    * `port` is a published port, and `node` the hostname of the node that stores the data. `secret` and `password` are
-   * generated, and only a password is shown to the user.
+   * generated, and only a password is shown to the user. `domain` is optional.
    */
-  readonly kind: 'text' | 'port' | 'node' | 'secret' | 'password';
+  readonly kind: 'domain' | 'text' | 'port' | 'node' | 'secret' | 'password';
   /** The label of the form field. `swarm template ls` prints this field name as JSON. */
   readonly ask: LocalizedText;
   readonly fallback?: string;
@@ -25,6 +25,8 @@ export interface Template {
   /** The parameters. `swarm template ls` prints this field name as JSON. */
   readonly questions: readonly TemplateParameter[];
   readonly source: string;
+  /** The variant that the ingress proxy serves. It applies if `parameter` has a value; see `selectVariant`. */
+  readonly withDomain?: Pick<Template, 'questions' | 'source'> & { readonly parameter: TemplateParameter };
 }
 
 export const port = (fallback: number, name = 'PORT', ask = PORT): TemplateParameter => ({

@@ -8,7 +8,9 @@ import {
   defaultValues,
   defaultDataNode,
   isGenerated,
+  isValidDomain,
   missingParameters,
+  selectVariant,
 } from './index.ts';
 import { SECRET_LENGTH, generateSecret } from './parameters.ts';
 
@@ -34,8 +36,22 @@ test.each([
   expect(TEMPLATES.find((template) => template.name === name)?.source).toContain(setting);
 });
 
-describe.each(TEMPLATES)('$name', (template) => {
-  const defaults = defaultValues(template, { node: 'worker-1', randomBytes: fakeRandomBytes() });
+const DOMAIN = { HTTPS_DOMAIN: 'app.test' };
+
+const VARIANTS = TEMPLATES.flatMap((template) => [
+  { title: template.name, template, given: {} },
+  ...(template.withDomain === undefined
+    ? []
+    : [
+        { title: `${template.name} with a domain`, template: selectVariant(template, DOMAIN), given: DOMAIN },
+      ]),
+]);
+
+describe.each(VARIANTS)('$title', ({ template, given }) => {
+  const defaults = {
+    ...defaultValues(template, { node: 'worker-1', randomBytes: fakeRandomBytes() }),
+    ...given,
+  };
   const examples = missingParameters(template, defaults).map(
     ({ name, example }) => [name, example ?? ''] as const,
   );
@@ -104,11 +120,12 @@ test('the marker of an unchanged secret equals that of the Compose parser', () =
 });
 
 /** Returns the specs of a template deployed with its default values. */
-function specsOf(name: string): StackSpecs | undefined {
-  const template = TEMPLATES.find((candidate) => candidate.name === name);
+function specsOf(name: string, given: Readonly<Record<string, string>> = {}): StackSpecs | undefined {
+  const found = TEMPLATES.find((candidate) => candidate.name === name);
+  const template = found === undefined ? undefined : selectVariant(found, given);
   const variables =
     template === undefined ? {} : defaultValues(template, { node: 'a', randomBytes: fakeRandomBytes() });
-  const result = parseStack({ name, text: template?.source ?? '', variables });
+  const result = parseStack({ name, text: template?.source ?? '', variables: { ...variables, ...given } });
   return result.ok ? result.stack : undefined;
 }
 
@@ -125,4 +142,58 @@ test('Grafana has a panel for each metric, labelled by node name', () => {
   expect(JSON.parse(text)).toMatchObject({ uid: 'nodes', panels: [panel, panel, panel, panel] });
   const exporter = stack?.services.find(({ name }) => name === 'grafana_node');
   expect(exporter?.task.container.hostname).toBe('{{.Node.Hostname}}');
+});
+
+describe('with a domain', () => {
+  const APPLICATIONS = [
+    ['gitea', 'gitea', '3000', 'GITEA__server__ROOT_URL=https://app.test/'],
+    ['grafana', 'grafana', '3000', 'GF_SERVER_ROOT_URL=https://app.test/'],
+    ['matomo', 'web', '80', ''],
+    ['n8n', 'n8n', '5678', 'N8N_WEBHOOK_URL=https://app.test/'],
+    ['nextcloud', 'web', '80', 'OVERWRITECLIURL=https://app.test'],
+    ['rustfs', 'rustfs', '9000', ''],
+    ['uptime-kuma', 'kuma', '3001', ''],
+    ['vaultwarden', 'vaultwarden', '80', 'DOMAIN=https://app.test'],
+    ['website', 'web', '80', ''],
+    ['wordpress', 'web', '80', "define('WP_HOME', 'https://app.test');"],
+  ] as const;
+
+  test.each(APPLICATIONS)(
+    '%s routes to %s:%s instead of publishing that port',
+    (name, service, port, url) => {
+      const routed = specsOf(name, DOMAIN)?.services.filter(
+        ({ labels }) => labels?.['skep.domain'] !== undefined,
+      );
+      expect(routed).toMatchObject([
+        { name: `${name}_${service}`, labels: { 'skep.domain': 'app.test', 'skep.domain.port': port } },
+      ]);
+      const [spec] = routed ?? [];
+      expect((spec?.task.container.env ?? []).join('\n')).toContain(url);
+      expect((spec?.endpoint?.ports ?? []).map(({ targetPort }) => targetPort)).toEqual(
+        name === 'gitea' ? [22] : [],
+      );
+    },
+  );
+
+  test('proxies and databases have no such variant', () => {
+    const others = TEMPLATES.filter(({ withDomain }) => withDomain === undefined);
+    expect(others.map(({ name }) => name)).toEqual(['caddy', 'postgres', 'redis']);
+    others.forEach((template) => expect(selectVariant(template, DOMAIN)).toBe(template));
+  });
+
+  test('an empty domain selects the Compose file without routes, and is not a missing parameter', () => {
+    for (const template of TEMPLATES) {
+      const variant = selectVariant(template, { HTTPS_DOMAIN: '' });
+      expect(variant.source).toBe(template.source);
+      expect(variant.source).not.toContain('skep.domain');
+      expect(missingParameters(variant, {})).toEqual(template.questions);
+    }
+  });
+
+  test('the domain must be one host name', () => {
+    expect(['', 'Git.example.com'].filter(isValidDomain)).toHaveLength(2);
+    expect(
+      ['*.a.test', 'a.test/git', 'a.test,b.test', 'https://a.test', "a'b"].filter(isValidDomain),
+    ).toEqual([]);
+  });
 });

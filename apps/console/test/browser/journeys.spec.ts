@@ -436,7 +436,7 @@ test('deploys a template after its required parameters are filled in', async ({ 
   await openLive(page, '/stacks/new?way=template');
   await page.getByRole('link', { name: 'Select Gitea' }).click();
   const parameter = page.getByLabel('Public hostname or IP address');
-  await expect(parameter).toBeFocused();
+  await expect(page.getByLabel('Domain (optional)')).toBeFocused();
   await expect(page.getByText('Fill in the required parameters.')).toBeVisible();
   await expect(page.getByText('Required.')).toBeHidden();
   await page.getByRole('button', { name: 'Deploy stack' }).click();

@@ -1,20 +1,23 @@
+import { webApplication } from '../domain.ts';
 import { NODE, password, port, type Template } from '../template.ts';
 
-export const uptimeKuma: Template = {
-  name: 'uptime-kuma',
-  title: 'Uptime Kuma',
-  about: {
-    en: 'Uptime monitoring and alerts for websites and services. Create the administrator account on the first visit.',
-    fr: 'Supervision de la disponibilité des sites et services, avec alertes. Créez le compte administrateur à la première visite.',
-  },
-  questions: [port(3001), NODE],
-  source: `services:
+export const uptimeKuma: Template = webApplication(
+  { example: 'status.example.com' },
+  {
+    name: 'uptime-kuma',
+    title: 'Uptime Kuma',
+    about: {
+      en: 'Uptime monitoring and alerts for websites and services. Create the administrator account on the first visit.',
+      fr: 'Supervision de la disponibilité des sites et services, avec alertes. Créez le compte administrateur à la première visite.',
+    },
+    questions: [port(3001), NODE],
+    source: `services:
   kuma:
     image: louislam/uptime-kuma:2.5.8
     environment:
       UPTIME_KUMA_DB_TYPE: sqlite
-    ports:
-      - "$PORT:3001"
+-   ports:
+-     - "$PORT:3001"
     volumes:
       - data:/app/data
     healthcheck:
@@ -22,13 +25,17 @@ export const uptimeKuma: Template = {
       interval: 30s
       start_period: 2m
     deploy:
++     labels:
++       skep.domain: $HTTPS_DOMAIN
++       skep.domain.port: "3001"
       placement:
         constraints: [node.hostname == $NODE]
 
 volumes:
   data:
 `,
-};
+  },
+);
 
 interface Chart {
   readonly title: string;
@@ -86,20 +93,24 @@ const DASHBOARD = [
   '  ] }',
 ].join('\n      ');
 
-export const grafana: Template = {
-  name: 'grafana',
-  title: 'Grafana, Prometheus',
-  about: {
-    en: 'Dashboards for the CPU, memory and disk usage of every node, with Prometheus. Sign in as "admin".',
-    fr: 'Tableaux de bord CPU, mémoire et disque de chaque nœud, avec Prometheus. Connectez-vous avec le compte « admin ».',
-  },
-  questions: [port(3002), NODE, password('Admin password', 'Mot de passe admin')],
-  source: `services:
+export const grafana: Template = webApplication(
+  { example: 'grafana.example.com' },
+  {
+    name: 'grafana',
+    title: 'Grafana, Prometheus',
+    about: {
+      en: 'Dashboards for the CPU, memory and disk usage of every node, with Prometheus. Sign in as "admin".',
+      fr: 'Tableaux de bord CPU, mémoire et disque de chaque nœud, avec Prometheus. Connectez-vous avec le compte « admin ».',
+    },
+    questions: [port(3002), NODE, password('Admin password', 'Mot de passe admin')],
+    source: `services:
   grafana:
     image: grafana/grafana:13.2.4
     environment:
       GF_SECURITY_ADMIN_PASSWORD__FILE: /run/secrets/admin_password
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/nodes.json
++     GF_SERVER_DOMAIN: $HTTPS_DOMAIN
++     GF_SERVER_ROOT_URL: https://$HTTPS_DOMAIN/
     secrets: [admin_password]
     configs:
       - source: datasource
@@ -108,8 +119,8 @@ export const grafana: Template = {
         target: /etc/grafana/provisioning/dashboards/nodes.yaml
       - source: nodes
         target: /etc/grafana/dashboards/nodes.json
-    ports:
-      - "$PORT:3000"
+-   ports:
+-     - "$PORT:3000"
     volumes:
       - charts:/var/lib/grafana
     healthcheck:
@@ -117,6 +128,9 @@ export const grafana: Template = {
       interval: 15s
       start_period: 2m
     deploy:
++     labels:
++       skep.domain: $HTTPS_DOMAIN
++       skep.domain.port: "3000"
       placement:
         constraints: [node.hostname == $NODE]
 
@@ -186,4 +200,5 @@ volumes:
   charts:
   samples:
 `,
-};
+  },
+);

@@ -1,19 +1,28 @@
+import { webApplication } from '../domain.ts';
 import { NODE, password, port, type Template } from '../template.ts';
 
-export const rustfs: Template = {
-  name: 'rustfs',
-  title: 'RustFS',
-  about: {
-    en: 'S3-compatible object storage. The access key is "admin", and the web console is at /rustfs/console/.',
-    fr: 'Stockage objet compatible S3. La clé d’accès est « admin » ; la console web se trouve sous /rustfs/console/.',
+export const rustfs: Template = webApplication(
+  {
+    example: 's3.example.com',
+    ask: {
+      en: 'Domain of the S3 API (optional). The web console uses console.DOMAIN',
+      fr: 'Domaine de l’API S3 (facultatif). La console web utilise console.DOMAINE',
+    },
   },
-  questions: [
-    port(9000),
-    port(9001, 'CONSOLE_PORT', { en: 'Web console port', fr: 'Port de la console web' }),
-    NODE,
-    password('Secret access key', 'Clé d’accès secrète'),
-  ],
-  source: `services:
+  {
+    name: 'rustfs',
+    title: 'RustFS',
+    about: {
+      en: 'S3-compatible object storage. The access key is "admin", and the web console is at /rustfs/console/.',
+      fr: 'Stockage objet compatible S3. La clé d’accès est « admin » ; la console web se trouve sous /rustfs/console/.',
+    },
+    questions: [
+      port(9000),
+      port(9001, 'CONSOLE_PORT', { en: 'Web console port', fr: 'Port de la console web' }),
+      NODE,
+      password('Secret access key', 'Clé d’accès secrète'),
+    ],
+    source: `services:
   rustfs:
     image: rustfs/rustfs:1.0.4
     environment:
@@ -23,9 +32,9 @@ export const rustfs: Template = {
       # An empty directory setting sends logs to the container's output.
       RUSTFS_OBS_LOG_DIRECTORY: ""
     secrets: [secret_key]
-    ports:
-      - "$PORT:9000"
-      - "$CONSOLE_PORT:9001"
+-   ports:
+-     - "$PORT:9000"
+-     - "$CONSOLE_PORT:9001"
     volumes:
       - data:/data
     healthcheck:
@@ -33,6 +42,11 @@ export const rustfs: Template = {
       interval: 15s
       start_period: 1m
     deploy:
++     labels:
++       skep.domain: $HTTPS_DOMAIN
++       skep.domain.port: "9000"
++       skep.domain-console: console.$HTTPS_DOMAIN
++       skep.domain-console.port: "9001"
       placement:
         constraints: [node.hostname == $NODE]
 
@@ -43,7 +57,8 @@ secrets:
 volumes:
   data:
 `,
-};
+  },
+);
 
 export const redis: Template = {
   name: 'redis',

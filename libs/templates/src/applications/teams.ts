@@ -1,20 +1,23 @@
+import { webApplication } from '../domain.ts';
 import { NODE, domain, password, port, secret, type Template } from '../template.ts';
 
-export const nextcloud: Template = {
-  name: 'nextcloud',
-  title: 'Nextcloud',
-  about: {
-    en: 'File sharing, calendars and contacts, with PostgreSQL. Sign in as "admin".',
-    fr: 'Partage de fichiers, agendas et contacts, avec PostgreSQL. Connectez-vous avec le compte « admin ».',
-  },
-  questions: [
-    domain('cloud.example.com'),
-    port(8082),
-    NODE,
-    password('Admin password', 'Mot de passe admin'),
-    secret('DB_PASSWORD'),
-  ],
-  source: `services:
+export const nextcloud: Template = webApplication(
+  { example: 'cloud.example.com' },
+  {
+    name: 'nextcloud',
+    title: 'Nextcloud',
+    about: {
+      en: 'File sharing, calendars and contacts, with PostgreSQL. Sign in as "admin".',
+      fr: 'Partage de fichiers, agendas et contacts, avec PostgreSQL. Connectez-vous avec le compte « admin ».',
+    },
+    questions: [
+      domain('cloud.example.com'),
+      port(8082),
+      NODE,
+      password('Admin password', 'Mot de passe admin'),
+      secret('DB_PASSWORD'),
+    ],
+    source: `services:
   web:
     image: nextcloud:34.0-apache
     depends_on:
@@ -22,7 +25,11 @@ export const nextcloud: Template = {
         condition: service_healthy
     environment:
       # Only read on the first start. To change it later: occ config:system:set trusted_domains 1 --value=NAME
-      NEXTCLOUD_TRUSTED_DOMAINS: $DOMAIN
+-     NEXTCLOUD_TRUSTED_DOMAINS: $DOMAIN
++     NEXTCLOUD_TRUSTED_DOMAINS: $HTTPS_DOMAIN
++     OVERWRITEHOST: $HTTPS_DOMAIN
++     OVERWRITEPROTOCOL: https
++     OVERWRITECLIURL: https://$HTTPS_DOMAIN
       NEXTCLOUD_ADMIN_USER: admin
       NEXTCLOUD_ADMIN_PASSWORD_FILE: /run/secrets/admin_password
       POSTGRES_HOST: db
@@ -30,8 +37,8 @@ export const nextcloud: Template = {
       POSTGRES_USER: nextcloud
       POSTGRES_PASSWORD_FILE: /run/secrets/db_password
     secrets: [admin_password, db_password]
-    ports:
-      - "$PORT:80"
+-   ports:
+-     - "$PORT:80"
     volumes:
       - files:/var/www/html
     healthcheck:
@@ -39,6 +46,9 @@ export const nextcloud: Template = {
       interval: 15s
       start_period: 5m
     deploy:
++     labels:
++       skep.domain: $HTTPS_DOMAIN
++       skep.domain.port: "80"
       placement:
         constraints: [node.hostname == $NODE]
 
@@ -49,6 +59,10 @@ export const nextcloud: Template = {
       web:
         condition: service_healthy
     entrypoint: [/cron.sh]
++   environment:
++     OVERWRITEHOST: $HTTPS_DOMAIN
++     OVERWRITEPROTOCOL: https
++     OVERWRITECLIURL: https://$HTTPS_DOMAIN
     volumes:
       - files:/var/www/html
     healthcheck:
@@ -86,30 +100,36 @@ volumes:
   files:
   db:
 `,
-};
-
-export const gitea: Template = {
-  name: 'gitea',
-  title: 'Gitea',
-  about: {
-    en: 'Git hosting with issues and code review. The first user to register becomes the administrator.',
-    fr: 'Hébergement Git avec tickets et revue de code. Le premier inscrit devient administrateur.',
   },
-  questions: [
-    domain('git.example.com'),
-    port(3000),
-    port(2222, 'SSH_PORT', { en: 'SSH port for Git', fr: 'Port SSH pour Git' }),
-    NODE,
-    secret('SECRET_KEY'),
-  ],
-  source: `services:
+);
+
+export const gitea: Template = webApplication(
+  { example: 'git.example.com' },
+  {
+    name: 'gitea',
+    title: 'Gitea',
+    about: {
+      en: 'Git hosting with issues and code review. The first user to register becomes the administrator.',
+      fr: 'Hébergement Git avec tickets et revue de code. Le premier inscrit devient administrateur.',
+    },
+    questions: [
+      domain('git.example.com'),
+      port(3000),
+      port(2222, 'SSH_PORT', { en: 'SSH port for Git', fr: 'Port SSH pour Git' }),
+      NODE,
+      secret('SECRET_KEY'),
+    ],
+    source: `services:
   gitea:
     image: gitea/gitea:28.3.0
     environment:
-      GITEA__server__DOMAIN: $DOMAIN
-      GITEA__server__SSH_DOMAIN: $DOMAIN
-      # Behind an HTTPS reverse proxy, set this to the public URL.
-      GITEA__server__ROOT_URL: http://$DOMAIN:$PORT/
+-     GITEA__server__DOMAIN: $DOMAIN
++     GITEA__server__DOMAIN: $HTTPS_DOMAIN
+-     GITEA__server__SSH_DOMAIN: $DOMAIN
++     GITEA__server__SSH_DOMAIN: $HTTPS_DOMAIN
+-     # Behind an HTTPS reverse proxy, set this to the public URL.
+-     GITEA__server__ROOT_URL: http://$DOMAIN:$PORT/
++     GITEA__server__ROOT_URL: https://$HTTPS_DOMAIN/
       GITEA__server__SSH_PORT: $SSH_PORT
       GITEA__database__DB_TYPE: sqlite3
       GITEA__security__INSTALL_LOCK: "true"
@@ -120,7 +140,7 @@ export const gitea: Template = {
       GITEA__security__SECRET_KEY__FILE: /run/secrets/secret_key
     secrets: [secret_key]
     ports:
-      - "$PORT:3000"
+-     - "$PORT:3000"
       - "$SSH_PORT:22"
     volumes:
       - data:/data
@@ -129,6 +149,9 @@ export const gitea: Template = {
       interval: 10s
       start_period: 1m
     deploy:
++     labels:
++       skep.domain: $HTTPS_DOMAIN
++       skep.domain.port: "3000"
       placement:
         constraints: [node.hostname == $NODE]
 
@@ -139,32 +162,36 @@ secrets:
 volumes:
   data:
 `,
-};
-
-export const vaultwarden: Template = {
-  name: 'vaultwarden',
-  title: 'Vaultwarden',
-  about: {
-    en: 'Password manager compatible with Bitwarden clients. Browsers require HTTPS, so run it behind a reverse proxy. Invite users at /admin. To avoid the warning about an unhashed admin token, enter the output of "vaultwarden hash" as the password.',
-    fr: 'Gestionnaire de mots de passe compatible avec les clients Bitwarden. Les navigateurs exigent HTTPS : placez-le derrière un reverse proxy. Invitez les utilisateurs depuis /admin. Pour éviter l’avertissement sur le jeton admin non haché, saisissez la sortie de « vaultwarden hash » comme mot de passe.',
   },
-  questions: [
-    domain('vault.example.com'),
-    port(8083),
-    NODE,
-    password('Password for the /admin page', 'Mot de passe de la page /admin'),
-  ],
-  source: `services:
+);
+
+export const vaultwarden: Template = webApplication(
+  { example: 'vault.example.com' },
+  {
+    name: 'vaultwarden',
+    title: 'Vaultwarden',
+    about: {
+      en: 'Password manager compatible with Bitwarden clients. Browsers require HTTPS, so set a domain or run it behind a reverse proxy. Invite users at /admin. To avoid the warning about an unhashed admin token, enter the output of "vaultwarden hash" as the password.',
+      fr: 'Gestionnaire de mots de passe compatible avec les clients Bitwarden. Les navigateurs exigent HTTPS : indiquez un domaine ou placez-le derrière un reverse proxy. Invitez les utilisateurs depuis /admin. Pour éviter l’avertissement sur le jeton admin non haché, saisissez la sortie de « vaultwarden hash » comme mot de passe.',
+    },
+    questions: [
+      domain('vault.example.com'),
+      port(8083),
+      NODE,
+      password('Password for the /admin page', 'Mot de passe de la page /admin'),
+    ],
+    source: `services:
   vaultwarden:
     image: vaultwarden/server:1.37.4
     environment:
-      DOMAIN: https://$DOMAIN
+-     DOMAIN: https://$DOMAIN
++     DOMAIN: https://$HTTPS_DOMAIN
       ADMIN_TOKEN_FILE: /run/secrets/admin_token
       # Users invited at /admin can still sign up.
       SIGNUPS_ALLOWED: "false"
     secrets: [admin_token]
-    ports:
-      - "$PORT:80"
+-   ports:
+-     - "$PORT:80"
     volumes:
       - data:/data
     healthcheck:
@@ -172,6 +199,9 @@ export const vaultwarden: Template = {
       interval: 15s
       start_period: 30s
     deploy:
++     labels:
++       skep.domain: $HTTPS_DOMAIN
++       skep.domain.port: "80"
       placement:
         constraints: [node.hostname == $NODE]
 
@@ -182,26 +212,33 @@ secrets:
 volumes:
   data:
 `,
-};
-
-export const n8n: Template = {
-  name: 'n8n',
-  title: 'n8n',
-  about: {
-    en: 'Workflow automation. Create the owner account on the first visit.',
-    fr: 'Automatisation de workflows. Créez le compte propriétaire à la première visite.',
   },
-  questions: [domain('flows.example.com'), port(5678), NODE],
-  source: `services:
+);
+
+export const n8n: Template = webApplication(
+  { example: 'flows.example.com' },
+  {
+    name: 'n8n',
+    title: 'n8n',
+    about: {
+      en: 'Workflow automation. Create the owner account on the first visit.',
+      fr: 'Automatisation de workflows. Créez le compte propriétaire à la première visite.',
+    },
+    questions: [domain('flows.example.com'), port(5678), NODE],
+    source: `services:
   n8n:
     image: n8nio/n8n:2.43.6
     environment:
-      N8N_HOST: $DOMAIN
-      N8N_WEBHOOK_URL: http://$DOMAIN:$PORT/
-      # Remove this line when n8n runs behind an HTTPS reverse proxy.
-      N8N_SECURE_COOKIE: "false"
-    ports:
-      - "$PORT:5678"
+-     N8N_HOST: $DOMAIN
++     N8N_HOST: $HTTPS_DOMAIN
+-     N8N_WEBHOOK_URL: http://$DOMAIN:$PORT/
++     N8N_WEBHOOK_URL: https://$HTTPS_DOMAIN/
++     N8N_EDITOR_BASE_URL: https://$HTTPS_DOMAIN/
++     N8N_PROXY_HOPS: "1"
+-     # Remove this line when n8n runs behind an HTTPS reverse proxy.
+-     N8N_SECURE_COOKIE: "false"
+-   ports:
+-     - "$PORT:5678"
     volumes:
       - data:/home/node/.n8n
     healthcheck:
@@ -209,10 +246,14 @@ export const n8n: Template = {
       interval: 15s
       start_period: 2m
     deploy:
++     labels:
++       skep.domain: $HTTPS_DOMAIN
++       skep.domain.port: "5678"
       placement:
         constraints: [node.hostname == $NODE]
 
 volumes:
   data:
 `,
-};
+  },
+);

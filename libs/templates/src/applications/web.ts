@@ -1,18 +1,21 @@
+import { webApplication } from '../domain.ts';
 import { NODE, domain, port, secret, type Template } from '../template.ts';
 
-export const website: Template = {
-  name: 'website',
-  title: 'nginx',
-  about: {
-    en: 'Web server with two replicas and a sample page that you can replace.',
-    fr: 'Serveur web à deux réplicas, avec une page d’exemple à remplacer.',
-  },
-  questions: [port(8080)],
-  source: `services:
+export const website: Template = webApplication(
+  { example: 'www.example.com' },
+  {
+    name: 'website',
+    title: 'nginx',
+    about: {
+      en: 'Web server with two replicas and a sample page that you can replace.',
+      fr: 'Serveur web à deux réplicas, avec une page d’exemple à remplacer.',
+    },
+    questions: [port(8080)],
+    source: `services:
   web:
     image: nginx:1.30-alpine
-    ports:
-      - "$PORT:80"
+-   ports:
+-     - "$PORT:80"
     configs:
       - source: page
         target: /usr/share/nginx/html/index.html
@@ -21,6 +24,9 @@ export const website: Template = {
       interval: 10s
       start_period: 10s
     deploy:
++     labels:
++       skep.domain: $HTTPS_DOMAIN
++       skep.domain.port: "80"
       replicas: 2
       update_config:
         order: start-first
@@ -33,7 +39,8 @@ configs:
       <h1>It works</h1>
       <p>This page is a config in the Compose file of the stack. Edit it there and redeploy.</p>
 `,
-};
+  },
+);
 
 export const caddy: Template = {
   name: 'caddy',
@@ -114,15 +121,17 @@ const mariadb = (name: string): string => `  db:
         constraints: [node.hostname == $NODE]
 `;
 
-export const wordpress: Template = {
-  name: 'wordpress',
-  title: 'WordPress',
-  about: {
-    en: 'Websites and blogs, with MariaDB. Create the administrator account on the first visit.',
-    fr: 'Sites et blogs, avec MariaDB. Créez le compte administrateur à la première visite.',
-  },
-  questions: [port(8081), NODE, secret('DB_PASSWORD')],
-  source: `services:
+export const wordpress: Template = webApplication(
+  { example: 'blog.example.com' },
+  {
+    name: 'wordpress',
+    title: 'WordPress',
+    about: {
+      en: 'Websites and blogs, with MariaDB. Create the administrator account on the first visit.',
+      fr: 'Sites et blogs, avec MariaDB. Créez le compte administrateur à la première visite.',
+    },
+    questions: [port(8081), NODE, secret('DB_PASSWORD')],
+    source: `services:
   web:
     image: wordpress:7.1-apache
     depends_on:
@@ -133,9 +142,12 @@ export const wordpress: Template = {
       WORDPRESS_DB_NAME: wordpress
       WORDPRESS_DB_USER: wordpress
       WORDPRESS_DB_PASSWORD_FILE: /run/secrets/db_password
++     WORDPRESS_CONFIG_EXTRA: |
++       define('WP_HOME', 'https://$HTTPS_DOMAIN');
++       define('WP_SITEURL', 'https://$HTTPS_DOMAIN');
     secrets: [db_password]
-    ports:
-      - "$PORT:80"
+-   ports:
+-     - "$PORT:80"
     volumes:
       - site:/var/www/html
     healthcheck:
@@ -143,6 +155,9 @@ export const wordpress: Template = {
       interval: 15s
       start_period: 2m
     deploy:
++     labels:
++       skep.domain: $HTTPS_DOMAIN
++       skep.domain.port: "80"
       placement:
         constraints: [node.hostname == $NODE]
 
@@ -155,17 +170,20 @@ volumes:
   site:
   db:
 `,
-};
-
-export const matomo: Template = {
-  name: 'matomo',
-  title: 'Matomo',
-  about: {
-    en: 'Self-hosted web analytics, with MariaDB. Create the administrator account on the first visit.',
-    fr: 'Mesure d’audience web auto-hébergée, avec MariaDB. Créez le compte administrateur à la première visite.',
   },
-  questions: [port(8084), NODE, secret('DB_PASSWORD')],
-  source: `services:
+);
+
+export const matomo: Template = webApplication(
+  { example: 'analytics.example.com' },
+  {
+    name: 'matomo',
+    title: 'Matomo',
+    about: {
+      en: 'Self-hosted web analytics, with MariaDB. Create the administrator account on the first visit.',
+      fr: 'Mesure d’audience web auto-hébergée, avec MariaDB. Créez le compte administrateur à la première visite.',
+    },
+    questions: [port(8084), NODE, secret('DB_PASSWORD')],
+    source: `services:
   web:
     image: matomo:5.14.2-apache
     depends_on:
@@ -177,8 +195,8 @@ export const matomo: Template = {
       MATOMO_DATABASE_USERNAME: matomo
       MATOMO_DATABASE_PASSWORD_FILE: /run/secrets/db_password
     secrets: [db_password]
-    ports:
-      - "$PORT:80"
+-   ports:
+-     - "$PORT:80"
     volumes:
       - site:/var/www/html
     healthcheck:
@@ -186,6 +204,9 @@ export const matomo: Template = {
       interval: 15s
       start_period: 2m
     deploy:
++     labels:
++       skep.domain: $HTTPS_DOMAIN
++       skep.domain.port: "80"
       placement:
         constraints: [node.hostname == $NODE]
 
@@ -198,4 +219,5 @@ volumes:
   site:
   db:
 `,
-};
+  },
+);

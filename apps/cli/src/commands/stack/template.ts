@@ -4,10 +4,13 @@ import { isCancel, text as promptText } from '@clack/prompts';
 
 import { SwarmError, closest } from '@skep/kernel';
 import {
+  DOMAIN_VARIABLE,
   TEMPLATES,
   defaultValues,
   defaultDataNode,
+  isValidDomain,
   missingParameters,
+  selectVariant,
   type TemplateParameter,
   type Template,
 } from '@skep/templates';
@@ -67,11 +70,16 @@ export function findTemplate(name: string): Template {
   return found;
 }
 
-function sourceWithParameters({ about, questions, source }: Template): string {
+function sourceWithParameters(template: Template): string {
+  const { about, questions, source, withDomain } = template;
   const lines = questions.map(({ name, ask, kind, fallback, example }) => {
     const value = fallback ?? (kind === 'secret' || kind === 'password' ? 'generated' : (example ?? ''));
     return `#   ${name}: ${ask.en}${value === '' ? '' : ` (${value})`}`;
   });
+  if (withDomain !== undefined) {
+    const { name, example = '' } = withDomain.parameter;
+    lines.push(`# With a domain: swarm stack deploy --template ${template.name} -e ${name}=${example} STACK`);
+  }
   return `# ${about.en}\n${lines.join('\n')}\n${source}`;
 }
 
@@ -105,28 +113,57 @@ export async function readTemplate(
     ? ((await client.call('getStackSource', { params: { stack } })).variables ?? {})
     : {};
   const defaults = defaultValues(template, { node: defaultDataNode(nodes.items), randomBytes });
-  const values = mergeParameters(template, {
-    defaults,
-    current,
-    flags: variablesFromFlags(options),
-  });
-  const variables = { ...values, ...(await promptParameters(missingParameters(template, values))) };
+  const flags = variablesFromFlags(options);
+  const prompted =
+    process.stdin.isTTY && !exists ? await promptParameters(domainToPrompt(template, flags)) : {};
+  const values = mergeParameters(template, { defaults, current, flags: { ...flags, ...prompted } });
+  const variant = variantOf(template, values);
+  const variables = { ...values, ...(await promptParameters(missingParameters(variant, values))) };
   const generatedPasswords = template.questions
     .filter(({ name, kind }) => kind === 'password' && variables[name] === defaults[name])
     .map(({ name, ask }) => `${ask.en}: ${variables[name] ?? ''}`);
-  return { source: template.source, variables, generatedPasswords };
+  return { source: variant.source, variables, generatedPasswords };
+}
+
+const DOMAIN_RULE = 'use one host name, such as app.example.com';
+
+/** Selects the variant of a template. @throws SwarmError if the domain is not a host name. */
+export function variantOf(template: Template, values: Values): Template {
+  const domain = values[DOMAIN_VARIABLE] ?? '';
+  if (domain !== '' && template.withDomain === undefined) {
+    throw new SwarmError(
+      'invalid_argument',
+      `template "${template.name}" has no parameter ${DOMAIN_VARIABLE}; see "swarm template show ${template.name}"`,
+    );
+  }
+  if (!isValidDomain(domain)) {
+    throw new SwarmError('invalid_argument', `invalid ${DOMAIN_VARIABLE} "${domain}"; ${DOMAIN_RULE}`);
+  }
+  return selectVariant(template, values);
+}
+
+/** Returns the domain parameter, unless the flags set it or a parameter that it would replace. */
+export function domainToPrompt(
+  { questions, withDomain }: Template,
+  flags: Values,
+): readonly TemplateParameter[] {
+  if (withDomain === undefined) {
+    return [];
+  }
+  const replaced = questions.filter((parameter) => !withDomain.questions.includes(parameter));
+  return [withDomain.parameter, ...replaced].some(({ name }) => name in flags) ? [] : [withDomain.parameter];
 }
 
 /** Merges parameter values. Flags override the stack's current values, which override the defaults. */
 export function mergeParameters(
-  { questions }: Template,
+  { questions, withDomain }: Template,
   {
     defaults,
     current,
     flags,
   }: { readonly defaults: Values; readonly current: Values; readonly flags: Values },
 ): Record<string, string> {
-  const names = new Set(questions.map(({ name }) => name));
+  const names = new Set([withDomain?.parameter, ...questions].map((parameter) => parameter?.name));
   const retained = Object.entries(current).filter(([name]) => names.has(name));
   return { ...defaults, ...Object.fromEntries(retained), ...flags };
 }
@@ -140,11 +177,16 @@ async function promptParameters(parameters: readonly TemplateParameter[]): Promi
     );
   }
   const entries: [string, string][] = [];
-  for (const { name, ask, example } of parameters) {
+  for (const { name, kind, ask, example } of parameters) {
     const response = await promptText({
       message: ask.en,
       ...(example === undefined ? {} : { placeholder: example }),
-      validate: (value) => ((value ?? '').trim() === '' ? 'a value is required' : undefined),
+      validate: (value = '') => {
+        if (kind === 'domain') {
+          return isValidDomain(value.trim()) ? undefined : DOMAIN_RULE;
+        }
+        return value.trim() === '' ? 'a value is required' : undefined;
+      },
     });
     if (isCancel(response)) {
       throw new SwarmError('cancelled', 'nothing was deployed');

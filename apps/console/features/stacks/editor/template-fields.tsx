@@ -3,7 +3,7 @@
 import { useEffect, useRef } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
-import { isGenerated, type TemplateParameter } from '@skep/templates';
+import { isGenerated, isValidDomain, type TemplateParameter } from '@skep/templates';
 
 import { useRows } from '../../../live/live.tsx';
 import { CopyButton } from '../../../ui/controls/copy.tsx';
@@ -16,7 +16,7 @@ interface TemplateFieldsProps {
   readonly values: Readonly<Record<string, string>>;
   /** Whether the stack already exists and keeps its secrets. */
   readonly exists: boolean;
-  /** Number of deploy attempts. Each focuses the first empty field. Errors are hidden before the first. */
+  /** Number of deploy attempts. Each focuses the first invalid field. Errors are hidden before the first. */
   readonly tries: number;
   readonly onChange: (name: string, value: string) => void;
 }
@@ -35,8 +35,8 @@ export function TemplateFields(props: TemplateFieldsProps) {
     const fields = [
       ...(list.current?.querySelectorAll<HTMLInputElement | HTMLSelectElement>('input, select') ?? []),
     ];
-    const firstEmpty = tries === 0 ? undefined : fields.find(({ value }) => value.trim() === '');
-    (firstEmpty ?? fields[0])?.focus();
+    const firstInvalid = fields.find(({ ariaInvalid }) => ariaInvalid === 'true');
+    (firstInvalid ?? fields[0])?.focus();
   }, [tries]);
   return (
     <Panel title={t('parameters')}>
@@ -49,6 +49,21 @@ export function TemplateFields(props: TemplateFieldsProps) {
             value,
             onChange: (text: string) => onChange(name, text),
           };
+          if (kind === 'domain') {
+            const error = isValidDomain(value) ? undefined : t('domainInvalid');
+            return (
+              <TextField
+                key={name}
+                {...field}
+                error={error}
+                hint={t('domainHint')}
+                mono
+                example={example}
+                inputMode="url"
+                autoCapitalize="none"
+              />
+            );
+          }
           return kind === 'node' ? (
             <SelectField
               key={name}

@@ -4,17 +4,21 @@ import { useState } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
 import {
+  DOMAIN_VARIABLE,
   UNCHANGED_SECRET,
   defaultDataNode,
   defaultValues,
   isGenerated,
+  isValidDomain,
   missingParameters,
+  selectVariant,
   type Template,
 } from '@skep/templates';
 
+import { carryEdits } from '../../../edit/files/carry-edits.ts';
 import { useRows } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
-import { LinkButton } from '../../../ui/controls/button.tsx';
+import { Button, LinkButton } from '../../../ui/controls/button.tsx';
 import { Banner } from '../../../ui/layout/panel.tsx';
 import { StackEditor } from './stack-editor.tsx';
 import { TemplateFields } from './template-fields.tsx';
@@ -34,6 +38,8 @@ export function TemplateStack({ template }: { readonly template: Template }) {
   const [values, setValues] = useState<Values>(() =>
     defaultValues(template, { node: undefined, randomBytes }),
   );
+  /** The variant of the Compose file that the text is derived from. */
+  const [origin, setOrigin] = useState(template.source);
   /** Number of deploy attempts with missing parameters. */
   const [tries, setTries] = useState(0);
   // A new password would lock an existing stack out of its data.
@@ -45,6 +51,16 @@ export function TemplateStack({ template }: { readonly template: Template }) {
     ...values,
     ...(exists ? Object.fromEntries(generated.map((name) => [name, UNCHANGED_SECRET])) : {}),
   };
+  const variant = selectVariant(template, variables);
+  const isConflict = origin !== variant.source;
+  const isComplete =
+    missingParameters(variant, variables).length === 0 && isValidDomain(variables[DOMAIN_VARIABLE] ?? '');
+  const switchTo = (next: string, source: string | undefined) => {
+    if (source !== undefined) {
+      setText({ ...text, source });
+      setOrigin(next);
+    }
+  };
   return (
     <>
       <div className="space-y-3 px-4 pt-3 sm:px-6">
@@ -53,12 +69,26 @@ export function TemplateStack({ template }: { readonly template: Template }) {
           <LinkButton href={routes.newStack({ way: 'template' })}>{t('allTemplates')}</LinkButton>
         </div>
         {exists ? <Banner tone="warn">{t('stackExists', { name: text.name.trim() })}</Banner> : null}
+        {isConflict ? (
+          <Banner
+            tone="warn"
+            role="status"
+            actions={
+              <>
+                <Button onClick={() => switchTo(variant.source, text.source)}>{t('keepFile')}</Button>
+                <Button onClick={() => switchTo(variant.source, variant.source)}>{t('resetFile')}</Button>
+              </>
+            }
+          >
+            {t('domainConflict')}
+          </Banner>
+        ) : null}
       </div>
       <StackEditor
         value={{ ...text, variables }}
         isNameFixed={false}
         waitsFor={
-          missingParameters(template, variables).length === 0
+          isComplete
             ? undefined
             : {
                 text: t('parametersMissing'),
@@ -77,15 +107,20 @@ export function TemplateStack({ template }: { readonly template: Template }) {
             });
           }
         }}
-        templateVariables={template.questions.map(({ name }) => name)}
+        templateVariables={variant.questions.map(({ name }) => name)}
         templateFields={
           <TemplateFields
-            parameters={template.questions}
+            parameters={variant.questions}
             values={variables}
             exists={exists}
             tries={tries}
             onChange={(name, value) => {
-              setValues({ ...values, [name]: value });
+              const next = { ...values, [name]: name === DOMAIN_VARIABLE ? value.trim() : value };
+              const { source } = selectVariant(template, next);
+              setValues(next);
+              if (source !== origin) {
+                switchTo(source, carryEdits(text.source, origin, source));
+              }
             }}
           />
         }
