@@ -169,6 +169,8 @@ const COMPUTED = [
   'deploy.presets.',
   'deploy.presetText.',
   'deploy.restarts.',
+  'deploy.route.certificates.',
+  'deploy.route.protocols.',
 ];
 
 test('every message is used', () => {

@@ -3,6 +3,7 @@ import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import type { ServiceSpec } from '@skep/model';
 
 import { bytesText, cpusText, durationText } from '../changes/value-text.ts';
+import { splitLabels } from './route-rows.ts';
 import { UPDATE_PRESETS, type PayloadRow, type ServiceForm } from './service-form.ts';
 
 function updateOf(update: ServiceSpec['update']): ServiceForm['update'] {
@@ -43,11 +44,13 @@ function containerForm(container: ServiceSpec['task']['container']) {
  */
 export function fromSpec(spec: ServiceSpec, networkName: (target: string) => string): ServiceForm {
   const { resources, placement, restart, networks } = spec.task;
+  const { routes, others } = splitLabels(spec.labels ?? {});
   return {
     ...containerForm(spec.task.container),
     name: spec.name,
     mode: spec.mode.type === 'global' ? 'global' : 'replicated',
     replicas: spec.mode.type === 'replicated' ? spec.mode.replicas : 1,
+    routes,
     ports: (spec.endpoint?.ports ?? []).map((port) => ({
       published:
         port.publishedPort === undefined || port.publishedPort === 0 ? '' : String(port.publishedPort),
@@ -64,7 +67,7 @@ export function fromSpec(spec: ServiceSpec, networkName: (target: string) => str
     constraints: (placement?.constraints ?? []).join('\n'),
     update: updateOf(spec.update),
     restart: restart?.condition ?? 'any',
-    labels: Object.entries(spec.labels ?? {})
+    labels: Object.entries(others)
       .map(([key, value]) => (value === '' ? key : `${key}=${value}`))
       .join('\n'),
   };

@@ -37,6 +37,7 @@ const MERGERS: Mergers<ServiceForm> = {
   ports: mergeBy(
     ({ target, protocol, published, hostIp = '' }) => `${target}/${protocol}/${published}/${hostIp}`,
   ),
+  routes: mergeBy(({ name }) => name),
   mounts: mergeBy(({ target }) => target),
   networks: mergeBy((name) => name),
   secrets: mergeBy(({ id }) => id),

@@ -1,6 +1,8 @@
 import type { ServiceSpec } from '@skep/model';
+import { isRouteLabel } from '@skep/model/route-labels';
 
 import { parseDurationField, parseSizeField, splitWords } from './command-line.ts';
+import { labelsOfRoutes, routeErrorOf, type RouteError, type RouteRow } from './route-rows.ts';
 
 export interface PortRow {
   readonly published: string;
@@ -30,6 +32,8 @@ export interface ServiceForm {
   readonly name: string;
   readonly mode: 'replicated' | 'global';
   readonly replicas: number;
+  /** The route labels, which `labels` does not list. */
+  readonly routes: readonly RouteRow[];
   readonly ports: readonly PortRow[];
   /** `NAME=value` per line, as in a .env file. */
   readonly env: string;
@@ -59,6 +63,7 @@ export const EMPTY_FORM: ServiceForm = {
   name: '',
   mode: 'replicated',
   replicas: 1,
+  routes: [],
   ports: [],
   env: '',
   cpuReserved: '',
@@ -81,6 +86,11 @@ export const EMPTY_FORM: ServiceForm = {
   labels: '',
 };
 
+/** Adds the fields that the draft of an earlier version lacks. */
+export function completeForm(draft: ServiceForm): ServiceForm {
+  return 'routes' in (draft as object) ? draft : { ...EMPTY_FORM, ...draft };
+}
+
 export type FormField = keyof ServiceForm;
 
 /** A validation error. `code` is a message key. */
@@ -96,6 +106,8 @@ export interface FormError {
     | 'envLine'
     | 'envTwice'
     | 'labelLine'
+    | 'routeLabel'
+    | RouteError['code']
     | 'number';
   readonly detail: string;
 }
@@ -162,10 +174,14 @@ function parseLabels(text: string): Parsed<Readonly<Record<string, string>>> {
   const labels: Record<string, string> = {};
   for (const line of linesOf(text)) {
     const at = line.indexOf('=');
+    const key = at < 0 ? line : line.slice(0, at);
     if (at === 0) {
       errors.push({ field: 'labels', code: 'labelLine', detail: line });
     } else {
-      labels[at < 0 ? line : line.slice(0, at)] = at < 0 ? '' : line.slice(at + 1);
+      if (isRouteLabel(key)) {
+        errors.push({ field: 'labels', code: 'routeLabel', detail: key });
+      }
+      labels[key] = at < 0 ? '' : line.slice(at + 1);
     }
   }
   return { value: labels, errors };
@@ -343,6 +359,11 @@ export function toSpec(form: ServiceForm): {
   const parser = new FieldParser();
   const env = parseEnv(form.env);
   const labels = parseLabels(form.labels);
+  const allLabels = { ...labels.value, ...labelsOfRoutes(form.routes) };
+  const routeError = routeErrorOf(form.routes);
+  if (routeError !== undefined) {
+    parser.errors.push({ field: 'routes', ...routeError });
+  }
   const ports = parsePorts(form.ports);
   const resources = resourcesOf(form, parser);
   const constraints = linesOf(form.constraints);
@@ -355,7 +376,7 @@ export function toSpec(form: ServiceForm): {
   }
   const spec: ServiceSpec = {
     name,
-    ...(Object.keys(labels.value).length === 0 ? {} : { labels: labels.value }),
+    ...(Object.keys(allLabels).length === 0 ? {} : { labels: allLabels }),
     task: {
       container: containerOf(form, env.value, parser),
       ...(resources === undefined ? {} : { resources }),
@@ -396,9 +417,12 @@ const FIELD_PATHS: readonly (readonly [prefix: string, field: FormField])[] = [
   ['labels', 'labels'],
 ];
 
-/** Maps the JSON path in a manager's field error to a form field. */
-export function fieldOfPath(path: string): FormField | undefined {
+/** Maps the JSON path in a manager's field error to a form field. Only the message tells a route from another label. */
+export function fieldOfPath(path: string, message = ''): FormField | undefined {
   const plain = path.replace(/^spec\./, '');
+  if (plain === 'labels' && /\bdomains?\b/.test(message)) {
+    return 'routes';
+  }
   return FIELD_PATHS.find(
     ([prefix]) => plain === prefix || plain.startsWith(`${prefix}.`) || plain.startsWith(`${prefix}[`),
   )?.[1];

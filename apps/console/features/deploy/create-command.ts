@@ -55,6 +55,10 @@ export function serviceCreateCommand(spec: ServiceSpec): string {
     `--name ${shellQuoteIfNeeded(spec.name)}`,
     ...modeOptions(spec.mode),
     ...(spec.endpoint?.ports ?? []).map(portOption),
+    ...each(
+      'label',
+      Object.entries(spec.labels ?? {}).map(([key, value]) => `${key}=${value}`),
+    ),
     ...each('env', container.env),
     ...each(
       'network',

@@ -12,6 +12,7 @@ import { Panel } from '../../ui/layout/panel.tsx';
 import { AdvancedFields, type ChangeMark, type TextKey } from './advanced-fields.tsx';
 import type { FieldErrors } from './field-errors.ts';
 import { PortRows } from './field-rows.tsx';
+import { RouteRows } from './route-fields.tsx';
 
 interface FieldsProps {
   readonly form: ServiceForm;
@@ -105,6 +106,12 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
             ) : null}
             <p className="-mt-3 basis-full text-xs text-muted">{t('hints.mode')}</p>
           </div>
+          <RouteRows
+            form={form}
+            error={errors.routes}
+            mark={mark('routes')}
+            onChange={(routes) => change({ routes })}
+          />
           <PortRows
             ports={form.ports}
             error={errors.ports}

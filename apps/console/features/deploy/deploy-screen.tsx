@@ -11,7 +11,7 @@ import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { currentData, useMutation } from '../../api/use-request.ts';
 import { PlanPanel, PlanRegion } from '../../components/changes/plan-panel.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
-import { EMPTY_FORM, toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
+import { EMPTY_FORM, completeForm, toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
 import { routes } from '../../navigation/routes.ts';
 import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
@@ -60,7 +60,7 @@ function NewServiceScreen() {
         <Loading />
       ) : (
         <Form
-          form={draft.value}
+          form={completeForm(draft.value)}
           onChange={draft.set}
           deployed={deployed}
           onDeployed={(name) => {

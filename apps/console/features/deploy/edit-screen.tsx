@@ -17,7 +17,7 @@ import { applyPatch, diffPatch, type Patch } from '../../edit/changes/patch.ts';
 import { fromSpec } from '../../edit/service/form-from-spec.ts';
 import { prefilledFields } from '../../edit/service/prefill.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
-import { toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
+import { completeForm, toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -94,7 +94,17 @@ function ServiceEditor({ service }: { readonly service: ServiceRow }) {
       {draft.value === undefined ? (
         <Loading />
       ) : (
-        <Form service={service} live={live} value={draft.value} onChange={draft.set} onDone={draft.done} />
+        <Form
+          service={service}
+          live={live}
+          value={{
+            ...draft.value,
+            form: completeForm(draft.value.form),
+            base: completeForm(draft.value.base),
+          }}
+          onChange={draft.set}
+          onDone={draft.done}
+        />
       )}
     </>
   );

@@ -21,7 +21,7 @@ export function useFieldErrors(
     fields[error.field] ??= t(`errors.${error.code}`, { detail: error.detail });
   }
   for (const problem of [...serverErrors, ...(plan.data?.blockers ?? [])]) {
-    const field = fieldOfPath(problem.path);
+    const field = fieldOfPath(problem.path, problem.message);
     if (field !== undefined) {
       fields[field] ??= problem.message;
     }

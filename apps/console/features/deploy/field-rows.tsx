@@ -7,15 +7,15 @@ import type { MountRow, PayloadRow, PortRow } from '../../edit/service/service-f
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Select, TextInput } from '../../ui/controls/field.tsx';
 
-function replaceAt<T>(items: readonly T[], index: number, part: Partial<T>): readonly T[] {
+export function replaceAt<T>(items: readonly T[], index: number, part: Partial<T>): readonly T[] {
   return items.map((item, at) => (at === index ? { ...item, ...part } : item));
 }
 
-function without<T>(items: readonly T[], index: number): readonly T[] {
+export function without<T>(items: readonly T[], index: number): readonly T[] {
   return items.filter((_, at) => at !== index);
 }
 
-function ErrorLine({ error }: { readonly error: string | undefined }) {
+export function ErrorLine({ error }: { readonly error: string | undefined }) {
   return error === undefined ? null : (
     <p role="alert" className="mt-1 text-xs font-medium text-bad">
       {error}

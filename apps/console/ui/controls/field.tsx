@@ -32,12 +32,14 @@ interface FieldProps {
   }) => ReactNode;
 }
 
+function describedByOf(id: string, hint: ReactNode, error: ReactNode): string | undefined {
+  const ids = [hint === undefined ? [] : `${id}-hint`, error === undefined ? [] : `${id}-error`].flat();
+  return ids.length === 0 ? undefined : ids.join(' ');
+}
+
 /** Shows a control with a visible label, a hint and an error, linked by ARIA attributes. */
 export function Field({ label, hint, error, className, aside, isDirty = false, children }: FieldProps) {
   const id = useId();
-  const describedBy = [hint === undefined ? '' : `${id}-hint`, error === undefined ? '' : `${id}-error`]
-    .filter((part) => part !== '')
-    .join(' ');
   return (
     <div className={clsx('relative', className)}>
       {isDirty ? (
@@ -51,7 +53,7 @@ export function Field({ label, hint, error, className, aside, isDirty = false, c
       </div>
       {children({
         id,
-        'aria-describedby': describedBy === '' ? undefined : describedBy,
+        'aria-describedby': describedByOf(id, hint, error),
         'aria-invalid': error === undefined ? undefined : true,
       })}
       {hint === undefined ? null : (
@@ -152,11 +154,12 @@ export function Select({ className, ...rest }: SelectHTMLAttributes<HTMLSelectEl
 interface CheckboxProps {
   readonly label: ReactNode;
   readonly hint?: ReactNode;
+  readonly error?: string | undefined;
   readonly checked: boolean;
   readonly onChange: (checked: boolean) => void;
 }
 
-export function Checkbox({ label, hint, checked, onChange }: CheckboxProps) {
+export function Checkbox({ label, hint, error, checked, onChange }: CheckboxProps) {
   const id = useId();
   return (
     <div className="flex gap-2">
@@ -164,7 +167,8 @@ export function Checkbox({ label, hint, checked, onChange }: CheckboxProps) {
         id={id}
         type="checkbox"
         checked={checked}
-        aria-describedby={hint === undefined ? undefined : `${id}-hint`}
+        aria-describedby={describedByOf(id, hint, error)}
+        aria-invalid={error === undefined ? undefined : true}
         onChange={(event) => {
           onChange(event.target.checked);
         }}
@@ -177,6 +181,11 @@ export function Checkbox({ label, hint, checked, onChange }: CheckboxProps) {
         {hint === undefined ? null : (
           <p id={`${id}-hint`} className="text-xs text-muted">
             {hint}
+          </p>
+        )}
+        {error === undefined ? null : (
+          <p id={`${id}-error`} className="text-xs font-medium text-bad">
+            {error}
           </p>
         )}
       </div>

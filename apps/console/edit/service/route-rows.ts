@@ -1,0 +1,128 @@
+import {
+  ROUTE_OPTIONS,
+  isRouteLabel,
+  parseRoutes,
+  routeLabelOf,
+  type RouteOption,
+  type RouteSource,
+} from '@skep/model/route-labels';
+
+type Labels = Readonly<Record<string, string>>;
+
+/** A field of a route in the form. Each is the value of one label. */
+export type RouteField = 'domains' | RouteOption;
+
+/** A route in the service form. An absent value has no label. */
+export interface RouteRow {
+  /** Empty for the route of the label `skep.domain`. */
+  readonly name: string;
+  readonly values: Readonly<Partial<Record<RouteField, string>>>;
+}
+
+const FIELDS: readonly RouteField[] = ['domains', ...ROUTE_OPTIONS];
+
+const labelOf = (name: string, field: RouteField): string =>
+  routeLabelOf(name, field === 'domains' ? undefined : field);
+
+/** Splits a service's labels into routes and other labels. Empty and unknown route labels stay with the others. */
+export function splitLabels(labels: Labels): {
+  readonly routes: readonly RouteRow[];
+  readonly others: Labels;
+} {
+  const byName = new Map<string, RouteRow['values']>();
+  const others: [string, string][] = [];
+  for (const [label, value] of Object.entries(labels)) {
+    const name = isRouteLabel(label) ? (/^skep\.domain-([^.]*)/.exec(label)?.[1] ?? '') : undefined;
+    const field = name === undefined ? undefined : FIELDS.find((each) => labelOf(name, each) === label);
+    if (name === undefined || field === undefined || value.trim() === '') {
+      others.push([label, value]);
+    } else {
+      byName.set(name, { ...byName.get(name), [field]: value });
+    }
+  }
+  const routes = [...byName].map(([name, values]) => ({ name, values }));
+  return {
+    routes: routes.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+    others: Object.fromEntries(others),
+  };
+}
+
+function entriesOf({ name, values }: RouteRow): [label: string, value: string][] {
+  return FIELDS.flatMap((field): [string, string][] => {
+    const value = values[field]?.trim() ?? '';
+    return value === '' ? [] : [[labelOf(name.trim(), field), value]];
+  });
+}
+
+/** Returns the labels of the routes. A row without values has none. */
+export function labelsOfRoutes(rows: readonly RouteRow[]): Labels {
+  return Object.fromEntries(rows.flatMap(entriesOf));
+}
+
+/** Sets a value. An empty text removes it, so that a field that was cleared does not count as a change. */
+export function withValue(row: RouteRow, field: RouteField, text: string): RouteRow {
+  const { [field]: _old, ...others } = row.values;
+  return { ...row, values: text === '' ? others : { ...row.values, [field]: text } };
+}
+
+/** Returns an empty route with a name that no row has. */
+export function newRoute(rows: readonly RouteRow[]): RouteRow {
+  let name = '';
+  for (let number = 2; rows.map((row) => row.name.trim()).includes(name); number += 1) {
+    name = String(number);
+  }
+  return { name, values: {} };
+}
+
+/** Returns the port that the route uses if its port field is empty. */
+export function defaultPortOf({ values }: RouteRow, endpoint: RouteSource['endpoint']): number | undefined {
+  const labels = labelsOfRoutes([{ name: '', values: { domains: 'a', protocol: values.protocol ?? '' } }]);
+  const parsed = parseRoutes({ labels, endpoint });
+  return parsed.ok ? parsed.routes[0]?.port : undefined;
+}
+
+export interface RouteError {
+  readonly code: 'route' | 'routeDomain' | 'routeName' | 'routeTwice';
+  readonly detail: string;
+}
+
+/** Returns the first error in the routes. The detail of `route` has the form of a manager's message. */
+export function routeErrorOf(rows: readonly RouteRow[]): RouteError | undefined {
+  const used = rows.filter((row) => entriesOf(row).length > 0);
+  const names = used.map(({ name }) => name.trim());
+  // The parser would read a dot as the start of an option.
+  const invalid = names.find(
+    (name) => name.includes('.') || !parseRoutes({ labels: { [routeLabelOf(name)]: 'a' } }).ok,
+  );
+  if (invalid !== undefined) {
+    return { code: 'routeName', detail: invalid };
+  }
+  const repeated = names.find((name, index) => names.indexOf(name) !== index);
+  if (repeated !== undefined) {
+    return { code: 'routeTwice', detail: routeLabelOf(repeated) };
+  }
+  const bare = used.find(({ values }) => (values.domains ?? '').trim() === '');
+  if (bare !== undefined) {
+    return { code: 'routeDomain', detail: `label ${routeLabelOf(bare.name.trim())}: ` };
+  }
+  const parsed = parseRoutes({ labels: labelsOfRoutes(used) });
+  return parsed.ok ? undefined : { code: 'route', detail: `label ${parsed.label}: ${parsed.problem}` };
+}
+
+export interface LocatedError {
+  readonly index: number;
+  readonly field: RouteField;
+  readonly problem: string;
+}
+
+/** Finds the field for a message of the form `label LABEL: PROBLEM`. */
+export function locateError(rows: readonly RouteRow[], message: string): LocatedError | undefined {
+  const [, label, problem = ''] = /^label (\S+): (.*)$/s.exec(message) ?? [];
+  for (const [index, row] of rows.entries()) {
+    const field = FIELDS.find((each) => labelOf(row.name.trim(), each) === label);
+    if (field !== undefined && entriesOf(row).length > 0) {
+      return { index, field, problem };
+    }
+  }
+  return undefined;
+}

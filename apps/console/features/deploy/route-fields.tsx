@@ -1,0 +1,232 @@
+'use client';
+
+import { ChevronRight, Plus, X } from 'lucide-react';
+import { useEffect, useId, useRef } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { ROUTE_CERTIFICATES, ROUTE_OPTIONS, ROUTE_PROTOCOLS, routeLabelOf } from '@skep/model/route-labels';
+
+import {
+  defaultPortOf,
+  locateError,
+  newRoute,
+  withValue,
+  type LocatedError,
+  type RouteField,
+  type RouteRow,
+} from '../../edit/service/route-rows.ts';
+import { toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { Checkbox, TextField, TextInput } from '../../ui/controls/field.tsx';
+import { SelectField } from '../../ui/controls/select-field.tsx';
+import type { ChangeMark } from './advanced-fields.tsx';
+import { ErrorLine, replaceAt, without } from './field-rows.tsx';
+
+interface RouteRowsProps {
+  readonly form: ServiceForm;
+  readonly error: string | undefined;
+  readonly mark: ChangeMark;
+  readonly onChange: (rows: readonly RouteRow[]) => void;
+}
+
+const isBlank = ({ name, values }: RouteRow): boolean => name === '' && Object.keys(values).length === 0;
+
+/** Editable routes. A service without any shows one empty row, so that a domain takes a single field. */
+export function RouteRows({ form, error, mark, onChange }: RouteRowsProps) {
+  const t = useTranslations('deploy');
+  const id = useId();
+  const rows = form.routes.length === 0 ? [newRoute([])] : form.routes;
+  const located = error === undefined ? undefined : locateError(rows, error);
+  const { endpoint } = toSpec(form).spec;
+  const change = (next: readonly RouteRow[]) =>
+    onChange(next.length === 1 && next.every(isBlank) ? [] : next);
+  return (
+    <div role="group" aria-labelledby={id} className="relative">
+      {mark.isDirty ? (
+        <span aria-hidden="true" className="absolute inset-y-0 -left-3 w-0.5 rounded-full bg-accent" />
+      ) : null}
+      <div className="mb-1 flex items-baseline justify-between gap-2">
+        <span id={id} className="font-medium">
+          {t('fields.routes')}
+        </span>
+        {mark.aside}
+      </div>
+      <div className="space-y-2">
+        {rows.map((row, index) => (
+          <RouteFields
+            key={index}
+            row={row}
+            number={index + 1}
+            error={located?.index === index ? located : undefined}
+            defaultPort={defaultPortOf(row, endpoint)}
+            secrets={form.secrets.map(({ name }) => name)}
+            onChange={(changed) => change(replaceAt(rows, index, changed))}
+            onRemove={form.routes.length === 0 ? undefined : () => change(without(rows, index))}
+          />
+        ))}
+        {form.routes.length === 0 ? null : (
+          <Button icon={<Plus size={14} />} onClick={() => change([...rows, newRoute(rows)])}>
+            {t('route.add')}
+          </Button>
+        )}
+      </div>
+      <p className="mt-1 text-xs text-muted">{t('hints.routes')}</p>
+      <ErrorLine error={located === undefined ? error : undefined} />
+    </div>
+  );
+}
+
+interface OptionsProps {
+  readonly row: RouteRow;
+  readonly error: LocatedError | undefined;
+  /** The names of the service's secrets. */
+  readonly secrets: readonly string[];
+  readonly onChange: (row: RouteRow) => void;
+}
+
+interface RouteFieldsProps extends OptionsProps {
+  readonly number: number;
+  readonly defaultPort: number | undefined;
+  readonly onRemove: (() => void) | undefined;
+}
+
+function RouteFields({ number, defaultPort, onRemove, ...props }: RouteFieldsProps) {
+  const { row, error, onChange } = props;
+  const t = useTranslations('deploy.route');
+  const errorId = useId();
+  const details = useRef<HTMLDetailsElement>(null);
+  const isMainError = error?.field === 'domains' || error?.field === 'port';
+  const isOptionError = error !== undefined && !isMainError;
+  useEffect(() => {
+    if (isOptionError) {
+      details.current?.setAttribute('open', '');
+    }
+  }, [isOptionError]);
+  const input = (field: RouteField) => ({
+    mono: true,
+    value: row.values[field] ?? '',
+    onChange: (event: { readonly target: { readonly value: string } }) =>
+      onChange(withValue(row, field, event.target.value)),
+    ...(error?.field === field ? { 'aria-invalid': true, 'aria-describedby': errorId } : {}),
+  });
+  const count = ROUTE_OPTIONS.filter((option) => option !== 'port' && option in row.values).length;
+  return (
+    <div>
+      <div className="flex items-center gap-1.5">
+        <TextInput
+          {...input('domains')}
+          aria-label={t('domainsOf', { index: number })}
+          example="app.example.com"
+          inputMode="url"
+          autoCapitalize="none"
+          className="min-w-0 flex-1"
+        />
+        <span aria-hidden="true" className="text-muted">
+          →
+        </span>
+        <TextInput
+          {...input('port')}
+          aria-label={t('portOf', { index: number })}
+          placeholder={String(defaultPort ?? '')}
+          inputMode="numeric"
+          className="w-16! sm:w-24!"
+        />
+        {onRemove === undefined ? null : (
+          <IconButton label={t('remove', { index: number })} onClick={onRemove}>
+            <X size={14} />
+          </IconButton>
+        )}
+      </div>
+      <div id={errorId}>
+        <ErrorLine error={isMainError ? error.problem : undefined} />
+      </div>
+      {onRemove === undefined ? null : (
+        <details ref={details} className="group/route">
+          <summary className="mt-1 inline-flex min-h-6 items-center gap-1 rounded-sm text-muted hover:text-text">
+            <ChevronRight
+              size={14}
+              aria-hidden="true"
+              className="transition-transform group-open/route:rotate-90"
+            />
+            {t('options', { count })}
+            <span className="sr-only"> {t('ofRoute', { index: number })}</span>
+          </summary>
+          <RouteOptions {...props} />
+        </details>
+      )}
+    </div>
+  );
+}
+
+const FLAGS = ['allow-http', 'strip-prefix', 'sticky', 'access-log'] as const;
+
+/** Returns the choices with the current value, so that a value from outside the list is not lost. */
+const including = (value: string, choices: readonly string[]): readonly string[] => [
+  ...new Set([...choices, value]),
+];
+
+function RouteOptions({ row, error, secrets, onChange }: OptionsProps) {
+  const t = useTranslations('deploy.route');
+  const field = (key: Exclude<RouteField, 'domains' | 'port'>) => ({
+    label: t(`labels.${key}`),
+    hint: t(`hints.${key}`),
+    error: error?.field === key ? error.problem : undefined,
+  });
+  const text = (key: 'redirect-from' | 'allow' | 'max-body' | 'timeout', example: string) => (
+    <TextField
+      {...field(key)}
+      mono
+      example={example}
+      value={row.values[key] ?? ''}
+      onChange={(value) => onChange(withValue(row, key, value))}
+    />
+  );
+  /** The first choice is the default, which needs no label. */
+  const select = (
+    key: 'protocol' | 'certificate' | 'basic-auth',
+    choices: readonly string[],
+    name: (value: string) => string,
+  ) => {
+    const [fallback = ''] = choices;
+    const value = row.values[key] ?? fallback;
+    return (
+      <SelectField
+        {...field(key)}
+        value={value}
+        values={including(value, choices)}
+        name={name}
+        onChange={(chosen) => onChange(withValue(row, key, chosen === fallback ? '' : chosen))}
+      />
+    );
+  };
+  const nameIn = (group: 'protocols' | 'certificates') => (value: string) => {
+    const key = `${group}.${value}` as 'protocols.http';
+    return t.has(key) ? t(key) : value;
+  };
+  return (
+    <div className="mt-1 grid gap-4 rounded-sm border border-line p-3 sm:grid-cols-2">
+      {select('protocol', ROUTE_PROTOCOLS, nameIn('protocols'))}
+      {select('certificate', ROUTE_CERTIFICATES, nameIn('certificates'))}
+      {text('redirect-from', 'www.example.com')}
+      {text('allow', '192.0.2.0/24')}
+      {text('max-body', '10M')}
+      {text('timeout', '5m')}
+      {select('basic-auth', ['', ...secrets], (name) => (name === '' ? t('noAuth') : name))}
+      <TextField
+        label={t('name')}
+        hint={t('nameHint', { label: routeLabelOf(row.name.trim()) })}
+        mono
+        value={row.name}
+        onChange={(name) => onChange({ ...row, name })}
+      />
+      {FLAGS.map((key) => (
+        <Checkbox
+          key={key}
+          {...field(key)}
+          checked={row.values[key] !== undefined && row.values[key].trim().toLowerCase() !== 'false'}
+          onChange={(isOn) => onChange(withValue(row, key, isOn ? 'true' : ''))}
+        />
+      ))}
+    </div>
+  );
+}
