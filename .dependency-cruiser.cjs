@@ -108,6 +108,7 @@ const folderLayers = {
     'deploy',
     'history',
     'networks',
+    'domains',
     'payloads',
     'registries',
     'notifications',

@@ -2,7 +2,7 @@
 
 import { useMemo } from 'react';
 
-import type { NodeUsage, ServiceUsage, TaskUsage } from '@skep/contract';
+import type { NodeUsage, RouteUsage, ServiceUsage, TaskUsage } from '@skep/contract';
 
 import { call } from './call.ts';
 import { usePolling } from './use-polling.ts';
@@ -58,6 +58,10 @@ export function useServiceUsage(id?: string): Usage<ServiceUsage> {
   return useUsage(`services ${id ?? ''}`, (signal) =>
     call('listServiceUsage', { query: id === undefined ? {} : { id }, signal }),
   );
+}
+
+export function useRouteUsage(service: string): Usage<RouteUsage> {
+  return useUsage(`routes ${service}`, (signal) => call('listRouteUsage', { query: { service }, signal }));
 }
 
 export function useAllTaskUsage(isEnabled: boolean): Usage<TaskUsage> {

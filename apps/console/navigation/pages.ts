@@ -5,6 +5,7 @@ import {
   Cpu,
   Disc3,
   FileLock2,
+  Globe,
   HardDrive,
   KeyRound,
   Layers,
@@ -135,6 +136,13 @@ export const PAGES = {
   service: { path: '/service', query: BY_NAME, parent: 'services' },
   task: { path: '/task', query: query<{ id: string; tab?: string }>(), parent: 'services' },
   deploy: { path: '/deploy', query: query<DeployQuery>(), parent: 'services' },
+  domains: {
+    path: '/domains',
+    query: query<{ q?: string; tab?: string }>(),
+    label: 'shell.entries.domains',
+    sidebar: { group: 'run', icon: Globe },
+    permission: 'service.read',
+  },
   logs: {
     path: '/logs',
     // Comma-separated names.

@@ -86,7 +86,7 @@ export interface RouteError {
   readonly detail: string;
 }
 
-/** Returns the first error in the routes. The detail of `route` has the form of a manager's message. */
+/** Returns the first error in the routes. The details of `route` and `routeDomain` start like a manager's message, for `locateError`. */
 export function routeErrorOf(rows: readonly RouteRow[]): RouteError | undefined {
   const used = rows.filter((row) => entriesOf(row).length > 0);
   const names = used.map(({ name }) => name.trim());

@@ -6,6 +6,7 @@ import { useTranslations } from 'use-intl';
 
 import { taskState, type ServiceSummary, type Slot } from '@skep/reasons';
 
+import { routeLabelsOf, type Domains } from '../../api/use-domains.ts';
 import { useServiceUsage } from '../../api/use-usage.ts';
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
@@ -31,6 +32,7 @@ import { RolloutStrip } from './rollout/rollout-strip.tsx';
 import { UpdatePolicy } from './rollout/update-policy.tsx';
 
 const ServiceDrift = lazyNamed(async () => (await import('./service-drift.tsx')).ServiceDrift);
+const ServiceDomains = lazyNamed(async () => (await import('../domains/service-domains.tsx')).ServiceDomains);
 
 const HISTORY_DOTS = 5;
 const SLOTS_MAX = 120;
@@ -40,8 +42,12 @@ interface ServiceOverviewProps {
   readonly summary: ServiceSummary;
 }
 
-/** Tab that shows a service's problems, update, usage, slots and main settings. */
-export function ServiceOverview({ service, summary }: ServiceOverviewProps) {
+/** Tab that shows a service's problems, update, domains, usage, slots and main settings. */
+export function ServiceOverview({
+  service,
+  summary,
+  domains,
+}: ServiceOverviewProps & { readonly domains: Domains | undefined }) {
   const t = useTranslations('service');
   const s = useTranslations('services');
   const why = useServiceExplanation()(summary);
@@ -74,6 +80,11 @@ export function ServiceOverview({ service, summary }: ServiceOverviewProps) {
           resources={service.spec.task.resources}
           tasks={measured?.tasksMeasured ?? summary.healthy}
         />
+      )}
+      {domains === undefined || routeLabelsOf(service).length === 0 ? null : (
+        <Suspense>
+          <ServiceDomains serviceId={service.id} query={domains} />
+        </Suspense>
       )}
       <div className="grid items-start gap-4 lg:grid-cols-[minmax(0,3fr)_minmax(0,2fr)]">
         <Panel

@@ -8,6 +8,7 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
 
+import { useDomainsOf } from '../../api/use-domains.ts';
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { PortsCell } from '../../components/cluster/service-cells.tsx';
 import { useConnection, useIsLoaded, useRows, useSummary } from '../../live/live.tsx';
@@ -21,6 +22,7 @@ import { Page, PageFill, Tabs } from '../../ui/layout/page.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { OpenLink } from '../domains/open-link.tsx';
 import { ServiceActions, useServiceDialog, useServiceEntries } from '../services/service-actions.tsx';
 import { useServiceShell } from '../services/service-shell.ts';
 import { ServiceOverview } from './service-overview.tsx';
@@ -88,6 +90,7 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
   const openShell = useServiceShell();
   const router = useRouter();
   const { freshness } = useConnection();
+  const domains = useDomainsOf(isGone ? [] : [service]);
   const tabs = TABS.map((key) => ({
     key,
     label: t(`tabs.${key}`),
@@ -118,7 +121,14 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
           <PortsCell service={service} />
         </span>
       }
-      actions={isGone ? null : <HeaderActions service={service} />}
+      actions={
+        isGone ? null : (
+          <>
+            <OpenLink domains={domains.data} />
+            <HeaderActions service={service} />
+          </>
+        )
+      }
       tabs={<Tabs tabs={tabs} current={tab} label={t('tabsLabel')} />}
     >
       {isGone ? (
@@ -133,7 +143,9 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
         className={clsx('flex min-h-0 flex-1 flex-col', (isGone || freshness === 'offline') && 'opacity-70')}
       >
         <Suspense fallback={<Loading />}>
-          {tab === 'overview' ? <ServiceOverview service={service} summary={summary} /> : null}
+          {tab === 'overview' ? (
+            <ServiceOverview service={service} summary={summary} domains={isGone ? undefined : domains} />
+          ) : null}
           {tab === 'tasks' ? <TasksTab by="service" id={service.id} label={t('tabs.tasks')} /> : null}
           {tab === 'logs' ? (
             <PageFill>

@@ -8,6 +8,7 @@ import { useTranslations } from 'use-intl';
 import type { SummarisedService } from '@skep/reasons';
 
 import { useSyncedCall } from '../../api/call.ts';
+import { useDomainsOf } from '../../api/use-domains.ts';
 import { AbsentPage } from '../../components/cluster/absent.tsx';
 import { ImageName, PortsCell, TasksCell } from '../../components/cluster/service-cells.tsx';
 import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
@@ -23,6 +24,7 @@ import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { OpenLink } from '../domains/open-link.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useStacks, type StackSummary } from './stacks-screen.tsx';
 
@@ -62,6 +64,7 @@ function StackPage({ summary, tab }: { readonly summary: StackSummary; readonly 
   const syncedCall = useSyncedCall();
   const blocked = useBlocked('stack.write');
   const { name, stack } = summary;
+  const domains = useDomainsOf(summary.services.map(({ service }) => service));
   const removal = useConfirmation(() => ({
     title: t('removeTitle', { name }),
     text: t('removeText', { count: summary.services.length }),
@@ -89,6 +92,7 @@ function StackPage({ summary, tab }: { readonly summary: StackSummary; readonly 
       }
       actions={
         <>
+          <OpenLink domains={domains.data} />
           <LinkButton href={routes.logs({ stacks: name })}>{shell('entries.logs')}</LinkButton>
           <LinkButton href={routes.newStack({ from: name })} icon={<FilePen size={14} strokeWidth={1.75} />}>
             {t('edit')}

@@ -111,3 +111,19 @@ export function LinkButton({ href, tone = 'plain', icon, children, className }: 
     </Link>
   );
 }
+
+/** A link to another site, which opens in a new tab. */
+export function ExternalLinkButton({ href, tone = 'plain', icon, children, className }: LinkButtonProps) {
+  return (
+    <a
+      href={href}
+      target="_blank"
+      rel="noreferrer"
+      data-control=""
+      className={clsx(BASE, TONES[tone], className)}
+    >
+      {icon}
+      {children}
+    </a>
+  );
+}

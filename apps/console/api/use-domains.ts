@@ -1,0 +1,63 @@
+'use client';
+
+import type { CertificateView, DomainView, ProxyView } from '@skep/contract';
+
+import type { ServiceRow } from '../live/rows.ts';
+import { call } from './call.ts';
+import { usePolling, type PollingResult } from './use-polling.ts';
+
+const INTERVAL_MS = 5_000;
+/** More than a cluster can have. */
+const LIMIT = 10_000;
+/** With more values, a filter would make the URL too long. */
+const FILTER_MAX = 100;
+
+export interface DomainItem extends DomainView {
+  readonly certificate: CertificateView | undefined;
+}
+
+/** Returns the labels that define a service's routes. This avoids the route parser, which most pages do not need. */
+export function routeLabelsOf({ spec }: ServiceRow): readonly (readonly [string, string])[] {
+  return Object.entries(spec.labels ?? {}).filter(([label]) => /^skep\.domain($|[.-])/.test(label));
+}
+
+async function fetchDomains(
+  services: readonly string[] | undefined,
+  signal: AbortSignal,
+): Promise<DomainItem[]> {
+  const filter = services === undefined || services.length > FILTER_MAX ? {} : { service: [...services] };
+  const { items } = await call('listDomains', { query: { ...filter, limit: LIMIT }, signal });
+  const domains = items.filter(({ service }) => services?.includes(service?.id ?? '') ?? true);
+  const id = [...new Set(domains.flatMap(({ certificateId }) => certificateId ?? []))];
+  const query = { ...(id.length > FILTER_MAX ? {} : { id }), limit: LIMIT };
+  const certificates = id.length === 0 ? [] : (await call('listCertificates', { query, signal })).items;
+  const byId = new Map(certificates.map((certificate) => [certificate.id, certificate]));
+  return domains.map((domain) => ({ ...domain, certificate: byId.get(domain.certificateId ?? '') }));
+}
+
+export type Domains = PollingResult<readonly DomainItem[]>;
+
+/** Polls all domains with their certificates. */
+export function useDomains(): Domains {
+  return usePolling('domains', (signal) => fetchDomains(undefined, signal), INTERVAL_MS);
+}
+
+/** Polls the domains of some services, and reloads when their routes change. Services without routes cause no request. */
+export function useDomainsOf(services: readonly ServiceRow[]): Domains {
+  const routed = services.filter((service) => routeLabelsOf(service).length > 0);
+  const ids = routed.map(({ id }) => id);
+  const key = ids.length === 0 ? undefined : JSON.stringify([ids, routed.map(routeLabelsOf)]);
+  return usePolling(key, (signal) => fetchDomains(ids, signal), INTERVAL_MS);
+}
+
+export function useCertificates(isEnabled: boolean): PollingResult<readonly CertificateView[]> {
+  return usePolling(
+    isEnabled ? 'certificates' : undefined,
+    async (signal) => (await call('listCertificates', { query: { limit: LIMIT }, signal })).items,
+    INTERVAL_MS,
+  );
+}
+
+export function useProxy(): PollingResult<ProxyView> {
+  return usePolling('proxy', (signal) => call('getProxy', { signal }), INTERVAL_MS);
+}

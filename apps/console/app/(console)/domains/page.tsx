@@ -1,0 +1,5 @@
+import { DomainsScreen } from '../../../features/domains/domains-screen.tsx';
+
+export default function DomainsPage() {
+  return <DomainsScreen />;
+}

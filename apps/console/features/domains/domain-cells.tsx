@@ -1,0 +1,86 @@
+'use client';
+
+import { ExternalLink } from 'lucide-react';
+import { useFormatter, useTranslations } from 'use-intl';
+
+import type { DomainItem } from '../../api/use-domains.ts';
+import { Tooltip } from '../../ui/popups/tooltip.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { certificateState, usesCertificate } from './domain-state.ts';
+
+/** Shows a domain as a link that opens it in a new tab. A wildcard has no address, so it is plain text. */
+export function DomainLink({ item: { domain, url } }: { readonly item: DomainItem }) {
+  const t = useTranslations('domains');
+  if (url === undefined) {
+    return <span className="mono font-medium break-all">{domain}</span>;
+  }
+  return (
+    <a
+      href={url}
+      target="_blank"
+      rel="noreferrer"
+      className="mono inline-flex min-h-6 max-w-full items-center gap-1.5 rounded-sm font-medium underline-offset-2 hover:text-accent hover:underline"
+    >
+      <span className="min-w-0 max-sm:break-all sm:truncate">{domain}</span>
+      <ExternalLink size={12} aria-hidden="true" className="shrink-0 text-muted" />
+      <span className="sr-only">{t('newTab')}</span>
+    </a>
+  );
+}
+
+/** Shows where the requests go: the tasks and their port, the managers, or another address. */
+export function Targets({ item: { redirectTo, service, targets, route } }: { readonly item: DomainItem }) {
+  const t = useTranslations('domains');
+  if (redirectTo !== undefined) {
+    return t('redirects', { address: redirectTo.replace(/^https:\/\//, '') });
+  }
+  return service === undefined
+    ? t('managers', { count: targets })
+    : t('tasks', { count: targets, port: String(route.port) });
+}
+
+export function DomainCertificate({ item }: { readonly item: DomainItem }) {
+  const t = useTranslations('domains');
+  if (!usesCertificate(item)) {
+    return (
+      <span className="text-muted">
+        {t(item.route.protocol === 'passthrough' ? 'passthrough' : 'httpOnly')}
+      </span>
+    );
+  }
+  return item.certificate === undefined ? (
+    <span className="text-muted">{t('noCertificate')}</span>
+  ) : (
+    <StateBadge state={certificateState(item.certificate)} />
+  );
+}
+
+/** Shows an expiry date, with the time in a tooltip. */
+export function Expiry({ atMs }: { readonly atMs: number | undefined }) {
+  const format = useFormatter();
+  return atMs === undefined ? null : (
+    <Tooltip text={format.dateTime(atMs, { dateStyle: 'medium', timeStyle: 'long', hourCycle: 'h23' })}>
+      <time dateTime={new Date(atMs).toISOString()} className="whitespace-nowrap figures">
+        {format.dateTime(atMs, { dateStyle: 'medium' })}
+      </time>
+    </Tooltip>
+  );
+}
+
+/** Shows the expiry in a sentence, where no column header names it. */
+export function ExpiryText({ atMs }: { readonly atMs: number | undefined }) {
+  const t = useTranslations('domains');
+  return atMs === undefined ? null : (
+    <span className="text-muted">{t.rich('until', { date: () => <Expiry atMs={atMs} /> })}</span>
+  );
+}
+
+/** Lists messages from a manager, which are in English. They wrap, because their end is the remedy. */
+export function Problems({ messages }: { readonly messages: readonly string[] }) {
+  return messages.map((message) => (
+    <p key={message} lang="en" className="text-xs break-words text-muted">
+      <span aria-hidden="true">└ </span>
+      {message}
+    </p>
+  ));
+}

@@ -1,0 +1,80 @@
+import type { CertificateView, DomainView, ProxyNodeView } from '@skep/contract';
+import type { ViewState } from '@skep/reasons';
+
+import type { DomainItem } from '../../api/use-domains.ts';
+
+type Styles = Readonly<Partial<Record<string, Omit<ViewState, 'label'>>>>;
+
+const OK = { family: 'ok', glyph: 'running' } as const;
+const PENDING = { family: 'go', glyph: 'starting' } as const;
+const WARNING = { family: 'warn', glyph: 'attention' } as const;
+const FAILED = { family: 'bad', glyph: 'failed' } as const;
+const OFF = { family: 'off', glyph: 'stopped' } as const;
+
+const CERTIFICATE: Styles = {
+  valid: OK,
+  pending: PENDING,
+  expiring: WARNING,
+  failed: FAILED,
+  expired: FAILED,
+};
+
+const PROXY: Styles = {
+  running: OK,
+  failed: FAILED,
+  unreachable: { family: 'bad', glyph: 'unknown' },
+  outdated: WARNING,
+  excluded: OFF,
+  idle: OFF,
+};
+
+/** A newer manager can report a state that this console does not know. It is shown as it is. */
+function stateIn(group: string, styles: Styles, state: string): ViewState {
+  const style = styles[state];
+  return style === undefined
+    ? { family: 'wait', glyph: 'unknown', label: 'domain.other', params: { state } }
+    : { ...style, label: `${group}.${state}` };
+}
+
+export function certificateState({ state }: Pick<CertificateView, 'state'>): ViewState {
+  return stateIn('certificate', CERTIFICATE, state);
+}
+
+export function proxyState({ state }: Pick<ProxyNodeView, 'state'>): ViewState {
+  return stateIn('proxy', PROXY, state);
+}
+
+export function usesCertificate({ route }: Pick<DomainView, 'route'>): boolean {
+  return route.protocol !== 'passthrough' && route.certificate !== 'none';
+}
+
+/** Derives the state of a domain. It is active only if it has a target, a usable certificate and no known problem. */
+export function domainState(item: DomainItem): ViewState {
+  const { targets, redirectTo, problems, certificate } = item;
+  if (targets === 0 && redirectTo === undefined) {
+    return { ...FAILED, label: 'domain.noTargets' };
+  }
+  if (problems.length > 0 || ['failed', 'expired', 'expiring'].includes(certificate?.state ?? '')) {
+    return { ...WARNING, label: 'domain.attention' };
+  }
+  return usesCertificate(item) && (certificate?.state ?? 'pending') === 'pending'
+    ? { ...PENDING, label: 'domain.pending' }
+    : { ...OK, label: 'domain.active' };
+}
+
+/** Returns the messages of a domain's problems, and why its certificate could not be obtained, each once. */
+export function problemsOf({ problems, certificate }: DomainItem): readonly string[] {
+  const messages = problems.map(({ message }) => message);
+  const failure = certificate?.failure?.message;
+  return failure === undefined || messages.some((message) => message.includes(failure))
+    ? messages
+    : [...messages, failure];
+}
+
+/** Returns the address that opens an application: that of its default route if possible, and one without a path. */
+export function mainUrlOf(domains: readonly DomainView[]): string | undefined {
+  const rank = ({ route, path }: DomainView): number => (route.name === '' ? 0 : 2) + (path === '' ? 0 : 1);
+  return domains
+    .filter(({ url, redirectTo }) => url !== undefined && redirectTo === undefined)
+    .toSorted((a, b) => rank(a) - rank(b))[0]?.url;
+}

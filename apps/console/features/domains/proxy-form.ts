@@ -1,0 +1,59 @@
+import type { BodyOf, ProxyView } from '@skep/contract';
+import { isWildcardHost, parseHostName } from '@skep/model/domain-name';
+import { parseNetwork } from '@skep/model/route-labels';
+
+export type ProxyField = keyof ProxyView['settings'];
+export type ProxyForm = Readonly<Record<ProxyField, string>>;
+
+export function formOfProxy(settings: ProxyView['settings']): ProxyForm {
+  return {
+    consoleDomain: settings.consoleDomain ?? '',
+    nodeLabel: settings.nodeLabel ?? '',
+    httpPort: String(settings.httpPort),
+    httpsPort: String(settings.httpsPort),
+    trustedProxies: settings.trustedProxies.join(', '),
+  };
+}
+
+const listOf = (text: string): string[] => text.split(/[\s,]+/).filter((item) => item !== '');
+
+const isPort = (text: string): boolean => /^[1-9]\d*$/.test(text.trim()) && Number(text) <= 65_535;
+
+export interface ProxyError {
+  readonly code: 'host' | 'port' | 'samePort' | 'network';
+  readonly value: string;
+}
+
+export function proxyErrors(form: ProxyForm): Partial<Record<ProxyField, ProxyError>> {
+  const errors: Partial<Record<ProxyField, ProxyError>> = {};
+  const host = form.consoleDomain.trim();
+  if (host !== '' && (!parseHostName(host).ok || isWildcardHost(host))) {
+    errors.consoleDomain = { code: 'host', value: host };
+  }
+  for (const field of ['httpPort', 'httpsPort'] as const) {
+    if (!isPort(form[field])) {
+      errors[field] = { code: 'port', value: form[field] };
+    }
+  }
+  if (Number(form.httpPort) === Number(form.httpsPort)) {
+    errors.httpsPort ??= { code: 'samePort', value: form.httpsPort };
+  }
+  const network = listOf(form.trustedProxies).find((item) => !parseNetwork(item).ok);
+  if (network !== undefined) {
+    errors.trustedProxies = { code: 'network', value: network };
+  }
+  return errors;
+}
+
+/** Returns only the changed settings, so that concurrent changes are preserved. An emptied setting is removed. */
+export function proxyPatch(base: ProxyForm, form: ProxyForm): BodyOf<'updateProxy'> {
+  const isChanged = (field: ProxyField): boolean => form[field].trim() !== base[field];
+  const orNull = (text: string): string | null => (text.trim() === '' ? null : text.trim());
+  return {
+    ...(isChanged('consoleDomain') ? { consoleDomain: orNull(form.consoleDomain) } : {}),
+    ...(isChanged('nodeLabel') ? { nodeLabel: orNull(form.nodeLabel) } : {}),
+    ...(isChanged('httpPort') ? { httpPort: Number(form.httpPort) } : {}),
+    ...(isChanged('httpsPort') ? { httpsPort: Number(form.httpsPort) } : {}),
+    ...(isChanged('trustedProxies') ? { trustedProxies: listOf(form.trustedProxies) } : {}),
+  };
+}

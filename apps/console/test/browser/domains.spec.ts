@@ -1,0 +1,152 @@
+import { execFileSync } from 'node:child_process';
+
+import type { FakeManager } from '../fake-manager/server.ts';
+import { axeViolations } from './axe.ts';
+import { WRONG_DNS, stubDomains } from './domain-responses.ts';
+import { expect, openLive, signIn, test } from './fixture.ts';
+
+test.use({ scenario: 'empty' });
+
+test.beforeEach(async ({ context, manager, faults }) => {
+  expect(faults).toEqual([]);
+  await signIn(context, manager);
+});
+
+async function createShop(
+  manager: FakeManager,
+  labels: Record<string, string>,
+): Promise<{ id: string; name: string }> {
+  const { item } = await manager.admin.call('createService', {
+    body: {
+      name: 'shop',
+      labels,
+      task: { container: { image: 'nginx:1.30' } },
+      mode: { type: 'replicated', replicas: 2 },
+    },
+  });
+  return { id: item.id, name: 'shop' };
+}
+
+test('the service form edits routes, and shows each error at its field', async ({ page, manager }) => {
+  await createShop(manager, { 'skep.domain': 'shop.test', 'skep.domain.sticky': 'true', team: 'a' });
+  await openLive(page, '/deploy?service=shop');
+  await expect(page.getByLabel('Domains of route 1')).toHaveValue('shop.test');
+  await expect(page.getByLabel('Labels', { exact: true })).toHaveValue('team=a');
+  await page.getByRole('button', { name: 'Add route' }).click();
+  const second = page.getByLabel('Domains of route 2');
+  await page.getByLabel('Container port of route 2').fill('9000');
+  await expect(second).toHaveAccessibleDescription('Enter a domain, or remove the route.');
+  await second.pressSequentially('https://shop.test');
+  await expect(second).toHaveAccessibleDescription(/remove the scheme/);
+  await second.fill('shop.test/api');
+  await page.locator('summary', { hasText: 'Options (1 set)' }).click();
+  await page.getByRole('checkbox', { name: 'Sticky sessions' }).uncheck();
+  const timeout = page.getByRole('textbox', { name: 'Response timeout' });
+  await timeout.fill('25h');
+  await expect(timeout).toHaveAccessibleDescription(/use 1ms to 24h/);
+  expect(await axeViolations(page)).toEqual([]);
+  await timeout.fill('5m');
+  const apply = page.getByRole('button', { name: 'Apply changes' });
+  await expect(apply).toBeEnabled();
+  await apply.click();
+  await expect(page.getByRole('link', { name: /^Open https:\/\/shop\.test/ })).toBeVisible();
+  expect(manager.world.service('shop')?.spec.labels).toEqual({
+    team: 'a',
+    'skep.domain': 'shop.test',
+    'skep.domain.timeout': '5m',
+    'skep.domain-2': 'shop.test/api',
+    'skep.domain-2.port': '9000',
+  });
+
+  await openLive(page, '/deploy');
+  await page.getByLabel('Image', { exact: true }).fill('nginx:1.30');
+  await page.getByLabel('Domains of route 1').fill('shop.test');
+  await expect(page.getByLabel('Domains of route 1')).toHaveAccessibleDescription(
+    /already a domain of service shop/,
+  );
+});
+
+test('a template with a domain needs no other address', async ({ page, manager }) => {
+  await openLive(page, '/stacks/new?way=template&template=gitea');
+  await page.getByLabel('Domain (optional)').pressSequentially('git.test');
+  await expect(page.getByLabel('Public hostname or IP address')).toBeHidden();
+  await expect(page.getByText('1 task starts')).toBeVisible();
+  await page.getByRole('button', { name: 'Deploy stack' }).click();
+  await expect(page.getByRole('link', { name: /^Open https:\/\/git\.test/ })).toBeVisible();
+  expect(manager.world.service('gitea_gitea')?.spec.task.container.env).toContain(
+    'GITEA__server__ROOT_URL=https://git.test/',
+  );
+});
+
+test('uploads and removes a certificate, and changes the proxy settings', async ({ page, manager }) => {
+  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 -subj /CN=shop.test';
+  const output = '-addext subjectAltName=DNS:shop.test -keyout - -out -';
+  const buffer = execFileSync('openssl', `${request} ${output}`.split(' '), { stdio: 'pipe' });
+  await openLive(page, '/domains?tab=certificates');
+  await page.getByRole('button', { name: 'Upload certificate' }).click();
+  await page.getByLabel('Name', { exact: true }).fill('mine');
+  const chooser = page.waitForEvent('filechooser');
+  await page.getByRole('button', { name: 'Choose file Certificate chain' }).click();
+  await (await chooser).setFiles({ name: 'both.pem', mimeType: 'text/plain', buffer });
+  await expect(page.getByRole('textbox', { name: 'Private key' })).toHaveValue(/PRIVATE KEY/);
+  expect(await axeViolations(page)).toEqual([]);
+  await page.getByRole('button', { name: 'Upload', exact: true }).click();
+  await expect(page.getByRole('row', { name: /mine shop\.test/ })).toContainText('Valid');
+  await page.getByRole('button', { name: 'Remove certificate mine' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Remove', exact: true }).click();
+  await expect(page.getByRole('heading', { name: 'No certificates' })).toBeVisible();
+
+  await page.getByRole('link', { name: 'Proxy', exact: true }).click();
+  await page.getByRole('button', { name: 'Edit' }).click();
+  await page.getByLabel('HTTPS port').fill('8443');
+  await page.getByLabel('Trusted proxies').fill('192.0.2.1');
+  await page.keyboard.press('Enter');
+  await expect(page.getByText('192.0.2.1/32')).toBeVisible();
+  expect((await manager.admin.call('getProxy', {})).settings).toMatchObject({
+    httpPort: 80,
+    httpsPort: 8443,
+  });
+});
+
+test('shows problems and traffic, and no actions for a viewer', async ({ page, manager }) => {
+  await stubDomains(page, await createShop(manager, { 'skep.domain': 'shop.test' }));
+  const me = await manager.admin.call('getMe', {});
+  await page.route('**/api/v1/me', (request) =>
+    request.fulfill({
+      json: { ...me, role: 'viewer', permissions: me.permissions.filter((name) => name.endsWith('.read')) },
+    }),
+  );
+  await openLive(page, '/service?name=shop');
+  const route = (host: string) =>
+    page.getByRole('listitem').filter({ has: page.getByRole('link', { name: host }) });
+  await expect(route('shop.example.com').getByRole('definition')).toHaveText([
+    '142/s',
+    '0/s',
+    '0.1/s',
+    '18 ms',
+  ]);
+  await expect(route('blog.example.com').getByRole('definition')).toHaveText(
+    Array.from({ length: 4 }, () => 'No data'),
+  );
+  expect(await axeViolations(page)).toEqual([]);
+
+  await page.getByRole('link', { name: 'Domains', exact: true }).click();
+  await expect(page.getByRole('row', { name: /skep\.example\.net/ })).toContainText('3 managers');
+  await expect(page.getByText(WRONG_DNS)).toHaveCount(1);
+  expect(await axeViolations(page)).toEqual([]);
+  await page.getByRole('link', { name: 'Certificates' }).click();
+  for (const name of [
+    'Upload certificate',
+    'Renew certificate shop.example.com',
+    'Remove certificate wildcard',
+  ]) {
+    await expect(page.getByRole('button', { name })).toBeDisabled();
+  }
+  await expect(page.getByRole('button', { name: 'Renew certificate wildcard' })).toHaveCount(0);
+  await page.setViewportSize({ width: 390, height: 860 });
+  await expect(page.getByRole('list', { name: 'Certificates' })).toBeVisible();
+  expect(await axeViolations(page)).toEqual([]);
+  await page.getByRole('link', { name: 'Proxy', exact: true }).click();
+  await expect(page.getByText('port 443 is in use')).toBeVisible();
+  await expect(page.getByRole('button', { name: 'Edit' })).toBeDisabled();
+});
