@@ -7,13 +7,20 @@ import { fromSpec } from './form-from-spec.ts';
 import { rebaseForm } from './rebase-form.ts';
 import {
   defaultPortOf,
-  locateError,
+  locateLabel,
   newRoute,
   routeErrorOf,
   withValue,
   type RouteRow,
 } from './route-rows.ts';
-import { EMPTY_FORM, completeForm, fieldOfPath, toSpec, type ServiceForm } from './service-form.ts';
+import {
+  EMPTY_FORM,
+  completeForm,
+  fieldOfPath,
+  routeLabelOfPath,
+  toSpec,
+  type ServiceForm,
+} from './service-form.ts';
 
 const row = (name: string, values: RouteRow['values']): RouteRow => ({ name, values });
 
@@ -100,18 +107,19 @@ describe('errors', () => {
 
   test('an error is located in the field of its label', () => {
     const rows = [row('', A), row('api', { domains: 'b.test', timeout: '2d' })];
-    expect(locateError(rows, routeErrorOf(rows)?.detail ?? '')).toMatchObject({ index: 1, field: 'timeout' });
-    expect(locateError(rows, 'label skep.domain: taken')).toEqual({
+    expect(locateLabel(rows, routeErrorOf(rows)?.label)).toEqual({ index: 1, field: 'timeout' });
+    expect(locateLabel(rows, routeLabelOfPath('spec.labels.skep.domain'))).toEqual({
       index: 0,
       field: 'domains',
-      problem: 'taken',
     });
-    expect(locateError(rows, 'port 80 is published')).toBeUndefined();
+    expect(locateLabel(rows, routeLabelOfPath('spec.labels'))).toBeUndefined();
   });
 
   test("a manager's error about a domain belongs to the routes", () => {
-    expect(fieldOfPath('spec.labels', 'label skep.domain: taken')).toBe('routes');
-    expect(fieldOfPath('spec.labels', 'too many labels')).toBe('labels');
+    expect(fieldOfPath('spec.labels.skep.domain.port')).toBe('routes');
+    expect(fieldOfPath('labels', true)).toBe('routes');
+    expect(fieldOfPath('labels', false)).toBe('labels');
+    expect(fieldOfPath('labels.team', true)).toBe('labels');
   });
 });
 

@@ -84,9 +84,10 @@ export function defaultPortOf({ values }: RouteRow, endpoint: RouteSource['endpo
 export interface RouteError {
   readonly code: 'route' | 'routeDomain' | 'routeName' | 'routeTwice';
   readonly detail: string;
+  /** The label whose value is invalid. */
+  readonly label?: string;
 }
 
-/** Returns the first error in the routes. The details of `route` and `routeDomain` start like a manager's message, for `locateError`. */
 export function routeErrorOf(rows: readonly RouteRow[]): RouteError | undefined {
   const used = rows.filter((row) => entriesOf(row).length > 0);
   const names = used.map(({ name }) => name.trim());
@@ -103,25 +104,23 @@ export function routeErrorOf(rows: readonly RouteRow[]): RouteError | undefined 
   }
   const bare = used.find(({ values }) => (values.domains ?? '').trim() === '');
   if (bare !== undefined) {
-    return { code: 'routeDomain', detail: `label ${routeLabelOf(bare.name.trim())}: ` };
+    return { code: 'routeDomain', detail: '', label: routeLabelOf(bare.name.trim()) };
   }
   const parsed = parseRoutes({ labels: labelsOfRoutes(used) });
-  return parsed.ok ? undefined : { code: 'route', detail: `label ${parsed.label}: ${parsed.problem}` };
+  return parsed.ok ? undefined : { code: 'route', detail: parsed.problem, label: parsed.label };
 }
 
-export interface LocatedError {
+export interface FieldPosition {
   readonly index: number;
   readonly field: RouteField;
-  readonly problem: string;
 }
 
-/** Finds the field for a message of the form `label LABEL: PROBLEM`. */
-export function locateError(rows: readonly RouteRow[], message: string): LocatedError | undefined {
-  const [, label, problem = ''] = /^label (\S+): (.*)$/s.exec(message) ?? [];
+/** Finds the row and the field of a label. */
+export function locateLabel(rows: readonly RouteRow[], label: string | undefined): FieldPosition | undefined {
   for (const [index, row] of rows.entries()) {
     const field = FIELDS.find((each) => labelOf(row.name.trim(), each) === label);
     if (field !== undefined && entriesOf(row).length > 0) {
-      return { index, field, problem };
+      return { index, field };
     }
   }
   return undefined;

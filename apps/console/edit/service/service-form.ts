@@ -110,6 +110,8 @@ export interface FormError {
     | RouteError['code']
     | 'number';
   readonly detail: string;
+  /** For an error in `routes`, the label of the invalid value. */
+  readonly label?: string;
 }
 
 /** Update policies by name. */
@@ -417,10 +419,16 @@ const FIELD_PATHS: readonly (readonly [prefix: string, field: FormField])[] = [
   ['labels', 'labels'],
 ];
 
-/** Maps the JSON path in a manager's field error to a form field. Only the message tells a route from another label. */
-export function fieldOfPath(path: string, message = ''): FormField | undefined {
+/** Returns the route label that the JSON path in a manager's field error names. */
+export function routeLabelOfPath(path: string): string | undefined {
+  const label = /^(?:spec\.)?labels\.(.+)$/.exec(path)?.[1];
+  return label !== undefined && isRouteLabel(label) ? label : undefined;
+}
+
+/** Maps the JSON path in a manager's field error to a form field. An error about all labels concerns the routes, if any. */
+export function fieldOfPath(path: string, hasRoutes = false): FormField | undefined {
   const plain = path.replace(/^spec\./, '');
-  if (plain === 'labels' && /\bdomains?\b/.test(message)) {
+  if (routeLabelOfPath(path) !== undefined || (hasRoutes && plain === 'labels')) {
     return 'routes';
   }
   return FIELD_PATHS.find(

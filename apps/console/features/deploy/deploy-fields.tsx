@@ -108,7 +108,7 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
           </div>
           <RouteRows
             form={form}
-            error={errors.routes}
+            errors={errors}
             mark={mark('routes')}
             onChange={(routes) => change({ routes })}
           />

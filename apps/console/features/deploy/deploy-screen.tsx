@@ -102,7 +102,7 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
     return true;
   });
   const shownErrors = errors.filter((error) => isSubmitted || error.code !== 'missing');
-  const fieldErrors = useFieldErrors(shownErrors, planQuery, action.error);
+  const fieldErrors = useFieldErrors(form, shownErrors, planQuery, action.error);
 
   const submit = async () => {
     setSubmitted(true);

@@ -145,7 +145,7 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
     });
     return true;
   });
-  const fieldErrors = useFieldErrors(errors, planQuery, action.error);
+  const fieldErrors = useFieldErrors(form, errors, planQuery, action.error);
   const reason = isChanged ? undefined : t('nothingChanged');
   const text = reason ?? (errors.length > 0 ? t('planErrors', { count: errors.length }) : undefined);
   const submit = async (formElement: HTMLFormElement) => {

@@ -3,13 +3,23 @@ import { useTranslations } from 'use-intl';
 import type { Plan } from '@skep/contract';
 
 import type { QueryResult } from '../../api/use-request.ts';
-import { fieldOfPath, type FormError, type FormField } from '../../edit/service/service-form.ts';
+import {
+  fieldOfPath,
+  routeLabelOfPath,
+  type FormError,
+  type FormField,
+  type ServiceForm,
+} from '../../edit/service/service-form.ts';
 import { toProblem } from '../../ui/status/problem.tsx';
 
-export type FieldErrors = Partial<Record<FormField, string>>;
+export interface FieldErrors extends Partial<Record<FormField, string>> {
+  /** The label that the error of `routes` concerns, if it is known. */
+  routeLabel?: string | undefined;
+}
 
 /** Maps client-side and server-side validation errors to form fields. */
 export function useFieldErrors(
+  form: ServiceForm,
   clientErrors: readonly FormError[],
   plan: QueryResult<Plan>,
   submitError: unknown,
@@ -17,13 +27,19 @@ export function useFieldErrors(
   const t = useTranslations('deploy');
   const serverErrors = [plan.error, submitError].flatMap((error) => toProblem(error).errors ?? []);
   const fields: FieldErrors = {};
-  for (const error of clientErrors) {
-    fields[error.field] ??= t(`errors.${error.code}`, { detail: error.detail });
+  const add = (field: FormField, message: string, label: string | undefined) => {
+    if (field === 'routes' && fields.routes === undefined) {
+      fields.routeLabel = label;
+    }
+    fields[field] ??= message;
+  };
+  for (const { field, code, detail, label } of clientErrors) {
+    add(field, t(`errors.${code}`, { detail }), label);
   }
-  for (const problem of [...serverErrors, ...(plan.data?.blockers ?? [])]) {
-    const field = fieldOfPath(problem.path, problem.message);
+  for (const { path, message } of [...serverErrors, ...(plan.data?.blockers ?? [])]) {
+    const field = fieldOfPath(path, form.routes.length > 0);
     if (field !== undefined) {
-      fields[field] ??= problem.message;
+      add(field, message, routeLabelOfPath(path));
     }
   }
   return fields;

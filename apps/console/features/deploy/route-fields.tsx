@@ -8,10 +8,10 @@ import { ROUTE_CERTIFICATES, ROUTE_OPTIONS, ROUTE_PROTOCOLS, routeLabelOf } from
 
 import {
   defaultPortOf,
-  locateError,
+  locateLabel,
   newRoute,
   withValue,
-  type LocatedError,
+  type FieldPosition,
   type RouteField,
   type RouteRow,
 } from '../../edit/service/route-rows.ts';
@@ -20,11 +20,12 @@ import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Checkbox, TextField, TextInput } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import type { ChangeMark } from './advanced-fields.tsx';
+import type { FieldErrors } from './field-errors.ts';
 import { ErrorLine, replaceAt, without } from './field-rows.tsx';
 
 interface RouteRowsProps {
   readonly form: ServiceForm;
-  readonly error: string | undefined;
+  readonly errors: FieldErrors;
   readonly mark: ChangeMark;
   readonly onChange: (rows: readonly RouteRow[]) => void;
 }
@@ -32,11 +33,12 @@ interface RouteRowsProps {
 const isBlank = ({ name, values }: RouteRow): boolean => name === '' && Object.keys(values).length === 0;
 
 /** Editable routes. A service without any shows one empty row, so that a domain takes a single field. */
-export function RouteRows({ form, error, mark, onChange }: RouteRowsProps) {
+export function RouteRows({ form, errors, mark, onChange }: RouteRowsProps) {
   const t = useTranslations('deploy');
   const id = useId();
   const rows = form.routes.length === 0 ? [newRoute([])] : form.routes;
-  const located = error === undefined ? undefined : locateError(rows, error);
+  const { routes: error, routeLabel } = errors;
+  const located = locateLabel(rows, routeLabel);
   const { endpoint } = toSpec(form).spec;
   const change = (next: readonly RouteRow[]) =>
     onChange(next.length === 1 && next.every(isBlank) ? [] : next);
@@ -57,7 +59,7 @@ export function RouteRows({ form, error, mark, onChange }: RouteRowsProps) {
             key={index}
             row={row}
             number={index + 1}
-            error={located?.index === index ? located : undefined}
+            error={located?.index === index ? { ...located, problem: error } : undefined}
             defaultPort={defaultPortOf(row, endpoint)}
             secrets={form.secrets.map(({ name }) => name)}
             onChange={(changed) => change(replaceAt(rows, index, changed))}
@@ -78,7 +80,7 @@ export function RouteRows({ form, error, mark, onChange }: RouteRowsProps) {
 
 interface OptionsProps {
   readonly row: RouteRow;
-  readonly error: LocatedError | undefined;
+  readonly error: (FieldPosition & { readonly problem: string | undefined }) | undefined;
   /** The names of the service's secrets. */
   readonly secrets: readonly string[];
   readonly onChange: (row: RouteRow) => void;
@@ -121,8 +123,8 @@ function RouteFields({ number, defaultPort, onRemove, ...props }: RouteFieldsPro
           autoCapitalize="none"
           className="min-w-0 flex-1"
         />
-        <span aria-hidden="true" className="text-muted">
-          →
+        <span aria-hidden="true" className="whitespace-nowrap text-muted">
+          → {t('port')}
         </span>
         <TextInput
           {...input('port')}

@@ -58,7 +58,7 @@ function RouteLine({ items, usage }: RouteLineProps) {
   const format = useFormatter();
   const isPassthrough = items[0]?.route.protocol === 'passthrough';
   return (
-    <li className="grid items-start gap-x-6 gap-y-2 px-4 py-2.5 lg:grid-cols-[minmax(0,1fr)_26rem]">
+    <li className="grid items-start gap-x-6 gap-y-2 px-4 py-2.5 lg:grid-cols-[minmax(0,1fr)_29rem]">
       <div className="min-w-0 space-y-2">
         {items.map((item) => (
           <div key={item.domain}>
@@ -80,9 +80,9 @@ function RouteLine({ items, usage }: RouteLineProps) {
           </div>
         ))}
       </div>
-      <dl className="grid grid-cols-4 gap-x-3">
+      <dl className="grid grid-cols-2 gap-x-3 gap-y-1 sm:grid-cols-4">
         {trafficOf(usage, isPassthrough).map(({ key, value, digits }) => (
-          <div key={key} className="flex flex-col justify-between">
+          <div key={key}>
             <dt className="text-xs text-muted">{t(`traffic.${key}`)}</dt>
             <dd className="font-medium figures">
               {value === undefined ? (

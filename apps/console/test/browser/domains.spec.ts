@@ -61,8 +61,8 @@ test('the service form edits routes, and shows each error at its field', async (
   await openLive(page, '/deploy');
   await page.getByLabel('Image', { exact: true }).fill('nginx:1.30');
   await page.getByLabel('Domains of route 1').fill('shop.test');
-  await expect(page.getByLabel('Domains of route 1')).toHaveAccessibleDescription(
-    /already a domain of service shop/,
+  await expect(page.getByRole('group', { name: 'Domains' })).toContainText(
+    'already a domain of service shop',
   );
 });
 
