@@ -7,6 +7,7 @@ import { expect, test, type BrowserContext, type Page } from '@playwright/test';
 import { testSize } from '@skep/kernel/testing';
 
 import { CountingUser } from './counting-user.ts';
+import { testDomains, testRouteTraffic } from './domains.ts';
 import {
   IMAGE,
   PASSWORD,
@@ -92,6 +93,8 @@ test('deploys a service from an image, and its task becomes healthy', async () =
     '1/1',
   );
 });
+
+testDomains(() => page);
 
 test('streams the logs of the service', async () => {
   await open('/service?name=hello&tab=logs');
@@ -200,6 +203,8 @@ test.describe('unhealthy services', () => {
   });
 });
 
+testRouteTraffic(() => page);
+
 // The console is a separate TypeScript project, so this module is loaded by path.
 const allScreens = (await import(
   join(import.meta.dirname, '../../apps/console/test/browser/screens.ts')
@@ -212,6 +217,7 @@ const SCREENS = testSize({
     '/map',
     '/service?name={service}&tab=metrics',
     '/container?id={container}&node={host}',
+    '/domains',
     '/events',
   ],
   soak: allScreens.SCREENS,
