@@ -5,10 +5,12 @@ import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { CertificateView } from '@skep/contract';
+import { certificateProblem } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
 import type { PollingResult } from '../../api/use-polling.ts';
 import { useMutation } from '../../api/use-request.ts';
+import { useExplainFinding } from '../../components/cluster/use-explanations.ts';
 import { IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { DateTime } from '../../ui/format/quantity.tsx';
@@ -31,15 +33,18 @@ function fieldsOf({ name, hosts, source, state }: CertificateView): FilterFields
   return { name, host: hosts, source, state };
 }
 
-function noteOf({ failure }: CertificateView) {
-  return failure === undefined ? null : <Problems messages={[failure.message]} />;
-}
-
 /** Lists the certificates, with actions that renew and remove them. */
 export function CertificateList({ query }: { readonly query: PollingResult<readonly CertificateView[]> }) {
   const t = useTranslations('domains');
   const list = useTextFilter(query.data ?? NONE, fieldsOf);
   const columns = useColumns();
+  const explain = useExplainFinding();
+  const noteOf = (certificate: CertificateView) => {
+    // The remedy would be wrong for a certificate that nothing needs.
+    const finding = certificate.usedBy === undefined ? undefined : certificateProblem(certificate);
+    const why = finding === undefined ? undefined : explain(finding);
+    return why === undefined ? null : <Problems messages={[`${why.headline} ${why.next}`]} />;
+  };
   const cannotRenew = useBlocked('service.operate');
   const cannotRemove = useBlocked('cluster.write');
   const [requested, setRequested] = useState<string>();
@@ -49,9 +54,9 @@ export function CertificateList({ query }: { readonly query: PollingResult<reado
     setRequested(name);
     query.reload();
   });
-  const removal = useConfirmation(({ id, name, source }: CertificateView) => ({
+  const removal = useConfirmation(({ id, name, usedBy }: CertificateView) => ({
     title: t('removeTitle', { name }),
-    text: t(source === 'uploaded' ? 'removeUploaded' : 'removeAutomatic'),
+    text: usedBy === undefined ? t('removeUnused') : t('removeUsed', { count: usedBy.length }),
     command: `swarm certificate rm ${name.includes('*') ? `'${name}'` : name}`,
     act: async () => {
       await call('removeCertificate', { params: { certificate: id } });
@@ -63,7 +68,7 @@ export function CertificateList({ query }: { readonly query: PollingResult<reado
       {certificate.source === 'uploaded' ? null : (
         <IconButton
           label={t('renewOf', { name: certificate.name })}
-          blocked={cannotRenew}
+          blocked={cannotRenew ?? (certificate.usedBy === undefined ? t('unusedText') : undefined)}
           busy={renewal.isBusy}
           onClick={() => void renewal.run(certificate)}
         >
@@ -72,7 +77,10 @@ export function CertificateList({ query }: { readonly query: PollingResult<reado
       )}
       <RemoveButton
         label={t('removeOf', { name: certificate.name })}
-        blocked={cannotRemove}
+        blocked={
+          cannotRemove ??
+          (certificate.source !== 'uploaded' && certificate.usedBy !== undefined ? t('inUse') : undefined)
+        }
         onClick={() => removal.open(certificate)}
       />
     </>
@@ -124,10 +132,12 @@ export function CertificateList({ query }: { readonly query: PollingResult<reado
 }
 
 /** Shows the name, and the hosts unless the name says it all. */
-function Name({ certificate: { name, hosts } }: { readonly certificate: CertificateView }) {
+function Name({ certificate: { name, hosts, usedBy } }: { readonly certificate: CertificateView }) {
+  const t = useTranslations('domains');
   return (
     <span className="mono" title={hosts.join(', ')}>
       <span className="font-medium">{name}</span>
+      {usedBy === undefined ? <span className="font-sans text-muted"> {t('unused')}</span> : null}
       {hosts.every((host) => host === name) ? null : <span className="text-muted"> {hosts.join(', ')}</span>}
     </span>
   );

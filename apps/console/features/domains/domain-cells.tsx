@@ -75,10 +75,10 @@ export function ExpiryText({ atMs }: { readonly atMs: number | undefined }) {
   );
 }
 
-/** Lists messages from a manager, which are in English. They wrap, because their end is the remedy. */
+/** Lists the messages of problems. They wrap, because their end is the remedy. */
 export function Problems({ messages }: { readonly messages: readonly string[] }) {
   return messages.map((message) => (
-    <p key={message} lang="en" className="text-xs break-words text-muted figures">
+    <p key={message} className="text-xs break-words text-muted figures">
       <span aria-hidden="true">└ </span>
       {message}
     </p>

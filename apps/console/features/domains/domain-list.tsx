@@ -17,7 +17,7 @@ import { stateOrder } from '../../ui/status/state-order.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { DomainCertificate, DomainLink, Expiry, ExpiryText, Problems, Targets } from './domain-cells.tsx';
-import { domainState, problemsOf } from './domain-state.ts';
+import { domainState } from './domain-state.ts';
 
 const NONE: readonly never[] = [];
 
@@ -25,9 +25,8 @@ function fieldsOf({ domain, service }: DomainItem): FilterFields {
   return { name: domain, service: service?.name };
 }
 
-function noteOf(item: DomainItem) {
-  const messages = problemsOf(item);
-  return messages.length === 0 ? null : <Problems messages={messages} />;
+function noteOf({ problems }: DomainItem) {
+  return problems.length === 0 ? null : <Problems messages={problems.map(({ message }) => message)} />;
 }
 
 /** Lists the domains of all services and of the console. */

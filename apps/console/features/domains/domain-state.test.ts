@@ -1,12 +1,11 @@
 import { expect, test } from 'vitest';
 
-import type { CertificateView } from '@skep/contract';
+import type { DomainView } from '@skep/contract';
 
-import type { DomainItem } from '../../api/use-domains.ts';
 import { messages } from '../../i18n/en.ts';
-import { certificateState, domainState, mainUrlOf, problemsOf, proxyState } from './domain-state.ts';
+import { certificateState, domainState, mainUrlOf, proxyState } from './domain-state.ts';
 
-const ROUTE: DomainItem['route'] = {
+const ROUTE: DomainView['route'] = {
   name: '',
   port: 80,
   protocol: 'http',
@@ -18,22 +17,9 @@ const ROUTE: DomainItem['route'] = {
   accessLog: false,
 };
 
-function certificate(state: string, message?: string): CertificateView {
-  const failure = message === undefined ? {} : { failure: { code: 'dns', message, atMs: 1 } };
-  return {
-    id: 'c',
-    version: 1,
-    createdAtMs: 1,
-    updatedAtMs: 1,
-    name: 'a.test',
-    source: 'acme',
-    hosts: [],
-    state,
-    ...failure,
-  };
-}
+const PENDING = { code: 'certificate.pending', message: '' };
 
-function item(part: Partial<DomainItem>): DomainItem {
+function item(part: Partial<DomainView>): DomainView {
   const address = { domain: 'a.test', host: 'a.test', path: '', url: 'https://a.test' };
   return {
     ...address,
@@ -41,21 +27,16 @@ function item(part: Partial<DomainItem>): DomainItem {
     route: ROUTE,
     targets: 1,
     problems: [],
-    certificate: certificate('valid'),
     ...part,
   };
 }
 
-test.each<[string, Partial<DomainItem>]>([
+test.each<[string, Partial<DomainView>]>([
   ['active', {}],
   ['noTargets', { targets: 0 }],
   ['active', { targets: 0, redirectTo: 'https://b.test' }],
-  ['attention', { problems: [{ code: 'dns', message: 'wrong DNS' }] }],
-  ['attention', { certificate: certificate('expired') }],
-  ['pending', { certificate: certificate('pending') }],
-  ['pending', { certificate: undefined }],
-  ['active', { certificate: undefined, route: { ...ROUTE, certificate: 'none' } }],
-  ['active', { certificate: undefined, route: { ...ROUTE, protocol: 'passthrough' } }],
+  ['pending', { problems: [PENDING] }],
+  ['attention', { problems: [PENDING, { code: 'proxy.unreachable', message: '' }] }],
 ])('a domain is %s with %j', (label, part) => {
   expect(domainState(item(part)).label).toBe(`domain.${label}`);
 });
@@ -71,13 +52,6 @@ test('every translated state has a style, and an unknown state is shown as it is
     family: 'wait',
     params: { state: 'revoked' },
   });
-});
-
-test('the failure of a certificate is listed once', () => {
-  const failed = certificate('failed', 'wrong DNS');
-  expect(problemsOf(item({ certificate: failed }))).toEqual(['wrong DNS']);
-  const problems = [{ code: 'dns', message: 'no certificate: wrong DNS' }];
-  expect(problemsOf(item({ certificate: failed, problems }))).toEqual(['no certificate: wrong DNS']);
 });
 
 test('an application opens at its default route, and never at a redirect or a wildcard', () => {

@@ -1,8 +1,6 @@
 import type { CertificateView, DomainView, ProxyNodeView } from '@skep/contract';
 import type { ViewState } from '@skep/reasons';
 
-import type { DomainItem } from '../../api/use-domains.ts';
-
 type Styles = Readonly<Partial<Record<string, Omit<ViewState, 'label'>>>>;
 
 const OK = { family: 'ok', glyph: 'running' } as const;
@@ -48,27 +46,15 @@ export function usesCertificate({ route }: Pick<DomainView, 'route'>): boolean {
   return route.protocol !== 'passthrough' && route.certificate !== 'none';
 }
 
-/** Derives the state of a domain. It is active only if it has a target, a usable certificate and no known problem. */
-export function domainState(item: DomainItem): ViewState {
-  const { targets, redirectTo, problems, certificate } = item;
+/** Derives the state of a domain. Its problems include those of its certificate and of the proxy. */
+export function domainState({ targets, redirectTo, problems }: DomainView): ViewState {
   if (targets === 0 && redirectTo === undefined) {
     return { ...FAILED, label: 'domain.noTargets' };
   }
-  if (problems.length > 0 || ['failed', 'expired', 'expiring'].includes(certificate?.state ?? '')) {
+  if (problems.some(({ code }) => code !== 'certificate.pending')) {
     return { ...WARNING, label: 'domain.attention' };
   }
-  return usesCertificate(item) && (certificate?.state ?? 'pending') === 'pending'
-    ? { ...PENDING, label: 'domain.pending' }
-    : { ...OK, label: 'domain.active' };
-}
-
-/** Returns the messages of a domain's problems, and why its certificate could not be obtained, each once. */
-export function problemsOf({ problems, certificate }: DomainItem): readonly string[] {
-  const messages = problems.map(({ message }) => message);
-  const failure = certificate?.failure?.message;
-  return failure === undefined || messages.some((message) => message.includes(failure))
-    ? messages
-    : [...messages, failure];
+  return problems.length > 0 ? { ...PENDING, label: 'domain.pending' } : { ...OK, label: 'domain.active' };
 }
 
 /** Returns the address that opens an application: that of its default route if possible, and one without a path. */

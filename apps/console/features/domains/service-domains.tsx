@@ -11,7 +11,7 @@ import { Pending } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DomainCertificate, DomainLink, ExpiryText, Problems, Targets } from './domain-cells.tsx';
-import { domainState, problemsOf } from './domain-state.ts';
+import { domainState } from './domain-state.ts';
 import { trafficOf } from './traffic.ts';
 
 interface ServiceDomainsProps {
@@ -76,7 +76,7 @@ function RouteLine({ items, usage }: RouteLineProps) {
                 <ExpiryText atMs={item.certificate?.notAfterMs} />
               </span>
             </p>
-            <Problems messages={problemsOf(item)} />
+            <Problems messages={item.problems.map(({ message }) => message)} />
           </div>
         ))}
       </div>

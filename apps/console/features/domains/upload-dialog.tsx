@@ -20,7 +20,7 @@ const FILE_BYTES_MAX = 1024 * 1024;
 
 interface UploadDialogProps {
   readonly existing: readonly CertificateView[];
-  readonly onSaved: () => void;
+  readonly onSaved: (warnings: readonly string[]) => void;
   readonly onClose: () => void;
 }
 
@@ -35,8 +35,8 @@ export function UploadDialog({ existing, onSaved, onClose }: UploadDialogProps) 
   const isReplacing = existing.some((each) => each.source === 'uploaded' && each.name === name.trim());
   useLeaveGuard(isDirty);
   const action = useMutation(async () => {
-    await call('uploadCertificate', { body: { name: name.trim(), ...parts } });
-    onSaved();
+    const { warnings = [] } = await call('uploadCertificate', { body: { name: name.trim(), ...parts } });
+    onSaved(warnings);
     onClose();
   });
   const choose = async (field: keyof PemParts) => {

@@ -8,7 +8,7 @@ export const WRONG_DNS =
 
 function certificate(name: string, part: Partial<CertificateView>): CertificateView {
   const meta = { id: name, version: 1, createdAtMs: 1, updatedAtMs: 1 };
-  return { ...meta, name, source: 'acme', hosts: [name], state: 'valid', ...part };
+  return { ...meta, name, source: 'acme', hosts: [name], state: 'valid', usedBy: [name], ...part };
 }
 
 /**
@@ -46,7 +46,7 @@ export async function stubDomains(page: Page, service: { id: string; name: strin
       routeId: `${service.id}-blog`,
       route: { ...route, name: 'blog' },
       certificateId: 'blog.example.com',
-      problems: [{ code: 'dns', message: WRONG_DNS }],
+      problems: [{ code: 'certificate.missing', message: WRONG_DNS }],
     }),
     domain('shop.example.com', {}),
     domain('skep.example.net', {
@@ -61,7 +61,7 @@ export async function stubDomains(page: Page, service: { id: string; name: strin
     certificate('blog.example.com', {
       state: 'failed',
       nextAttemptAtMs: now + 600_000,
-      failure: { code: 'dns', message: WRONG_DNS, atMs: now },
+      failure: { code: 'certificate.noRecord', params: { nodes: '192.0.2.10' }, message: '', atMs: now },
     }),
     certificate('shop.example.com', {
       issuer: 'Example CA',

@@ -91,7 +91,8 @@ test('uploads and removes a certificate, and changes the proxy settings', async 
   await expect(page.getByRole('textbox', { name: 'Private key' })).toHaveValue(/PRIVATE KEY/);
   expect(await axeViolations(page)).toEqual([]);
   await page.getByRole('button', { name: 'Upload', exact: true }).click();
-  await expect(page.getByRole('row', { name: /mine shop\.test/ })).toContainText('Valid');
+  await expect(page.getByRole('row', { name: /mine.*shop\.test/ })).toContainText('Valid');
+  await expect(page.getByRole('status').filter({ hasText: 'No domain uses this certificate' })).toBeVisible();
   await page.getByRole('button', { name: 'Remove certificate mine' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Remove', exact: true }).click();
   await expect(page.getByRole('heading', { name: 'No certificates' })).toBeVisible();
@@ -135,6 +136,7 @@ test('shows problems and traffic, and no actions for a viewer', async ({ page, m
   await expect(page.getByText(WRONG_DNS)).toHaveCount(1);
   expect(await axeViolations(page)).toEqual([]);
   await page.getByRole('link', { name: 'Certificates' }).click();
+  await expect(page.getByText('blog.example.com has no A or AAAA record in DNS')).toBeVisible();
   for (const name of [
     'Upload certificate',
     'Renew certificate shop.example.com',
