@@ -9,7 +9,8 @@ import { dirname, join } from 'node:path';
 import { commandWords } from '@skep/kernel/testing';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 
-import type { BuildView } from '@skep/contract';
+import type { BuildView, StackGitView } from '@skep/contract';
+import { GitServer } from '@skep/controlplane/testing';
 import { mustCall, run, waitUntil, type CommandResult } from '@skep/lab';
 
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
@@ -279,4 +280,63 @@ test('a build stops when it is cancelled, when its client exits, and at its time
   const { build } = await curlBuild(step, { query: '?timeoutMs=1000' });
   expect(build).toMatchObject({ state: 'failed', error: { code: 'deadline_exceeded' } });
   expect((await run(['pgrep', '--exact', '--full', 'sleep 987'])).stdout).toBe('');
+});
+
+test('a stack from Git builds each commit with its submodules, and a failed or cancelled build changes nothing', async () => {
+  const git = await new GitServer().start(await listenInLab(fixture.lab, fixture.report.client.ip));
+  onTestFinished(() => git.stop());
+  git.login = 'ann:token';
+  await api('POST', '/secrets', { name: 'repo', data: Buffer.from(git.login).toString('base64') });
+  const dockerfile = (step: string) => ({
+    'app/Dockerfile': `FROM ${privateImage}\nCOPY . /app\nRUN ${step}`,
+  });
+  git.commit({
+    'compose.yaml': `services:
+  app: { image: '${nameOf('git')}', build: ./app, init: true, command: sleep 1000, deploy: { mode: global } }`,
+    ...dockerfile('cat /app/lib/version'),
+  });
+  const lib = git.commit({ version: 'library 1\n' }, 'Release', 'lib');
+  git.addSubmodule('shop', { path: 'app/lib', url: '../lib.git', commit: lib });
+  const output = await swarmOk(
+    `stack deploy --detach --git ${git.address()} --git-secret repo --webhook --build-node h1 site`,
+  );
+  expect(output).toContain('library 1');
+  await fixture.waitReplicas('h1', 'site_app', '2/2');
+
+  const [, url = '', secret = ''] = /webhook: (\S+)\nsecret: +(\S+)/.exec(output) ?? [];
+  const push = async (step: string): Promise<string> => {
+    const id = git.commit(dockerfile(step));
+    await fixture.client(
+      'curl',
+      '--cacert',
+      join(folder, 'ca.pem'),
+      '-X',
+      'POST',
+      '-H',
+      `Authorization: Bearer ${secret}`,
+      url,
+    );
+    return id;
+  };
+  const status = async (): Promise<StackGitView> =>
+    ((await api('GET', '/stacks/site/git')) as { git: StackGitView }).git;
+  const second = await push('echo second');
+  await vi.waitFor(async () => expect((await status()).commit.id).toBe(second), WAIT);
+  const [build] = await builds();
+  expect(build).toMatchObject({ stack: 'site', commit: second, node: 'h1', requestedBy: 'token:build-ann' });
+  const deployed = await api('GET', '/stacks/site/source');
+  expect(JSON.stringify(deployed)).toContain(build!.images[0]!.digest);
+
+  git.commit(dockerfile('echo "no space" && false'));
+  const failed = await swarmAs('bob', 'stack git --sync site');
+  expect(failed.exitCode).not.toBe(0);
+  expect(failed.stderr).toMatch(/^no space$.*failed to build app of commit \w+, so nothing was deployed/ms);
+
+  await push('sleep 987');
+  await swarmOk(`builds cancel ${(await runningBuild()).id}`);
+  await vi.waitFor(
+    async () => expect((await status()).error?.message).toContain('cancelled by token:build-ann'),
+    WAIT,
+  );
+  expect(await api('GET', '/stacks/site/source')).toEqual(deployed);
 });

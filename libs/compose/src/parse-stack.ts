@@ -303,9 +303,9 @@ function checkImage(key: string, service: ComposeService, context: StackContext)
       return;
     }
     // Released CLIs recognise this warning by the prefix "build: ".
-    const message = `build: managers do not build images, so nodes pull ${name} from a registry or another node; to build it, run "swarm stack deploy" on a node`;
+    const message = `build: this deploy builds no images, so nodes pull ${name} from a registry or another node; to build it, run "swarm stack deploy", or "swarm stack git --build" for a stack from Git`;
     const summary =
-      'build: managers do not build images; push these images, or run "swarm stack deploy" on a node to build them';
+      'build: this deploy builds no images; push these images, or build them with "swarm stack deploy" or "swarm stack git --build"';
     report({
       severity: 'warning',
       path: [...path, 'build'],

@@ -35,7 +35,7 @@ describe('settings that behave differently in a cluster are reported at their li
     ['container_name', 'container_name: my-web', []],
     ['replicas with global', 'deploy: {mode: global, replicas: 2}', ['4:28 replicas has no effect']],
     ['an unknown volume option', 'volumes: [/a:/b:fast]', ['4:15 unknown option "fast"']],
-    ['build with image', 'build: .', ['4:5 build: managers do not build images']],
+    ['build with image', 'build: .', ['4:5 build: this deploy builds no images']],
     [
       'tmpfs options',
       'tmpfs: ["/a:ro,exec,bind,dev"]',
@@ -199,7 +199,7 @@ describe('supported settings', () => {
   test('names a built image as docker compose does', () => {
     const { messages, stack } = read('services:\n  web:\n    build: .\n');
     expect(messages).toEqual([
-      'warning 3:5 build: managers do not build images, so nodes pull shop-web from a registry or another node; to build it, run "swarm stack deploy" on a node',
+      'warning 3:5 build: this deploy builds no images, so nodes pull shop-web from a registry or another node; to build it, run "swarm stack deploy", or "swarm stack git --build" for a stack from Git',
     ]);
     expect(stack?.services[0]).toMatchObject({
       labels: { 'com.docker.stack.image': 'shop-web' },

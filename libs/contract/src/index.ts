@@ -116,7 +116,7 @@ export {
   withStandardNames,
 } from './schemas/renamed-fields.ts';
 export { SOCKET_CLOSE } from './sockets/sockets.ts';
-export { StackGitSummary, StackGitView } from './schemas/stack-git-view.ts';
+export { type RunningSync, StackGitSummary, StackGitView } from './schemas/stack-git-view.ts';
 export {
   STREAM_PATH,
   STREAM_SUBPROTOCOL,

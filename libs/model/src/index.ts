@@ -203,7 +203,7 @@ export {
   UpdateStatus,
 } from './service.ts';
 export { FILE_DIGEST_LABEL, Stack, StackSnapshot } from './stack.ts';
-export { GitCommit, StackGit, StackGitOwner } from './stack-git.ts';
+export { GitCommit, StackGit, StackGitBuild, StackGitOwner } from './stack-git.ts';
 export {
   START_AFTER_LABEL,
   formatStartAfter,

@@ -1,5 +1,7 @@
 import { z } from 'zod';
 
+import { BuildTimeoutMs } from './build.ts';
+
 /** The principal that Git sync deploys as. Its permissions are evaluated at each deploy. */
 export const StackGitOwner = z.strictObject({
   kind: z.enum(['user', 'token', 'local']),
@@ -10,6 +12,15 @@ export const StackGitOwner = z.strictObject({
   name: z.string(),
 });
 export type StackGitOwner = z.infer<typeof StackGitOwner>;
+
+/** How Git sync builds the `build` sections of a stack. */
+export const StackGitBuild = z.strictObject({
+  /** A node ID or name. If absent, the default build node. */
+  node: z.string().min(1).max(256).optional(),
+  /** The time limit of each build. If absent, one hour. */
+  timeoutMs: BuildTimeoutMs.optional(),
+});
+export type StackGitBuild = z.infer<typeof StackGitBuild>;
 
 export const GitCommit = z.strictObject({ id: z.string(), subject: z.string() });
 export type GitCommit = z.infer<typeof GitCommit>;
@@ -33,6 +44,8 @@ export const StackGit = z.strictObject({
   variables: z.record(z.string(), z.string()).optional(),
   /** Keeps services that were removed from the Compose files. */
   isPruneOff: z.boolean().optional(),
+  /** If absent, nothing is built, and services run existing images. */
+  build: StackGitBuild.optional(),
   owner: StackGitOwner,
   setAtMs: z.int(),
   /** The SSH host keys in `known_hosts` format. They are pinned at the first connection (trust on first use). */

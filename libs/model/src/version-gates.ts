@@ -54,6 +54,8 @@ export const VERSION_GATES = {
   masking: { manager: 7 },
   historyEncryption: { manager: 7 },
   standardFieldNames: { manager: 7 },
+  /** `StackGit.build`. */
+  gitBuilds: { manager: 7 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

@@ -68,6 +68,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   forgetDeployedCommit: ['controllers', 2, 'anytime_oneDeployPerCommit'],
   fetchFromStaleMirror: ['controllers', 1, 'anytime_commitsDeployInOrder'],
   deposedLeaderAcksWebhook: ['controllers', 4, 'anytime_webhookReachesLeader'],
+  buildPreviousCommit: ['controllers', 1, 'anytime_imagesMatchCommit'],
   missHeadCommit: ['controllers', 1, 'eventually_headIsDeployed'],
   forgetWatchedDigests: ['controllers', 7, 'anytime_oneUpdatePerDigest'],
   watchIgnoresUpdates: ['controllers', 6, 'anytime_watchWaitsForUpdate'],

@@ -42,6 +42,8 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
     gitWebhooks: 0,
     gitFailures: 1,
     gitFailovers: 0,
+    gitBuilds: 0,
+    gitBuildFailures: 0,
     watchUpdates: 1,
     watchRollbacks: 0,
     watchFailures: 0,

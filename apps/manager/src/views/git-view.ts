@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 
-import { API_PREFIX, type StackGitSummary, type StackGitView } from '@skep/contract';
+import { API_PREFIX, type RunningSync, type StackGitSummary, type StackGitView } from '@skep/contract';
 import { nextPollMs, type PollState } from '@skep/controlplane/gitops';
 import { defined } from '@skep/kernel';
 import type { Stack, StackGit } from '@skep/model';
@@ -17,7 +17,11 @@ export function webhookPath(stack: string): string {
 export function toGitView(
   { name, revision }: Pick<Stack, 'name' | 'revision'>,
   git: StackGit,
-  { memory, nowMs }: { readonly memory: PollState; readonly nowMs: number },
+  {
+    memory,
+    nowMs,
+    runningSync,
+  }: { readonly memory: PollState; readonly nowMs: number; readonly runningSync?: RunningSync | undefined },
 ): StackGitView {
   const nextMs = nextPollMs(git, memory);
   return defined({
@@ -28,6 +32,8 @@ export function toGitView(
     webhook: git.webhookSecret === undefined ? undefined : { path: webhookPath(name) },
     variables: Object.keys(git.variables ?? {}),
     prune: git.isPruneOff !== true,
+    build: git.build,
+    runningSync,
     setBy: git.owner.name,
     setAtMs: git.setAtMs,
     deployedAtMs: git.deployedAtMs,

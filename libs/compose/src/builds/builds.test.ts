@@ -216,7 +216,7 @@ describe('a built image', () => {
       parseStack({ name: 'shop', text, variables }).diagnostics.map(({ message }) => message);
     expect(messages({ TAG: '1', STACK_IMAGES: images })).toEqual([]);
     expect(messages({ TAG: '2', STACK_IMAGES: images })).toEqual([
-      expect.stringMatching(/^build: managers do not build images, so nodes pull shop:2 from/),
+      expect.stringMatching(/^build: this deploy builds no images, so nodes pull shop:2 from/),
     ]);
   });
 });

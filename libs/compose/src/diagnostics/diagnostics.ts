@@ -9,7 +9,7 @@ export interface Diagnostic {
   readonly endColumn: number;
   /** The path in the document, such as `services.web.ports[0]`. */
   readonly path: string;
-  /** Set for the diagnostics that programs handle. `not_built`: managers do not build the service's image. */
+  /** Set for the diagnostics that programs handle. `not_built`: the deploy does not build the service's image. */
   readonly code?: 'not_built';
   /** Set on warnings about a changed value or a risk to data. They are listed first. */
   readonly isDangerous?: true;

@@ -69,7 +69,7 @@ const BUILD = {
 
 export type ComposeBuild = Parsed<typeof BUILD>;
 
-/** The `build` section. Only a client that builds parses it; managers neither read nor validate it. */
+/** The `build` section. It is parsed and validated only for a deploy that builds. */
 export const composeBuild: Shape<ComposeBuild> = byKind<ComposeBuild>({
   scalar: (cursor, report) => {
     const context = text(cursor, report);

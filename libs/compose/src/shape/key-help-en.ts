@@ -39,7 +39,7 @@ export const keyHelp: KeyHelp = {
   configs: 'Configuration files to mount in containers',
   models: 'Not supported; run the model as a service',
   'services.image': 'Image to run, such as `nginx:1.28`',
-  'services.build': 'Build settings for the image; only `swarm stack deploy` builds it',
+  'services.build': 'Build settings for the image; `swarm stack deploy` and Git sync build it',
   'services.command': 'Overrides the image’s default command',
   'services.entrypoint': 'Overrides the image’s entrypoint',
   'services.env_file': 'Files of environment variables, one `NAME=value` per line',

@@ -40,7 +40,8 @@ export const keyHelp: KeyHelp = {
   configs: 'Fichiers de configuration à monter dans les conteneurs',
   models: 'Non pris en charge ; exécutez le modèle comme un service',
   'services.image': 'Image à exécuter, par exemple `nginx:1.28`',
-  'services.build': 'Paramètres de build de l’image ; seul `swarm stack deploy` la construit',
+  'services.build':
+    'Paramètres de build de l’image ; `swarm stack deploy` et la synchronisation Git la construisent',
   'services.command': 'Remplace la commande par défaut de l’image',
   'services.entrypoint': 'Remplace l’entrypoint de l’image',
   'services.env_file': 'Fichiers de variables d’environnement, un `NOM=valeur` par ligne',

@@ -36,7 +36,7 @@ export const SERVICE_NOTES: Notes = {
   build: valueDependent(
     changed(
       'differs',
-      'swarm stack deploy builds the image on a node; a deploy from the console uses an existing image',
+      'swarm stack deploy and Git sync build the image on a node; a deploy from the console uses an existing image',
     ),
   ),
   depends_on: quiet(

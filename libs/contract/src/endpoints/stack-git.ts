@@ -1,12 +1,12 @@
 import { z } from 'zod';
 
-import { ObjectName, PayloadName } from '@skep/model';
+import { ObjectName, PayloadName, StackGitBuild } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { Plan } from '../schemas/plan.ts';
-import { Removed, changed } from '../schemas/query.ts';
+import { Ref, Removed, changed } from '../schemas/query.ts';
 import { renamedFrom } from '../schemas/renamed-fields.ts';
-import { StackGitView } from '../schemas/stack-git-view.ts';
+import { RunningSync, StackGitView } from '../schemas/stack-git-view.ts';
 
 const StackParams = z.strictObject({ stack: ObjectName });
 
@@ -33,6 +33,11 @@ const settingsShape = {
   variables: Variables.optional(),
   /** Whether to remove services that are not in the files. Default true. */
   prune: z.boolean().optional(),
+  /**
+   * Builds the images of `build` sections; `{}` selects the defaults. `null` turns builds off. If absent, a stack keeps its
+   * setting, and a new one does not build.
+   */
+  build: StackGitBuild.nullable().optional(),
 };
 
 /**
@@ -130,6 +135,7 @@ export const stackGitEndpoints = {
       pollIntervalMs: settingsShape.pollIntervalMs.nullable(),
       variables: settingsShape.variables.nullable(),
       prune: settingsShape.prune,
+      build: settingsShape.build,
       /** `true` generates a new secret, and `false` removes the webhook. */
       webhook: z.boolean().optional(),
       /** Trusts the SSH server's current host key after a key change. */
@@ -139,6 +145,21 @@ export const stackGitEndpoints = {
     example: { pollIntervalMs: null, webhook: true },
   }),
   syncStackGit,
+  getStackGitSync: endpoint({
+    method: 'GET',
+    path: '/stacks/:stack/git/sync/:sync',
+    tag: 'stacks',
+    summary:
+      'Get the progress or result of a sync that builds images. A request that starts such a sync fails with 503 and the ID in `details.syncId`, and the sync continues',
+    access: 'stack.write',
+    isAtLeader: true,
+    params: StackParams.extend({ sync: Ref }),
+    /** A sync that is still running has neither `result` nor `error`. */
+    response: RunningSync.extend({
+      result: StackGitDeployed.optional(),
+      error: z.object({ code: z.string(), message: z.string() }).optional(),
+    }),
+  }),
   lookAtStackGit: { ...syncStackGit, path: '/stacks/:stack/git/look', aliasOf: 'syncStackGit' },
   removeStackGit: endpoint({
     method: 'DELETE',

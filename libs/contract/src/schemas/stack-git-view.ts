@@ -15,6 +15,15 @@ export const StackGitSummary = z.strictObject({
 });
 export type StackGitSummary = z.infer<typeof StackGitSummary>;
 
+/** A sync that builds images before it deploys. */
+export const RunningSync = z.object({
+  id: z.string(),
+  commit: GitCommit,
+  /** The IDs of the builds that have started, in order. */
+  builds: z.array(z.string()),
+});
+export type RunningSync = z.infer<typeof RunningSync>;
+
 /** The Git sync of a stack, without credentials, the webhook secret or the values of variables. */
 export const StackGitView = z.strictObject({
   ...StackGitSummary.shape,
@@ -25,6 +34,8 @@ export const StackGitView = z.strictObject({
   webhook: z.strictObject({ path: z.string() }).optional(),
   variables: z.array(z.string()),
   prune: z.boolean(),
+  build: shape.build,
+  runningSync: RunningSync.optional(),
   /** The user who set up the sync. Deploys run with that user's permissions. */
   setBy: z.string(),
   setAtMs: shape.setAtMs,

@@ -1,11 +1,13 @@
-import type { Plan } from '@skep/contract';
+import { STACK_IMAGES, folderOf, formatBuiltImages, parseBuiltImages, type BuiltImages } from '@skep/compose';
+import type { BodyOf, Plan } from '@skep/contract';
 import { SwarmError, assert, defined, errorMessage, isSwarmError } from '@skep/kernel';
-import type { GitCommit, StackGit } from '@skep/model';
-import { changeStackGit } from '@skep/orchestrator/control/stacks/stack-git';
+import type { GitCommit, Stack, StackGit } from '@skep/model';
+import { assertGitBuildsSupported, changeStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
 import type { ParsedCompose, ComposeText } from '../stacks/parse-compose.ts';
 import { FOLLOWS_GIT, type DeployResult } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
+import { planGitBuild, type GitBuildPlan } from './build-plan.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
 import { StackFetcher, type GitLocation, type FetchedStack } from './stack-fetcher.ts';
 
@@ -15,7 +17,7 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set(['unavailable', 'not_leader
 
 /** The Git sync settings of a stack, without the state of its last deploy. */
 export type GitSettings = GitLocation &
-  Pick<StackGit, 'everyMs' | 'webhookSecret' | 'isPruneOff' | 'owner' | 'setAtMs'>;
+  Pick<StackGit, 'everyMs' | 'webhookSecret' | 'isPruneOff' | 'build' | 'owner' | 'setAtMs'>;
 
 export interface GitDeployRequest<C> {
   readonly name: string;
@@ -31,6 +33,16 @@ export interface GitDeployRequest<C> {
   readonly reset?: boolean | undefined;
 }
 
+/** A fetched commit that is ready to be built and deployed. */
+export interface PreparedDeploy<C> {
+  readonly request: GitDeployRequest<C>;
+  /** The stack before the fetch. */
+  readonly stored: Stack | undefined;
+  readonly settings: GitSettings;
+  readonly fetched: FetchedStack;
+  readonly plans: readonly GitBuildPlan[];
+}
+
 /** Deploys stacks from git during one term. The caller must hold the lock of the stack. */
 export class GitDeployer<C extends Requester> {
   readonly #ports: GitOpsPorts<C>;
@@ -43,91 +55,117 @@ export class GitDeployer<C extends Requester> {
     this.#signal = signal;
   }
 
-  readonly #parse = ({ name, source, variables, files }: ComposeText): Promise<ParsedCompose> =>
-    this.#ports.stacks.sources.read(name, { source, ...defined({ variables, files }) });
-
-  /** Deploys the head commit. Returns undefined if it is already deployed. */
-  async deploy(request: GitDeployRequest<C>): Promise<DeployResult | undefined> {
-    try {
-      return await this.#deploy(request);
-    } catch (error) {
-      // New settings that fail are not stored, and neither is their error.
-      if (request.settings === undefined) {
-        await this.#recordError(request, error);
-      }
-      throw error;
-    }
+  #parser({ build }: Pick<StackGit, 'build'>): (text: ComposeText) => Promise<ParsedCompose> {
+    const isBuilding = build === undefined ? undefined : true;
+    return ({ name, source, variables, files }) =>
+      this.#ports.stacks.sources.read(name, { source, ...defined({ variables, files, isBuilding }) });
   }
 
-  /** Returns the plan of a deploy from a repository. Stores nothing. */
+  /** Returns the plan of a deploy from a repository. Builds and stores nothing. */
   async plan(
-    { prune, reset, ...location }: GitLocation & { readonly prune?: boolean; readonly reset?: boolean },
+    {
+      prune,
+      reset,
+      build,
+      ...location
+    }: GitLocation & Pick<StackGit, 'build'> & { readonly prune?: boolean; readonly reset?: boolean },
     { name, caller, timeoutMs }: GitDeployRequest<C>,
   ): Promise<Plan> {
     const fetched = await this.#fetcher.read(name, location, {
       caller,
       purpose: 'plan',
       timeoutMs,
-      parse: this.#parse,
+      parse: this.#parser({ build }),
       signal: this.#signal,
     });
     assert(fetched !== undefined, 'without a known commit there are files');
-    const { source, variables, files } = fetched.stack.text;
-    const body = { source, ...defined({ variables, files, prune, reset }) };
-    const plan = await this.#ports.stacks.plan(name, body, caller);
+    const { builds, warnings } = fetched.stack;
+    const deployed = this.#ports.view((tx) => tx.byName('stack', name)?.variables?.[STACK_IMAGES]);
+    const images = new Map([...placeholderImages(planBuilds(fetched)), ...parseBuiltImages(deployed ?? '')]);
+    const plan = await this.#ports.stacks.plan(
+      name,
+      { ...bodyOf(fetched, images), ...defined({ prune, reset }) },
+      caller,
+    );
+    const planned = builds.map(({ services, recipe }) => ({
+      path: `services.${services[0] ?? ''}`,
+      code: 'will_build',
+      message: `a deploy will build ${services.join(', ')} from ${recipe.context}; the plan does not show whether the image changes`,
+    }));
     return {
       ...plan,
-      warnings: [...fetched.stack.warnings, ...plan.warnings.filter(({ code }) => code !== FOLLOWS_GIT)],
+      warnings: [...warnings, ...planned, ...plan.warnings.filter(({ code }) => code !== FOLLOWS_GIT)],
     };
   }
 
-  async #deploy(request: GitDeployRequest<C>): Promise<DeployResult | undefined> {
-    const { name, caller, timeoutMs, settings, isForced, reset } = request;
-    const stored = this.#ports.view((tx) => tx.byName('stack', name)?.git);
-    const effective = settings ?? stored;
+  /**
+   * Fetches the head commit. Returns undefined if it is already deployed. If it has builds, the deploy is planned too,
+   * so that it does not fail only after them.
+   */
+  async prepare(request: GitDeployRequest<C>): Promise<PreparedDeploy<C> | undefined> {
+    const { name, caller, timeoutMs, settings, isForced } = request;
+    const stored = this.#ports.view((tx) => tx.byName('stack', name));
+    const effective = settings ?? stored?.git;
     if (effective === undefined) {
       throw settingsChanged(name);
     }
-    const deployedCommit = settings === undefined && isForced !== true ? stored?.commit.id : undefined;
-    const purpose = request.isPoll === true ? 'poll' : 'deploy';
+    if (effective.build !== undefined) {
+      this.#ports.view(assertGitBuildsSupported);
+    }
+    const deployedCommit = settings === undefined && isForced !== true ? stored?.git?.commit.id : undefined;
     const fetched = await this.#fetcher.read(name, effective, {
       caller,
       owner: effective.owner,
-      purpose,
+      purpose: request.isPoll === true ? 'poll' : 'deploy',
       timeoutMs,
       deployedCommit,
-      parse: this.#parse,
+      parse: this.#parser(effective),
       signal: this.#signal,
     });
     if (fetched === undefined) {
       await this.#clearError(name, caller);
       return undefined;
     }
-    const { commit, stack } = fetched;
-    if (stack.problem !== undefined) {
-      throw stack.problem;
+    if (fetched.stack.problem !== undefined) {
+      throw fetched.stack.problem;
     }
-    const body = {
-      source: stack.text.source,
-      ...defined({ variables: stack.text.variables, files: stack.text.files, reset }),
-      prune: effective.isPruneOff !== true,
-      message: `commit ${commit.id.slice(0, 7)}: ${commit.subject}`,
-    };
+    const prepared = { request, stored, settings: effective, fetched, plans: planBuilds(fetched) };
+    if (prepared.plans.length > 0) {
+      const { blockers } = await this.#ports.stacks.plan(
+        name,
+        deployBodyOf(prepared, placeholderImages(prepared.plans)),
+        caller,
+      );
+      if (blockers.length > 0) {
+        throw new SwarmError('failed_precondition', blockers.map(({ message }) => message).join('\n'));
+      }
+    }
+    return prepared;
+  }
+
+  /** Deploys a prepared commit with its built images, unless the stack has changed since or `signal` is aborted. */
+  async deploy(
+    prepared: PreparedDeploy<C>,
+    images: BuiltImages = new Map(),
+    signal?: AbortSignal,
+  ): Promise<DeployResult> {
+    const { request, settings, fetched } = prepared;
+    const { name, caller } = request;
+    const { id, subject } = fetched.commit;
+    const body = { ...deployBodyOf(prepared, images), message: `commit ${id.slice(0, 7)}: ${subject}` };
     const deployed = await this.#ports.stacks.deploy(name, body, caller, (current, nowMs) => {
       // Another leader may have deployed a newer commit since this term ended.
       this.#signal.throwIfAborted();
-      if (settings === undefined && current?.git?.setAtMs !== stored?.setAtMs) {
-        throw settingsChanged(name);
+      signal?.throwIfAborted();
+      const conflict = conflictOf(prepared, current);
+      if (conflict !== undefined) {
+        throw conflict;
       }
-      // An earlier deploy that timed out may have been committed during the fetch.
-      if (deployedCommit !== undefined && current?.git?.commit.id !== deployedCommit) {
-        throw new SwarmError('cancelled', `stack ${name} was deployed during the sync; try again`);
-      }
-      return gitState(effective, fetched, { deployedAtMs: nowMs, revision: (current?.revision ?? 0) + 1 });
+      return gitState(settings, fetched, { deployedAtMs: nowMs, revision: (current?.revision ?? 0) + 1 });
     });
     return {
       ...deployed,
-      plan: { ...deployed.plan, warnings: [...stack.warnings, ...deployed.plan.warnings] },
+      plan: { ...deployed.plan, warnings: [...fetched.stack.warnings, ...deployed.plan.warnings] },
     };
   }
 
@@ -143,8 +181,8 @@ export class GitDeployer<C extends Requester> {
     }
   }
 
-  /** Records an error on the stack and emits an event, unless the same error is already recorded. */
-  async #recordError({ name, caller }: GitDeployRequest<C>, error: unknown): Promise<void> {
+  /** Records an error of the stored settings on the stack and emits an event, unless it is already recorded. */
+  async recordError({ name, caller }: GitDeployRequest<C>, error: unknown): Promise<void> {
     const message = errorMessage(error).slice(0, ERROR_LENGTH_MAX);
     if (!isSwarmError(error) || TRANSIENT_CODES.has(error.code) || this.#errorOf(name) === message) {
       return;
@@ -170,12 +208,67 @@ export class GitDeployer<C extends Requester> {
   }
 }
 
+/** Returns why a prepared deploy no longer applies to the stack. */
+export function conflictOf<C>(
+  { request, stored, plans }: PreparedDeploy<C>,
+  current: Stack | undefined,
+): SwarmError | undefined {
+  const { name, settings, isForced } = request;
+  // Builds run without the lock of the stack, so anything may have happened to it.
+  const hasBuilds = plans.length > 0;
+  if (isReplaced(stored, current) && (settings === undefined || hasBuilds)) {
+    return hasBuilds
+      ? new SwarmError('cancelled', `stack ${name} or its Git settings changed during the build; try again`)
+      : settingsChanged(name);
+  }
+  // An earlier deploy that timed out may have been committed during the fetch.
+  const isForAnyCommit = !hasBuilds && (settings !== undefined || isForced === true);
+  return isForAnyCommit || commitIdOf(current) === commitIdOf(stored)
+    ? undefined
+    : new SwarmError('cancelled', `stack ${name} was deployed during the sync; try again`);
+}
+
+/** Whether the stack has other Git settings than before, or was removed. */
+function isReplaced(before: Stack | undefined, current: Stack | undefined): boolean {
+  return (
+    current?.git?.setAtMs !== before?.git?.setAtMs || (before !== undefined && current?.id !== before.id)
+  );
+}
+
+const commitIdOf = (stack: Stack | undefined): string | undefined => stack?.git?.commit.id;
+
+function planBuilds({ stack: { builds, paths } }: FetchedStack): GitBuildPlan[] {
+  return builds.map((build) => planGitBuild(build, folderOf(paths[0] ?? '')));
+}
+
+function placeholderImages(plans: readonly GitBuildPlan[]): BuiltImages {
+  return new Map(
+    plans.flatMap(({ images }) => images.map((name) => [name, `${name}@sha256:${'0'.repeat(64)}`])),
+  );
+}
+
+type StackBody = BodyOf<'planStack'>;
+
+function bodyOf({ stack: { text, builds } }: FetchedStack, images: BuiltImages): StackBody {
+  const built = builds.length === 0 ? {} : { [STACK_IMAGES]: formatBuiltImages(images) };
+  return defined({ source: text.source, files: text.files, variables: { ...text.variables, ...built } });
+}
+
+function deployBodyOf<C>({ request, settings, fetched }: PreparedDeploy<C>, images: BuiltImages): StackBody {
+  return {
+    ...bodyOf(fetched, images),
+    ...defined({ reset: request.reset }),
+    prune: settings.isPruneOff !== true,
+  };
+}
+
 function gitState(
   settings: GitSettings,
   { stack, hostKeys, commit }: FetchedStack,
   deployed: { readonly deployedAtMs: number; readonly revision: number },
 ): StackGit {
-  const { address, ref, secret, everyMs, webhookSecret, variables, isPruneOff, owner, setAtMs } = settings;
+  const { address, ref, secret, everyMs, webhookSecret, variables, isPruneOff, build, owner, setAtMs } =
+    settings;
   return defined({
     address,
     ref,
@@ -184,6 +277,7 @@ function gitState(
     webhookSecret,
     variables,
     isPruneOff,
+    build,
     owner,
     setAtMs,
     paths: [...stack.paths],

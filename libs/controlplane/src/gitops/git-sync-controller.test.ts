@@ -1,14 +1,18 @@
+import { Readable } from 'node:stream';
+
+import type { BuildEvent, BuildView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import { globalTimers } from '@skep/kernel/testing';
 import type { Stack, StackGit } from '@skep/model';
 import type { ReadTx } from '@skep/store';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { ControllerLoop } from '../leadership/controller.ts';
+import { parseCompose, type ComposeText, type ParsedCompose } from '../stacks/parse-compose.ts';
 import type { GitStateUpdate, StackDeployer } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import { GitSyncController } from './git-sync-controller.ts';
-import type { GitOpsPorts, Repository } from './gitops-ports.ts';
+import type { GitBuildRequest, GitOpsPorts, Repository } from './gitops-ports.ts';
 
 const CALLER: Requester = {
   actor: { name: 'ada', from: 'test', via: 'api' },
@@ -32,7 +36,16 @@ class Fixture {
   readonly deployed: string[] = [];
   head = 'a';
   /** Runs between the fetch and the write. */
-  readonly parse = vi.fn(() => Promise.resolve({ errors: [], warnings: [], missing: [] }));
+  readonly parse = vi.fn(
+    (_name: string, { source, isBuilding }: Partial<ComposeText>): Promise<ParsedCompose> =>
+      Promise.resolve(
+        isBuilding === true
+          ? parseCompose({ name: 'shop', source: source ?? '', isBuilding }, new Map())
+          : { errors: [], warnings: [], missing: [] },
+      ),
+  );
+  /** The builds that have started. `finish` takes the code of an error. */
+  readonly builds: { readonly request: GitBuildRequest; readonly finish: (code?: string) => void }[] = [];
   readonly confirmLeadership = vi.fn(() => Promise.resolve());
   readonly find = vi.fn<Repository['find']>(() => Promise.resolve({ name: 'HEAD', commit: this.head }));
   readonly loop: ControllerLoop<GitSyncController<Requester>>;
@@ -59,12 +72,20 @@ class Fixture {
     return () => resolve(undefined);
   }
 
+  /** Ignores the signal, like a build that completes just as it is cancelled. */
+  async *#build(request: GitBuildRequest): AsyncGenerator<BuildEvent> {
+    const code = await new Promise<string | undefined>((finish) => this.builds.push({ request, finish }));
+    const result =
+      code === undefined ? { state: 'complete' } : { state: 'failed', error: { code, message: code } };
+    yield { type: 'finished', build: { ...result, images: [{ digest: 'sha256:1' }] } as BuildView };
+  }
+
   #ports(): GitOpsPorts<Requester> {
     const tx = {
-      list: () => [...this.stacks.values()],
+      list: (kind: string) => (kind === 'stack' ? [...this.stacks.values()] : []),
       byName: (_: string, name: string) => this.stacks.get(name),
     };
-    const file = { type: 'file', size: 0, data: new Uint8Array() } as const;
+    const file = { type: 'file', size: 0, data: Buffer.from('services: { web: { build: . } }') } as const;
     const repository: Repository = {
       find: this.find,
       fetch: ({ commit }) => Promise.resolve({ id: commit, subject: '' }),
@@ -89,9 +110,17 @@ class Fixture {
       log: { debug: vi.fn(), info: vi.fn(), warn: vi.fn() },
       view: (fn) => fn(tx as unknown as ReadTx),
       update: () => Promise.resolve({ value: undefined as never, rev: 0 }),
-      stacks: { deploy, sources: { read: this.parse } } as unknown as StackDeployer<Requester>,
+      stacks: {
+        deploy,
+        plan: () => ({ blockers: [] }),
+        sources: { read: this.parse },
+      } as unknown as StackDeployer<Requester>,
       confirmLeadership: this.confirmLeadership,
       withRepository: (_source, _signal, work) => work(repository),
+      withContexts: (_commit, _signal, work) =>
+        work({ pack: ({ options }) => Promise.resolve({ options, input: Readable.from([]) }) }),
+      runBuild: (request) => this.#build(request),
+      newId: () => 'sync',
       callerFor: () => CALLER,
       addressCheck: () => undefined,
       audit: {
@@ -212,4 +241,88 @@ test('a request times out while another sync holds the lock of the stack', async
   await pass(1000);
   expect(await outcome).toMatchObject({ code: 'deadline_exceeded' });
   expect(work).not.toHaveBeenCalled();
+});
+
+describe('with builds', () => {
+  const BUILDING: StackGit = { ...GIT, build: {} };
+  const request = { name: 'shop', caller: CALLER, timeoutMs: 1000 };
+  const commitsOf = ({ builds }: Fixture): string[] => builds.map((build) => build.request.commit);
+
+  /** Returns a leader that is building the commit `b`. */
+  async function building(): Promise<Fixture> {
+    const sync = new Fixture(['shop'], BUILDING);
+    sync.head = 'b';
+    await pass(0);
+    expect([commitsOf(sync), sync.deployed]).toEqual([['b'], []]);
+    return sync;
+  }
+
+  test('a push during a build is built after that one is deployed', async () => {
+    const sync = await building();
+    sync.head = 'c';
+    await sync.controller.requestPoll('shop');
+    await pass(60_000);
+    expect(commitsOf(sync)).toEqual(['b']);
+    sync.builds[0]!.finish();
+    await pass(5000);
+    expect([commitsOf(sync), sync.deployed]).toEqual([['b', 'c'], ['b']]);
+  });
+
+  test('a manual sync joins the build of its commit, and replaces that of an older one', async () => {
+    const sync = await building();
+    await expect(sync.controller.deploy(request)).rejects.toMatchObject({ details: { syncId: 'sync' } });
+    sync.head = 'c';
+    await expect(sync.controller.deploy(request)).rejects.toThrow('are being built');
+    await pass(0);
+    expect(sync.builds.map((build) => build.request.signal.aborted)).toEqual([true, false]);
+    sync.builds.forEach(({ finish }) => finish());
+    await pass(0);
+    expect(sync.deployed).toEqual(['c']);
+  });
+
+  test('a build of an ended term deploys nothing, and the next leader builds again', async () => {
+    const sync = await building();
+    sync.loop.stop();
+    sync.loop.start();
+    await pass(0);
+    sync.builds[0]!.finish();
+    await pass(0);
+    expect([commitsOf(sync), sync.deployed]).toEqual([['b', 'b'], []]);
+    sync.builds[1]!.finish();
+    await pass(0);
+    expect(sync.deployed).toEqual(['b']);
+  });
+
+  test.each([
+    ['unavailable', 2],
+    ['failed_precondition', 1],
+    ['cancelled', 1],
+  ])(
+    'after the error %s, polls have started %i builds, and a manual sync starts another',
+    async (code, count) => {
+      const sync = await building();
+      sync.builds[0]!.finish(code);
+      await pass(3_600_000);
+      expect([sync.builds.length, sync.deployed]).toEqual([count, []]);
+      sync.builds.at(-1)!.finish(code);
+      await pass(0);
+      await sync.controller.deploy(request).catch(() => undefined);
+      await pass(0);
+      expect(sync.builds).toHaveLength(count + 1);
+    },
+  );
+
+  test('the removal of the stack cancels the build', async () => {
+    const sync = await building();
+    sync.stacks.delete('shop');
+    await pass(2000);
+    expect(sync.builds[0]!.request.signal.aborted).toBe(true);
+  });
+
+  test('a stack without the setting builds nothing', async () => {
+    const sync = new Fixture();
+    sync.head = 'b';
+    await pass(0);
+    expect([sync.builds, sync.deployed]).toEqual([[], ['b']]);
+  });
 });

@@ -6,7 +6,9 @@ import type { StackGit } from '@skep/model';
 import type { Controller, Term } from '../leadership/controller.ts';
 import type { DeployResult } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
-import { GitDeployer, type GitDeployRequest } from './git-deployer.ts';
+import { BuildingSync, isStillRunning } from './building-sync.ts';
+import { buildCommit, isFinalBuildError } from './commit-builder.ts';
+import { GitDeployer, conflictOf, type GitDeployRequest } from './git-deployer.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
 import { INITIAL_POLL_STATE, duePolls, type PollState } from './poll-schedule.ts';
 
@@ -15,6 +17,8 @@ const TICK_MS = 2000;
 const POLL_TIMEOUT_MS = 60_000;
 /** Each concurrent poll runs its own git processes. */
 const POLLS_MAX = 4;
+/** How long a client can read the error of a first deploy that has failed. */
+const RESULT_RETENTION_MS = 600_000;
 
 /** Polls the repositories of stacks and deploys new commits, one sync at a time per stack. */
 export class GitSyncController<C extends Requester> implements Controller {
@@ -24,6 +28,7 @@ export class GitSyncController<C extends Requester> implements Controller {
   readonly #deployer: GitDeployer<C>;
   readonly #locks = new Map<string, Promise<unknown>>();
   readonly #states = new Map<string, PollState>();
+  readonly #building = new Map<string, BuildingSync<C>>();
   #pollCount = 0;
 
   constructor(ports: GitOpsPorts<C>, term: Term) {
@@ -33,7 +38,11 @@ export class GitSyncController<C extends Requester> implements Controller {
   }
 
   reconcile(): number {
-    const idle = this.#ports.view((tx) => tx.list('stack')).filter(({ name }) => !this.#locks.has(name));
+    this.#reviewBuilds();
+    // A poll waits for a running build, so that frequent pushes cannot keep every commit from being deployed.
+    const idle = this.#ports
+      .view((tx) => tx.list('stack'))
+      .filter(({ name }) => !this.#locks.has(name) && this.#building.get(name)?.isRunning !== true);
     const due = duePolls(idle, this.#states, this.#ports.clock.nowMs());
     for (const { name, git } of due.slice(0, POLLS_MAX - this.#pollCount)) {
       void this.#poll(name, git);
@@ -70,26 +79,137 @@ export class GitSyncController<C extends Requester> implements Controller {
     return this.#deployer.plan(...args);
   }
 
-  /** Deploys the head commit. Returns undefined if it is already deployed. */
+  /**
+   * Deploys the head commit. Returns undefined if it is already deployed.
+   * @throws SwarmError `unavailable` with `details.syncId` if the commit has builds. The sync then continues.
+   */
   deploy(request: GitDeployRequest<C>): Promise<DeployResult | undefined> {
     const { name, timeoutMs, settings } = request;
-    const { clock } = this.#ports;
     return this.withLock(name, timeoutMs, async () => {
       // New settings may fail without a poll of the stored ones, so they do not satisfy a webhook.
       if (settings === undefined) {
         this.#setState(name, { isRequested: false });
       }
       try {
-        const deployed = await this.#deployer.deploy(request);
-        this.#setState(name, { polledAtMs: clock.nowMs(), failures: 0 });
+        const deployed = await this.#sync(request);
+        this.#setState(name, { polledAtMs: this.#ports.clock.nowMs(), failures: 0 });
         return deployed;
       } catch (error) {
-        if (settings === undefined) {
-          this.#setState(name, { polledAtMs: clock.nowMs(), failures: this.stateOf(name).failures + 1 });
+        if (!isStillRunning(error)) {
+          await this.#onFailure(request, error);
         }
         throw error;
       }
     });
+  }
+
+  /** Returns the latest sync of a stack that has built images in this term, or is building them. */
+  buildingSyncOf(name: string): BuildingSync<C> | undefined {
+    return this.#building.get(name);
+  }
+
+  async #sync(request: GitDeployRequest<C>): Promise<DeployResult | undefined> {
+    const { name } = request;
+    const prepared = await this.#deployer.prepare(request);
+    this.#abort.signal.throwIfAborted();
+    const previous = this.#building.get(name);
+    if (prepared === undefined) {
+      // The branch was reset to the deployed commit.
+      if (previous?.isForNewCommit === true) {
+        this.#cancelBuilds(name, replacedError(name));
+      }
+      return undefined;
+    }
+    if (previous?.isFor(prepared) === true) {
+      if (previous.isRunning) {
+        throw previous.stillRunning();
+      }
+      const { outcome } = previous;
+      if (
+        request.isPoll === true &&
+        outcome !== undefined &&
+        'error' in outcome &&
+        isFinalBuildError(outcome.error)
+      ) {
+        throw outcome.error;
+      }
+    }
+    this.#cancelBuilds(name, replacedError(name));
+    if (prepared.plans.length === 0) {
+      return this.#deployer.deploy(prepared);
+    }
+    const sync = new BuildingSync(this.#ports.newId(), prepared);
+    this.#building.set(name, sync);
+    void this.#buildAndDeploy(sync);
+    throw sync.stillRunning();
+  }
+
+  /** The builds run without the lock, so that users can change the settings or deploy a newer commit meanwhile. */
+  async #buildAndDeploy(sync: BuildingSync<C>): Promise<void> {
+    const { clock, log } = this.#ports;
+    const { prepared, abort, buildIds } = sync;
+    const { request, settings, fetched, plans } = prepared;
+    const { name } = request;
+    const signal = AbortSignal.any([abort.signal, this.#abort.signal]);
+    try {
+      const builds = { name, fetched, plans, build: settings.build ?? {}, owner: settings.owner };
+      const images = await buildCommit(this.#ports, builds, {
+        signal,
+        onStarted: (id) => void buildIds.push(id),
+      });
+      const deployed = await this.withLock(name, POLL_TIMEOUT_MS, () =>
+        this.#deployer.deploy(prepared, images, signal),
+      );
+      this.#setState(name, { polledAtMs: clock.nowMs(), failures: 0 });
+      sync.outcome = { deployed, atMs: clock.nowMs() };
+      log.info({ stack: name, revision: deployed.stack.revision }, 'stack deployed from git');
+    } catch (error) {
+      if (!signal.aborted) {
+        await this.#onFailure(request, error);
+      }
+      sync.outcome = { error, atMs: clock.nowMs() };
+      log.warn({ stack: name, reason: errorMessage(error) }, 'git sync failed');
+    }
+    this.#term.wake();
+  }
+
+  /** Requests a poll too, because the cancelled sync may have been the response to a webhook. */
+  #cancelBuilds(name: string, reason: SwarmError): void {
+    const sync = this.#building.get(name);
+    if (sync?.isRunning === true) {
+      sync.abort.abort(reason);
+      this.#setState(name, { isRequested: true });
+    }
+  }
+
+  /** Cancels the builds that can no longer be deployed, and drops the results for stacks that do not sync. */
+  #reviewBuilds(): void {
+    for (const [name, { prepared, outcome }] of this.#building) {
+      const stack = this.#ports.view((tx) => tx.byName('stack', name));
+      // With the lock, the sync may just have deployed.
+      const conflict = this.#locks.has(name) ? undefined : conflictOf(prepared, stack);
+      if (conflict !== undefined) {
+        this.#cancelBuilds(name, conflict);
+      }
+      if (
+        stack?.git === undefined &&
+        this.#ports.clock.nowMs() - (outcome?.atMs ?? Infinity) > RESULT_RETENTION_MS
+      ) {
+        this.#building.delete(name);
+      }
+    }
+  }
+
+  /** New settings that fail are not stored, and neither is their error. */
+  async #onFailure(request: GitDeployRequest<C>, error: unknown): Promise<void> {
+    const { name, settings } = request;
+    if (settings === undefined) {
+      await this.#deployer.recordError(request, error);
+      this.#setState(name, {
+        polledAtMs: this.#ports.clock.nowMs(),
+        failures: this.stateOf(name).failures + 1,
+      });
+    }
   }
 
   /** Runs `work` while no other sync of the stack runs. @throws SwarmError `deadline_exceeded`. */
@@ -126,9 +246,15 @@ export class GitSyncController<C extends Requester> implements Controller {
         log.info({ stack: name, revision: deployed.stack.revision }, 'stack deployed from git');
       }
     } catch (error) {
-      log.warn({ stack: name, reason: errorMessage(error) }, 'git sync failed');
+      if (!isStillRunning(error)) {
+        log.warn({ stack: name, reason: errorMessage(error) }, 'git sync failed');
+      }
     } finally {
       this.#pollCount -= 1;
     }
   }
+}
+
+function replacedError(name: string): SwarmError {
+  return new SwarmError('cancelled', `a newer sync of stack ${name} has replaced this one`);
 }

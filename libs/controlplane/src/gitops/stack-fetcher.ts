@@ -19,6 +19,8 @@ export interface FetchedStack {
   readonly commit: GitCommit;
   readonly stack: StackText;
   readonly hostKeys?: string | undefined;
+  /** How to reach the repository again, for the files of a build. It contains the credentials. */
+  readonly source: GitSource;
 }
 
 export interface ReadOptions<C> {
@@ -110,7 +112,8 @@ export class StackFetcher<C extends Requester> {
             },
             (text) => timeout.pauseDuring(() => parse(text)),
           );
-          return { commit, stack, hostKeys: await repository.hostKeys() };
+          const hostKeys = await repository.hostKeys();
+          return { commit, stack, hostKeys, source: { ...source, hostKeys } };
         },
       );
     } finally {

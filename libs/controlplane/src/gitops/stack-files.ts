@@ -9,6 +9,7 @@ import {
   parseEnvFile,
   locateInTexts,
   type NamedText,
+  type StackBuild,
 } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
 import { SwarmError, unwrap } from '@skep/kernel';
@@ -41,6 +42,8 @@ export interface StackText {
   readonly text: ComposeText & { readonly source: string };
   /** Warnings about `.env`, which is not part of the Compose file. */
   readonly warnings: readonly FieldProblem[];
+  /** Empty unless the parser reads the `build` sections. */
+  readonly builds: readonly StackBuild[];
   /** The error that prevents a deploy. */
   readonly problem?: SwarmError;
 }
@@ -77,11 +80,12 @@ export async function readStackText(
     if (found.length === 0) {
       const text = { name: options.name, source, ...usedOnly({ variables, files }, parsed) };
       return parsed.errors.length === 0
-        ? { paths, text, warnings }
+        ? { paths, text, warnings, builds: parsed.stack?.builds ?? [] }
         : {
             paths,
             text,
             warnings,
+            builds: [],
             problem: composeError(parsed.errors.map((error) => withFilePosition(error, texts))),
           };
     }
@@ -187,7 +191,7 @@ async function readAll(
 }
 
 /** Resolves a referenced path against `folder`. Returns undefined if it leaves the repository. */
-function resolvePath(folder: string, path: string): string | undefined {
+export function resolvePath(folder: string, path: string): string | undefined {
   if (/^[/~]/.test(path)) {
     return undefined;
   }

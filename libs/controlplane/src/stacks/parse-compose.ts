@@ -11,6 +11,8 @@ export interface ComposeText {
   readonly variables?: Readonly<Record<string, string>> | undefined;
   /** Base64 content, by the path as written in the Compose file. */
   readonly files?: Readonly<Record<string, string>> | undefined;
+  /** Also parses the `build` sections. */
+  readonly isBuilding?: boolean | undefined;
 }
 
 /** The existing secrets and configs of a stack: the path of the source file, by name. */
@@ -44,6 +46,7 @@ export function parseCompose(text: ComposeText, kept: ExistingPayloads): ParsedC
       variables: text.variables,
       files: files === undefined ? undefined : Object.fromEntries(files),
       kept,
+      isBuilding: text.isBuilding,
     }),
   );
   return {

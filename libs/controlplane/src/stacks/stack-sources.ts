@@ -67,11 +67,11 @@ export class StackSources {
   /**
    * @throws SwarmError `too_large` for a file, `not_found` for a stack or revision, `unavailable` without the history.
    */
-  async read(name: string, body: PlanBody): Promise<ParsedStack> {
-    const { revision, source = '', variables, files } = body;
+  async read(name: string, body: PlanBody & Pick<ComposeText, 'isBuilding'>): Promise<ParsedStack> {
+    const { revision, source = '', variables, files, isBuilding } = body;
     if (revision === undefined) {
       assertSize(source);
-      return this.#read({ name, source, variables, files });
+      return this.#read({ name, source, variables, files, isBuilding });
     }
     const snapshots = this.#ports.view((tx) => resolveStack(tx, name)).copies ?? [];
     const snapshot = snapshots.find((one) => one.revision === revision);

@@ -1,7 +1,8 @@
 import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Server as NetServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
@@ -20,8 +21,12 @@ export class GitServer {
     });
   }
 
-  async start(): Promise<this> {
-    await new Promise<void>((resolve) => this.#server.listen(0, '127.0.0.1', resolve));
+  /** Listens on loopback, or takes over `listener`. */
+  async start(listener?: NetServer): Promise<this> {
+    await once(
+      listener === undefined ? this.#server.listen(0, '127.0.0.1') : this.#server.listen(listener),
+      'listening',
+    );
     return this;
   }
 
@@ -36,7 +41,7 @@ export class GitServer {
   }
 
   address(name = 'shop'): string {
-    return `http://127.0.0.1:${String(this.port)}/${name}.git`;
+    return `http://${(this.#server.address() as AddressInfo).address}:${String(this.port)}/${name}.git`;
   }
 
   /** Runs git in a repository. */
@@ -59,7 +64,7 @@ export class GitServer {
   commit(files: Readonly<Record<string, string>>, subject = 'Change the shop', name = 'shop'): string {
     const work = join(this.dir, `${name}.git`);
     mkdirSync(work, { recursive: true });
-    this.git(name, 'init', '--quiet', '--initial-branch=main');
+    this.git(name, '-c', 'init.defaultBranch=main', 'init', '--quiet');
     this.git(name, 'config', 'uploadpack.allowFilter', 'true');
     this.git(name, 'config', 'uploadpack.allowAnySHA1InWant', 'true');
     for (const [path, text] of Object.entries(files)) {
@@ -69,6 +74,19 @@ export class GitServer {
     this.git(name, 'add', '--all');
     this.git(name, 'commit', '--quiet', '--allow-empty', '-m', subject);
     return this.git(name, 'rev-parse', 'HEAD');
+  }
+
+  /** Commits a submodule at `path` and returns the commit ID. */
+  addSubmodule(
+    name: string,
+    { path, url, commit }: Readonly<Record<'path' | 'url' | 'commit', string>>,
+  ): string {
+    this.git(name, 'config', '--file=.gitmodules', `submodule.${path}.path`, path);
+    this.git(name, 'config', '--file=.gitmodules', `submodule.${path}.url`, url);
+    // Without its directory, the next commit would remove the submodule.
+    mkdirSync(join(this.dir, `${name}.git`, path), { recursive: true });
+    this.git(name, 'update-index', '--add', '--cacheinfo', `160000,${commit},${path}`);
+    return this.commit({}, `Add ${path}`, name);
   }
 
   #respond(request: IncomingMessage, response: ServerResponse): void {

@@ -59,6 +59,7 @@ export const CONTROLLERS_PLANTS = [
   'fetchFromStaleMirror',
   'deposedLeaderAcksWebhook',
   'missHeadCommit',
+  'buildPreviousCommit',
   'forgetWatchedDigests',
   'watchIgnoresUpdates',
   'forgetPendingOrder',

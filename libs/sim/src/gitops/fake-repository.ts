@@ -4,6 +4,9 @@ import type { GitCommit } from '@skep/model';
 
 const COMPOSE_FILE = 'compose.yaml';
 
+/** Each has a build of its own. */
+export const BUILT_SERVICES = ['app', 'worker'] as const;
+
 /** The commits of a fake repository are numbered from 0. */
 export function commitOf(number: number): GitCommit {
   return { id: String(number).padStart(40, '0'), subject: `change ${String(number)}` };
@@ -11,7 +14,14 @@ export function commitOf(number: number): GitCommit {
 
 /** A Git server with one branch and a linear history. Each commit changes the Compose file. */
 export class FakeRepository {
+  /** The commits whose build fails. */
+  readonly broken = new Set<number>();
+  readonly #hasBuilds: boolean;
   #head = 0;
+
+  constructor(hasBuilds: boolean) {
+    this.#hasBuilds = hasBuilds;
+  }
 
   get head(): number {
     return this.#head;
@@ -42,8 +52,11 @@ export class FakeRepository {
       fetch: currentHead,
       read: (commit, paths) => {
         // Without replicas, a deploy adds no tasks to the run.
-        const service = `{ image: 'good:1', labels: { commit: '${commit}' }, deploy: { replicas: 0 } }`;
-        const data = new TextEncoder().encode(`services: { app: ${service} }\n`);
+        const common = `labels: { commit: '${commit}' }, deploy: { replicas: 0 }`;
+        const services = this.#hasBuilds
+          ? BUILT_SERVICES.map((name) => `${name}: { image: 'good:${name}', build: ./${name}, ${common} }`)
+          : [`app: { image: 'good:1', ${common} }`];
+        const data = new TextEncoder().encode(`services: { ${services.join(', ')} }\n`);
         const file = { type: 'file', size: data.length, data } as const;
         return Promise.resolve(new Map(paths.includes(COMPOSE_FILE) ? [[COMPOSE_FILE, file]] : []));
       },

@@ -1,5 +1,12 @@
+import { Readable } from 'node:stream';
+
 import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
-import { GitSyncController, type GitOpsPorts, type GitSettings } from '@skep/controlplane/gitops';
+import {
+  GitSyncController,
+  type GitBuildRequest,
+  type GitOpsPorts,
+  type GitSettings,
+} from '@skep/controlplane/gitops';
 import { StackDeployer, type Requester } from '@skep/controlplane/stacks';
 import { SwarmError } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
@@ -12,6 +19,7 @@ import type { ControllersExtension, ExtensionContext } from '../swarm/controller
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
+import { assertImagesMatchCommit, fakeBuildEvents } from './fake-builds.ts';
 import { FakeRepository, commitOf } from './fake-repository.ts';
 import { stackPorts } from './stack-ports.ts';
 
@@ -19,6 +27,7 @@ import { stackPorts } from './stack-ports.ts';
 const SPEED = 10;
 const PUSHES_PER_MINUTE = 20;
 const WEBHOOK_RETRY_MS = 500;
+const FIX_DELAY_MS = 4000;
 const CALLER: Requester = {
   actor: { name: 'system', from: 'sim', via: 'system' },
   requestId: 'gitops',
@@ -41,17 +50,25 @@ interface Manager extends ManagerParts {
 
 /**
  * Runs Git sync and the stack deployer for two stacks: one is polled, and one has only a webhook. Commits must be
- * deployed at most once and in order, and each head must be deployed in the end.
+ * deployed at most once and in order, and each head must be deployed in the end. In half of the runs, they build their
+ * images.
  */
 export class GitOpsExtension implements ControllersExtension {
   readonly #context: ExtensionContext;
   readonly #time: FastTime;
-  readonly #polled = syncedStack('polled', { everyMs: 30_000 });
-  readonly #hooked = syncedStack('hooked', { webhookSecret: 'secret' });
-  readonly #stacks = [this.#polled, this.#hooked];
+  readonly #polled: SyncedStack;
+  readonly #hooked: SyncedStack;
+  readonly #stacks: readonly SyncedStack[];
   /** The latest process of each manager. */
   readonly #managers = new Map<string, Manager>();
-  readonly #figures = { gitDeploys: 0, gitWebhooks: 0, gitFailures: 0, gitFailovers: 0 };
+  readonly #figures = {
+    gitDeploys: 0,
+    gitWebhooks: 0,
+    gitFailures: 0,
+    gitFailovers: 0,
+    gitBuilds: 0,
+    gitBuildFailures: 0,
+  };
   /** Set in half of the runs only, because some checkers of other features need a leader that stays in office. */
   readonly #hasFailovers: boolean;
   #logIndex = 0;
@@ -62,6 +79,13 @@ export class GitOpsExtension implements ControllersExtension {
     this.#context = context;
     this.#time = new FastTime(context.world.queue, SPEED);
     this.#hasFailovers = context.random.chance(0.5);
+    // The other planted faults need no builds, and their recorded seeds must keep detecting them.
+    const { plant, random } = context;
+    const hasBuilds = plant === undefined ? random.chance(0.5) : plant === 'buildPreviousCommit';
+    const build = hasBuilds ? { build: {} } : {};
+    this.#polled = syncedStack('polled', { everyMs: 30_000, ...build });
+    this.#hooked = syncedStack('hooked', { webhookSecret: 'secret', ...build });
+    this.#stacks = [this.#polled, this.#hooked];
   }
 
   setUp(tx: WriteTx): void {
@@ -75,7 +99,7 @@ export class GitOpsExtension implements ControllersExtension {
   start(): void {
     const { world, random } = this.#context;
     const schedule = { queue: world.queue, random, isOn: () => world.isSafetyPhase };
-    schedulePoisson(schedule, PUSHES_PER_MINUTE, () => this.#polled.repository.push());
+    schedulePoisson(schedule, PUSHES_PER_MINUTE, () => this.#push(this.#polled));
     schedulePoisson(schedule, PUSHES_PER_MINUTE, () => this.#pushWithWebhook());
     schedulePoisson(schedule, PUSHES_PER_MINUTE / 4, () => this.#syncManually(random.pick(this.#stacks)));
   }
@@ -91,6 +115,11 @@ export class GitOpsExtension implements ControllersExtension {
         const { repository } = address.url.includes('polled') ? this.#polled : this.#hooked;
         return work(repository.connect(() => this.#respond(manager, signal), this.#lag()));
       },
+      withContexts: async (_commit, signal, work) => {
+        await this.#respond(manager, signal);
+        return work({ pack: ({ options }) => Promise.resolve({ options, input: Readable.from([]) }) });
+      },
+      runBuild: (request) => this.#build(manager, request),
       callerFor: () => CALLER,
       addressCheck: () => undefined,
       audit: {
@@ -104,6 +133,42 @@ export class GitOpsExtension implements ControllersExtension {
     });
     this.#managers.set(manager.nodeId, { ...manager, life: manager.process.life, loop });
     return { leader: [loop] };
+  }
+
+  /** Some commits do not build. Their author pushes a fix later. */
+  #push(stack: SyncedStack): void {
+    const { world, random } = this.#context;
+    const { repository, settings } = stack;
+    repository.push();
+    if (settings.build !== undefined && random.chance(0.3)) {
+      repository.broken.add(repository.head);
+      world.queue.after(FIX_DELAY_MS, () => {
+        repository.push();
+        if (stack === this.#hooked) {
+          this.#sendWebhook();
+        }
+      });
+    }
+  }
+
+  /**
+   * A build takes as long as a step of a sync, so the leader may change meanwhile. The node may also be lost. The last
+   * build of a broken commit fails. Planted fault: a build returns the image of the previous commit.
+   */
+  #build(manager: ManagerParts, request: GitBuildRequest): ReturnType<typeof fakeBuildEvents> {
+    const { world, random, plant } = this.#context;
+    const { repository } = request.stack === this.#polled.name ? this.#polled : this.#hooked;
+    const commit = Number(request.commit);
+    const isBroken = repository.broken.has(commit) && request.options.tags?.[0]?.endsWith('worker') === true;
+    const run = async (): Promise<string | undefined> => {
+      this.#figures.gitBuilds += 1;
+      await this.#delay(manager);
+      const isLost = world.isSafetyPhase && random.chance(0.05);
+      const code = isBroken ? 'failed_precondition' : isLost ? 'unavailable' : undefined;
+      this.#figures.gitBuildFailures += Number(code !== undefined);
+      return code;
+    };
+    return fakeBuildEvents(request, { run, commit: commit - Number(plant === 'buildPreviousCommit') });
   }
 
   /** Planted faults: the repository is read from a mirror that is sometimes, or always, behind. */
@@ -164,7 +229,7 @@ export class GitOpsExtension implements ControllersExtension {
   #pushWithWebhook(receiver?: Manager): void {
     const { repository, deployed } = this.#hooked;
     if (deployed.commit === repository.head) {
-      repository.push();
+      this.#push(this.#hooked);
       this.#sendWebhook(receiver);
     } else if (receiver !== undefined) {
       this.#sendWebhook(receiver);
@@ -259,8 +324,12 @@ export class GitOpsExtension implements ControllersExtension {
     this.#logIndex = logIndex;
     for (const stack of this.#stacks) {
       const { revision = 0, git } = tx.byName('stack', stack.name) ?? {};
-      if (revision > stack.deployed.revision) {
+      const isDeploy = revision > stack.deployed.revision;
+      if (isDeploy) {
         this.#onDeploy(stack, { revision, commit: Number(git?.commit.id) });
+      }
+      if (git?.build !== undefined) {
+        assertImagesMatchCommit(tx, stack.name, { commit: Number(git.commit.id), isDeploy });
       }
     }
   }
@@ -295,12 +364,15 @@ export class GitOpsExtension implements ControllersExtension {
   }
 }
 
-function syncedStack(name: string, trigger: Pick<GitSettings, 'everyMs' | 'webhookSecret'>): SyncedStack {
+function syncedStack(
+  name: string,
+  trigger: Pick<GitSettings, 'everyMs' | 'webhookSecret' | 'build'>,
+): SyncedStack {
   const owner = { kind: 'local', actor: 'system', name: 'system' } as const;
   return {
     name,
     settings: { ...trigger, address: `https://git.example/${name}.git`, owner, setAtMs: 0 },
-    repository: new FakeRepository(),
+    repository: new FakeRepository(trigger.build !== undefined),
     deployed: { revision: 1, commit: 0 },
   };
 }

@@ -2,8 +2,9 @@ import { describeUnset, parseEnvFile } from '@skep/compose';
 import type { BodyOf, StackGitDeployed, StackGitView } from '@skep/contract';
 import { SwarmError, defined, formatDurationMs, parseDurationMs } from '@skep/kernel';
 
-import { ago, note, print, printJson } from '../../terminal/output.ts';
+import { ago, note, print, printJson, shortId } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
+import { followSync, parseBuildSetting, type BuildFlags } from './git-builds.ts';
 import { variablesFromFlags, readText, type FileOptions } from './input.ts';
 import { renderPlan } from './plan.ts';
 
@@ -17,7 +18,7 @@ export interface GitOptions {
   readonly webhook?: boolean;
 }
 
-interface ChangeOptions extends Omit<GitOptions, 'pollInterval' | 'gitSecret'> {
+interface ChangeOptions extends Omit<GitOptions, 'pollInterval' | 'gitSecret'>, BuildFlags {
   /** False for `--no-poll-interval`. */
   readonly pollInterval?: string | false;
   readonly gitSecret?: string | false;
@@ -55,7 +56,7 @@ export function addSyncOptions(command: Command): Command {
 export function parseGitSource(
   options: GitOptions & FileOptions & { message?: string },
 ): BodyOf<'planStackGit'> | undefined {
-  const { git, path, ref, gitSecret, pollInterval, webhook, composeFile, message, build } = options;
+  const { git, path, ref, gitSecret, pollInterval, webhook, composeFile, message } = options;
   if (git === undefined) {
     if ([path, ref, gitSecret, pollInterval, webhook].some((flag) => flag !== undefined)) {
       throw new SwarmError(
@@ -67,11 +68,6 @@ export function parseGitSource(
   }
   if (composeFile !== undefined) {
     const message = '-c cannot be used with --git; use --path to select files in the repository';
-    throw new SwarmError('invalid_argument', message);
-  }
-  if (build === true) {
-    const message =
-      '--build cannot be used with --git, because managers do not build images; clone the repository and deploy with -c';
     throw new SwarmError('invalid_argument', message);
   }
   if (message !== undefined) {
@@ -142,24 +138,36 @@ export function registerGit(stack: Command): void {
     .option('--no-git-secret', 'access the repository without credentials')
     .option('--webhook', 'create a webhook, or rotate the secret of the existing webhook')
     .option('--no-webhook', 'remove the webhook')
+    .option('--build', 'build the images of services that have a build section')
+    .option('--no-build', 'use existing images instead of building')
+    .option('--build-node <name>', 'build on this node')
+    .option('--no-build-node', 'build on the default build node')
+    .option('--build-timeout <duration>', 'set the time limit of each build, such as 30m')
     .option('--forget-host-key', 'discard the stored SSH host key and trust the current key of the server')
     .option('--stop', 'stop syncing; the stack keeps running')
     .option('--json', 'print the Git sync status as JSON')
-    .handle<ChangeOptions>(async ({ connection: { client }, options, args }) => {
+    .handle<ChangeOptions>(async ({ connection, options, args }) => {
+      const { client } = connection;
       const params = { stack: args[0] ?? '' };
       const changes = parseGitChanges(options);
+      if (parseBuildSetting(options, undefined) !== undefined) {
+        changes.build = parseBuildSetting(options, (await client.call('getStackGit', { params })).git?.build);
+      }
       if (options.stop === true) {
         await client.call('removeStackGit', { params });
         print(`Git sync stopped for ${params.stack}. The stack is unchanged.`);
         return;
       }
       if (Object.keys(changes).length > 0) {
-        printDeployed(await client.call('updateStackGit', { params, body: changes }));
+        printDeployed(
+          await followSync(connection, params, client.call('updateStackGit', { params, body: changes })),
+        );
       }
       const { sync, reset } = options;
       if (sync === true || reset === true) {
         // Not syncStackGit: managers of 0.2.0 do not have it.
-        printDeployed(await client.call('lookAtStackGit', { params, body: defined({ reset }) }));
+        const response = client.call('lookAtStackGit', { params, body: defined({ reset }) });
+        printDeployed(await followSync(connection, params, response));
       } else if (Object.keys(changes).length === 0) {
         const { git } = await client.call('getStackGit', { params });
         if (options.json === true) {
@@ -224,6 +232,7 @@ export function describeGit(git: StackGitView, nowMs: number): string {
       [interval, git.webhook && 'on webhook'].filter((trigger) => trigger !== undefined).join(' and ') ||
         'off',
     ],
+    ...buildLines(git),
     ['last check', `${lastPoll}${next}`],
     ['webhook', git.webhook?.path],
     ['secret', git.secret],
@@ -241,6 +250,16 @@ export function describeGit(git: StackGitView, nowMs: number): string {
   return lines
     .flatMap(([title, text]) => (text === undefined ? [] : [`${`${title}:`.padEnd(12)}${text}`]))
     .join('\n');
+}
+
+function buildLines({ build, runningSync }: StackGitView): (readonly [string, string | undefined])[] {
+  const timeout = build?.timeoutMs === undefined ? '' : `, timeout ${formatDurationMs(build.timeoutMs)}`;
+  const buildId = runningSync?.builds.at(-1);
+  const log = buildId === undefined ? '' : ` (swarm builds logs --follow ${shortId(buildId)})`;
+  return [
+    ['builds', build && `on ${build.node ?? 'the default build node'}${timeout}`],
+    ['building', runningSync && `${commitOf(runningSync)}${log}`],
+  ];
 }
 
 function commitOf({ commit }: Pick<StackGitView, 'commit'>): string {

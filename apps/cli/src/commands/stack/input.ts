@@ -128,7 +128,7 @@ function warnAboutEnvFiles({ envFiles, folder }: Project, referenced: readonly s
   }
 }
 
-/** Whether a diagnostic is the warning that managers do not build images. */
+/** Whether a diagnostic is the warning that a deploy builds no images. */
 const isNotBuiltWarning = ({ code }: Diagnostic): boolean => code === 'not_built';
 
 /**

@@ -11,6 +11,7 @@ import { registerLogs } from '../task/logs.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
 import { noteRemainingVolumes } from '../volume/placements.ts';
 import { printPlannedBuilds, withBuiltImages, withExistingImages } from './builds.ts';
+import { followSync, withBuildSetting } from './git-builds.ts';
 import {
   addGitOptions,
   addSyncOptions,
@@ -142,7 +143,11 @@ function registerDeployAndPlan(stack: Command): void {
       const gitSource = parseGitSource(options);
       if (gitSource !== undefined) {
         const body = { ...gitSource, ...planOptions(options) };
-        printPlan(await connection.client.call('planStackGit', { params, body }));
+        printPlan(
+          await withBuildSetting(connection, { stack: name, flags: options }, (setting) =>
+            connection.client.call('planStackGit', { params, body: { ...body, ...setting } }),
+          ),
+        );
         return;
       }
       const input = inputOf(name, options, template);
@@ -163,7 +168,7 @@ function registerDeployAndPlan(stack: Command): void {
   addSyncOptions(addGitOptions(addFileOptions(deploy)))
     .option(
       '--build-node <name>',
-      'node to build on (default: this host, or the default build node of a remote manager)',
+      'node to build on (default: this host, or the default build node with --git or a remote manager)',
     )
     .option('--build-timeout <duration>', 'time limit of each build through a manager (default: 1h)')
     .option('-m, --message <text>', 'deploy message for the stack history')
@@ -187,7 +192,13 @@ function registerDeployAndPlan(stack: Command): void {
         template?.generatedPasswords.forEach(note);
       } else {
         const body = { ...gitSource, ...planOptions(options), ...parseSyncOptions(options) };
-        printDeployed(await connection.client.call('deployStackGit', { params: { stack: name }, body }));
+        const response = withBuildSetting(connection, { stack: name, flags: options }, (setting) =>
+          connection.client.call('deployStackGit', {
+            params: { stack: name },
+            body: { ...body, ...setting },
+          }),
+        );
+        printDeployed(await followSync(connection, { stack: name, isQuiet: options.quiet }, response));
       }
       const { items } = await connection.client.call('listServices', { query: { stack: name } });
       await waitForConvergence(connection, items, options);

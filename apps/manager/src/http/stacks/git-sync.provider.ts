@@ -1,9 +1,10 @@
 import type { FactoryProvider } from '@nestjs/common';
 import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
-import { GitRepository, GitSyncController, type GitOpsPorts } from '@skep/controlplane/gitops';
+import { GitContexts, GitRepository, GitSyncController, type GitOpsPorts } from '@skep/controlplane/gitops';
 import { StackDeployer } from '@skep/controlplane/stacks';
 import { errorMessage } from '@skep/kernel';
 
+import { BuildsService } from '../../agents/builds.service.ts';
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Duties } from '../../core/duties.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
@@ -13,16 +14,13 @@ import { addressCheck, callerFor } from './git-authorizer.ts';
 export const GIT_SYNC = Symbol('GitSync');
 export type GitSync = ControllerLoop<GitSyncController<Caller>>;
 
-/** Runs the Git sync controller with the git program, authorization and the audit log. */
+type Dependencies = [ControlPlane, Duties, AuditLog, StackDeployer<Caller>, BuildsService];
+
+/** Runs the Git sync controller with the git program, builds, authorization and the audit log. */
 export const gitSyncProvider: FactoryProvider<GitSync> = {
   provide: GIT_SYNC,
-  inject: [CONTROL_PLANE, Duties, AuditLog, StackDeployer],
-  useFactory: (
-    controlPlane: ControlPlane,
-    duties: Duties,
-    audit: AuditLog,
-    stacks: StackDeployer<Caller>,
-  ) => {
+  inject: [CONTROL_PLANE, Duties, AuditLog, StackDeployer, BuildsService],
+  useFactory: (...[controlPlane, duties, audit, stacks, builds]: Dependencies) => {
     const { nodeId, hostname, newId, clock, log } = duties.ports;
     const prefix = `skep-git-${nodeId}-`;
     GitRepository.removeStaleDirectories(prefix).catch((error: unknown) => {
@@ -34,6 +32,8 @@ export const gitSyncProvider: FactoryProvider<GitSync> = {
       audit,
       confirmLeadership: () => controlPlane.catchUp(),
       withRepository: (source, signal, work) => GitRepository.use(source, { hostname, prefix, signal }, work),
+      withContexts: (commit, signal, work) => GitContexts.use(commit, { hostname, prefix, signal }, work),
+      runBuild: (request, caller) => builds.run(request, caller),
       callerFor: (owner) => callerFor(owner, hostname, newId()),
       addressCheck: (caller, owner) => addressCheck(controlPlane, caller, owner, clock.nowMs()),
     };

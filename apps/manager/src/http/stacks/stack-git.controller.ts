@@ -4,7 +4,7 @@ import type { Plan, RequestOf, ResponseOf, StackGitDeployed, StackGitView } from
 import type { ControlPlane } from '@skep/controlplane';
 import { INITIAL_POLL_STATE, type GitSettings, type GitSyncController } from '@skep/controlplane/gitops';
 import type { DeployResult } from '@skep/controlplane/stacks';
-import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
+import { SwarmError, defined, toErrorRecord, type Clock, type RandomBytes } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
 import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { changeStackGit, requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
@@ -42,7 +42,11 @@ export class StackGitController {
     @Input() { params: { stack: name }, body }: RequestOf<'planStackGit'>,
     @From() caller: Caller,
   ): Promise<Plan> {
-    return this.#controller().plan(defined(body), { name, caller, timeoutMs: LIMIT_MS });
+    return this.#controller().plan(defined({ ...body, build: this.#buildSetting(name, body.build) }), {
+      name,
+      caller,
+      timeoutMs: LIMIT_MS,
+    });
   }
 
   /** Deploys from a repository and keeps the stack in sync with it. An existing webhook keeps its secret. */
@@ -59,6 +63,7 @@ export class StackGitController {
     const settings = defined<GitSettings>({
       ...source,
       everyMs: pollIntervalMs,
+      build: this.#buildSetting(name, body.build),
       hostKeys: isSameServer ? previous.hostKeys : undefined,
       isPruneOff: prune === false ? true : undefined,
       webhookSecret,
@@ -125,6 +130,37 @@ export class StackGitController {
     return this.#toResponse(name, await this.#controller().deploy(request));
   }
 
+  @Handles('getStackGitSync')
+  getSync(
+    @Input() { params: { stack: name, sync: id } }: RequestOf<'getStackGitSync'>,
+    @From() caller: Caller,
+  ): ResponseOf<'getStackGitSync'> {
+    const sync = this.#controller().buildingSyncOf(name);
+    if (sync?.id !== id) {
+      throw new SwarmError(
+        'not_found',
+        `the sync is unknown, because a newer one has replaced it or the leader has changed; check "swarm stack git ${name}", then deploy again if necessary`,
+      );
+    }
+    const { outcome, prepared } = sync;
+    if (outcome === undefined) {
+      return sync.view();
+    }
+    if ('error' in outcome) {
+      const { code, message } = toErrorRecord(outcome.error);
+      return { ...sync.view(), error: { code, message } };
+    }
+    // Only the user who created a webhook gets its secret.
+    const { request, settings, stored } = prepared;
+    const isNew =
+      settings.webhookSecret !== stored?.git?.webhookSecret &&
+      request.caller.principal.id === caller.principal.id;
+    return {
+      ...sync.view(),
+      result: this.#toResponse(name, outcome.deployed, isNew ? settings.webhookSecret : undefined),
+    };
+  }
+
   @Handles('lookAtStackGit')
   syncByReleasedPath(
     @Input() request: RequestOf<'syncStackGit'>,
@@ -149,7 +185,9 @@ export class StackGitController {
 
   #view(name: string): StackGitView | null {
     const { git, ...stack } = this.controlPlane.view((tx) => resolveStack(tx, name));
+    const sync = this.sync.current?.buildingSyncOf(name);
     const context = {
+      runningSync: sync?.isRunning === true ? sync.view() : undefined,
       memory: this.sync.current?.stateOf(name) ?? INITIAL_POLL_STATE,
       nowMs: this.clock.nowMs(),
     };
@@ -161,6 +199,13 @@ export class StackGitController {
       throw new SwarmError('not_leader', 'this manager is no longer the leader');
     }
     return this.sync.current;
+  }
+
+  /** A request without the setting keeps the stored one, because released clients do not know it. */
+  #buildSetting(name: string, requested: StackGit['build'] | null): StackGit['build'] {
+    return requested === undefined
+      ? this.controlPlane.view((tx) => tx.byName('stack', name)?.git?.build)
+      : (requested ?? undefined);
   }
 
   #setBy({ principal }: Caller): Pick<GitSettings, 'owner' | 'setAtMs'> {

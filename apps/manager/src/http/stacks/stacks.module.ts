@@ -1,5 +1,6 @@
 import { Module } from '@nestjs/common';
 
+import { AgentsModule } from '../../agents/agents.module.ts';
 import { WebhookReceiver } from '../../forwarding/webhook-receiver.ts';
 import { HistoryModule } from '../../history/history.module.ts';
 import { PlanningModule } from '../../planning/planning.module.ts';
@@ -9,7 +10,7 @@ import { StacksController } from './stacks.controller.ts';
 import { WebhookController } from './webhook.controller.ts';
 
 @Module({
-  imports: [HistoryModule, PlanningModule],
+  imports: [AgentsModule, HistoryModule, PlanningModule],
   controllers: [StackGitController, StacksController, WebhookController],
   providers: [WebhookReceiver, gitSyncProvider],
 })

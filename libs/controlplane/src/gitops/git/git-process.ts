@@ -1,8 +1,8 @@
 import { run } from '@skep/io/process';
 import { SwarmError, formatBytes, isSwarmError } from '@skep/kernel';
 
-/** The largest file that git may write, which is the fetched pack. */
-const FILE_BYTES_MAX = 256 * 1024 * 1024;
+/** The largest file that git may write, which is the fetched pack or an archive. */
+export const FILE_BYTES_MAX = 256 * 1024 * 1024;
 const STDERR_BYTES_MAX = 8192;
 
 export interface GitCall {

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -8,6 +8,7 @@ import type { GitCommit } from '@skep/model';
 import type { GitAddress } from '../git-address.ts';
 import type { GitCredentials } from '../git-credentials.ts';
 import { findRef, isCommitId, refPatterns, type RemoteRef } from '../git-names.ts';
+import { parseGitModules, type Submodule } from '../submodules.ts';
 import { parseBatch, type GitEntry } from './cat-file.ts';
 import {
   HOST_KEYS_FILE,
@@ -17,7 +18,7 @@ import {
   type GitRoute,
 } from './git-config.ts';
 import { connectionErrorMessage, gitErrorMessage, type GitErrorContext } from './git-errors.ts';
-import { runGit, type GitCall, type GitResult } from './git-process.ts';
+import { FILE_BYTES_MAX, runGit, type GitCall, type GitResult } from './git-process.ts';
 import { GitProxy, checkedAddresses, type AddressCheck } from './git-proxy.ts';
 
 const OUTPUT_BYTES_MAX = 1024 * 1024;
@@ -157,15 +158,24 @@ export class GitRepository {
     return found;
   }
 
-  /** Fetches a ref, which may point to a newer commit by now. */
-  async fetch({ name, commit }: RemoteRef): Promise<GitCommit> {
+  /** Fetches a ref, which may point to a newer commit by now. `withFiles` fetches all of its files at once. */
+  async fetch(
+    { name, commit }: RemoteRef,
+    { withFiles = false }: { readonly withFiles?: boolean } = {},
+  ): Promise<GitCommit> {
     if (commit.length === SHA256_DIGITS) {
       // Both sides must use the same object format.
       const { config = '' } = repositoryFiles(this.#source.address, 'sha256');
       await writeFile(join(this.#folder, 'config'), config);
     }
-    const { stderr } = await this.#run([...FETCH, '--depth=1', 'origin', `+${name}:${FETCHED}`]);
-    this.#isPartial = !stderr.includes('filtering not recognized');
+    const { stderr } = await this.#run([
+      ...FETCH,
+      ...(withFiles ? ['--no-filter'] : []),
+      '--depth=1',
+      'origin',
+      `+${name}:${FETCHED}`,
+    ]);
+    this.#isPartial = !withFiles && !stderr.includes('filtering not recognized');
     const log = await this.#run(['log', '-1', '--format=%H%n%s', FETCHED]);
     const [id = '', subject = ''] = log.output.toString('utf8').split('\n');
     return { id, subject: subject.slice(0, 200) };
@@ -221,14 +231,59 @@ export class GitRepository {
     });
   }
 
-  async #tree(args: readonly string[]): Promise<TreeFile[]> {
+  /** Lists the submodules of a commit. Like `git submodule update`, it needs their entries in `.gitmodules`. */
+  async submodules(commit: string): Promise<Submodule[]> {
+    const config = ['config', '--no-includes', '--blob', `${commit}:.gitmodules`, '--null', '--list'];
+    const urls = parseGitModules((await this.#call(config)).output.toString('utf8'));
+    const links = urls.size === 0 ? [] : await this.#tree(['-z', commit, '--', ...urls.keys()], 'commit');
+    return links.flatMap(({ id, path }) => {
+      const url = urls.get(path);
+      return url === undefined ? [] : [{ path, url, commit: id }];
+    });
+  }
+
+  /**
+   * Writes a directory of a commit to the tar archive `file`, below `prefix`. The archive has the files of a checkout.
+   * @throws SwarmError `not_found`, or `too_large`.
+   */
+  async archive(
+    commit: string,
+    directory: string,
+    { prefix, file }: { readonly prefix: string; readonly file: string },
+  ): Promise<void> {
+    const tree = `${commit}:${directory}`;
+    if ((await this.#call(['cat-file', '-t', tree])).output.toString().trim() !== 'tree') {
+      throw new SwarmError(
+        'not_found',
+        `the repository ${this.#source.address.url} has no directory ${directory}`,
+      );
+    }
+    await mkdir(join(this.#folder, 'info'), { recursive: true });
+    await writeFile(join(this.#folder, 'info/attributes'), '* -export-ignore -export-subst\n');
+    const args = [
+      '-c',
+      'tar.umask=0022',
+      'archive',
+      '--format=tar',
+      `--prefix=${prefix}`,
+      `--output=${file}`,
+      tree,
+    ];
+    await this.#run(args).catch(async (error: unknown) => {
+      const { size } = await stat(file).catch(() => ({ size: 0 }));
+      const message = `the files of a build context are limited to ${formatBytes(FILE_BYTES_MAX)} per repository; use a smaller directory as the context`;
+      throw size >= FILE_BYTES_MAX ? new SwarmError('too_large', message) : error;
+    });
+  }
+
+  async #tree(args: readonly string[], type: 'blob' | 'commit' = 'blob'): Promise<TreeFile[]> {
     const { output } = await this.#run(['ls-tree', ...args], { outputBytesMax: FILES_BYTES_MAX });
     return output
       .toString('utf8')
       .split('\0')
       .flatMap((line) => {
-        const [, mode, id, path] = /^(\d+) blob ([0-9a-f]+)\t(.*)$/s.exec(line) ?? [];
-        return mode === undefined || id === undefined || path === undefined ? [] : [{ mode, id, path }];
+        const [, mode = '', found, id = '', path = ''] = /^(\d+) (\w+) ([0-9a-f]+)\t(.*)$/s.exec(line) ?? [];
+        return found === type ? [{ mode, id, path }] : [];
       });
   }
 
