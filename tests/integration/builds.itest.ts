@@ -1,6 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -15,6 +15,7 @@ import { mustCall, run, waitUntil, type CommandResult } from '@skep/lab';
 
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 import { REGISTRY_PASSWORD, listenInLab, startPrivateRegistry } from './lab-servers.ts';
+import { readCodeBlocks } from './manual-examples.ts';
 
 /*
  * Builds through the REST API, from the lab's client with a deployer's token. The worker h2 is the default build node.
@@ -339,4 +340,43 @@ test('a stack from Git builds each commit with its submodules, and a failed or c
     WAIT,
   );
   expect(await api('GET', '/stacks/site/source')).toEqual(deployed);
+});
+
+test('the commands of the CI page run with a copy of the CLI', async () => {
+  const project = directoryWith({
+    'ci/swarm.mjs': readFileSync(SWARM_CLI),
+    '.dockerignore': 'ci',
+    Dockerfile: `FROM ${fixture.image}\nCOPY . /app`,
+    'compose.yaml': `services: { api: { image: '${nameOf('api')}', build: ., deploy: { replicas: 0 } } }`,
+  });
+  await fixture.dockerOk('h1', `service create --detach --replicas 0 --name web ${fixture.image}`);
+  const ca = join(folder, 'ca.pem');
+  const common = {
+    PATH: `${dirname(process.execPath)}:${process.env['PATH'] ?? ''}`,
+    SKEP_HOST: `https://${addressOf('h1')}:8377`,
+    SKEP_TOKEN: tokens.ann,
+  };
+  const environments = {
+    'GitHub Actions': { SKEP_CA: readFileSync(ca, 'utf8'), RUNNER_TEMP: directoryWith({}), GITHUB_SHA: 'a' },
+    'GitLab CI': { SKEP_CA: ca, CI_COMMIT_SHA: 'b' },
+    'Update one service': {
+      SKEP_CA_FILE: ca,
+      IMAGE: nameOf('single:42'),
+      DOCKER_HOST: `unix://${fixture.lab.host('h2').paths.dockerSocket}`,
+    },
+  };
+  for (const [heading, variables] of Object.entries(environments)) {
+    const script = readCodeBlocks('docs/ci.md')
+      .filter(({ section }) => section === heading)
+      .flatMap(({ text }) => text.match(/\b(?:echo|node|docker) .*/g) ?? []);
+    const env = { ...common, ...variables };
+    const result = await run(fixture.lab.client(['sh', '-ec', script.join('\n')]), { cwd: project, env });
+    expect(result.exitCode, `${heading}: ${result.stderr}`).toBe(0);
+  }
+  expect((await builds()).slice(0, 4).map(({ kind, tags }) => `${kind} ${tags.join()}`)).toEqual([
+    `upload ${nameOf('single:42')}`,
+    `build ${nameOf('single:42')}`,
+    `build ${nameOf('api')}`,
+    `build ${nameOf('api')}`,
+  ]);
 });

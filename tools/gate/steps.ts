@@ -120,7 +120,7 @@ const SUITES: readonly Suite[] = [
     ...IN_LAB,
     step: 'cluster',
     id: 'cluster-two-hosts',
-    inputs: [...LAB_INPUTS, 'docs/clients.md'],
+    inputs: [...LAB_INPUTS, 'docs/clients.md', 'docs/ci.md'],
     paths: itests(
       'tests/integration',
       'registries',
