@@ -39,11 +39,17 @@ export function describeRedeploys(fixture: LabFixture, registry: PrivateRegistry
     (JSON.parse(await fixture.swarmOk('h1', 'service', 'inspect', name)) as [ServiceState])[0];
 
   /** Pushes a new version and returns its digest. No node keeps the tag. */
-  async function push(name: string, version: string, host = registry.host()): Promise<string> {
-    const image = imageOf(name, host);
+  async function push(name: string, version: string): Promise<string> {
+    const image = imageOf(name);
     const id = await fixture.dockerOk('h1', 'create', '--env', `VERSION=${version}`, fixture.image, 'true');
     await fixture.dockerOk('h1', 'commit', id, image);
-    const output = await fixture.dockerOk('h1', '--config', registry.dockerConfig(host), 'push', image);
+    const output = await fixture.dockerOk(
+      'h1',
+      '--config',
+      registry.dockerConfig(registry.host()),
+      'push',
+      image,
+    );
     await Promise.all([fixture.dockerOk('h1', 'rm', id), fixture.dockerOk('h1', 'image', 'rm', image)]);
     return /digest: (sha256:\w+)/.exec(output)?.[1] ?? '';
   }
@@ -131,7 +137,15 @@ export function describeRedeploys(fixture: LabFixture, registry: PrivateRegistry
         detail: expect.stringContaining('rolled back') as string,
       });
 
-      const fixed = await push('hooked', '2', await startNotifier(url, secret));
+      // The client copies the image, because the redeploy would race with its removal from a node that pushed it.
+      const fixed = await push('staged', '2');
+      const host = await startNotifier(url, secret);
+      const copied = await fixture.client(
+        ...['skopeo', 'copy', '--preserve-digests', '--src-tls-verify=false', '--dest-tls-verify=false'],
+        ...['--authfile', join(registry.dockerConfig(host), 'config.json')],
+        ...[`docker://${imageOf('staged', host)}`, `docker://${imageOf('hooked', host)}`],
+      );
+      expect(copied, copied.stderr).toMatchObject({ exitCode: 0 });
       await waitFor('hooked', fixed, 'completed');
     });
 
