@@ -85,7 +85,8 @@ function expectResponses(traffic: Traffic): void {
 
 /** Planned changes fail no request. Only datagrams may be lost, at the moment when their task ends. */
 function expectNoFailure(traffic: Traffic): void {
-  const { http, kept, tcp, udp } = traffic;
+  const { http, kept, domain, tcp, udp } = traffic;
+  expect(domain.failed).toEqual({});
   expect({ http: http.failed, kept: kept.failed, tcp: tcp.failed }).toEqual({ http: {}, kept: {}, tcp: {} });
   const lost = Object.values(udp.failed).reduce((sum, count) => sum + count, 0);
   expect(lost / (udp.succeeded + lost), JSON.stringify(udp)).toBeLessThan(0.03);
@@ -143,6 +144,7 @@ describe('traffic continues', () => {
       manager = others[0] ?? '';
       const traffic = await trafficDuring(fixture.lab, others, () => replaceHost(name));
       expectNoFailure(traffic);
+      await untilServed(fixture.lab, [name]);
     }
     const roles = await docker('node', 'ls', '--format', '{{.Hostname}} {{.Status}} {{.ManagerStatus}}');
     expect(roles.split('\n').map((line) => line.replace(/ (Reachable|Leader)$/, ' manager').trim())).toEqual(
@@ -182,6 +184,7 @@ describe('traffic continues', () => {
         await recover();
       }
       await waitUntil('h4 is back', async () => (await fixture.lab.readyNodes()) === 4, WAIT);
+      await untilServed(fixture.lab, ['h4']);
       expectNoFailure(await trafficDuring(fixture.lab, HOSTS, waitForStoppingTasks));
     },
   );

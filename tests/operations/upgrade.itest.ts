@@ -166,10 +166,11 @@ async function expectNoDowntime(work: () => Promise<CommandResult>): Promise<Com
   const before = await containers();
   expect(before).toHaveLength(HOSTS.length);
   let result: CommandResult | undefined;
-  const { http, kept, tcp, udp } = await trafficDuring(fixture.lab, HOSTS, async () => {
+  const { http, kept, domain, tcp, udp } = await trafficDuring(fixture.lab, HOSTS, async () => {
     result = await work();
   });
   expect(result, result?.stderr).toMatchObject({ exitCode: 0 });
+  expect(domain.failed).toEqual({});
   expect({ http: http.failed, kept: kept.failed, tcp: tcp.failed, udp: udp.failed }).toEqual({
     http: {},
     kept: {},

@@ -1,15 +1,17 @@
 import { createSocket } from 'node:dgram';
 import { Agent } from 'node:http';
+import { Agent as SecureAgent } from 'node:https';
 import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { requestWeb, causeOf } from './web-request.ts';
+import { causeOf, requestDomain, requestWeb } from './web-request.ts';
 
 /**
  * Load generator. Arguments: comma-separated host addresses, pause between requests in milliseconds, number of closing requests.
  *
- * It calls each host in four ways: `http` on a new connection per request, `kept` on a keep-alive connection, `tcp` on one
- * connection for as long as it lasts, and `udp` from one port. It prints a line when every caller has its first result. When
+ * It calls each host in five ways: `http` on a new connection per request, `kept` on a keep-alive connection, `tcp` on one
+ * connection for as long as it lasts, `udp` from one port, and `domain` by HTTPS through the proxy, where every tenth
+ * request has a new connection. It prints a line when every caller has its first result. When
  * its input ends, every caller waits for the closing number of results, and the totals are printed as a second line.
  */
 const [hosts = '', interval = '', closing = ''] = process.argv.slice(2);
@@ -66,10 +68,10 @@ class Tally {
   }
 }
 
-async function callHttp(host: string, tally: Tally, agent: Agent | false): Promise<void> {
+async function callHttp(host: string, tally: Tally, send: () => Promise<void>): Promise<void> {
   while (!tally.isOver) {
     try {
-      await requestWeb(host, agent, TIMEOUT_MS);
+      await send();
       tally.succeed();
     } catch (error) {
       tally.fail(`${causeOf(error)} by ${host}`);
@@ -137,8 +139,17 @@ async function callUdp(host: string, tally: Tally): Promise<void> {
 }
 
 const modes = {
-  http: (host: string, tally: Tally) => callHttp(host, tally, false),
-  kept: (host: string, tally: Tally) => callHttp(host, tally, new Agent({ keepAlive: true, maxSockets: 1 })),
+  http: (host: string, tally: Tally) => callHttp(host, tally, () => requestWeb(host, false, TIMEOUT_MS)),
+  kept: (host: string, tally: Tally) => {
+    const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+    return callHttp(host, tally, () => requestWeb(host, agent, TIMEOUT_MS));
+  },
+  domain: (host: string, tally: Tally) => {
+    const agent = new SecureAgent({ keepAlive: true, maxSockets: 1 });
+    return callHttp(host, tally, () =>
+      requestDomain(host, tally.succeeded % 10 === 0 ? false : agent, TIMEOUT_MS),
+    );
+  },
   tcp: callTcp,
   udp: callUdp,
 };

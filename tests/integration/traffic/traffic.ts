@@ -7,6 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { testSize } from '@skep/kernel/testing';
 import { run, waitUntil, type Lab } from '@skep/lab';
 
+import { WEB_DOMAIN } from './web-request.ts';
+
 /** The results of one kind of request, over all hosts. */
 export interface Tally {
   readonly succeeded: number;
@@ -15,7 +17,7 @@ export interface Tally {
   readonly failed: Readonly<Record<string, number>>;
 }
 
-export type Traffic = Readonly<Record<'http' | 'kept' | 'tcp' | 'udp', Tally>>;
+export type Traffic = Readonly<Record<'http' | 'kept' | 'domain' | 'tcp' | 'udp', Tally>>;
 
 const CLIENT = fileURLToPath(new URL('client.ts', import.meta.url));
 const INTERVAL_MS = testSize({ gate: 50, soak: 10 });
@@ -54,11 +56,22 @@ export async function trafficDuring(
   return JSON.parse(String((await lines.next()).value)) as Traffic;
 }
 
-/** Waits until each host forwards the published port. A host learns of a new service shortly after its tasks are running. */
+/** Waits until each host forwards the published port and the domain. A host learns of a new service shortly after its tasks are running. */
 export async function untilServed(lab: Lab, hosts: readonly string[]): Promise<void> {
   for (const name of hosts) {
-    const request = lab.client(['busybox', 'wget', '-qO-', `http://${lab.host(name).paths.address}:8080/`]);
+    const { address } = lab.host(name).paths;
+    const urls = [`http://${address}:8080/`, `https://${WEB_DOMAIN}/`];
+    const request = lab.client([
+      'curl',
+      '-sfk',
+      '--fail-early',
+      '--noproxy',
+      '*',
+      '--resolve',
+      `${WEB_DOMAIN}:443:${address}`,
+      ...urls,
+    ]);
     const isServed = async (): Promise<boolean> => (await run(request, { timeoutMs: 8_000 })).exitCode === 0;
-    await waitUntil(`${name} serves port 8080`, isServed, { timeoutMs: 60_000, everyMs: 200 });
+    await waitUntil(`${name} serves port 8080 and the domain`, isServed, { timeoutMs: 60_000, everyMs: 200 });
   }
 }

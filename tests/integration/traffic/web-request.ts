@@ -1,4 +1,8 @@
-import { request, type Agent } from 'node:http';
+import { request, type Agent, type ClientRequest } from 'node:http';
+import { request as secureRequest } from 'node:https';
+
+/** The domain of the service `web`. */
+export const WEB_DOMAIN = 'web.test';
 
 interface RequestError extends Error {
   readonly code?: string;
@@ -12,19 +16,25 @@ export const causeOf = (error: unknown): string =>
 /** Requests port 8080 of a host. Rejects on a status other than 200 or on any failure that a client would see. */
 export async function requestWeb(host: string, agent: Agent | false, timeoutMs: number): Promise<void> {
   try {
-    await requestOnce(host, agent, timeoutMs);
+    await complete(request({ host, port: 8080, agent, timeout: timeoutMs }));
   } catch (error) {
     // The server may close a keep-alive connection just as it is reused. HTTP clients retry once in that case.
     if ((error as RequestError).isUsedAgain !== true || causeOf(error) !== 'ECONNRESET') {
       throw error;
     }
-    await requestOnce(host, false, timeoutMs);
+    await complete(request({ host, port: 8080, agent: false, timeout: timeoutMs }));
   }
 }
 
-function requestOnce(host: string, agent: Agent | false, timeoutMs: number): Promise<void> {
+/** Requests the service's domain from a host's proxy. It never retries, because the proxy closes no idle connection. */
+export function requestDomain(host: string, agent: Agent | false, timeoutMs: number): Promise<void> {
+  const options = { host, servername: WEB_DOMAIN, headers: { host: WEB_DOMAIN }, rejectUnauthorized: false };
+  return complete(secureRequest({ ...options, agent, timeout: timeoutMs }));
+}
+
+function complete(outgoing: ClientRequest): Promise<void> {
   return new Promise((resolve, reject) => {
-    const outgoing = request({ host, port: 8080, agent, timeout: timeoutMs }, (incoming) => {
+    outgoing.on('response', (incoming) => {
       incoming.on('error', reject);
       incoming.on('end', () => {
         if (incoming.statusCode === 200) {

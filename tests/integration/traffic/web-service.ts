@@ -4,6 +4,8 @@ import { stripTypeScriptTypes } from 'node:module';
 import { testSize } from '@skep/kernel/testing';
 import { SAMPLE_IMAGE, mustCall, type Host } from '@skep/lab';
 
+import { WEB_DOMAIN } from './web-request.ts';
+
 const NS_PER_MS = 1_000_000;
 const PORTS = [
   { Protocol: 'tcp', port: 8080 },
@@ -47,7 +49,11 @@ export async function createWeb(manager: Host, { replicas, isEven = false }: Web
   };
   const body = {
     Name: 'web',
-    Labels: Object.fromEntries(isEven ? PORTS.map(({ port }) => [`skep.mesh.${String(port)}`, 'even']) : []),
+    Labels: {
+      ...Object.fromEntries(isEven ? PORTS.map(({ port }) => [`skep.mesh.${String(port)}`, 'even']) : []),
+      'skep.domain': WEB_DOMAIN,
+      'skep.domain.port': '8080',
+    },
     Mode: replicas === undefined ? { Global: {} } : { Replicated: { Replicas: replicas } },
     TaskTemplate: { ContainerSpec },
     UpdateConfig: { Parallelism: 2, Monitor: testSize({ gate: 200, soak: 2_000 }) * NS_PER_MS },
