@@ -1,16 +1,18 @@
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, type ServerResponse } from 'node:http';
 import { Agent } from 'node:https';
 
-import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+
+import { reservePort } from '@skep/kernel/testing';
 
 import type { ProxyAssignment } from './plan/proxy-input.ts';
 import { assignment, endpoint, owner } from './testing/assignments.ts';
-import { ProxyFixture, freePort, selfSigned } from './testing/proxy-fixture.ts';
+import { ProxyFixture, selfSigned } from './testing/proxy-fixture.ts';
 import { fetchVia } from './testing/web-client.ts';
 
-const [httpPort, httpsPort, appPort] = [await freePort(), await freePort(), await freePort()];
+const [httpPort, httpsPort, appPort] = [await reservePort(), await reservePort(), await reservePort()];
 const tasks = ['127.0.1.1', '127.0.1.2', '127.0.1.3'].map((address) =>
   createServer((req, res) => res.end(`${address} ${req.socket.remotePort ?? ''}`)).listen(appPort, address),
 );
@@ -112,9 +114,35 @@ test('reloads without a failed request when it runs out of spare backends', asyn
   expect([outcomes, fixture.warnings]).toEqual([[200], []]);
 });
 
-test('sends a request to another task if one refuses the connection', async () => {
+test('sends a request to another task if one refuses the connection, and counts it if all do', async () => {
   await apply({ endpoints: [...base.endpoints, endpoint('app', '127.0.1.9')] });
   expect([await taskOf(), await taskOf(), await taskOf()]).toEqual(Array(3).fill('127.0.1.1'));
+  await apply({ owners: [app('app', { '.port': String(await reservePort()) })] });
+  expect((await get()).status).toBe(503);
+  expect((await fixture.proxy.metrics())?.get('app')).toMatchObject({
+    requestsTotal: 1,
+    connectErrorsTotal: 1,
+  });
+});
+
+test('lets a stopping task finish its requests, but ends those to a node that is lost', async () => {
+  const silent = createServer().listen(appPort, '127.0.1.4');
+  onTestFinished(() => void silent.close());
+  const peer = { nodeId: 'peer', hostname: 'peer', addr: '127.0.0.2' };
+  const slow = endpoint('app', '127.0.1.4', 'peer');
+  const outcomeIf = async (isReady: boolean) => {
+    await apply({ endpoints: [slow], peers: [{ ...peer, isReady: true }] });
+    const outcome = get().then(({ body }) => body, String);
+    const [, response] = (await once(silent, 'request')) as [unknown, ServerResponse];
+    await apply({
+      endpoints: [{ ...slow, isServing: !isReady }, ...base.endpoints],
+      peers: [{ ...peer, isReady }],
+    });
+    response.end('finished');
+    return outcome;
+  };
+  expect(await outcomeIf(true)).toBe('finished');
+  expect(await outcomeIf(false)).not.toBe('finished');
 });
 
 test('keeps serving across a restart of the agent, which restarts it without any assignment', async () => {

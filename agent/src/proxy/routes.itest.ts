@@ -9,17 +9,19 @@ import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket, WebSocketServer, type ClientOptions } from 'ws';
 
+import { reservePort } from '@skep/kernel/testing';
+
 import { assignment, endpoint, owner } from './testing/assignments.ts';
-import { ProxyFixture, freePort, selfSigned } from './testing/proxy-fixture.ts';
+import { ProxyFixture, selfSigned } from './testing/proxy-fixture.ts';
 import { fetchVia, type WebRequest } from './testing/web-client.ts';
 
 const fixture = new ProxyFixture();
 const [httpPort, httpsPort, appPort, grpcPort, tlsPort] = [
-  await freePort(),
-  await freePort(),
-  await freePort(),
-  await freePort(),
-  await freePort(),
+  await reservePort(),
+  await reservePort(),
+  await reservePort(),
+  await reservePort(),
+  await reservePort(),
 ];
 const TASKS = ['127.0.1.1', '127.0.1.2'];
 const servers: Server[] = [];
@@ -326,6 +328,7 @@ describe.each([
       requestsTotal: 1,
       clientErrorsTotal: 0,
       serverErrorsTotal: 0,
+      port: tlsPort,
       connectErrorsTotal: 0,
       latencyMs: expect.any(Number),
     });

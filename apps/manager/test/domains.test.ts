@@ -79,7 +79,6 @@ test('traffic is absent until it is measured', async () => {
     totals: counts,
     perSecond: counts,
     latencyMs: 30,
-    isRefused: false,
   };
   cluster.first.usageView = { ...cluster.first.usageView, route: () => traffic };
   expect(await usage()).toMatchObject([

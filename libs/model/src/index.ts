@@ -50,6 +50,7 @@ export {
   consoleRouteOf,
   isProxyNode,
   proxySettingsOf,
+  urlOf,
 } from './proxy-settings.ts';
 export { Route, claimedDomainsOf, routeIdOf, terminatesTls } from './route.ts';
 export {

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 
+import type { Domain } from './domain-name.ts';
 import type { Node } from './node.ts';
 import type { Route } from './route.ts';
 
@@ -60,4 +61,11 @@ export function consoleRouteOf({ consoleDomain }: ProxySettings): Route | undefi
         timeoutMs: 86_400_000,
         accessLog: false,
       };
+}
+
+/** Returns the address under which a route serves a domain. */
+export function urlOf(domain: Domain, route: Route, { httpPort, httpsPort }: ProxySettings): string {
+  const [scheme, port, standard] =
+    route.certificate === 'none' ? ['http', httpPort, 80] : ['https', httpsPort, 443];
+  return `${scheme}://${domain.host}${port === standard ? '' : `:${String(port)}`}${domain.path}`;
 }

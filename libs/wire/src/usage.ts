@@ -48,6 +48,8 @@ export const ROUTE_METRICS = [
   'latencyMs',
   /** Requests for which no connection to a task could be opened. */
   'connectErrorsTotal',
+  /** The tasks' port. The counters restart when it changes. */
+  'port',
 ] as const;
 
 /** Metric values by name. A missing value is unknown. */

@@ -13,15 +13,19 @@ import {
   writePidFile,
 } from '../../supervise/host/process-record.ts';
 import type { ServiceUser } from '../../supervise/host/service-user.ts';
+import { SOCKET_DIRECTORY } from '../plan/haproxy-config.ts';
 import { CONFIG_FILE } from './proxy-files.ts';
-import type { RuntimeApi } from './runtime-api.ts';
+import { RuntimeApi } from './runtime-api.ts';
 
 const PID_FILE = 'proxy.pid';
+const MASTER_SOCKET = `${SOCKET_DIRECTORY}/master.sock`;
 const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 /** Loading thousands of certificates takes several seconds. */
 const START_TIMEOUT_MS = 60_000;
-const STOP_TIMEOUT_MS = 5000;
+const SIGNAL_TIMEOUT_MS = 5000;
 const POLL_MS = 10;
+/** HAProxy sizes its tables by this limit, and accepts half as many connections. */
+const OPEN_FILES_MAX = 65_536;
 const BIND_CAPABILITY = '-all,+net_bind_service';
 /** The master's message after a failed reload, since and before version 2.5. */
 const RELOAD_FAILED = /Loading failure|Reexecuting Master process in waitpid mode/;
@@ -40,6 +44,11 @@ export function findHaproxy(): string | undefined {
     .filter((directory) => directory.startsWith('/'))
     .map((directory) => join(directory, 'haproxy'))
     .find((path) => existsSync(path));
+}
+
+function openFilesLimit(): number {
+  const hard = /^Max open files +\d+ +(\d+)/m.exec(readFileOrEmpty('/proc/self/limits'))?.[1];
+  return Math.min(Number(hard ?? OPEN_FILES_MAX), OPEN_FILES_MAX);
 }
 
 /** HAProxy's master process. It runs in its own session and outlives swarmd, which finds it again by its PID file. */
@@ -69,7 +78,17 @@ export class HaproxyProcess {
       [
         ...[`--reuid=${String(user.uid)}`, `--regid=${String(user.gid)}`, '--clear-groups', '--no-new-privs'],
         ...['--inh-caps', '--ambient-caps', '--bounding-set'].map((flag) => `${flag}=${BIND_CAPABILITY}`),
-        ...['--', program, '-W', '-f', CONFIG_FILE],
+        ...[
+          '--',
+          'prlimit',
+          `--nofile=${String(openFilesLimit())}`,
+          program,
+          '-W',
+          '-S',
+          `unix@${MASTER_SOCKET}`,
+          '-f',
+          CONFIG_FILE,
+        ],
       ],
       { stdio: ['ignore', ...logs], detached: true, cwd: directory, env: { PATH: SYSTEM_PATH } },
     );
@@ -89,6 +108,7 @@ export class HaproxyProcess {
    * @throws SwarmError `failed_precondition` with HAProxy's own message.
    */
   async reload(): Promise<void> {
+    await this.#waitForMaster();
     const before = await this.#api.workerPid();
     const logOffset = this.#logSize();
     this.#signal('SIGUSR2');
@@ -103,10 +123,18 @@ export class HaproxyProcess {
     // The process group includes the workers.
     process.kill(-record.pid, 'SIGTERM');
     if (
-      !(await pollUntil(() => !isProcessAlive(record), { timeoutMs: STOP_TIMEOUT_MS, intervalMs: POLL_MS }))
+      !(await pollUntil(() => !isProcessAlive(record), { timeoutMs: SIGNAL_TIMEOUT_MS, intervalMs: POLL_MS }))
     ) {
       process.kill(-record.pid, 'SIGKILL');
     }
+  }
+
+  /** The master executes itself again after it has started a worker, and a signal in that moment can end it. */
+  async #waitForMaster(): Promise<void> {
+    const master = new RuntimeApi(join(this.#files.directory, MASTER_SOCKET));
+    const responds = async (): Promise<boolean> =>
+      (await master.send('show proc; quit').catch(() => '')).includes('master');
+    await pollUntil(responds, { timeoutMs: SIGNAL_TIMEOUT_MS, intervalMs: POLL_MS });
   }
 
   #signal(signal: NodeJS.Signals): void {
@@ -137,6 +165,9 @@ export class HaproxyProcess {
 
 /** Returns HAProxy's first alert without its PID, so that the same failure gives the same node condition. */
 function failureIn(output: string): string {
-  const alert = /^\[ALERT\][^:]*: *(.*)$/m.exec(output)?.[1] ?? output.trim().split('\n').at(-1) ?? '';
-  return alert === '' ? 'HAProxy did not start' : alert.slice(0, 500);
+  const alert =
+    /^\[ALERT\](?!.*has no server)[^:]*: *(.*(?:\n(?!\[).*)*)/m.exec(output)?.[1] ??
+    output.trim().split('\n').at(-1) ??
+    '';
+  return alert === '' ? 'HAProxy did not start' : alert.trim().replace(/\s+/g, ' ').slice(0, 500);
 }

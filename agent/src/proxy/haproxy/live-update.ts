@@ -29,7 +29,7 @@ function serversOf({ servers }: ProxyPlan): Map<string, string> {
 export async function updateLive(
   api: RuntimeApi,
   before: ProxyPlan,
-  { plan, pems }: PlannedProxy,
+  { plan, pems, lostAddresses }: PlannedProxy,
 ): Promise<string[]> {
   const [had, wanted] = [serversOf(before), serversOf(plan)];
   for (const [server, definition] of wanted) {
@@ -53,6 +53,9 @@ export async function updateLive(
   const removed = [...had.keys()].filter((server) => !wanted.has(server));
   for (const server of removed) {
     await api.expect(NO_OUTPUT, `disable server ${server}`);
+    if (lostAddresses.has(had.get(server)?.split(':')[0] ?? '')) {
+      await api.expect(NO_OUTPUT, `shutdown sessions server ${server}`);
+    }
   }
   for (const host of Object.keys(before.certificates).filter((each) => !pems.has(each))) {
     await api.expect(/deleted/, `del ssl crt-list ${CERTIFICATE_LIST_FILE} ${certificateFile(host)}`);

@@ -10,13 +10,19 @@ export interface BackendSlots {
   readonly capacity: Readonly<Record<BackendMode, number>>;
   /** The number of backends that were handed out, including those of removed routes. */
   readonly used: Readonly<Record<BackendMode, number>>;
-  /** Backend names by route ID. */
-  readonly byRoute: Readonly<Record<string, string>>;
+  readonly byRoute: Readonly<Record<string, Slot>>;
+}
+
+interface Slot {
+  readonly backend: string;
+  /** A route gets another backend when its port changes, so that errors on the old port are not held against the new one. */
+  readonly port: number;
 }
 
 export interface SlotRequest {
   readonly routeId: string;
   readonly mode: BackendMode;
+  readonly port: number;
 }
 
 const SPARE_MIN = { http: 64, tcp: 16 } as const;
@@ -32,10 +38,13 @@ export function extendSlots(
   requests: readonly SlotRequest[],
 ): BackendSlots | undefined {
   const used = { ...before.used };
-  const byRoute: Record<string, string> = {};
-  for (const { routeId, mode } of requests) {
+  const byRoute: Record<string, Slot> = {};
+  for (const { routeId, mode, port } of requests) {
     const current = Object.hasOwn(before.byRoute, routeId) ? before.byRoute[routeId] : undefined;
-    byRoute[routeId] = current?.startsWith(mode) === true ? current : backendName(mode, used[mode]++);
+    byRoute[routeId] =
+      current?.port === port && current.backend.startsWith(mode)
+        ? current
+        : { backend: backendName(mode, used[mode]++), port };
   }
   const { capacity } = before;
   return used.http > capacity.http || used.tcp > capacity.tcp ? undefined : { capacity, used, byRoute };
@@ -45,7 +54,7 @@ export function extendSlots(
 export function newSlots(requests: readonly SlotRequest[]): BackendSlots {
   const used = { http: 0, tcp: 0 };
   const byRoute = Object.fromEntries(
-    requests.map(({ routeId, mode }) => [routeId, backendName(mode, used[mode]++)]),
+    requests.map(({ routeId, mode, port }) => [routeId, { backend: backendName(mode, used[mode]++), port }]),
   );
   const withSpares = (mode: BackendMode): number =>
     used[mode] + Math.max(SPARE_MIN[mode], Math.ceil(used[mode] * SPARE_SHARE));

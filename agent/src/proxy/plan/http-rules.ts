@@ -35,10 +35,7 @@ export function allowRules(directive: string, deny: string): string[] {
 export function frontendRules(settings: WireProxy, hasAccessLog: boolean): string[] {
   return [
     ...forwardedRules(settings),
-    ...lookupRules(),
-    ...(hasAccessLog
-      ? ['http-request set-log-level silent', `http-request set-log-level err if ${has('log')}`]
-      : []),
+    ...lookupRules(hasAccessLog),
     ...acmeRules(),
     `${respond(404, 'no service has this domain')} unless ${isSet('route')}`,
     ...redirectRules(settings),
@@ -51,8 +48,6 @@ export function frontendRules(settings: WireProxy, hasAccessLog: boolean): strin
 /** The rules of each HTTP backend. */
 export const BACKEND_RULES: readonly string[] = [
   `http-request set-timeout server var(txn.timeout) if ${isSet('timeout')}`,
-  // A request that may have had an effect is not sent twice.
-  'http-request disable-l7-retry unless METH_GET || METH_OPTIONS',
   `use-server %[var(txn.task)] if ${isSet('task')}`,
 ];
 
@@ -75,10 +70,11 @@ function forwardedRules({ trustedProxies }: WireProxy): string[] {
     'http-request del-header x-forwarded- -m beg',
     'http-request del-header forwarded',
     'http-request set-header x-real-ip %[src]',
-    'http-request add-header x-forwarded-for %[src]',
+    'option forwardfor',
     'http-request add-header x-forwarded-host %[req.fhdr(host)]',
-    'http-request add-header x-forwarded-proto https if secure',
-    'http-request add-header x-forwarded-proto http unless secure',
+    ...(isBehindProxy ? ['https if secure', 'http unless secure'] : ['%[ssl_fc,iif(https,http)]']).map(
+      (value) => `http-request add-header x-forwarded-proto ${value}`,
+    ),
   ];
 }
 
@@ -86,17 +82,24 @@ function forwardedRules({ trustedProxies }: WireProxy): string[] {
  * Finds the route. The path is matched as an application may read it: decoded, in lower case, and without repeated
  * slashes or parameters. Otherwise another spelling would get past a route's allow list or password.
  */
-function lookupRules(): string[] {
+function lookupRules(hasAccessLog: boolean): string[] {
+  const exact = `http-request set-var(txn.route) var(txn.host),concat(,txn.path,/),${LOOKUP} if { var(txn.host) -m len 1: }`;
   return [
     'http-request set-var(txn.host) req.fhdr(host),field(1,:/),lower,rtrim(.)',
     'http-request set-var(txn.path) path,lower',
-    String.raw`acl unusual path -m reg '[%;\\]|/[/.]'`,
-    String.raw`http-request set-var(txn.path) "path,url_dec,lower,regsub(';[^/]*','',g),regsub('[/\\\\]+','/',g)" if unusual`,
-    String.raw`${respond(400, 'the path has a dot segment')} if unusual { var(txn.path) -m reg '/\.\.?(/|$)' }`,
-    `${respond(400, 'the path is not validly encoded')} if unusual !{ path,url_dec -m found } || unusual { path_sub %00 }`,
-    `http-request set-var(txn.route) var(txn.host),concat(,txn.path,/),${LOOKUP} if { var(txn.host) -m len 1: }`,
+    String.raw`acl unusual var(txn.path) -m sub % ; \\ // /.`,
+    `${exact} !unusual`,
+    ...(hasAccessLog ? ['http-request set-log-level silent'] : []),
+    // The fast path: most routes have no option, so their requests skip all further rules.
+    `http-request allow if secure { ${field('flags')} -m str https } || { ${field('flags')} -m str none }`,
+    'http-request set-var(txn.unusual) bool(1) if unusual',
+    String.raw`http-request set-var(txn.path) "path,url_dec,lower,regsub(';[^/]*','',g),regsub('[/\\\\]+','/',g)" if ${isSet('unusual')}`,
+    String.raw`${respond(400, 'the path has a dot segment')} if ${isSet('unusual')} { var(txn.path) -m reg '/\.\.?(/|$)' }`,
+    `${respond(400, 'the path is not validly encoded')} if ${isSet('unusual')} !{ path,url_dec -m found } || { path_sub %00 }`,
+    `${exact} ${isSet('unusual')}`,
     `http-request set-var(txn.route) ${WILDCARD_HOST},concat(,txn.path,/),${LOOKUP} unless ${isSet('route')}`,
     `http-request set-var(txn.flags) ${field('flags')}`,
+    ...(hasAccessLog ? [`http-request set-log-level err if ${has('log')}`] : []),
   ];
 }
 

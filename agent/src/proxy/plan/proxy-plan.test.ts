@@ -39,10 +39,16 @@ test('no text of a route reaches the configuration, or breaks a line of the map'
 test('a new route never gets the backend of a removed one before a reload', () => {
   const first = planProxy(assignment({ owners: [web] }), listeners).plan;
   const second = planProxy(assignment({ owners: [owner('next', { '': 'a.test' })] }), listeners, first);
-  expect([second.needsReload, second.plan.slots.byRoute]).toEqual([false, { next: 'http1' }]);
+  expect([second.needsReload, second.plan.slots.byRoute]).toEqual([
+    false,
+    { next: { backend: 'http1', port: 80 } },
+  ]);
   const exhausted = { ...first, slots: { ...first.slots, used: first.slots.capacity } };
   const third = planProxy(assignment({ owners: [owner('next', { '': 'a.test' })] }), listeners, exhausted);
-  expect([third.needsReload, third.plan.slots.byRoute]).toEqual([true, { next: 'http0' }]);
+  expect([third.needsReload, third.plan.slots.byRoute]).toEqual([
+    true,
+    { next: { backend: 'http0', port: 80 } },
+  ]);
 });
 
 test('uses only serving tasks, and those of nodes that are not ready only if there is no other', () => {

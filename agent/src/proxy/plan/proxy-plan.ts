@@ -1,13 +1,13 @@
 import { hash } from 'node:crypto';
 
-import { certificateChooser, domainClaimsOf, routeIdOf, terminatesTls } from '@skep/model';
+import { CONSOLE_ROUTE_ID, certificateChooser, domainClaimsOf, routeIdOf, terminatesTls } from '@skep/model';
 import type { WireCertificate } from '@skep/wire';
 
 import { extendSlots, newSlots, type BackendSlots, type SlotRequest } from './backend-slots.ts';
 import { renderFrontends } from './haproxy-config.ts';
 import type { Listeners, ProxyAssignment } from './proxy-input.ts';
 import { renderRouteMap, type ServedClaim } from './route-map.ts';
-import { serverFinder, type Servers } from './servers.ts';
+import { lostAddressesOf, serverFinder, type Servers } from './servers.ts';
 
 /** The desired state of HAProxy, as JSON data. It has no private keys. */
 export interface ProxyPlan {
@@ -24,6 +24,8 @@ export interface PlannedProxy {
   readonly plan: ProxyPlan;
   /** Whether the running process cannot reach the plan through its runtime API. */
   readonly needsReload: boolean;
+  /** The addresses of tasks whose node is not ready. Their connections would never end. */
+  readonly lostAddresses: ReadonlySet<string>;
   /** Each host's chain and key. */
   readonly pems: ReadonlyMap<string, string>;
 }
@@ -42,24 +44,36 @@ export function planProxy(
   const requests = [...routes].map(([routeId, { route }]): SlotRequest => ({
     routeId,
     mode: route.protocol === 'passthrough' ? 'tcp' : 'http',
+    port: route.port,
   }));
   const extended = running && extendSlots(running.slots, requests);
   const slots = extended ?? newSlots(requests);
   const hasAccessLog = claims.some(({ route }) => route.accessLog);
   const serversOf = serverFinder(assignment);
   const served = listeners.https === undefined ? [] : certificatesOf(claims, assignment.certificates);
-  const frontends = renderFrontends({ settings, listeners, capacity: slots.capacity, hasAccessLog });
+  const hasConsole = routes.has(CONSOLE_ROUTE_ID);
+  const frontends = renderFrontends({
+    hasConsole,
+    settings,
+    listeners,
+    capacity: slots.capacity,
+    hasAccessLog,
+  });
   return {
     needsReload: extended === undefined || frontends !== running?.frontends,
     plan: {
       frontends,
       slots,
       servers: Object.fromEntries(
-        [...routes].map(([id, { owner, route }]) => [slots.byRoute[id] ?? '', serversOf(owner.id, route)]),
+        [...routes].map(([id, { owner, route }]) => [
+          slots.byRoute[id]?.backend ?? '',
+          serversOf(owner.id, route),
+        ]),
       ),
       map: renderRouteMap(claims, slots.byRoute, settings),
       certificates: Object.fromEntries(served.map(([host, { digest }]) => [host, digest])),
     },
+    lostAddresses: lostAddressesOf(assignment),
     pems: new Map(served.map(([host, { pem }]) => [host, pem])),
   };
 }

@@ -4,6 +4,7 @@ import { parsePrefix } from '@skep/kernel';
 import { CONSOLE_ROUTE_ID, routeIdOf, terminatesTls, type DomainClaim } from '@skep/model';
 import type { WireProxy, WireRoutes } from '@skep/wire';
 
+import type { BackendSlots } from './backend-slots.ts';
 import type { AssignedRoute } from './proxy-input.ts';
 
 /*
@@ -54,14 +55,14 @@ const SAFE_TEXT = /^[\w.,|/*~@+=-]+$/;
 /** Returns the lines of the map. An entry with other characters than the API accepts is left out. */
 export function renderRouteMap(
   claims: readonly ServedClaim[],
-  backends: Readonly<Record<string, string>>,
+  slots: BackendSlots['byRoute'],
   settings: WireProxy,
 ): string[] {
   const entries = new Map<string, string>();
   const guarded = new Set<AssignedRoute>();
   const hasPassthrough = claims.some(({ route }) => route.protocol === 'passthrough');
   for (const claim of claims) {
-    const backend = backends[routeIdOf(claim.owner.id, claim.route.name)] ?? '';
+    const backend = slots[routeIdOf(claim.owner.id, claim.route.name)]?.backend ?? '';
     const guards = guarded.has(claim.route) ? [] : guardEntries(claim.route, backend);
     guarded.add(claim.route);
     const terminated =
@@ -131,7 +132,7 @@ function formatRoute(
   flags: Partial<Record<RouteFlag, boolean>>,
 ): string {
   const set = Object.entries(flags).flatMap(([flag, isSet]) => (isSet ? [flag] : []));
-  const values = { ...fields, flags: set.join(',') };
+  const values = { ...fields, flags: set.length === 0 ? 'none' : set.join(',') };
   return ROUTE_FIELDS.map((field) => String(values[field] ?? ''))
     .join('|')
     .replace(/\|+$/, '');

@@ -23,10 +23,21 @@ const PROTOCOL_OPTIONS: Readonly<Record<Route['protocol'], string>> = {
   passthrough: '',
 };
 
+function readyNodesOf({ peers, self }: ProxyAssignment): Set<string> {
+  return new Set([self.nodeId, ...peers.filter(({ isReady }) => isReady).map(({ nodeId }) => nodeId)]);
+}
+
+export function lostAddressesOf(assignment: ProxyAssignment): Set<string> {
+  const ready = readyNodesOf(assignment);
+  return new Set(
+    assignment.endpoints.filter(({ nodeId }) => !ready.has(nodeId)).map(({ address }) => address),
+  );
+}
+
 /** Returns a function that lists the servers of a route. */
 export function serverFinder(assignment: ProxyAssignment): (ownerId: string, route: Route) => Servers {
-  const { endpoints, peers, self } = assignment;
-  const ready = new Set([self.nodeId, ...peers.filter(({ isReady }) => isReady).map(({ nodeId }) => nodeId)]);
+  const { endpoints, self } = assignment;
+  const ready = readyNodesOf(assignment);
   const serving = Map.groupBy(
     endpoints.filter(({ isServing, address }) => isServing && parseIp(address)?.family === 4),
     ({ serviceId }) => serviceId,

@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -30,14 +29,6 @@ export function selfSigned(id: string, ...hosts: string[]): WireCertificate {
     source: 'internal',
     bundle: { hosts, chainPem: pem.slice(split), keyPem: pem.slice(0, split), notAfterMs: 0 },
   };
-}
-
-export async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }
 
 /** A {@link NodeProxy} with a real HAProxy, in a temporary directory. */

@@ -10,11 +10,10 @@ import {
   proxySettingsOf,
   routeIdOf,
   terminatesTls,
+  urlOf,
   type Certificate,
-  type Domain,
   type DomainClaim,
   type ProxySettings,
-  type Route,
 } from '@skep/model';
 import { certificateStatusOf, routeOwnersOf, type StoredRouteOwner } from '@skep/orchestrator';
 import { certificateProblem, type Finding, type Reader } from '@skep/reasons';
@@ -27,13 +26,6 @@ type Claim = DomainClaim<StoredRouteOwner>;
 
 /** The nodes that a message names. The others are counted. */
 const NODES_NAMED_MAX = 3;
-
-/** Returns the address under which a route serves a domain. */
-function urlOf(domain: Domain, route: Route, { httpPort, httpsPort }: ProxySettings): string {
-  const [scheme, port, standard] =
-    route.certificate === 'none' ? ['http', httpPort, 80] : ['https', httpsPort, 443];
-  return `${scheme}://${domain.host}${port === standard ? '' : `:${String(port)}`}${domain.path}`;
-}
 
 export interface DomainContext {
   readonly nowMs: number;
@@ -59,7 +51,7 @@ export function toDomainViews(tx: ReadTx, { nowMs, reader, usage }: DomainContex
     const certificate = terminatesTls(route) ? certificateOf(host) : undefined;
     const targets = targetCounts.get(owner) ?? 0;
     const findings = [
-      routeFinding(claim, targets, usage.route(routeId)?.isRefused === true),
+      routeFinding(claim, targets, usage.route(routeId)?.refusedPort === route.port),
       terminatesTls(route) ? certificateFinding(host, certificate, nowMs) : undefined,
     ];
     return defined<DomainView>({

@@ -58,10 +58,10 @@ test('a route counts as refused from an interval in which no request connects, u
     [5, 3],
     [6, 4],
   ].map(([requestsTotal = 0, connectErrorsTotal = 0], index) => {
-    report(cache, 'a', 10 * index, { requestsTotal, connectErrorsTotal });
-    return cache.route('web', 10_000 * index)?.isRefused;
+    report(cache, 'a', 10 * index, { requestsTotal, connectErrorsTotal, port: 81 });
+    return cache.route('web', 10_000 * index)?.refusedPort;
   });
-  expect(steps).toEqual([undefined, false, true, true, false, true]);
-  report(cache, 'a', 400, { requestsTotal: 6, connectErrorsTotal: 4 });
-  expect(cache.route('web', 400_000)?.isRefused).toBe(false);
+  expect(steps).toEqual([undefined, undefined, 81, 81, undefined, 81]);
+  report(cache, 'a', 400, { requestsTotal: 6, connectErrorsTotal: 4, port: 81 });
+  expect(cache.route('web', 400_000)?.refusedPort).toBeUndefined();
 });

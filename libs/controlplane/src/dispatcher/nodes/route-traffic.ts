@@ -13,8 +13,8 @@ export interface RouteTraffic {
   readonly perSecond: Readonly<Counts>;
   /** Weighted by each node's request rate. Absent without requests. */
   readonly latencyMs?: number | undefined;
-  /** Whether the latest requests, in the last few minutes, could not connect to any task. */
-  readonly isRefused: boolean;
+  /** The port on which the latest requests, in the last few minutes, could not connect to any task. */
+  readonly refusedPort?: number | undefined;
 }
 
 export interface RouteSample {
@@ -32,8 +32,14 @@ interface NodeTraffic {
   readonly metrics: ReadonlyMap<string, RouteMetrics>;
   /** The routes with requests since the previous sample. Absent after the first one. */
   readonly rates: ReadonlyMap<string, Counts> | undefined;
-  /** By route: whether all requests of its last interval with requests failed to connect, and when that was. */
-  readonly outcomes: Map<string, { readonly isRefused: boolean; readonly receivedMs: number }>;
+  /** The outcome of each route's last interval with requests. */
+  readonly outcomes: ReadonlyMap<string, Outcome>;
+}
+
+interface Outcome {
+  /** Set if none of the requests could connect. */
+  readonly refusedPort: number | undefined;
+  readonly receivedMs: number;
 }
 
 /** A sample expires after this many intervals. */
@@ -70,7 +76,10 @@ export class RouteTrafficCache {
     const outcomes = new Map([...(before?.outcomes ?? [])].filter(([id]) => metrics.has(id)));
     rates?.forEach(({ requestsTotal, connectErrorsTotal }, id) => {
       const isRefused = connectErrorsTotal > 0 && connectErrorsTotal >= requestsTotal;
-      outcomes.set(id, { isRefused, receivedMs: sample.receivedMs });
+      outcomes.set(id, {
+        refusedPort: isRefused ? metrics.get(id)?.port : undefined,
+        receivedMs: sample.receivedMs,
+      });
     });
     this.#nodes.set(nodeId, { sample, metrics, rates, outcomes });
   }
@@ -99,7 +108,9 @@ export class RouteTrafficCache {
         COUNTERS.forEach((name) => (perSecond[name] += rate[name]));
         const { latencyMs } = metrics.get(routeId) ?? {};
         weightedMs =
-          latencyMs === undefined ? weightedMs : (weightedMs ?? 0) + latencyMs * rate.requestsTotal;
+          latencyMs === undefined || rate.connectErrorsTotal >= rate.requestsTotal
+            ? weightedMs
+            : (weightedMs ?? 0) + latencyMs * rate.requestsTotal;
       }
     }
     const latencyMs =
@@ -114,19 +125,19 @@ export class RouteTrafficCache {
         totals,
         perSecond,
         latencyMs,
-        isRefused: this.#isRefused(routeId, monotonicMs),
+        refusedPort: this.#refusedPort(routeId, monotonicMs),
       }
     );
   }
 
   /** The node that had requests last decides, so that one good request clears the problem. */
-  #isRefused(routeId: string, monotonicMs: number): boolean {
-    let latest = { isRefused: false, receivedMs: monotonicMs - REFUSAL_MEMORY_MS };
+  #refusedPort(routeId: string, monotonicMs: number): number | undefined {
+    let latest: Outcome = { refusedPort: undefined, receivedMs: monotonicMs - REFUSAL_MEMORY_MS };
     for (const { outcomes } of this.#nodes.values()) {
       const outcome = outcomes.get(routeId);
       latest = outcome !== undefined && outcome.receivedMs >= latest.receivedMs ? outcome : latest;
     }
-    return latest.isRefused;
+    return latest.refusedPort;
   }
 
   /** Adds the increase of each counter to the totals, and returns it as a rate. */
@@ -138,7 +149,8 @@ export class RouteTrafficCache {
     const rates = new Map<string, Counts>();
     for (const [id, current] of metrics) {
       const earlier = before.get(id) ?? {};
-      const isReset = COUNTERS.some((name) => (current[name] ?? 0) < (earlier[name] ?? 0));
+      const isReset =
+        current.port !== earlier.port || COUNTERS.some((name) => (current[name] ?? 0) < (earlier[name] ?? 0));
       const [rate, totals] = [noCounts(), this.#totals.get(id) ?? noCounts()];
       for (const name of COUNTERS) {
         const increase = (current[name] ?? 0) - (isReset ? 0 : (earlier[name] ?? 0));
