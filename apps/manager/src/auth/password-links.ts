@@ -11,7 +11,8 @@ import type { ReadTx } from '@skep/store';
 import { isSameSecret, newCredential, sha256Of } from '../access/credential.ts';
 import { userTarget } from '../audit/targets.ts';
 import { Writer, signInContext } from '../audit/writer.ts';
-import { apiUrl, type ManagerConfig } from '../core/config.ts';
+import type { ManagerConfig } from '../core/config.ts';
+import { publicUrl } from '../core/public-url.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../core/tokens.ts';
 import type { Caller, RequestContext } from '../request/request-context.ts';
 import { PasswordHasher } from './password.ts';
@@ -55,7 +56,7 @@ export class PasswordLinks {
         return { expiresAtMs, user: setPasswordLink(tx, ref, { tokenSha256: sha256, expiresAtMs }) };
       },
     );
-    const url = `${apiUrl(this.config)}/welcome#token=${text}&name=${value.user.name}`;
+    const url = `${this.controlPlane.view((tx) => publicUrl(tx, this.config))}/welcome#token=${text}&name=${value.user.name}`;
     return { rev, token: text, url, expiresAtMs: value.expiresAtMs };
   }
 

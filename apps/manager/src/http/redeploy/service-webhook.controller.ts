@@ -15,8 +15,9 @@ import type { WriteTx } from '@skep/store';
 
 import { specTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';
-import { apiUrl, type ManagerConfig } from '../../core/config.ts';
+import type { ManagerConfig } from '../../core/config.ts';
 import { Ids } from '../../core/ids.ts';
+import { publicUrl } from '../../core/public-url.ts';
 import { CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
@@ -95,6 +96,6 @@ export class ServiceWebhookController {
 
   #addressOf({ spec }: Service): { readonly path: string; readonly url: string } {
     const path = `${API_PREFIX}/services/${encodeURIComponent(spec.name)}/redeploy`;
-    return { path, url: `${apiUrl(this.config)}${path}` };
+    return { path, url: `${this.controlPlane.view((tx) => publicUrl(tx, this.config))}${path}` };
   }
 }

@@ -10,7 +10,8 @@ import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { changeStackGit, requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
 import { Writer } from '../../audit/writer.ts';
-import { apiUrl, type ManagerConfig } from '../../core/config.ts';
+import type { ManagerConfig } from '../../core/config.ts';
+import { publicUrl } from '../../core/public-url.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
@@ -230,7 +231,10 @@ export class StackGitController {
       item,
       plan: deployed?.plan,
       warnings: deployed?.warnings,
-      webhook: secret === undefined ? undefined : { path, url: `${apiUrl(this.config)}${path}`, secret },
+      webhook:
+        secret === undefined
+          ? undefined
+          : { path, url: `${this.controlPlane.view((tx) => publicUrl(tx, this.config))}${path}`, secret },
     });
   }
 }
