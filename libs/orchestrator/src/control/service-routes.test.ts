@@ -75,6 +75,11 @@ describe('domains of services', () => {
     expect(storeWith(many('a'), many('b')).create(withDomain('c', 'c.test'))).toContain('the limit is 2000');
   });
 
+  test('a domain among the container labels is rejected, because it would do nothing', () => {
+    const task = { container: { image: 'a', labels: { 'skep.domain': 'a.test' } } };
+    expect(storeWith().create(aSpec('a', { task }))).toContain('deploy.labels');
+  });
+
   test('a service on the host network cannot have a domain', () => {
     const task = { container: { image: 'a' }, networks: [{ target: 'host' }] };
     expect(storeWith().create(withDomain('a', 'a.test', {}, { task }))).toContain('cannot reach tasks');

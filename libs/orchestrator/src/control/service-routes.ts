@@ -5,6 +5,7 @@ import {
   domainClaimsOf,
   formatDomain,
   isPredefinedNetwork,
+  isRouteLabel,
   parseRoutes,
   proxySettingsOf,
   routeLabelOf,
@@ -28,7 +29,14 @@ const DOMAINS_MAX = 2000;
 export function assertRoutes(tx: ReadTx, spec: ServiceSpec, ownId: string | undefined): void {
   const parsed = parseRoutes(spec);
   if (!parsed.ok) {
-    throw invalidField('labels', `label ${parsed.label}: ${parsed.problem}`);
+    throw invalidLabel(parsed.label, parsed.problem);
+  }
+  const misplaced = Object.keys(spec.task.container.labels ?? {}).find(isRouteLabel);
+  if (misplaced !== undefined && parsed.routes.length === 0) {
+    throw invalidField(
+      `task.container.labels.${misplaced}`,
+      `${misplaced} has no effect as a container label; make it a service label (deploy.labels in a Compose file)`,
+    );
   }
   if (parsed.routes.length > 0) {
     assertManagersSupport(tx, 'domains', 'domains');
@@ -36,6 +44,10 @@ export function assertRoutes(tx: ReadTx, spec: ServiceSpec, ownId: string | unde
     parsed.routes.forEach((route) => assertBasicAuth(tx, spec, route));
   }
   assertProxyPortsFree(tx, spec, ownId);
+}
+
+function invalidLabel(label: string, problem: string): SwarmError {
+  return invalidField(`labels.${label}`, `label ${label}: ${problem}`);
 }
 
 function assertReachable({ task }: ServiceSpec): void {
@@ -51,7 +63,7 @@ function assertReachable({ task }: ServiceSpec): void {
 function assertBasicAuth(tx: ReadTx, spec: ServiceSpec, route: Route): void {
   const users = basicAuthUsersOf(spec, route, (id) => tx.get('secret', id));
   if (users?.ok === false) {
-    throw invalidField('labels', `label ${routeLabelOf(route.name, 'basic-auth')}: ${users.error.message}`);
+    throw invalidLabel(routeLabelOf(route.name, 'basic-auth'), users.error.message);
   }
 }
 
@@ -176,6 +188,6 @@ function describeConflict(claim: DomainClaim<StoredRouteOwner>): string {
 }
 
 function domainConflict(claim: DomainClaim<StoredRouteOwner>, prefix = ''): SwarmError {
-  const message = `${prefix}label ${routeLabelOf(claim.route.name)}: ${describeConflict(claim)}`;
-  return invalidField('labels', message, 'in_use');
+  const label = routeLabelOf(claim.route.name);
+  return invalidField(`labels.${label}`, `${prefix}label ${label}: ${describeConflict(claim)}`, 'in_use');
 }
