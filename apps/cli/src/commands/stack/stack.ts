@@ -162,7 +162,7 @@ function registerDeployAndPlan(stack: Command): void {
     .description('create or update a stack from Compose files, a Git repository or a template')
     .examples(
       'swarm stack deploy -c compose.yaml shop',
-      'swarm stack deploy --template gitea -e DOMAIN=git.example.com code',
+      'swarm stack deploy --template gitea -e HTTPS_DOMAIN=git.example.com code',
       'swarm stack deploy --git https://git.example/team/shop.git --ref main --poll-interval 5m shop',
     );
   addSyncOptions(addGitOptions(addFileOptions(deploy)))

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
-import type { Node, Service, Task } from '@skep/model';
+import { routesOf, type Node, type Service, type Task } from '@skep/model';
 
 import { terminalReader } from '../../terminal/locale.ts';
 
@@ -117,6 +117,7 @@ const unissued = {
 };
 
 let labels = {};
+let domains: object[] = [];
 let nodes = [node];
 let webTask = failed;
 let hasQuorum = true;
@@ -128,7 +129,7 @@ let requestedLanguage: string | undefined;
 beforeEach(() => {
   printed = '';
   canExplain = true;
-  labels = {};
+  [labels, domains] = [{}, []];
   [nodes, webTask, hasQuorum] = [[node], failed, true];
   vi.stubEnv('LC_ALL', 'C');
   vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
@@ -154,6 +155,8 @@ function respond(path: string): unknown {
       return nodes[0];
     case '/services/web':
       return { ...service, spec: { ...service.spec, labels }, tasks: { running: 0, desired: 1 } };
+    case '/domains':
+      return page(domains);
     case '/certificates':
       return page([unissued]);
     case '/tasks':
@@ -196,6 +199,18 @@ describe('swarm why', () => {
       `${name}: app.example.com has no certificate. app.example.com resolves to 192.0.2.1, where port 80 is closed`,
     );
     expect(text).toContain('swarm certificate renew app.example.com');
+  });
+
+  test.each(['web', 'plain.test', 'plain.test/shop'])('reports a wrong port for %s', async (name) => {
+    [webTask, labels] = [running, { 'skep.domain': 'plain.test/shop', 'skep.domain.certificate': 'none' }];
+    const [domain, [route]] = ['plain.test/shop', routesOf({ labels })];
+    const problem = { code: 'domain.refused', params: { domain, service: 'web', port: '80' }, message: '' };
+    domains = [
+      { domain, host: 'plain.test', path: '/shop', routeId: 'web', route, targets: 1, problems: [problem] },
+    ];
+    const text = await swarm('why', name);
+    expect(text).toContain('the tasks of web accept no connections on port 80');
+    expect(text).toContain('swarm service update --domain-opt-add port=PORT web');
   });
 
   test('ignores the certificates of other services', async () => {

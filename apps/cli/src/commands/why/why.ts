@@ -29,6 +29,7 @@ import type { Command } from '../command.ts';
 import { formatNodeNames } from '../doctor/network.ts';
 import { findTask } from '../task/find-task.ts';
 import { renderReport, type Report } from './report.ts';
+import { domainRouteProblems, serviceRouteProblems } from './route-problems.ts';
 
 const LOG_LINES = 20;
 const DATA_PATH_FINDINGS_MAX = 8;
@@ -96,8 +97,10 @@ async function diagnose(
   }
   const node = await connection.client.call('getNode', { params: { node: name } }).catch(ignoreNotFound);
   if (node === undefined) {
-    const problems = await domainProblems(connection.client, name);
-    if (problems !== undefined) {
+    const routes = await domainRouteProblems(connection.client, name);
+    const certificates = await domainProblems(connection.client, name.replace(/\/.*/, ''));
+    if (routes !== undefined || certificates !== undefined) {
+      const problems = [...(routes ?? []), ...(certificates ?? [])];
       return { name, finding: problems[0], others: problems.slice(1), overlayIds: new Set() };
     }
     throw new SwarmError(
@@ -120,12 +123,17 @@ async function diagnoseService(
   const summary = summarise(service, items.map(taskFacts), nodeOf, nowMs);
   const task = items.find(({ id }) => id === summary.culprit?.id);
   const problem = serviceProblem(service, summary, nodeOf);
-  const certificates = await serviceCertificateProblems(client, service);
-  const [conflict, ...others] = [...portConflictFindings(service, nodes), ...certificates];
+  const routes = await serviceRouteProblems(client, service);
+  // The service's own state explains a lack of tasks.
+  const domains = [
+    ...routes.filter(({ code }) => code !== 'domain.noTasks'),
+    ...(await serviceCertificateProblems(client, service)),
+  ];
+  const [conflict, ...others] = [...portConflictFindings(service, nodes), ...domains];
   const base = { name: service.spec.name, state: stateOf(summary.state), overlayIds: overlayNodeIds(items) };
   return problem === undefined && conflict !== undefined
     ? { ...base, finding: conflict, others }
-    : { ...base, finding: problem, task, others: certificates };
+    : { ...base, finding: problem, task, others: domains };
 }
 
 function stateOf({ family, label }: { readonly family: string; readonly label: string }): string | undefined {
