@@ -19,6 +19,8 @@ const PROGRAMS: readonly (readonly [name: string, command: RegExp])[] = [
   ['manager', /\/manager\.mjs /],
   ['postgres', /^postgres: |\/postgres /],
   ['conmon', /^\S*conmon /],
+  ['proxy', /^\S*haproxy .*-f haproxy\.cfg/],
+  ['peer proxy', /^(haproxy -f|traefik|caddy) /],
   ['dockerd', /^\S*dockerd /],
   ['containerd', /^\S*containerd /],
   ['containerd-shim', /^\S*containerd-shim/],
@@ -39,7 +41,7 @@ function programOf(commandLine: string): string | undefined {
 }
 
 /** Sums the memory of these processes by program, largest first. */
-function memoryOf(pids: readonly number[]): ProgramMemory[] {
+export function memoryOf(pids: readonly number[]): ProgramMemory[] {
   const found = new Map<string, ProgramMemory>();
   for (const pid of pids) {
     const program = programOf(readOrEmpty(`/proc/${String(pid)}/cmdline`).replaceAll('\0', ' '));

@@ -132,6 +132,17 @@ const SINGLE = {
       scale: positive('multiply the number of requests and services', 1),
     },
   },
+  ingress: {
+    entry: 'docker-dev/bench/ingress-bench.ts',
+    summary: 'Compare the ingress proxy with HAProxy, Traefik and Caddy; measure route changes and memory',
+    needsRoot: true,
+    options: {
+      json,
+      domains: integer('number of domains, each with a service and a certificate', 1000, { max: 1900 }),
+      rounds: integer('rounds of each measurement', 5),
+      seconds: integer('duration of each round of wrk', 3),
+    },
+  },
 };
 
 export const BENCHMARKS = {
