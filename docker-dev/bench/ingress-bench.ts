@@ -217,7 +217,7 @@ try {
     throw new SwarmError('failed_precondition', 'wrk is not installed; run "apt-get install wrk"');
   }
   const table = await withTemporaryLab(
-    { hosts: HOSTS.length, managers: 1, hasDatabase: false },
+    { hosts: HOSTS.length, managers: 1, isBare: false, hasDatabase: false },
     'ingress',
     measure,
   );

@@ -125,7 +125,7 @@ beforeAll(async () => {
 }, 120_000);
 
 afterAll(async () => {
-  await git?.stop();
+  git?.stop();
   if (acme !== undefined) {
     acme.stdin.end();
     await once(acme, 'close');

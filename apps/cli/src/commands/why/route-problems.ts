@@ -4,7 +4,7 @@ import { hostMatches, routesOf, type Service } from '@skep/model';
 import type { Finding } from '@skep/reasons';
 
 /** Returns no domains if the manager is too old for them, or has no leader. The diagnosis reports the latter itself. */
-async function listDomains(client: Client, service?: string): Promise<DomainView[]> {
+async function listDomains(client: Client, service?: string): Promise<readonly DomainView[]> {
   try {
     return await allPages((query) =>
       client.call('listDomains', { query: { ...query, ...(service && { service }) } }),
