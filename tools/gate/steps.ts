@@ -81,7 +81,7 @@ const SEEDS = {
   raft: { from: 41, test: 110, soak: 5000 },
   swarm: { from: 5, test: 16, soak: 500 },
   storage: { from: 5, test: 12, soak: 1000 },
-  controllers: { from: 5, test: 12, soak: 1000 },
+  controllers: { from: 9, test: 8, soak: 1000 },
 };
 
 function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {

@@ -10,7 +10,8 @@ const SEEDS: Readonly<Record<World, number>> = {
   raft: Number(process.env['SEEDS'] ?? 40),
   swarm: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
   storage: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
-  controllers: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
+  // Its many controllers share the events of a seed, so each needs more seeds to be exercised.
+  controllers: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
 };
 const TIMEOUT_MS = 600_000;
 
