@@ -89,6 +89,7 @@ export {
   BASE_PERMISSIONS,
   MASKED_VALUE,
   PERMISSIONS,
+  ROLE_LIST_PERMISSIONS,
   ROLE_PERMISSIONS,
   holdsHostRight,
   permissionsOf,

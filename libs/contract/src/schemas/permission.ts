@@ -87,6 +87,17 @@ export const BASE_PERMISSIONS: readonly Permission[] = [
   'setup.write',
 ];
 
+/** The permissions of version 0.2.0, whose client rejects any other name in a list of roles. This list never grows. */
+export const ROLE_LIST_PERMISSIONS: readonly Permission[] = [
+  ...BASE_PERMISSIONS,
+  'container.logs',
+  'container.exec',
+  'container.write',
+  'image.write',
+  'volume.read',
+  'volume.write',
+];
+
 /** What an endpoint requires: a permission, authentication only, or nothing. */
 export type Access = Permission | 'signed-in' | 'public';
 

@@ -1,7 +1,13 @@
 import { Controller, Inject, Req } from '@nestjs/common';
 import type { Request } from 'express';
 
-import { ROLE_PERMISSIONS, type RequestOf, type ResponseOf, type UserView } from '@skep/contract';
+import {
+  ROLE_LIST_PERMISSIONS,
+  ROLE_PERMISSIONS,
+  type RequestOf,
+  type ResponseOf,
+  type UserView,
+} from '@skep/contract';
 import { Role, UserRole } from '@skep/model';
 
 import { PasswordLinks } from '../../auth/password-links.ts';
@@ -22,7 +28,7 @@ export class UsersController {
     if (!acceptsNewNames(request)) {
       const items = UserRole.options.map((role) => ({
         role,
-        permissions: ROLE_PERMISSIONS[role].filter((name) => name !== 'metrics.read'),
+        permissions: ROLE_PERMISSIONS[role].filter((name) => ROLE_LIST_PERMISSIONS.includes(name)),
       }));
       return { items };
     }
