@@ -27,6 +27,30 @@ let servers: TestApiServer[];
 let client: Client;
 /** Delays the proxy's responses to the CA. */
 let beforeValidation: (() => Promise<void>) | undefined;
+/** Completes the next challenge before the leader responds to it. */
+let isOvertaken = false;
+
+const network: typeof certificateNetwork = {
+  ...certificateNetwork,
+  openAccount: async (...args) => {
+    const account = await certificateNetwork.openAccount(...args);
+    let orderUrl = '';
+    return {
+      createOrder: async (host) => (orderUrl = await account.createOrder(host)),
+      readOrder: (...rest) => account.readOrder(...rest),
+      finalize: (...rest) => account.finalize(...rest),
+      download: (url) => account.download(url),
+      respond: async (url) => {
+        if (isOvertaken) {
+          isOvertaken = false;
+          await account.respond(url);
+          await until(async () => (await account.readOrder(orderUrl, 'http-01')).status === 'ready');
+        }
+        await account.respond(url);
+      },
+    };
+  },
+};
 
 beforeAll(async () => {
   const httpPort = await reservePort();
@@ -42,7 +66,7 @@ beforeAll(async () => {
   );
   await Promise.all(responders.map((server) => once(server, 'listening')));
   servers = await Promise.all(
-    cluster.managers.map((each) => TestApiServer.start(each, { certificateNetwork })),
+    cluster.managers.map((each) => TestApiServer.start(each, { certificateNetwork: network })),
   );
   client = servers[0]!.local();
   await configure({ ...acme.settings, email: 'ops@example.com' });
@@ -150,6 +174,14 @@ describe('HTTP-01', () => {
     await valid(await deploy('failover'));
     expect(servers[1]!.logLines.join()).toContain('certificate issued');
     expect(acme.orderCount).toBe(orders + 1);
+  });
+
+  test("continues an order whose challenge the previous leader's request has just completed", async () => {
+    const orders = acme.orderCount;
+    isOvertaken = true;
+    acme.setAddresses('overtaken.example.com', [PROXY]);
+    await valid(await deploy('overtaken'));
+    expect([isOvertaken, acme.orderCount]).toEqual([false, orders + 1]);
   });
 
   test('leaves the internal CA working, although the ACME library has its own copy of the X.509 library', async () => {

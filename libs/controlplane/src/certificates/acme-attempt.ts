@@ -141,9 +141,17 @@ export class AcmeAttempt {
       }
       if (state.status !== 'processing' && !done.has(state.status)) {
         done.add(state.status);
-        await (state.status === 'ready'
-          ? account.finalize(state.finalizeUrl, this.#certificate.name, keyPem)
-          : this.#prepareChallenge(state.challenge.value).then(() => account.respond(state.challenge.url)));
+        const step =
+          state.status === 'ready'
+            ? account.finalize(state.finalizeUrl, this.#certificate.name, keyPem)
+            : this.#prepareChallenge(state.challenge.value).then(() => account.respond(state.challenge.url));
+        await step.catch(async (error: unknown) => {
+          // The CA rejects a step that the previous leader's request has completed in the meantime.
+          const isRejected = error instanceof IssuanceError && error.failure.code === 'certificate.rejected';
+          if (!isRejected || (await account.readOrder(url, this.#challengeType)).status === state.status) {
+            throw error;
+          }
+        });
         [polls, deadlineMs] = [0, clock.monotonicMs() + WAIT_MAX_MS];
       }
       const retryAfterMs = state.status === 'processing' ? state.retryAfterMs : undefined;
