@@ -46,6 +46,8 @@ const INIT_SCRIPT = [
   'while :; do sleep 2147483 & wait $! || true; done',
 ].join('\n');
 
+const LOG_TAIL_LINES = 6;
+
 export interface HostCommands {
   /** Command line of swarmd for this host. */
   readonly agentArgv: readonly string[];
@@ -164,7 +166,12 @@ export class Host {
       // All hosts start concurrently, possibly alongside another lab.
       { timeoutMs: 60_000 },
     ).catch((error: unknown) => {
-      throw new SwarmError('unavailable', `${errorMessage(error)}; see ${this.paths.agentLog}`);
+      // A test removes the lab, and the log with it.
+      const tail = readFileSync(this.paths.agentLog, 'utf8').split('\n').slice(-LOG_TAIL_LINES).join('\n');
+      throw new SwarmError(
+        'unavailable',
+        `${errorMessage(error)}; ${this.paths.agentLog} ends with:\n${tail}`,
+      );
     });
   }
 
