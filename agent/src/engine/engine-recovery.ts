@@ -1,20 +1,17 @@
 import { existsSync } from 'node:fs';
-import { readFile, readdir, rm, stat } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import type { ContainerLifecycle } from './container/lifecycle/container-lifecycle.ts';
 import { startsWithEngine } from './container/lifecycle/restart-policy.ts';
-import { unmountImages } from './container/mounts/image-mounts.ts';
 import { mergeAttachments } from './container/network/references.ts';
 import { teardown } from './container/process/teardown.ts';
 import { detachRootfs } from './container/rootfs/root-references.ts';
-import { isMounted } from './container/rootfs/rootfs.ts';
-import { deleteContainer, processStartTicks, startFifoPath } from './runtime/oci-runtime.ts';
-import { killInterruptedStart, cleanUpOrphanedExecs } from './runtime/orphaned-processes.ts';
-import { unmount } from './runtime/system-calls.ts';
+import { removeOrphans } from './engine-orphans.ts';
+import { processStartTicks, startFifoPath } from './runtime/oci-runtime.ts';
+import { killInterruptedStart } from './runtime/orphaned-processes.ts';
 import { isAlive, type ContainerEntry } from './state/container-record.ts';
 import type { EngineContext } from './state/engine-context.ts';
-import { removeMapped } from './state/user-namespaces.ts';
 
 /**
  * Reconciles the container records with the host at startup. Adopts running containers, records missed exits, rolls
@@ -42,13 +39,16 @@ export async function recover(context: EngineContext, lifecycle: ContainerLifecy
     if (processStartTicks(pid) === pidStartTicks) {
       detachRootfs(pid, context, entry.record);
     }
-    lifecycle.adopted(entry);
-    await lifecycle.handleExit(entry.record.id);
   }
   await context.volumes.unmountUnused();
   // The disk may be full. The next task with driver options records the origin again.
   await context.volumes.recoverOrigins(entries.map(({ record }) => record.config)).catch(() => undefined);
-  await removeLeftovers(context);
+  await removeOrphans(context);
+  // This starts health checks and restarts, whose files would look like orphans.
+  for (const entry of live) {
+    lifecycle.adopted(entry);
+    await lifecycle.handleExit(entry.record.id);
+  }
   for (const entry of entries) {
     if (context.containers.find(entry.record.id) === undefined || lifecycle.isRestartDue(entry)) {
       continue;
@@ -188,46 +188,4 @@ function restartAtOpen(lifecycle: ContainerLifecycle, entry: ContainerEntry, was
     entry.record = { ...entry.record, state: { ...state, status: 'restarting' } };
     lifecycle.scheduleRestart(entry, 100);
   }
-}
-
-/** Removes mounts, bundles, runtime states and directories that no container owns. */
-async function removeLeftovers(context: EngineContext): Promise<void> {
-  const { paths, runtimes } = context;
-  // No root filesystem is being mounted at this point, so these mounts are left from interrupted starts.
-  for (const id of await readdir(paths.mapped)) {
-    removeMapped(join(paths.mapped, id));
-  }
-  const unowned = async (directory: string): Promise<string[]> =>
-    (await readdir(directory)).filter((id) => context.containers.find(id) === undefined);
-  for (const id of await unowned(paths.bundles)) {
-    await killInterruptedStart(join(paths.bundles, id));
-  }
-  for (const runtime of runtimes.values()) {
-    for (const id of (await unowned(runtime.stateRoot)).filter((name) => /^[0-9a-f]{64}$/.test(name))) {
-      await deleteContainer(runtime, id).catch((err: unknown) => {
-        context.log.warn({ err, containerId: id }, 'failed to delete an orphaned container from the runtime');
-      });
-    }
-  }
-  for (const id of await unowned(paths.bundles)) {
-    const { shm, userNamespace, bundle } = paths.container(id);
-    unmount(shm);
-    unmount(userNamespace);
-    unmountImages(bundle);
-    await rm(bundle, { recursive: true, force: true });
-  }
-  for (const id of await unowned(paths.containers)) {
-    if (isMounted(paths.container(id).merged)) {
-      unmount(paths.container(id).merged);
-    }
-    await rm(join(paths.containers, id), { recursive: true, force: true });
-  }
-  for (const id of await unowned(paths.exits)) {
-    context.exits.forget(id);
-  }
-  for (const id of await unowned(paths.secrets)) {
-    await rm(join(paths.secrets, id), { recursive: true, force: true });
-  }
-  await cleanUpOrphanedExecs(paths.execs, context.log);
-  await context.images.content.removeLeftovers();
 }

@@ -1,4 +1,4 @@
-import { copyFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -8,6 +8,7 @@ import { until } from '@skep/kernel/testing';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import type { ContainerConfig } from './api/container-config.ts';
+import { mount, unmount } from './runtime/system-calls.ts';
 import { EngineFixture } from './testing/engine-fixture.ts';
 import { EngineProcess, type EngineStep } from './testing/engine-process.ts';
 
@@ -213,6 +214,53 @@ describe.each([
         }
         expect(await fixture.remaining(), `seed ${String(seed)} round ${String(round)}`).toEqual([]);
         await fixture.close();
+      }
+    },
+  );
+});
+
+describe('cleanup at startup', () => {
+  beforeEach(async () => {
+    fixture = await EngineFixture.create();
+    await fixture.loadBusybox();
+  });
+
+  afterEach(async () => {
+    expect(await fixture.destroy()).toEqual([]);
+  });
+
+  test('does not remove the files of a health check of an adopted container', async () => {
+    const { cmd = [], mounts = [] } = held('true');
+    const healthcheck = { test: ['CMD', ...cmd], intervalMs: 1 };
+    const config = { ...none, cmd: ['sleep', '1000'], mounts, healthcheck };
+    const { id } = await fixture.engine.containers.create(config);
+    await fixture.engine.containers.start(id);
+    await fixture.close();
+    // They make the cleanup take longer than the interval.
+    for (let index = 0; index < 200; index += 1) {
+      mkdirSync(join(fixture.root, `data/engine/containers/orphan${String(index)}`));
+    }
+    await fixture.open();
+    const execs = join(fixture.root, 'run/engine/execs');
+    const probes = () => readdirSync(execs).filter((exec) => existsSync(join(execs, exec, 'pid')));
+    await expect.poll(probes, { timeout: 10_000 }).toHaveLength(1);
+    release();
+  });
+
+  test.each(['run/engine/execs', 'data/engine/containers'])(
+    'continues after an orphan in %s that cannot be removed',
+    async (directory) => {
+      await fixture.close();
+      const [busy, other] = [join(fixture.root, directory, 'a'), join(fixture.root, directory, 'b')];
+      mkdirSync(busy);
+      mkdirSync(other);
+      mount({ source: 'tmpfs', target: busy, type: 'tmpfs' });
+      try {
+        await fixture.open();
+        expect(existsSync(other)).toBe(false);
+      } finally {
+        unmount(busy);
+        rmSync(busy, { recursive: true });
       }
     },
   );

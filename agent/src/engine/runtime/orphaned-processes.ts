@@ -60,7 +60,10 @@ export async function cleanUpOrphanedExecs(execsDirectory: string, log: Logger):
         log.warn({ err, execId: id }, 'failed to stop an orphaned exec session');
       });
     }
-    await rm(directory, { recursive: true, force: true });
+    // The conmon of a running exec can add a file at any time.
+    await rm(directory, { recursive: true, force: true }).catch((err: unknown) => {
+      log.warn({ err, execId: id }, 'failed to remove the files of an orphaned exec');
+    });
   }
 }
 
