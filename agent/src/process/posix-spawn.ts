@@ -74,7 +74,7 @@ function spawnFirst(request: ProgramRequest, actions: Buffer, attributes: Buffer
   const envp = [...Object.entries(environment).map(([name, value]) => `${name}=${value}`), null];
   const pid = [0];
   let errno = ERRNO.ENOENT;
-  for (const path of candidates(command, environment['PATH'] ?? '')) {
+  for (const path of findOnPath(command, environment['PATH'] ?? '')) {
     errno = posixSpawn(pid, path, actions, attributes, argv, envp);
     if (errno === 0) {
       return pid[0] ?? 0;
@@ -87,8 +87,8 @@ function spawnFirst(request: ProgramRequest, actions: Buffer, attributes: Buffer
   throw new SwarmError('failed_precondition', `cannot run ${command} (${code})`, { details: { code } });
 }
 
-/** Returns only paths that exist, because each attempt creates a process. */
-function candidates(command: string, path: string): readonly string[] {
+/** Returns the files that a command can refer to, in the order of `path`. */
+export function findOnPath(command: string, path: string): readonly string[] {
   return command.includes('/')
     ? [command]
     : path

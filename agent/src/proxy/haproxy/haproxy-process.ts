@@ -1,11 +1,12 @@
-import { closeSync, existsSync, openSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { closeSync, openSync, statSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
 
 import { spawn } from '@skep/io/process';
 import { pollUntil } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 
 import { readFileOrEmpty } from '../../process/optional-files.ts';
+import { findOnPath } from '../../process/posix-spawn.ts';
 import {
   isProcessAlive,
   readPidFile,
@@ -39,11 +40,8 @@ export interface ProcessFiles {
 
 /** Returns the path of HAProxy, or undefined if it is not installed. */
 export function findHaproxy(): string | undefined {
-  return `${process.env['PATH'] ?? ''}:${SYSTEM_PATH}`
-    .split(':')
-    .filter((directory) => directory.startsWith('/'))
-    .map((directory) => join(directory, 'haproxy'))
-    .find((path) => existsSync(path));
+  // It runs in another working directory.
+  return findOnPath('haproxy', `${process.env['PATH'] ?? ''}:${SYSTEM_PATH}`).find(isAbsolute);
 }
 
 function openFilesLimit(): number {
