@@ -28,6 +28,5 @@ export type { PayloadSpec } from './specs/payload-spec.ts';
 export { parseShortPort } from './specs/short-syntax.ts';
 export { STACK_IMAGE_LABEL } from './specs/names.ts';
 export { UNCHANGED, withoutSecrets, type StoredText } from './files/stored-text.ts';
-export { decodeText } from '@skep/kernel';
 export { describeUnset, parseEnvFile, withoutComment } from './text/env-file.ts';
 export { listNames, mergeServices } from './diagnostics/warnings.ts';

@@ -7,7 +7,7 @@ export const DOMAIN_VARIABLE = 'HTTPS_DOMAIN';
 
 const LABEL: LocalizedText = { en: 'Domain (optional)', fr: 'Domaine (facultatif)' };
 
-/** Keeps the unmarked lines and those with this marker, which stands in for the first space of the line. */
+/** Keeps the unmarked lines and those with this marker, which replaces the first space of the line. */
 function linesWith(marker: '+' | '-', source: string): string {
   return source
     .split('\n')

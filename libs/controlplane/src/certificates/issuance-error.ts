@@ -15,7 +15,7 @@ export class IssuanceError extends Error {
 
 /** Turns an error or a server's message into one line that fits in a sentence. */
 export function detailOf(error: unknown): string {
-  // A failed connection to a name with several addresses has no message of its own.
+  // A failed connection to a name with several addresses has an empty message.
   const cause: unknown = error instanceof AggregateError ? error.errors[0] : error;
   const text = errorMessage(cause).replace(/\s+/g, ' ').trim().replace(/\.$/, '');
   return escapeLine(text).slice(0, DETAIL_CHARS_MAX) || 'no details';

@@ -1,7 +1,6 @@
 import {
   COMPOSE_FILE_NAMES,
   OVERRIDE_FILE_NAMES,
-  decodeText,
   describeUnset,
   folderOf,
   formatListing,
@@ -12,7 +11,7 @@ import {
   type StackBuild,
 } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
-import { SwarmError, unwrap } from '@skep/kernel';
+import { SwarmError, decodeText, unwrap } from '@skep/kernel';
 
 import { composeError, type ParsedCompose, type ComposeText } from '../stacks/parse-compose.ts';
 import { checkPath } from './git-names.ts';

@@ -4,7 +4,7 @@ import type { GitCommit } from '@skep/model';
 
 const COMPOSE_FILE = 'compose.yaml';
 
-/** Each has a build of its own. */
+/** Each has a separate build. */
 export const BUILT_SERVICES = ['app', 'worker'] as const;
 
 /** The commits of a fake repository are numbered from 0. */

@@ -3,7 +3,6 @@ import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 
 import {
-  decodeText,
   describeUnset,
   findProject,
   joinTexts,
@@ -14,7 +13,7 @@ import {
   type Project,
   type StackSpecs,
 } from '@skep/compose';
-import { SwarmError, unwrap } from '@skep/kernel';
+import { SwarmError, decodeText, unwrap } from '@skep/kernel';
 
 import { keyValues } from '../../flags/parse.ts';
 import { note } from '../../terminal/output.ts';

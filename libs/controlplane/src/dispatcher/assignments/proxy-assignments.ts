@@ -115,7 +115,7 @@ function toWireRoutes(view: AssignmentView, { id, createdAtMs, spec }: Service):
   return { id, createdAtMs, routes: routesWithUsers(view, spec) };
 }
 
-/** A route whose secret cannot be read has no users, and so admits nobody. */
+/** A route whose secret cannot be read has no users, so it rejects every request. */
 function routesWithUsers(view: AssignmentView, spec: ServiceSpec): WireRoutes['routes'] {
   return routesOf(spec).map((route) => {
     const users = basicAuthUsersOf(spec, route, (id) => view.secrets.get(id));

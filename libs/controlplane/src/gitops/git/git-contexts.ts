@@ -3,10 +3,9 @@ import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { decodeText } from '@skep/compose';
 import { BUILD_UPLOAD_BYTES_MAX } from '@skep/contract';
 import { runChecked } from '@skep/io/process';
-import { SwarmError, errorMessage, formatBytes, isSwarmError, unwrap } from '@skep/kernel';
+import { SwarmError, decodeText, errorMessage, formatBytes, isSwarmError, unwrap } from '@skep/kernel';
 import type { BuildOptions } from '@skep/model';
 
 import type { GitBuildPlan } from '../build-plan.ts';
