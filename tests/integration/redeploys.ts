@@ -197,6 +197,10 @@ export function describeRedeploys(fixture: LabFixture, registry: PrivateRegistry
         (await inspect('denied')).redeploy?.watchError?.message ?? '';
       await waitUntil('the watch reports the error', async () => (await errorOf()) !== '', WAIT);
       expect(await errorOf()).toContain('swarm registry login');
+      for (const command of ['why denied', 'doctor']) {
+        expect((await fixture.swarm('h1', command)).stdout).toContain('The image watch of denied is failing');
+      }
+      await fixture.swarmOk('h1', 'service rm denied');
     });
   });
 }

@@ -102,6 +102,7 @@ export const en = {
     'service.rollbackPaused': 'The update and its rollback both failed.',
     'service.rolledBack': 'The last update was rolled back.',
     'service.updated': 'Update completed.',
+    'service.watchFailing': 'The image watch of {service} is failing: {error}',
     'node.down': 'Node {node} is down.',
     'node.unknown': 'Node {node} has not sent a heartbeat since the last leader election.',
     'node.portConflict':
@@ -224,6 +225,8 @@ export const en = {
     'service.rollbackPaused': 'Update the service to a working image and configuration.',
     'service.rolledBack': 'Fix the cause, then update the service again.',
     'service.updated': 'No action is needed.',
+    'service.watchFailing':
+      'Check the image name and the registry credentials. New images are not deployed until then.',
     'node.down':
       'Check that the host is running and can reach the managers. Its tasks are rescheduled where possible.',
     'node.unknown': 'Wait a minute, then check that the host is running and can reach the managers.',

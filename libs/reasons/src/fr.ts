@@ -102,6 +102,7 @@ export const fr: Texts = {
     'service.rollbackPaused': 'La mise à jour et son rollback ont échoué.',
     'service.rolledBack': 'La dernière mise à jour a été annulée par un rollback.',
     'service.updated': 'Mise à jour terminée.',
+    'service.watchFailing': 'La surveillance de l’image de {service} échoue : {error}',
     'node.down': 'Le nœud {node} est hors ligne.',
     'node.unknown': 'Le nœud {node} n’a pas envoyé de heartbeat depuis la dernière élection du leader.',
     'node.portConflict':
@@ -235,6 +236,8 @@ export const fr: Texts = {
     'service.rollbackPaused': 'Mettez le service à jour avec une image et une configuration fonctionnelles.',
     'service.rolledBack': 'Corrigez la cause, puis relancez la mise à jour.',
     'service.updated': 'Aucune action n’est requise.',
+    'service.watchFailing':
+      'Vérifiez le nom de l’image et les identifiants du registre. D’ici là, aucune nouvelle image n’est déployée.',
     'node.down':
       'Vérifiez que l’hôte est démarré et peut joindre les managers. Ses tâches sont replacées ailleurs si possible.',
     'node.unknown': 'Attendez une minute, puis vérifiez que l’hôte est démarré et peut joindre les managers.',

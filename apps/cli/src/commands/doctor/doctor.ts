@@ -1,9 +1,10 @@
-import type { ResponseOf } from '@skep/contract';
+import { allPages, type ResponseOf } from '@skep/contract';
 import { errorMessage } from '@skep/kernel';
 import { supports } from '@skep/model';
+import { imageWatchFindings } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
-import { ignoreNotFound } from '../../connection/errors.ts';
+import { ignoreMissingEndpoint, ignoreNotFound } from '../../connection/errors.ts';
 import { hostInfo } from '../../connection/host-info.ts';
 import { terminalReader } from '../../terminal/locale.ts';
 import { ago, print } from '../../terminal/output.ts';
@@ -14,7 +15,8 @@ import { rolloutNote } from '../service/rollout-notes.ts';
 import { readPlacements } from '../volume/placements.ts';
 import { checkLoopback, checkMasking } from './access.ts';
 import { checkCertificates } from './certificates.ts';
-import { checkConditions, checkHostConditions } from './conditions.ts';
+import { checkConditions, checkHostConditions, failedCheck } from './conditions.ts';
+import { checkDomains } from './domains.ts';
 import type { Finding } from './finding.ts';
 import { checkDataPath, checkHostNetwork, formatNodeNames } from './network.ts';
 import { checkVolumes } from './volumes.ts';
@@ -47,6 +49,13 @@ const CHECKS: Readonly<Record<string, Check>> = {
     ];
   },
   services: checkServices,
+  domains: async ({ client }) => {
+    // The list needs a leader, whose absence the other checks report.
+    const domains = (await client.call('getRaft', {})).hasQuorum
+      ? await allPages((query) => client.call('listDomains', { query })).catch(ignoreMissingEndpoint)
+      : undefined;
+    return checkDomains(domains ?? [], terminalReader(Date.now()));
+  },
   certificates: async ({ client }) =>
     checkCertificates(await usedCertificates(client), terminalReader(Date.now())),
   volumes: async ({ client }) => {
@@ -169,6 +178,7 @@ async function checkServices(connection: Connection): Promise<readonly Finding[]
       const text = rolloutNote(service);
       return text === undefined ? [] : [{ isOk: false, text: `services: ${service.spec.name}: ${text}` }];
     }),
+    ...items.flatMap(imageWatchFindings).map((reason) => failedCheck('services', reason, reader)),
     {
       isOk: bad.length === 0,
       text:

@@ -18,7 +18,7 @@ async function listDomains(client: Client, service?: string): Promise<readonly D
 }
 
 /** Keeps one finding per cause. Certificates are left out, because their own view has the cause of a failure. */
-function findingsOf(domains: readonly DomainView[]): Finding[] {
+export function routeFindingsOf(domains: readonly Pick<DomainView, 'routeId' | 'problems'>[]): Finding[] {
   const problems = domains.flatMap(({ routeId, problems: all }) =>
     all
       .filter(({ code }) => !code.startsWith('certificate.'))
@@ -29,7 +29,7 @@ function findingsOf(domains: readonly DomainView[]): Finding[] {
 
 /** Returns the problems of a service's routes and of the proxy. */
 export async function serviceRouteProblems(client: Client, { id, spec }: Service): Promise<Finding[]> {
-  return routesOf(spec).length === 0 ? [] : findingsOf(await listDomains(client, id));
+  return routesOf(spec).length === 0 ? [] : routeFindingsOf(await listDomains(client, id));
 }
 
 /** Returns the problems of the routes of a host name or domain, or undefined if it has none. */
@@ -38,5 +38,5 @@ export async function domainRouteProblems(client: Client, name: string): Promise
   const all = await listDomains(client);
   const exact = all.filter(({ domain, host }) => domain === text || host === text);
   const domains = exact.length > 0 ? exact : all.filter(({ host }) => hostMatches(host, text));
-  return domains.length === 0 ? undefined : findingsOf(domains);
+  return domains.length === 0 ? undefined : routeFindingsOf(domains);
 }

@@ -4,6 +4,7 @@ import type { Node, Service, Task } from '@skep/model';
 import {
   conditionFindings,
   dataPathFindings,
+  imageWatchFindings,
   overlayNodeIds,
   taskState,
   nodeProblem,
@@ -125,15 +126,16 @@ async function diagnoseService(
   const problem = serviceProblem(service, summary, nodeOf);
   const routes = await serviceRouteProblems(client, service);
   // The service's own state explains a lack of tasks.
-  const domains = [
+  const further = [
     ...routes.filter(({ code }) => code !== 'domain.noTasks'),
     ...(await serviceCertificateProblems(client, service)),
+    ...imageWatchFindings(service),
   ];
-  const [conflict, ...others] = [...portConflictFindings(service, nodes), ...domains];
+  const [conflict, ...others] = [...portConflictFindings(service, nodes), ...further];
   const base = { name: service.spec.name, state: stateOf(summary.state), overlayIds: overlayNodeIds(items) };
   return problem === undefined && conflict !== undefined
     ? { ...base, finding: conflict, others }
-    : { ...base, finding: problem, task, others: domains };
+    : { ...base, finding: problem, task, others: further };
 }
 
 function stateOf({ family, label }: { readonly family: string; readonly label: string }): string | undefined {
