@@ -74,6 +74,21 @@ test('reports a retagged name at once', () => {
   expect(sent).toHaveLength(3);
 });
 
+test('reports at once that a local name was pushed or removed, because the leader would pin it', () => {
+  const local = { ...anImage('b'), names: ['example.com/app:1'] };
+  const pushed = { ...local, digests: ['example.com/app@sha256:1'] };
+  reporter.connected(levelOf('imageSharing'));
+  for (const next of [[local], [], [local], [pushed]]) {
+    images = next;
+    reporter.changed();
+    expect(sent.at(-1)?.images).toEqual(next);
+  }
+  // A registry serves the name either way, so its removal is batched.
+  images = [];
+  reporter.changed();
+  expect(sent.at(-1)?.images).toEqual([pushed]);
+});
+
 test('sends nothing to an older manager or while disconnected', async () => {
   reporter.connected(levelOf('imageSharing') - 1);
   reporter.changed();

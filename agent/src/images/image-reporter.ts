@@ -4,7 +4,7 @@ import { type ImageReport, type NodeImage } from '@skep/wire';
 
 /**
  * Reporting interval. It starts short, because a newly built image may be run on another node right away, and grows
- * while changes continue. A name that points to a new image is reported at once.
+ * while changes continue. A change in how the leader resolves a name is reported at once.
  */
 const INTERVAL_MS = { min: 100, max: 2_000 };
 const IMAGES_MAX = 10_000;
@@ -61,7 +61,7 @@ export class ImageReporter {
     if (!this.#isEnabled) {
       return;
     }
-    if (this.#cancelTimer !== undefined && !this.#hasRetaggedName()) {
+    if (this.#cancelTimer !== undefined && !this.#changesResolution()) {
       this.#hasChanged = true;
       return;
     }
@@ -71,11 +71,14 @@ export class ImageReporter {
     this.#settle();
   }
 
-  /** Whether a name points to a different image than in the last report. */
-  #hasRetaggedName(): boolean {
-    const reported = new Set(this.#lastReport?.images.flatMap(namesWithImage));
-    const present = this.#ports.images().flatMap(namesWithImage);
-    return present.some((name) => !reported.has(name));
+  /** Whether a name points to another image than in the last report, or a local name was pushed or removed. */
+  #changesResolution(): boolean {
+    const reported = namesOf(this.#lastReport?.images ?? []);
+    const present = namesOf(this.#ports.images());
+    return (
+      [...present.keys()].some((key) => !reported.has(key)) ||
+      [...reported].some(([key, { isLocal }]) => isLocal && present.get(key)?.isLocal !== true)
+    );
   }
 
   #settle(): void {
@@ -107,5 +110,17 @@ export class ImageReporter {
   }
 }
 
-const namesWithImage = ({ names, manifest }: NodeImage): string[] =>
-  names.map((name) => `${name} ${manifest}`);
+/** Indexes the names by name and manifest. A name is local if the image has no digest in its repository. */
+function namesOf(images: readonly NodeImage[]): Map<string, { readonly isLocal: boolean }> {
+  return new Map(
+    images.flatMap(({ names, manifest, digests }) =>
+      names.map((name) => {
+        const prefix = `${name.slice(0, name.lastIndexOf(':'))}@`;
+        return [
+          `${name} ${manifest}`,
+          { isLocal: !digests.some((digest) => digest.startsWith(prefix)) },
+        ] as const;
+      }),
+    ),
+  );
+}
