@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { BASE_PERMISSIONS, CLIENT_VERSION_HEADER, PERMISSIONS } from '@skep/contract';
+import { BASE_PERMISSIONS, CLIENT_VERSION_HEADER, PERMISSIONS, ROLE_LIST_PERMISSIONS } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import type { Node } from '@skep/model';
 
@@ -42,6 +42,12 @@ test('a follower forwards writes as the same principal and serves reads locally'
 
 test.each([
   ['a client without a version', {}, BASE_PERMISSIONS],
+  ['the 0.1.0 client with its version', { [CLIENT_VERSION_HEADER]: '0.1.0' }, BASE_PERMISSIONS],
+  [
+    'the 0.2.0 client with its version',
+    { [CLIENT_VERSION_HEADER]: '0.2.0' },
+    PERMISSIONS.filter((name) => ROLE_LIST_PERMISSIONS.includes(name)),
+  ],
   ['a client with a version', { [CLIENT_VERSION_HEADER]: '0.3.0' }, PERMISSIONS],
   ['the console', { 'x-requested-with': 'console' }, PERMISSIONS],
 ])(

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 
 import {
-  BASE_PERMISSIONS,
   permissionsOf,
   type ClusterView,
   type ConfigView,
   type EventView,
   type MeView,
+  type Permission,
   type SecretView,
   type ServiceView,
   type StackRow,
@@ -185,7 +185,7 @@ export function toStackView(tx: ReadTx, stack: Stack, services: readonly Service
 export function toMeView(
   principal: Principal,
   deployerPermissions: readonly HostPermission[],
-  client: { readonly acceptsNewPermissions: boolean },
+  accepted: readonly Permission[],
 ): MeView {
   const all = [...permissionsOf(principal.role, deployerPermissions)];
   return defined({
@@ -193,7 +193,7 @@ export function toMeView(
     name: principal.name,
     role: principal.role,
     via: principal.kind === 'token' || principal.kind === 'local' ? principal.kind : 'session',
-    permissions: client.acceptsNewPermissions ? all : all.filter((name) => BASE_PERMISSIONS.includes(name)),
+    permissions: all.filter((name) => accepted.includes(name)),
     allPermissions: all,
     userId: principal.userId,
     locale: principal.locale,

@@ -87,7 +87,7 @@ export const BASE_PERMISSIONS: readonly Permission[] = [
   'setup.write',
 ];
 
-/** The permissions of version 0.2.0, whose client rejects any other name in a list of roles. This list never grows. */
+/** The permissions of version 0.2.0, whose client rejects any other name. This list never grows. */
 export const ROLE_LIST_PERMISSIONS: readonly Permission[] = [
   ...BASE_PERMISSIONS,
   'container.logs',

@@ -245,8 +245,8 @@ export const PasswordLinkView = z.strictObject({
 export type PasswordLinkView = z.infer<typeof PasswordLinkView>;
 
 /**
- * Clients before 0.3.0 reject the role `metrics`. Unless the request has the header `x-skep-client-version`, such a token
- * has `role: viewer` and its true role here.
+ * Clients before 0.3.0 reject the role `metrics`. Unless the header `x-skep-client-version` names a later version, such a
+ * token has `role: viewer` and its true role here.
  */
 const actualRole = z.string().optional();
 
@@ -266,7 +266,7 @@ export const MeView = z.strictObject({
   role: Role,
   actualRole,
   via: z.enum(['session', 'token', 'local']),
-  /** Only the names of version 0.1.0, unless the request has the header `x-skep-client-version`. */
+  /** Only the names that the version in the header `x-skep-client-version` accepts. The default is 0.1.0. */
   permissions: z.array(z.enum(PERMISSIONS)),
   /** Every permission of the caller; new versions add names. Absent from managers before 0.3.0. */
   allPermissions: z.array(z.string()).optional(),

@@ -15,7 +15,7 @@ import { SetupService } from '../../auth/setup.service.ts';
 import { BUILD, type ManagerConfig } from '../../core/config.ts';
 import { CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { acceptsNewNames, withAcceptedRole } from '../../request/released-clients.ts';
+import { acceptedPermissions, withAcceptedRole } from '../../request/released-clients.ts';
 import { contextOf, type Caller } from '../../request/request-context.ts';
 import { toMeView } from '../../views/views.ts';
 import { UsersService } from './users.service.ts';
@@ -135,9 +135,8 @@ export class SessionController {
   }
 
   #toView(request: Request, principal: Principal): MeView {
-    const client = { acceptsNewPermissions: acceptsNewNames(request) };
     return withAcceptedRole(
-      toMeView(principal, this.controlPlane.view(deployerPermissionsIn), client),
+      toMeView(principal, this.controlPlane.view(deployerPermissionsIn), acceptedPermissions(request)),
       request,
     );
   }
