@@ -18,6 +18,11 @@ describe('the machine image', () => {
     expect(args.find((option) => option.startsWith('--include='))).toMatch(/,linux-image-arm64$/);
   });
 
+  test('has HAProxy for domains, but does not run its service', () => {
+    expect(machineBootstrap({ architecture: 'amd64', scripts }).packages).toContain('haproxy');
+    expect(customizeScript({ deb: '/skep.deb', files: '/files' })).toContain('disable haproxy.service');
+  });
+
   test('excludes all drivers, then includes those for QEMU', () => {
     const { options } = machineBootstrap({ architecture: 'amd64', scripts });
     const excluded = options.findIndex((option) =>

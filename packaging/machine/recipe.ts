@@ -7,11 +7,11 @@ const KERNELS = { amd64: 'linux-image-amd64', arm64: 'linux-image-arm64' } as co
 
 export type MachineArchitecture = keyof typeof KERNELS;
 
-/** Includes Skep's recommended packages, so that builds and `--init` work. Its dependencies are installed with it. */
+/** Includes Skep's recommended packages, so that builds and domains work. Its dependencies are installed with it. */
 const PACKAGES: readonly string[] = [
   ...['systemd-sysv', 'udev', 'kmod', 'e2fsprogs', 'openssh-server', 'ca-certificates', 'zstd'],
   ...['bzip2', 'xz-utils'],
-  ...['crun', 'conmon', 'nftables', 'iproute2', 'procps', 'apparmor', 'git'],
+  ...['crun', 'conmon', 'nftables', 'iproute2', 'procps', 'apparmor', 'git', 'haproxy'],
 ];
 
 /** Drivers that a QEMU guest may need. The others would take half of the disk. */
@@ -93,6 +93,8 @@ rm "$1/skep.deb"
 cp -R ${shellQuoteIfNeeded(image.files)}/. "$1/"
 chroot "$1" systemctl enable systemd-networkd.service skep-machine.service skep-gate.service
 chroot "$1" systemctl mask apt-daily.timer apt-daily-upgrade.timer e2scrub_all.timer e2scrub_reap.service
+# swarmd starts its own HAProxy.
+chroot "$1" systemctl disable haproxy.service
 # The machine has no interactive console.
 chroot "$1" systemctl mask getty-static.service getty@tty1.service serial-getty@ttyS0.service serial-getty@ttyAMA0.service
 rm -f "$1"/etc/ssh/ssh_host_*

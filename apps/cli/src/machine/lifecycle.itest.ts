@@ -78,6 +78,7 @@ describe('a machine', () => {
 
     const list = await swarm('machine', 'ls');
     expect(list.stdout).toMatch(/^skep +running +1 +1 GiB .* 18080\/tcp/m);
+    expect(list.stdout).toMatch(/18081\/tcp.* 18443\/tcp/);
 
     expect(await swarm('machine', 'stop')).toMatchObject({ code: 0, stdout: 'skep\n' });
     expect(await swarm('machine', 'stop')).toMatchObject({ code: 0, stdout: '' });

@@ -33,6 +33,16 @@ describe('published ports', () => {
     ]);
   });
 
+  test.each([
+    ['running', [port(80), port(443)]],
+    ['failed', [port(80), port(443)]],
+    ['idle', []],
+    ['excluded', []],
+  ])('include the ports of the ingress proxy only while it has domains (%s)', (state, expected) => {
+    const proxy = { settings: { httpPort: 80, httpsPort: 443 }, nodes: [{ state }] };
+    expect(publishedPorts([], [], proxy)).toEqual(expected);
+  });
+
   test('are diffed into additions and removals, and a failed port is retried', () => {
     const taken = { ...port(80), problem: 'taken' };
     expect(planForwards([port(1), port(2), taken], [port(2), port(3), port(80)])).toEqual({

@@ -18,12 +18,26 @@ export interface EngineContainer {
     | null;
 }
 
+/** The relevant fields of the ingress proxy in the REST API. */
+export interface IngressProxy {
+  readonly settings: { readonly httpPort: number; readonly httpsPort: number };
+  readonly nodes: readonly { readonly state: string }[];
+}
+
+/** A proxy in the state `failed` can still serve its earlier routes. */
+function proxyPorts({ settings, nodes }: IngressProxy): readonly number[] {
+  const hasDomains = nodes.some(({ state }) => state !== 'idle' && state !== 'excluded');
+  return hasDomains ? [settings.httpPort, settings.httpsPort] : [];
+}
+
 /** Returns the ports to forward, sorted and deduplicated. A wildcard binding wins over a loopback binding. */
 export function publishedPorts(
   services: readonly EngineService[],
   containers: readonly EngineContainer[],
+  proxy?: IngressProxy,
 ): PublishedPort[] {
   const found = [
+    ...(proxy ? proxyPorts(proxy) : []).map((port) => ({ port, protocol: 'tcp', isLocal: false })),
     ...services.flatMap(({ Endpoint }) =>
       (Endpoint?.Ports ?? [])
         // Host-mode ports are listed with their containers.

@@ -15,7 +15,12 @@ import { dockerEndpointOf, listenForDocker } from './docker-tls.ts';
 import { guestConfigFiles, readSecret } from './guest-config.ts';
 import { Monitor } from './monitor.ts';
 import { PortForwarder, freePort } from './port-forwarder.ts';
-import { publishedPorts, type EngineContainer, type EngineService } from './published-ports.ts';
+import {
+  publishedPorts,
+  type EngineContainer,
+  type EngineService,
+  type IngressProxy,
+} from './published-ports.ts';
 import { GUEST_PORTS, machineArguments, qemuProgram } from './qemu-arguments.ts';
 import type { Accelerator, MachineStatus } from './record.ts';
 import {
@@ -81,7 +86,7 @@ export async function superviseMachine(name: string, accelerator: Accelerator): 
   const controller = new AbortController();
   const isStopped = (): boolean => controller.signal.aborted;
   const syncPorts = async (): Promise<void> => {
-    const published = await forwards.reconcile(await fetchPublishedPorts(sockets.docker));
+    const published = await forwards.reconcile(await fetchPublishedPorts(sockets));
     if (!isStopped()) {
       updateStatus({ phase: 'running', published });
     }
@@ -189,20 +194,29 @@ async function syncClockPeriodically(isStopped: () => boolean, dial: Dial): Prom
   }
 }
 
-async function fetchPublishedPorts(socketPath: string): Promise<ReturnType<typeof publishedPorts>> {
+/** Returns undefined for an error response. A machine outside a cluster has no services and no proxy. */
+async function getJson(socketPath: string, path: string): Promise<unknown> {
   const pool = HttpPool.direct({ socketPath });
   try {
-    const get = async (path: string): Promise<unknown> => {
-      const { statusCode, body } = await pool.request(`http://localhost${path}`);
-      const result = await body.json();
-      // A machine outside a cluster has no services.
-      return statusCode === 200 ? result : [];
-    };
-    const containers = (await get('/containers/json')) as readonly EngineContainer[];
-    return publishedPorts((await get('/services')) as readonly EngineService[], containers);
+    const { statusCode, body } = await pool.request(`http://localhost${path}`);
+    const result = await body.json();
+    return statusCode === 200 ? result : undefined;
   } finally {
     void pool.close();
   }
+}
+
+async function fetchPublishedPorts({
+  docker,
+  skep,
+}: MachineSockets): Promise<ReturnType<typeof publishedPorts>> {
+  const containers = ((await getJson(docker, '/containers/json')) ?? []) as readonly EngineContainer[];
+  const services = ((await getJson(docker, '/services')) ?? []) as readonly EngineService[];
+  return publishedPorts(
+    services,
+    containers,
+    (await getJson(skep, '/api/v1/proxy')) as IngressProxy | undefined,
+  );
 }
 
 /** Syncs the ports after each container or service event, and periodically. */

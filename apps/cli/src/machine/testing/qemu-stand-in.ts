@@ -7,7 +7,7 @@ import { createTunnelServer } from '../tunnel.ts';
 
 /**
  * Fake QEMU and guest. It accepts QEMU's arguments, speaks QMP on stdin and stdout, and serves a small engine with one
- * published port through the tunnel.
+ * published port and a proxy through the tunnel.
  */
 
 const argv = process.argv.slice(2);
@@ -27,6 +27,7 @@ const published = {
 const RESPONSES: Readonly<Record<string, unknown>> = {
   '/containers/json': [],
   '/services': [{ Endpoint: { Ports: [published] } }],
+  '/api/v1/proxy': { settings: { httpPort: 18081, httpsPort: 18443 }, nodes: [{ state: 'running' }] },
   '/local/v1/init': { nodeId: 'n1' },
   '/api/v1/bootstrap/setup-token': { token: 'once', url: 'https://n1/setup#token=once', expiresAtMs: 0 },
 };
