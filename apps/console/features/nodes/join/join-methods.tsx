@@ -31,7 +31,8 @@ const INSTALL: Readonly<Record<InstallMethod, readonly InstallLine[]>> = {
   source: [
     {
       key: 'installPackages',
-      command: 'apt-get install -y busybox-static conmon crun git iproute2 nftables procps socat tini',
+      command:
+        'apt-get install -y busybox-static conmon crun git haproxy iproute2 nftables procps socat tini',
     },
     {
       key: 'installBuild',
