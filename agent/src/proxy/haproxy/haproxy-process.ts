@@ -80,6 +80,8 @@ export class HaproxyProcess {
           '--',
           'prlimit',
           `--nofile=${String(openFilesLimit())}`,
+          // The service's limit is inherited, and a core dump would write the private keys to disk.
+          '--core=0',
           program,
           '-W',
           '-S',
