@@ -19,7 +19,8 @@ import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 const UNITS = join(ROOT, 'packaging/systemd');
 const ARCHIVE = '/run/busybox.tar';
-const TIMEOUT_MS = 90_000;
+/** On one emulated CPU of a busy machine, a manager needs more than 90 s to start. */
+const TIMEOUT_MS = 240_000;
 
 export const LIBRARY = '/usr/lib/skep';
 export const UNIT_DIRECTORY = '/etc/systemd/system';
