@@ -7,7 +7,7 @@ const PACKAGES: readonly string[] = [
   ...['systemd-sysv', 'udev', 'kmod', 'linux-image-cloud-amd64'],
   ...['crun', 'runc', 'conmon', 'nftables', 'iproute2', 'busybox-static', 'libseccomp2', 'libatomic1'],
   ...['apparmor', 'tini', 'git', 'socat', 'util-linux', 'mount', 'tar', 'procps'],
-  ...['docker-registry', 'docker.io', 'skopeo', 'nfs-kernel-server', 'bzip2', 'xz-utils'],
+  ...['docker-registry', 'docker.io', 'skopeo', 'nfs-kernel-server', 'bzip2', 'xz-utils', 'haproxy'],
 ];
 
 /** Path of the project in the guest. */

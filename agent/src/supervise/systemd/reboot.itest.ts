@@ -16,6 +16,7 @@ import {
   uninstall,
   until,
 } from '../testing/installed-host.ts';
+import { DOMAIN_LABEL, WEB_SERVER, isDomainServed } from '../testing/installed-proxy.ts';
 
 /** The virtual machine runs this file again after the reboot that it requests. */
 const { SKEP_BOOT: boot, SKEP_AFTER_REBOOT: afterReboot } = process.env;
@@ -75,10 +76,11 @@ describe.skipIf(skipReason !== undefined || boot !== '1')('before a reboot', () 
     await docker('swarm', 'init', '--advertise-addr', ADDRESS);
     await docker(
       ...['service', 'create', '--detach', '--no-resolve-image', '--name', 'web', '--replicas', '2'],
-      ...['--restart-condition', 'on-failure', '--publish', `${String(PORT)}:80`, 'busybox:latest'],
-      ...['sh', '-c', 'mkdir /www && echo hello > /www/hello && exec httpd -f -p 80 -h /www'],
+      ...['--restart-condition', 'on-failure', '--publish', `${String(PORT)}:80`, DOMAIN_LABEL],
+      ...WEB_SERVER,
     );
     await until('the published port', isPortServed);
+    await until('the domain', isDomainServed);
     writeFileSync(LEFT_AT, String(Date.now()));
     appendFileSync(afterReboot ?? '', `${relative(ROOT, fileURLToPath(import.meta.url))}\n`);
   });
@@ -103,6 +105,11 @@ describe.skipIf(!existsSync(LEFT_AT) || boot !== '2')('after a reboot', () => {
       'the service',
       async () => (await docker('service', 'ls', '--format', '{{.Replicas}}')) === '2/2',
     );
+  });
+
+  test("serves the domain, while Debian's own HAProxy service runs", async () => {
+    await until('the domain', isDomainServed);
+    expect(await property('haproxy', 'ActiveState')).toBe('active');
   });
 
   test('stopped the containers with their stop signal and grace period', async () => {

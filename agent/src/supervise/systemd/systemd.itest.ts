@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -18,6 +18,7 @@ import {
   uninstall,
   until,
 } from '../testing/installed-host.ts';
+import { DOMAIN_LABEL, WEB_SERVER, isDomainServed, proxyProcesses } from '../testing/installed-proxy.ts';
 
 const skipReason = installSkipReason();
 if (skipReason !== undefined) {
@@ -135,5 +136,39 @@ describe.skipIf(skipReason !== undefined)('under systemd', () => {
     writeFileSync(SETTINGS, settings);
     await systemctl('start', 'skep.service');
     expect(await docker('exec', 'lasting', 'echo', 'alive')).toBe('alive');
+  });
+
+  test('runs the ingress proxy outside the service, until the node leaves the cluster', async () => {
+    if ((await docker('info', '--format', '{{.Swarm.LocalNodeState}}')) === 'inactive') {
+      await docker('swarm', 'init', '--advertise-addr', ADDRESS);
+    }
+    // Installing Debian's package starts its service.
+    await systemctl('start', 'haproxy.service');
+    await docker('service', 'create', '--detach', '--no-resolve-image', DOMAIN_LABEL, ...WEB_SERVER);
+    await until('the domain', isDomainServed);
+    await until('one master and one worker', () => proxyProcesses().length === 2);
+    const before = proxyProcesses();
+    // A core dump would write the private keys to disk.
+    const expected = { cgroup: '0::/skep/monitors', coreLimit: '0' };
+    expect.soft(before).toMatchObject([expected, expected]);
+
+    for (const command of [
+      ['restart', 'skep.service'],
+      ['stop', 'skep.socket', 'skep.service', 'haproxy.service'],
+      ['start', 'skep.service'],
+    ]) {
+      await systemctl(...command);
+      expect(await isDomainServed(), command.join(' ')).toBe(true);
+      expect(proxyProcesses(), command.join(' ')).toEqual(before);
+    }
+    // A new route shows that the new swarmd has taken over the same proxy.
+    const service = await docker('service', 'ls', '--quiet');
+    await docker('service', 'update', '--detach', '--label-add=skep.domain.allow=192.0.2.1', service);
+    await until('the changed route', async () => !(await isDomainServed()));
+    expect(proxyProcesses()).toEqual(before);
+
+    await docker('swarm', 'leave', '--force');
+    await until('the exit of the proxy', () => proxyProcesses().length === 0);
+    await until('the removal of its keys', () => !existsSync('/run/skep/proxy'));
   });
 });
