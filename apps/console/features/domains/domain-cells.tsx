@@ -21,7 +21,9 @@ export function DomainLink({ item: { domain, url } }: { readonly item: DomainIte
       rel="noreferrer"
       className="mono inline-flex min-h-6 max-w-full items-center gap-1.5 rounded-sm font-medium underline-offset-2 hover:text-accent hover:underline"
     >
-      <span className="min-w-0 max-sm:break-all sm:truncate">{domain}</span>
+      <span title={domain} className="min-w-0 max-sm:break-all sm:truncate">
+        {domain}
+      </span>
       <ExternalLink size={12} aria-hidden="true" className="shrink-0 text-muted" />
       <span className="sr-only">{t('newTab')}</span>
     </a>

@@ -115,14 +115,14 @@ function useColumns(): readonly Column<DomainItem>[] {
       {
         key: 'service',
         header: t('service'),
-        width: '180px',
+        width: '160px',
         cell: (item) => <Owner item={item} />,
         sort: ({ service }) => service?.name ?? '',
       },
       {
         key: 'targets',
         header: t('targets'),
-        width: '230px',
+        width: '190px',
         hideBelow: 'lg',
         cell: (item) => <Targets item={item} />,
         sort: ({ targets }) => targets,
@@ -137,7 +137,7 @@ function useColumns(): readonly Column<DomainItem>[] {
       {
         key: 'expires',
         header: t('expires'),
-        width: '130px',
+        width: '120px',
         hideBelow: 'md',
         cell: ({ certificate }) => <Expiry atMs={certificate?.notAfterMs} />,
         sort: ({ certificate }) => certificate?.notAfterMs ?? Number.MAX_SAFE_INTEGER,

@@ -58,6 +58,11 @@ export interface ActionDialogProps extends SharedProps {
   readonly command?: string;
 }
 
+/** The content of a long dialog scrolls, so an error at its end could be out of view. */
+function reveal(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: 'nearest' });
+}
+
 /** A dialog that runs one action and shows its error below the content. */
 export function ActionDialog(props: ActionDialogProps) {
   const { action, isForm = false, typeName, command, children, ...dialog } = props;
@@ -78,7 +83,11 @@ export function ActionDialog(props: ActionDialogProps) {
           onChange={setTyped}
         />
       )}
-      <InlineProblem error={action.error} />
+      {action.error === undefined ? null : (
+        <div ref={reveal} className="scroll-mb-4">
+          <InlineProblem error={action.error} />
+        </div>
+      )}
       {command === undefined ? null : <CliEquivalent command={command} />}
     </>
   );

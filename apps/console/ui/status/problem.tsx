@@ -17,6 +17,12 @@ export function toProblem(error: unknown): Problem {
   };
 }
 
+/** Returns the field errors of an API error by top-level field. */
+export function errorsByField(error: unknown): Readonly<Record<string, string>> {
+  const fields = error === undefined ? [] : (toProblem(error).errors ?? []);
+  return Object.fromEntries(fields.map(({ path, message }) => [path.split(/[.[]/)[0] ?? '', message]));
+}
+
 /** Codes for which the manager's detail is shown, because it names the field, the reason and the remedy. */
 const DETAIL_CODES = new Set([
   'invalid_argument',
@@ -54,12 +60,14 @@ export function InlineProblem({ error, padding, messages = {} }: InlineProblemPr
     return null;
   }
   const problem = toProblem(error);
-  const fields = problem.errors ?? [];
+  const summary = messages[problem.code] ?? text(problem);
+  // The summary of a single field error is that error.
+  const fields = (problem.errors ?? []).filter(({ path, message }) => summary !== `${path}: ${message}`);
   const alert = (
     <div role="alert" className="tinted tone-bad flex gap-2 rounded-sm border px-3 py-2">
       <StateGlyph glyph="failed" family="bad" className="mt-1" />
       <div className="min-w-0 break-words">
-        <p>{messages[problem.code] ?? text(problem)}</p>
+        <p>{summary}</p>
         {fields.length === 0 ? null : (
           <ul className="mt-1 space-y-0.5 text-xs">
             {fields.map((field) => (

@@ -142,7 +142,7 @@ export function StackEditor(props: StackEditorProps) {
           value={value.name}
           onChange={(text) => onChange({ ...value, name: text })}
         />
-        <div className="h-[max(320px,calc(100dvh-350px))] overflow-hidden rounded-md border border-line">
+        <div className="h-80 overflow-hidden rounded-md border border-line sm:h-[max(320px,calc(100dvh-350px))]">
           <YamlEditor
             ref={editor}
             text={value.source}
