@@ -114,6 +114,7 @@ const folderLayers = {
     'notifications',
     'backups',
     'managers',
+    'builds',
     'stacks',
     'services',
     'task',

@@ -1,7 +1,7 @@
 import type { BodyOf, Operation, ParamsOf, QueryOf, ResponseOf } from '@skep/contract';
 
 import { useWaitForRevision } from '../live/live.tsx';
-import { apiUrl, request } from './http.ts';
+import { apiUrl, openResponse, request } from './http.ts';
 import { endpointOf } from './operations.ts';
 
 export interface CallOptions<O extends Operation> {
@@ -22,6 +22,16 @@ export async function call<O extends Operation>(
 ): Promise<ResponseOf<O>> {
   const [method, path] = endpointOf(operation);
   return request<ResponseOf<O>>(method, fillPath(path, params ?? {}), options);
+}
+
+/** Calls an operation whose response is a stream, and returns its text. Throws ApiError. */
+export async function openStream<O extends Operation>(
+  operation: O,
+  { params, ...options }: CallOptions<O>,
+): Promise<ReadableStream<string>> {
+  const [method, path] = endpointOf(operation);
+  const { body } = await openResponse(method, fillPath(path, params ?? {}), options);
+  return (body ?? new Blob().stream()).pipeThrough(new TextDecoderStream());
 }
 
 /** Returns the URL of a `GET` operation, for download links. */

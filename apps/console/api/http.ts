@@ -106,7 +106,7 @@ async function toProblem(response: Response): Promise<Problem> {
  * Sends a request to the manager that served this page. If the session has expired, it prompts for sign-in without
  * leaving the page and retries once, so that no input is lost. Throws {@link ApiError}.
  */
-export async function request<T>(method: Method, path: string, options: RequestOptions = {}): Promise<T> {
+export async function openResponse(method: Method, path: string, options: RequestOptions): Promise<Response> {
   let response = await send(method, path, options);
   if (response.status === 401 && signIn !== undefined && path !== '/session') {
     await signIn();
@@ -115,6 +115,12 @@ export async function request<T>(method: Method, path: string, options: RequestO
   if (!response.ok) {
     throw new ApiError(await toProblem(response));
   }
+  return response;
+}
+
+/** Like {@link openResponse}, but returns the parsed JSON body. */
+export async function request<T>(method: Method, path: string, options: RequestOptions = {}): Promise<T> {
+  const response = await openResponse(method, path, options);
   if (response.status === 204 || response.headers.get('content-length') === '0') {
     return undefined as T;
   }

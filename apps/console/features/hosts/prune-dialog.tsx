@@ -7,13 +7,13 @@ import type { PruneItem } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
+import { MissingBanner } from '../../components/cluster/missing-nodes.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { MissingBanner } from './host-list.tsx';
 import { NodeFailures } from './node-results.tsx';
 import { KINDS, groupPlan, toBatches, type PruneGroup } from './prune-plan.ts';
 

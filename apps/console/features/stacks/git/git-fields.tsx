@@ -3,10 +3,11 @@
 import { useTranslations } from 'use-intl';
 
 import { useRows } from '../../../live/live.tsx';
-import { Checkbox, Field, Select, TextAreaField, TextField } from '../../../ui/controls/field.tsx';
+import { nodeName } from '../../../live/rows.ts';
+import { Checkbox, TextAreaField, TextField } from '../../../ui/controls/field.tsx';
 import { SelectField } from '../../../ui/controls/select-field.tsx';
 import { useDuration } from '../../../ui/format/quantity.tsx';
-import { POLL_INTERVALS_MS, type GitForm } from './git-form.ts';
+import { POLL_INTERVALS_MS, hasInvalidTimeout, type GitForm } from './git-form.ts';
 
 interface GitFieldsProps {
   readonly form: GitForm;
@@ -17,7 +18,7 @@ interface GitFieldsProps {
   readonly storedVariables: readonly string[];
 }
 
-/** Form fields for the repository, credentials, Compose files and poll interval. */
+/** Form fields for the repository, credentials, Compose files, poll interval and builds. */
 export function GitFields({ form, onChange, errors, storedVariables }: GitFieldsProps) {
   const t = useTranslations('stackGit');
   const duration = useDuration();
@@ -66,7 +67,6 @@ export function GitFields({ form, onChange, errors, storedVariables }: GitFields
         label={t('paths')}
         hint={t('pathsHint')}
         error={errors['paths']}
-
         rows={2}
         example="deploy/compose.yaml"
         value={form.paths}
@@ -80,33 +80,73 @@ export function GitFields({ form, onChange, errors, storedVariables }: GitFields
             : t('variablesStored', { names: storedVariables.join(', ') })
         }
         error={errors['variables']}
-
         rows={2}
         example="TAG=1.4"
         value={form.variables}
         onChange={(text) => change({ variables: text })}
       />
-      <Field label={t('pollInterval')} className="max-w-72">
-        {(control) => (
-          <Select
-            {...control}
-            value={form.pollIntervalMs}
-            onChange={(event) => change({ pollIntervalMs: Number(event.target.value) })}
-          >
-            {intervals.map((each) => (
-              <option key={each} value={each}>
-                {each === 0 ? t('manual') : t('everyPeriod', { period: duration(each) })}
-              </option>
-            ))}
-          </Select>
-        )}
-      </Field>
+      <SelectField
+        label={t('pollInterval')}
+        className="max-w-72"
+        value={form.pollIntervalMs}
+        values={intervals}
+        name={(each) => (each === 0 ? t('manual') : t('everyPeriod', { period: duration(each) }))}
+        onChange={(pollIntervalMs) => change({ pollIntervalMs })}
+      />
       <Checkbox
         label={t('prune')}
         hint={t('pruneHint')}
         checked={form.isPruning}
         onChange={(isPruning) => change({ isPruning })}
       />
+      <BuildFields form={form} error={errors['build']} change={change} />
+    </>
+  );
+}
+
+interface BuildFieldsProps {
+  readonly form: GitForm;
+  readonly error: string | undefined;
+  readonly change: (part: Partial<GitForm>) => void;
+}
+
+function BuildFields({ form, error, change }: BuildFieldsProps) {
+  const t = useTranslations('stackGit');
+  const nodes = useRows('nodes');
+  // The CLI can store a node ID, or the name of a node that has since been removed.
+  const nameOf = (ref: string) => nodes.filter(({ id }) => id === ref).map(nodeName)[0] ?? ref;
+  const others = nodes.map(nodeName).filter((name) => name !== nameOf(form.buildNode));
+  return (
+    <>
+      <Checkbox
+        label={t('build')}
+        hint={t('buildHint')}
+        error={error}
+        checked={form.isBuilding}
+        onChange={(isBuilding) => change({ isBuilding })}
+      />
+      {form.isBuilding ? (
+        <div className="grid gap-4 pl-6 sm:grid-cols-2">
+          <SelectField
+            label={t('buildNode')}
+            hint={t('buildNodeHint')}
+            value={form.buildNode}
+            values={[...new Set(['', form.buildNode, ...others])].toSorted()}
+            name={(ref) => (ref === '' ? t('defaultNode') : nameOf(ref))}
+            onChange={(buildNode) => change({ buildNode })}
+          />
+          <TextField
+            label={t('buildTimeout')}
+            hint={t('buildTimeoutHint')}
+            error={hasInvalidTimeout(form) ? t('invalidTimeout') : undefined}
+            mono
+            autoCapitalize="none"
+            example="30m"
+            value={form.buildTimeout}
+            onChange={(buildTimeout) => change({ buildTimeout })}
+          />
+        </div>
+      ) : null}
     </>
   );
 }

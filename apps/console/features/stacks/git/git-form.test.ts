@@ -2,7 +2,14 @@ import { expect, test } from 'vitest';
 
 import type { StackGitView } from '@skep/contract';
 
-import { gitFormOf, toPatch, toDeployBody } from './git-form.ts';
+import {
+  gitFormOf,
+  hasInvalidTimeout,
+  keepsStoredVariables,
+  toDeployBody,
+  toPatch,
+  toPlanBody,
+} from './git-form.ts';
 
 const VIEW: StackGitView = {
   address: 'https://git.example/team/shop.git',
@@ -19,10 +26,11 @@ const VIEW: StackGitView = {
   isReplaced: false,
 };
 
-test("a form with only an address uses the manager's defaults and polls every five minutes", () => {
+test("a form with only an address uses the manager's defaults, builds, and polls every five minutes", () => {
   expect(toDeployBody({ ...gitFormOf(undefined), address: ' git@git.example:shop.git ' })).toEqual({
     address: 'git@git.example:shop.git',
     pollIntervalMs: 300_000,
+    build: {},
   });
 });
 
@@ -34,6 +42,7 @@ test('converts the form fields to a request', () => {
     variables: 'TAG=1\n# a remark\nNAME="two words"',
     pollIntervalMs: 0,
     isPruning: false,
+    isBuilding: false,
   };
   expect(toDeployBody(form)).toEqual({
     address: 'https://git.example/shop.git',
@@ -56,4 +65,52 @@ test('an update sends only changed fields, and null for cleared ones', () => {
     ref: 'v2',
     variables: { TAG: '2' },
   });
+});
+
+// The form shows this timeout as 1h30m.
+const BUILDING: StackGitView = { ...VIEW, build: { node: 'worker-1', timeoutMs: 5_415_000 } };
+
+test('an update keeps the build settings that the user has not edited', () => {
+  const form = gitFormOf(BUILDING);
+  expect(toPatch({ ...form, ref: 'v2' }, BUILDING)).toStrictEqual({ ref: 'v2' });
+  expect(toPatch({ ...form, buildNode: '' }, BUILDING)).toStrictEqual({ build: { timeoutMs: 5_415_000 } });
+  expect(toPatch({ ...form, buildTimeout: '' }, BUILDING)).toStrictEqual({ build: { node: 'worker-1' } });
+});
+
+test('an update keeps the settings that have changed since the form was opened', () => {
+  const current = { ...BUILDING, ref: 'v3', build: { node: 'worker-2' } };
+  expect(toPatch(gitFormOf(VIEW), VIEW, current)).toStrictEqual({});
+  expect(toPatch({ ...gitFormOf(BUILDING), buildTimeout: '10m' }, BUILDING, current)).toStrictEqual({
+    build: { node: 'worker-2', timeoutMs: 600_000 },
+  });
+});
+
+test('turns builds on and off, in the plan too', () => {
+  expect(toPatch({ ...gitFormOf(VIEW), isBuilding: true }, VIEW)).toStrictEqual({ build: {} });
+  const off = { ...gitFormOf(BUILDING), isBuilding: false };
+  expect(toPatch(off, BUILDING)).toStrictEqual({ build: null });
+  expect(toPlanBody(off, BUILDING).build).toBeNull();
+  expect(toPlanBody(gitFormOf(BUILDING), BUILDING).build).toMatchObject({ node: 'worker-1' });
+  // An older manager rejects the field.
+  expect(toPlanBody(off, undefined)).not.toHaveProperty('build');
+});
+
+test.each([
+  ['', false],
+  ['1s', false],
+  ['1h 30m', false],
+  ['24h', false],
+  ['30', true],
+  ['999ms', true],
+  ['25h', true],
+])('the timeout %j is invalid: %s', (buildTimeout, isInvalid) => {
+  expect(hasInvalidTimeout({ ...gitFormOf(BUILDING), buildTimeout })).toBe(isInvalid);
+  expect(hasInvalidTimeout({ ...gitFormOf(VIEW), buildTimeout })).toBe(false);
+});
+
+test('stored variables are kept unless the user enters others', () => {
+  const form = gitFormOf(VIEW);
+  expect(keepsStoredVariables(form, VIEW)).toBe(true);
+  expect(keepsStoredVariables({ ...form, variables: 'TAG=2' }, VIEW)).toBe(false);
+  expect(keepsStoredVariables(form, { ...VIEW, variables: [] })).toBe(false);
 });

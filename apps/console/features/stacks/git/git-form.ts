@@ -1,5 +1,8 @@
 import { parseEnvFile } from '@skep/compose/env-file';
 import type { BodyOf, StackGitView } from '@skep/contract';
+import { isDeepEqual } from '@skep/kernel/deep-equal';
+
+import { durationIn, durationText } from '../../../ui/format/duration-field.ts';
 
 export interface GitForm {
   readonly address: string;
@@ -14,6 +17,11 @@ export interface GitForm {
   /** `NAME=value`, one per line. */
   readonly variables: string;
   readonly isPruning: boolean;
+  readonly isBuilding: boolean;
+  /** A node ID or name. Empty means the default build node. */
+  readonly buildNode: string;
+  /** A duration such as `30m`. Empty means the default. */
+  readonly buildTimeout: string;
 }
 
 const MINUTE_MS = 60_000;
@@ -36,6 +44,9 @@ export function gitFormOf(view: StackGitView | undefined): GitForm {
     pollIntervalMs: view === undefined ? 5 * MINUTE_MS : (view.pollIntervalMs ?? 0),
     variables: '',
     isPruning: view?.prune ?? true,
+    isBuilding: view === undefined || view.build !== undefined,
+    buildNode: view?.build?.node ?? '',
+    buildTimeout: durationText(view?.build?.timeoutMs),
   };
 }
 
@@ -49,7 +60,23 @@ function valuesOf(text: string): Record<string, string> {
   return Object.fromEntries(parseEnvFile(text, { valueOf: () => undefined }).values);
 }
 
-/** Returns the fields that determine what is deployed. */
+type Build = NonNullable<StackGitView['build']>;
+
+const timeoutOf = ({ buildTimeout }: GitForm): number | undefined =>
+  durationIn(buildTimeout, 1_000, 1_440 * MINUTE_MS);
+
+export function hasInvalidTimeout(form: GitForm): boolean {
+  return form.isBuilding && form.buildTimeout.trim() !== '' && timeoutOf(form) === undefined;
+}
+
+function toBuild(node: string | undefined, timeoutMs: number | undefined): Build {
+  return {
+    ...(node === undefined || node === '' ? {} : { node }),
+    ...(timeoutMs === undefined ? {} : { timeoutMs }),
+  };
+}
+
+/** Returns the fields that determine what is deployed. The manager deploys when one of them changes. */
 export function sourceOf(form: GitForm): BodyOf<'planStackGit'> {
   const [ref, secret, paths] = [form.ref.trim(), form.secret, linesOf(form.paths)];
   const variables = valuesOf(form.variables);
@@ -59,22 +86,43 @@ export function sourceOf(form: GitForm): BodyOf<'planStackGit'> {
     ...(paths.length === 0 ? {} : { paths }),
     ...(secret === '' ? {} : { secret }),
     ...(Object.keys(variables).length === 0 ? {} : { variables }),
+    ...(form.isPruning ? {} : { prune: false }),
+    ...(form.isBuilding ? { build: toBuild(form.buildNode, timeoutOf(form)) } : {}),
   };
+}
+
+/** A plan without `build` uses the stored setting, so turning builds off needs `null`. */
+export function toPlanBody(form: GitForm, base: StackGitView | undefined): BodyOf<'planStackGit'> {
+  return { ...(base?.build === undefined ? {} : { build: null }), ...sourceOf(form) };
+}
+
+/** Whether the deploy uses stored variables. The plan lacks them, because they cannot be read back. */
+export function keepsStoredVariables(form: GitForm, base: StackGitView | undefined): boolean {
+  return base !== undefined && base.variables.length > 0 && sourceOf(form).variables === undefined;
 }
 
 export function toDeployBody(form: GitForm): BodyOf<'deployStackGit'> {
-  return {
-    ...sourceOf(form),
-    ...(form.pollIntervalMs === 0 ? {} : { pollIntervalMs: form.pollIntervalMs }),
-    ...(form.isPruning ? {} : { prune: false }),
-  };
+  return { ...sourceOf(form), ...(form.pollIntervalMs === 0 ? {} : { pollIntervalMs: form.pollIntervalMs }) };
 }
 
-/** Builds a patch of the changed fields. `null` clears a field. */
-export function toPatch(form: GitForm, view: StackGitView): BodyOf<'updateStackGit'> {
-  const [before, after] = [toDeployBody(gitFormOf(view)), toDeployBody(form)];
+/** The API replaces the whole build setting, so the parts that the user did not edit come from the current one. */
+function buildPatch(form: GitForm, before: GitForm, current: Build | undefined): BodyOf<'updateStackGit'> {
+  if (isDeepEqual(sourceOf(form).build, sourceOf(before).build)) {
+    return {};
+  }
+  const node = form.buildNode === before.buildNode ? current?.node : form.buildNode;
+  const timeoutMs = timeoutOf(form) === timeoutOf(before) ? current?.timeoutMs : timeoutOf(form);
+  return { build: form.isBuilding ? toBuild(node, timeoutMs) : null };
+}
+
+/**
+ * Builds a patch of the fields that the user has changed, so that other changes are preserved. `null` clears a field.
+ * `base` has the settings from when the form was opened.
+ */
+export function toPatch(form: GitForm, base: StackGitView, current = base): BodyOf<'updateStackGit'> {
+  const [before, after] = [toDeployBody(gitFormOf(base)), toDeployBody(form)];
   const change = <K extends 'ref' | 'paths' | 'secret' | 'pollIntervalMs'>(key: K) =>
-    JSON.stringify(before[key]) === JSON.stringify(after[key]) ? {} : { [key]: after[key] ?? null };
+    isDeepEqual(before[key], after[key]) ? {} : { [key]: after[key] ?? null };
   return {
     ...(before.address === after.address ? {} : { address: after.address }),
     ...change('ref'),
@@ -82,6 +130,7 @@ export function toPatch(form: GitForm, view: StackGitView): BodyOf<'updateStackG
     ...change('secret'),
     ...change('pollIntervalMs'),
     ...(after.variables === undefined ? {} : { variables: after.variables }),
-    ...(view.prune === form.isPruning ? {} : { prune: form.isPruning }),
+    ...(base.prune === form.isPruning ? {} : { prune: form.isPruning }),
+    ...buildPatch(form, gitFormOf(base), current.build),
   };
 }

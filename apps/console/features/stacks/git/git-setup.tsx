@@ -1,20 +1,33 @@
 'use client';
 
-import { useState, type ReactNode } from 'react';
+import { useEffect, useRef, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Plan, StackGitView } from '@skep/contract';
 
-import { call, useSyncedCall } from '../../../api/call.ts';
+import { call } from '../../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../../api/use-request.ts';
 import { PlanPanel } from '../../../components/changes/plan-panel.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
 import { Form } from '../../../ui/controls/form.tsx';
-import { Panel } from '../../../ui/layout/panel.tsx';
-import { InlineProblem, toProblem } from '../../../ui/status/problem.tsx';
+import { Banner, Panel } from '../../../ui/layout/panel.tsx';
+import { InlineProblem, errorsByField } from '../../../ui/status/problem.tsx';
+import { StackBuilds } from '../../builds/stack-builds.tsx';
 import { useBlocked } from '../../session/blocked.ts';
+import type { SyncStatus } from './follow-sync.ts';
 import { GitFields } from './git-fields.tsx';
-import { gitFormOf, sourceOf, toPatch, toDeployBody, type GitForm } from './git-form.ts';
+import {
+  gitFormOf,
+  hasInvalidTimeout,
+  keepsStoredVariables,
+  sourceOf,
+  toDeployBody,
+  toPatch,
+  toPlanBody,
+  type GitForm,
+} from './git-form.ts';
+import { SyncBanner } from './sync-banner.tsx';
+import { useGitSync } from './use-git-sync.ts';
 
 interface GitSetupProps {
   /** Name of the stack. Empty until the user enters one. */
@@ -27,10 +40,37 @@ interface GitSetupProps {
   readonly onDone: () => void;
 }
 
-/** Returns the field errors of an API error by top-level field. */
-function byField(error: unknown): Readonly<Record<string, string>> {
-  const fields = error === undefined ? [] : (toProblem(error).errors ?? []);
-  return Object.fromEntries(fields.map(({ path, message }) => [path.split(/[.[]/)[0] ?? '', message]));
+/** Plans the form's source on request, and returns why the form cannot be planned or saved yet. */
+function useGitPlan(name: string, form: GitForm, base: StackGitView | undefined) {
+  const t = useTranslations('stackGit');
+  const [requestedSource, setRequestedSource] = useState<string>();
+  const source = JSON.stringify([name, sourceOf(form)]);
+  const isSameSource = base !== undefined && source === JSON.stringify([name, sourceOf(gitFormOf(base))]);
+  const query = useQuery<Plan>(requestedSource, (signal) =>
+    call('planStackGit', { params: { stack: name }, body: toPlanBody(form, base), signal }),
+  );
+  const planned = requestedSource === source ? currentData(query) : undefined;
+  const isPartial = keepsStoredVariables(form, base);
+  const invalid =
+    (name === '' ? t('nameMissing') : undefined) ??
+    (form.address.trim() === '' ? t('addressMissing') : undefined) ??
+    (hasInvalidTimeout(form) ? t('invalidTimeout') : undefined);
+  const unplanned =
+    planned === undefined
+      ? t('planFirst')
+      : planned.blockers.length > 0 && !isPartial
+        ? t('planFailed')
+        : undefined;
+  return {
+    planned,
+    isSameSource,
+    isPartial,
+    invalid,
+    blocked: invalid ?? (isSameSource ? undefined : unplanned),
+    isLoading: query.isLoading,
+    error: requestedSource === source ? query.error : undefined,
+    request: () => (requestedSource === source ? query.reload() : setRequestedSource(source)),
+  };
 }
 
 /** Form that sets up or changes a stack's Git sync. A new source must be planned before it is deployed. */
@@ -38,77 +78,98 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
   const t = useTranslations('stackGit');
   const c = useTranslations('common');
   const p = useTranslations('plan');
-  const syncedCall = useSyncedCall();
   const blocked = useBlocked('stack.write');
-  const [form, setForm] = useState<GitForm>(() => gitFormOf(view));
-  const [requestedSource, setRequestedSource] = useState<string>();
-  const source = JSON.stringify([name, sourceOf(form)]);
-  const isSameSource = view !== undefined && source === JSON.stringify([name, sourceOf(gitFormOf(view))]);
-  const plan = useQuery<Plan>(requestedSource, (signal) =>
-    call('planStackGit', { params: { stack: name }, body: sourceOf(form), signal }),
-  );
-  const planned = requestedSource === source ? currentData(plan) : undefined;
+  // A setting that changes while the form is open must not look like an edit.
+  const [base] = useState(view);
+  const [form, setForm] = useState<GitForm>(() => gitFormOf(base));
+  const plan = useGitPlan(name, form, base);
+  const { status, follow } = useGitSync(name);
   const action = useMutation(async () => {
     const params = { stack: name };
-    await (view === undefined
-      ? syncedCall('deployStackGit', { params, body: toDeployBody(form) })
-      : syncedCall('updateStackGit', { params, body: toPatch(form, view) }));
+    await follow(
+      base === undefined
+        ? call('deployStackGit', { params, body: toDeployBody(form) })
+        : call('updateStackGit', { params, body: toPatch(form, base, view) }),
+    );
     onDone();
   });
-  const blockedReason = () => {
-    if (blocked !== undefined || isSameSource) {
-      return blocked;
-    }
-    if (planned === undefined) {
-      return t('planFirst');
-    }
-    return planned.blockers.length > 0 ? t('planFailed') : undefined;
-  };
-  const missing =
-    name === '' ? t('nameMissing') : form.address.trim() === '' ? t('addressMissing') : undefined;
-  const error = requestedSource === source ? plan.error : undefined;
-  const errors = { ...byField(error), ...byField(action.error) };
+  const errors = { ...errorsByField(plan.error), ...errorsByField(action.error) };
   return (
     <Form
-      className="grid min-h-0 flex-1 items-start gap-4 px-4 py-4 sm:px-6 lg:grid-cols-[minmax(0,3fr)_minmax(320px,2fr)]"
-      canSubmit={missing === undefined && !isSameSource}
-      onSubmit={() => setRequestedSource(source)}
+      className="grid min-h-0 flex-1 content-start items-start gap-4 px-4 py-4 sm:px-6 lg:grid-cols-[minmax(0,3fr)_minmax(320px,2fr)]"
+      canSubmit={plan.invalid === undefined && !plan.isSameSource && !action.isBusy}
+      onSubmit={plan.request}
     >
-      <div className="min-w-0 space-y-4">
+      {status === undefined ? null : (
+        <SyncProgress key={status.id} status={status} isRunning={action.isBusy} error={action.error} />
+      )}
+      <fieldset disabled={action.isBusy} className="min-w-0 space-y-4 disabled:opacity-70">
         {children}
-        <GitFields form={form} onChange={setForm} errors={errors} storedVariables={view?.variables ?? []} />
-      </div>
+        <GitFields form={form} onChange={setForm} errors={errors} storedVariables={base?.variables ?? []} />
+      </fieldset>
       <div className="min-w-0 lg:sticky lg:top-4">
         <Panel title={p('title')} isSpaced>
           <div aria-live="polite" aria-busy={plan.isLoading} className="space-y-3">
-            {planned === undefined ? (
+            {plan.planned === undefined ? (
               <p className="text-muted">
-                {plan.isLoading ? t('reading') : t(isSameSource ? 'sameSource' : 'planText')}
+                {plan.isLoading ? t('reading') : t(plan.isSameSource ? 'sameSource' : 'planText')}
               </p>
             ) : (
-              <PlanPanel plan={planned} />
+              <>
+                {plan.isPartial ? <Banner tone="warn">{t('partialPlan')}</Banner> : null}
+                <PlanPanel plan={plan.planned} />
+              </>
             )}
-            <InlineProblem error={error} />
+            <InlineProblem error={plan.error} />
           </div>
-          <InlineProblem error={action.error} />
+          {status === undefined ? <InlineProblem error={action.error} /> : null}
           <div className="flex flex-wrap gap-2">
-            {isSameSource ? null : (
-              <Button type="submit" busy={plan.isLoading} blocked={missing}>
+            {plan.isSameSource ? null : (
+              <Button type="submit" busy={plan.isLoading || action.isBusy} blocked={plan.invalid}>
                 {t('showPlan')}
               </Button>
             )}
             <Button
               tone="primary"
               busy={action.isBusy}
-              blocked={blockedReason()}
+              blocked={blocked ?? plan.blocked}
               onClick={() => void action.run()}
             >
-              {view === undefined ? t('deployAndSync') : t('save')}
+              {base === undefined ? t('deployAndSync') : t('save')}
             </Button>
-            {onCancel === undefined ? null : <Button onClick={onCancel}>{c('cancel')}</Button>}
+            {onCancel === undefined ? null : (
+              <Button onClick={onCancel}>{c(action.isBusy ? 'close' : 'cancel')}</Button>
+            )}
           </div>
         </Panel>
       </div>
     </Form>
+  );
+}
+
+interface SyncProgressProps {
+  readonly status: SyncStatus & { readonly stack: string };
+  readonly isRunning: boolean;
+  readonly error: unknown;
+}
+
+/** Shows the builds of the form's sync. It takes the focus, because the button that started it can be far below. */
+function SyncProgress({ status: { stack, commit, builds }, isRunning, error }: SyncProgressProps) {
+  const [selected, setSelected] = useState('');
+  const box = useRef<HTMLDivElement>(null);
+  useEffect(() => box.current?.focus(), []);
+  return (
+    <div ref={box} tabIndex={-1} className="col-span-full min-w-0 space-y-4 outline-none">
+      {isRunning ? <SyncBanner commit={commit} /> : <InlineProblem error={error} />}
+      {isRunning || builds.length > 0 ? (
+        <StackBuilds
+          stack={stack}
+          ids={builds}
+          version={JSON.stringify([builds, isRunning])}
+          selected={selected}
+          onSelect={setSelected}
+        />
+      ) : null}
+    </div>
   );
 }

@@ -1,18 +1,21 @@
 'use client';
 
 import { FolderGit2, RefreshCw } from 'lucide-react';
-import { Suspense, useState } from 'react';
+import { Suspense, useEffect, useRef, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { StackGitView } from '@skep/contract';
+import type { StackGitDeployed, StackGitView } from '@skep/contract';
 
 import { call, useSyncedCall } from '../../../api/call.ts';
 import { usePolling } from '../../../api/use-polling.ts';
-import { useMutation } from '../../../api/use-request.ts';
+import { useMutation, type Mutation } from '../../../api/use-request.ts';
+import { useRow } from '../../../live/live.tsx';
 import { principalName } from '../../../live/principal-name.ts';
-import type { StackRow } from '../../../live/rows.ts';
+import { nodeName, type StackRow } from '../../../live/rows.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { lazyNamed } from '../../../ui/browser/lazy.tsx';
+import { useQueryState } from '../../../ui/browser/query-state.ts';
+import { useLastKnown } from '../../../ui/browser/use-last-known.ts';
 import { Button } from '../../../ui/controls/button.tsx';
 import { CopyButton } from '../../../ui/controls/copy.tsx';
 import { useConfirmation } from '../../../ui/dialogs/use-confirmation.tsx';
@@ -20,14 +23,18 @@ import { RelTime, useDuration } from '../../../ui/format/quantity.tsx';
 import { EntityLink } from '../../../ui/layout/page.tsx';
 import { Banner, Fact, Facts, Panel } from '../../../ui/layout/panel.tsx';
 import { Empty, Loading, Pending } from '../../../ui/layout/states.tsx';
-import { InlineProblem } from '../../../ui/status/problem.tsx';
+import { InlineProblem, toProblem } from '../../../ui/status/problem.tsx';
+import { StackBuilds } from '../../builds/stack-builds.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { GitWebhook } from './git-webhook.tsx';
+import { SHORT_COMMIT, SyncBanner } from './sync-banner.tsx';
+import { useGitSync } from './use-git-sync.ts';
 
 const GitSetup = lazyNamed(async () => (await import('./git-setup.tsx')).GitSetup);
 
 /** Poll interval for the time of the manager's last sync. */
-const POLL_INTERVAL_MS = 10_000;
+const POLL_INTERVAL_MS = 5_000;
+const BUILDING_POLL_INTERVAL_MS = 1_000;
 
 interface StackGitProps {
   readonly name: string;
@@ -43,9 +50,11 @@ export function StackGit({ name, stack }: StackGitProps) {
   const query = usePolling(
     stack === undefined ? undefined : `${name} ${JSON.stringify([stack.revision, stack.git])}`,
     (signal) => call('getStackGit', { params: { stack: name }, signal }),
-    POLL_INTERVAL_MS,
+    (data) => (data?.git?.runningSync === undefined ? POLL_INTERVAL_MS : BUILDING_POLL_INTERVAL_MS),
   );
-  const view = query.data?.git ?? undefined;
+  // A refetch must not unmount an open log or a sync that is being followed.
+  const response = useLastKnown(query.data, name);
+  const view = response?.git ?? undefined;
   if (isChanging) {
     const close = () => {
       setChanging(false);
@@ -57,7 +66,7 @@ export function StackGit({ name, stack }: StackGitProps) {
       </Suspense>
     );
   }
-  if (stack !== undefined && query.data === undefined) {
+  if (stack !== undefined && response === undefined) {
     return <Pending query={query} errorTitle={t('failed')} />;
   }
   if (view === undefined) {
@@ -92,40 +101,34 @@ interface GitSyncDetailsProps {
 
 function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps) {
   const t = useTranslations('stackGit');
-  const syncedCall = useSyncedCall();
   const blocked = useBlocked('stack.write');
-  const syncMutation = useMutation(async () => {
-    await syncedCall('syncStackGit', { params: { stack: name } });
-    onReload();
-  });
-  const trustMutation = useMutation(async () => {
-    await syncedCall('updateStackGit', { params: { stack: name }, body: { forgetHostKey: true } });
-    onReload();
-  });
-  const stopping = useConfirmation(() => ({
-    title: t('stopTitle', { name }),
-    text: t('stopText'),
-    command: `swarm stack git --stop ${name}`,
-    confirm: t('stop'),
-    cancel: t('keepSyncing'),
-    act: async () => {
-      await syncedCall('removeStackGit', { params: { stack: name } });
-      onReload();
-    },
-  }));
+  const [selected, setSelected] = useQueryState('build');
+  const { status, follow } = useGitSync(name);
+  const params = { stack: name };
+  const sync = async (response: Promise<StackGitDeployed>) => {
+    setSelected('');
+    await follow(response).finally(onReload);
+  };
+  const syncMutation = useMutation(() => sync(call('syncStackGit', { params })));
+  const trustMutation = useMutation(() =>
+    sync(call('updateStackGit', { params, body: { forgetHostKey: true } })),
+  );
+  const running = (syncMutation.isBusy || trustMutation.isBusy ? status : undefined) ?? view.runningSync;
+  const hasBuilds = view.build !== undefined || running !== undefined;
+  const builds = useRef<HTMLDivElement>(null);
+  const showBuilds = () => {
+    setSelected('');
+    builds.current?.scrollIntoView();
+    builds.current?.focus();
+  };
+  const actions = hasBuilds ? <Button onClick={showBuilds}>{t('showBuilds')}</Button> : undefined;
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
-      {view.error === undefined ? null : (
-        <Banner tone="bad" role="alert">
-          <p className="font-semibold">{t('notDeployed')}</p>
-          <p className="break-words whitespace-pre-line">{view.error.message}</p>
-          <p className="text-xs text-muted">
-            {t('detected')} <RelTime atMs={view.error.sinceMs} />
-          </p>
-        </Banner>
+      {running === undefined ? (
+        <SyncProblems view={view} request={syncMutation} actions={actions} />
+      ) : (
+        <SyncBanner commit={running.commit} actions={actions} />
       )}
-      {view.isReplaced ? <Banner tone="warn">{t('replaced')}</Banner> : null}
-      <InlineProblem error={syncMutation.error} />
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <Panel
           title={t('repository')}
@@ -145,37 +148,130 @@ function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps)
             <Button blocked={blocked} onClick={onChange}>
               {t('edit')}
             </Button>
-            <Button tone="danger" blocked={blocked} onClick={() => stopping.open()}>
-              {t('stop')}
-            </Button>
+            <StopButton name={name} onStopped={onReload} />
           </div>
         </Panel>
         <div className="min-w-0 space-y-4">
           <GitWebhook name={name} path={view.webhook?.path} onChanged={onReload} />
-          {view.hostKeys === undefined ? null : (
-            <Panel title={t('hostKeys')}>
-              <ul className="space-y-1">
-                {view.hostKeys.map((key) => (
-                  <li key={key}>
-                    <code className="break-all">{key}</code>
-                  </li>
-                ))}
-              </ul>
-              <p className="my-2 text-xs text-muted">{t('hostKeysText')}</p>
-              <Button busy={trustMutation.isBusy} blocked={blocked} onClick={() => void trustMutation.run()}>
-                {t('trust')}
-              </Button>
-              <InlineProblem error={trustMutation.error} />
-            </Panel>
-          )}
+          {view.hostKeys === undefined ? null : <HostKeys keys={view.hostKeys} trust={trustMutation} />}
         </div>
       </div>
-      {stopping.dialog}
+      {hasBuilds ? (
+        <div ref={builds} tabIndex={-1} className="scroll-mt-4 outline-none">
+          <StackBuilds
+            stack={name}
+            version={JSON.stringify([running?.builds, view.deployedAtMs, view.error])}
+            selected={selected}
+            onSelect={setSelected}
+          />
+        </div>
+      ) : null}
     </div>
   );
 }
 
-const SHORT_COMMIT = 10;
+function StopButton({ name, onStopped }: { readonly name: string; readonly onStopped: () => void }) {
+  const t = useTranslations('stackGit');
+  const syncedCall = useSyncedCall();
+  const blocked = useBlocked('stack.write');
+  const stopping = useConfirmation(() => ({
+    title: t('stopTitle', { name }),
+    text: t('stopText'),
+    command: `swarm stack git --stop ${name}`,
+    confirm: t('stop'),
+    cancel: t('keepSyncing'),
+    act: async () => {
+      await syncedCall('removeStackGit', { params: { stack: name } });
+      onStopped();
+    },
+  }));
+  return (
+    <>
+      <Button tone="danger" blocked={blocked} onClick={() => stopping.open()}>
+        {t('stop')}
+      </Button>
+      {stopping.dialog}
+    </>
+  );
+}
+
+interface SyncProblemsProps {
+  readonly view: StackGitView;
+  /** The user's own sync request. */
+  readonly request: Pick<Mutation<[], void>, 'error' | 'clear'>;
+  readonly actions: ReactNode;
+}
+
+/** Shows why the stack differs from the repository. */
+function SyncProblems({ view, request: { error, clear }, actions }: SyncProblemsProps) {
+  const t = useTranslations('stackGit');
+  const isRecorded =
+    error !== undefined && view.error !== undefined && toProblem(error).detail === view.error.message;
+  // The recorded error disappears with the next deploy, and its copy must not reappear then.
+  useEffect(() => {
+    if (isRecorded) {
+      clear();
+    }
+  }, [isRecorded, clear]);
+  return (
+    <>
+      {view.error === undefined ? null : (
+        <Banner tone="bad" role="alert" actions={actions}>
+          <p className="font-semibold">{t('notDeployed')}</p>
+          <p className="break-words whitespace-pre-line">{view.error.message}</p>
+          <p className="text-xs text-muted">
+            {t('detected')} <RelTime atMs={view.error.sinceMs} />
+          </p>
+        </Banner>
+      )}
+      {view.isReplaced ? <Banner tone="warn">{t('replaced')}</Banner> : null}
+      {isRecorded ? null : <InlineProblem error={error} />}
+    </>
+  );
+}
+
+function HostKeys({ keys, trust }: { readonly keys: readonly string[]; readonly trust: Mutation<[], void> }) {
+  const t = useTranslations('stackGit');
+  const blocked = useBlocked('stack.write');
+  return (
+    <Panel title={t('hostKeys')}>
+      <ul className="space-y-1">
+        {keys.map((key) => (
+          <li key={key}>
+            <code className="break-all">{key}</code>
+          </li>
+        ))}
+      </ul>
+      <p className="my-2 text-xs text-muted">{t('hostKeysText')}</p>
+      <Button busy={trust.isBusy} blocked={blocked} onClick={() => void trust.run()}>
+        {t('trust')}
+      </Button>
+      <InlineProblem error={trust.error} padding="pt-2" />
+    </Panel>
+  );
+}
+
+function BuildSetting({ build }: Pick<StackGitView, 'build'>) {
+  const t = useTranslations('stackGit');
+  const duration = useDuration();
+  const node = useRow('nodes', build?.node);
+  if (build === undefined) {
+    return <span className="text-muted">{t('buildsOff')}</span>;
+  }
+  return (
+    <>
+      {build.node === undefined
+        ? t('onDefaultNode')
+        : t('onNode', { node: node === undefined ? build.node : nodeName(node) })}
+      {build.timeoutMs === undefined ? null : (
+        <span className="text-muted">
+          {' · '}
+          {t('timeoutOf', { duration: duration(build.timeoutMs) })}
+        </span>
+      )}
+    </>
+  );
+}
 
 function Repository({ view }: { readonly view: StackGitView }) {
   const t = useTranslations('stackGit');
@@ -218,6 +314,9 @@ function Repository({ view }: { readonly view: StackGitView }) {
           <code className="break-words">{variables.join(', ')}</code>
         </Fact>
       )}
+      <Fact name={t('builds')}>
+        <BuildSetting build={view.build} />
+      </Fact>
       <Fact name={t('setBy')}>
         {principalName(view.setBy)} <RelTime atMs={view.setAtMs} />
       </Fact>

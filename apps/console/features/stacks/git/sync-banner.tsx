@@ -1,0 +1,28 @@
+'use client';
+
+import type { ReactNode } from 'react';
+import { useTranslations } from 'use-intl';
+
+import type { StackGitView } from '@skep/contract';
+
+import { Banner } from '../../../ui/layout/panel.tsx';
+
+export const SHORT_COMMIT = 10;
+
+interface SyncBannerProps {
+  readonly commit: StackGitView['commit'];
+  readonly actions?: ReactNode;
+}
+
+/** Banner for a sync that is building images. */
+export function SyncBanner({ commit, actions }: SyncBannerProps) {
+  const t = useTranslations('stackGit');
+  return (
+    <Banner tone="go" role="status" actions={actions}>
+      <p className="font-semibold break-words">
+        {t('building', { commit: commit.id.slice(0, SHORT_COMMIT), subject: commit.subject })}
+      </p>
+      <p className="text-muted">{t('buildingText')}</p>
+    </Banner>
+  );
+}
