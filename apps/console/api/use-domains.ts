@@ -1,6 +1,6 @@
 'use client';
 
-import type { CertificateView, DomainView, ProxyView } from '@skep/contract';
+import type { CertificateSettingsView, CertificateView, DomainView, ProxyView } from '@skep/contract';
 
 import type { ServiceRow } from '../live/rows.ts';
 import { call } from './call.ts';
@@ -56,6 +56,10 @@ export function useCertificates(isEnabled: boolean): PollingResult<readonly Cert
     async (signal) => (await call('listCertificates', { query: { limit: LIMIT }, signal })).items,
     INTERVAL_MS,
   );
+}
+
+export function useCertificateSettings(): PollingResult<CertificateSettingsView> {
+  return usePolling('settings', (signal) => call('getCertificateSettings', { signal }), INTERVAL_MS);
 }
 
 export function useProxy(): PollingResult<ProxyView> {

@@ -162,6 +162,8 @@ const COMPUTED = [
   'me.keys.',
   'me.densities.',
   'me.times.',
+  'domains.acme.hints.',
+  'domains.acme.labels.',
   'domains.sources.',
   'domains.upload.chainPem.',
   'domains.upload.keyPem.',

@@ -16,13 +16,14 @@ import { Page, Tabs } from '../../ui/layout/page.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
+import { AcmePanels } from './acme-panels.tsx';
 import { CertificateList } from './certificate-list.tsx';
 import { DomainList } from './domain-list.tsx';
 import { ProxyPanels } from './proxy-panels.tsx';
 
 const UploadDialog = lazyDialog(async () => (await import('./upload-dialog.tsx')).UploadDialog);
 
-const TABS = ['domains', 'certificates', 'proxy'] as const;
+const TABS = ['domains', 'certificates', 'acme', 'proxy'] as const;
 
 export function DomainsScreen() {
   const t = useTranslations('domains');
@@ -94,6 +95,7 @@ export function DomainsScreen() {
             <CertificateList query={certificates} />
           </>
         ) : null}
+        {tab === 'acme' ? <AcmePanels /> : null}
         {tab === 'proxy' ? <ProxyPanels /> : null}
       </div>
       {isUploading ? (

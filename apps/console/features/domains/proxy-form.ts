@@ -15,9 +15,11 @@ export function formOfProxy(settings: ProxyView['settings']): ProxyForm {
   };
 }
 
-const listOf = (text: string): string[] => text.split(/[\s,]+/).filter((item) => item !== '');
+export const listOf = (text: string): string[] => text.split(/[\s,]+/).filter((item) => item !== '');
 
-const isPort = (text: string): boolean => /^[1-9]\d*$/.test(text.trim()) && Number(text) <= 65_535;
+export const isPort = (text: string): boolean => /^[1-9]\d*$/.test(text.trim()) && Number(text) <= 65_535;
+
+export const orNull = (text: string): string | null => (text.trim() === '' ? null : text.trim());
 
 export interface ProxyError {
   readonly code: 'host' | 'port' | 'samePort' | 'network';
@@ -48,7 +50,6 @@ export function proxyErrors(form: ProxyForm): Partial<Record<ProxyField, ProxyEr
 /** Returns only the changed settings, so that concurrent changes are preserved. An emptied setting is removed. */
 export function proxyPatch(base: ProxyForm, form: ProxyForm): BodyOf<'updateProxy'> {
   const isChanged = (field: ProxyField): boolean => form[field].trim() !== base[field];
-  const orNull = (text: string): string | null => (text.trim() === '' ? null : text.trim());
   return {
     ...(isChanged('consoleDomain') ? { consoleDomain: orNull(form.consoleDomain) } : {}),
     ...(isChanged('nodeLabel') ? { nodeLabel: orNull(form.nodeLabel) } : {}),

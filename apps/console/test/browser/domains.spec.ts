@@ -109,6 +109,27 @@ test('uploads and removes a certificate, and changes the proxy settings', async 
   });
 });
 
+test('changes the certificate settings, and shows a rejected value at its field', async ({
+  page,
+  manager,
+}) => {
+  await openLive(page, '/domains?tab=acme');
+  await page.getByRole('button', { name: 'Edit DNS-01 challenge' }).click();
+  await page.getByLabel('DNS provider').selectOption('rfc2136');
+  await page.getByLabel('DNS server').fill('ns.test');
+  await page.getByLabel('TSIG key').fill('acme');
+  const secret = page.getByLabel('TSIG secret');
+  await secret.fill('not base64');
+  await page.keyboard.press('Enter');
+  await expect(secret).toHaveAccessibleDescription(/must be base64/);
+  await secret.fill('a2V5');
+  await page.keyboard.press('Enter');
+  await expect(page.getByText('acme (hmac-sha256)')).toBeVisible();
+  expect((await manager.admin.call('getCertificateSettings', {})).dnsProvider).toMatchObject({
+    server: 'ns.test',
+  });
+});
+
 test('shows problems and traffic, and no actions for a viewer', async ({ page, manager }) => {
   await stubDomains(page, await createShop(manager, { 'skep.domain': 'shop.test' }));
   const me = await manager.admin.call('getMe', {});

@@ -14,7 +14,7 @@ const QUERIES: Partial<Record<PageName, readonly string[]>> = {
     '?name={service}&tab=events',
   ],
   task: ['?id={task}', '?id={task}&tab=logs', '?id={task}&tab=metrics'],
-  domains: ['', '?tab=certificates', '?tab=proxy'],
+  domains: ['', '?tab=certificates', '?tab=acme', '?tab=proxy'],
   logs: ['', '?services={service}'],
   stack: [
     '?name={stack}',
