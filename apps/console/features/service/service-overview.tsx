@@ -33,6 +33,9 @@ import { UpdatePolicy } from './rollout/update-policy.tsx';
 
 const ServiceDrift = lazyNamed(async () => (await import('./service-drift.tsx')).ServiceDrift);
 const ServiceDomains = lazyNamed(async () => (await import('../domains/service-domains.tsx')).ServiceDomains);
+const ServiceRedeploy = lazyNamed(
+  async () => (await import('./redeploy/service-redeploy.tsx')).ServiceRedeploy,
+);
 
 const HISTORY_DOTS = 5;
 const SLOTS_MAX = 120;
@@ -42,37 +45,20 @@ interface ServiceOverviewProps {
   readonly summary: ServiceSummary;
 }
 
+interface OverviewTabProps extends ServiceOverviewProps {
+  readonly domains: Domains;
+  readonly isRemoved: boolean;
+}
+
 /** Tab that shows a service's problems, update, domains, usage, slots and main settings. */
-export function ServiceOverview({
-  service,
-  summary,
-  domains,
-}: ServiceOverviewProps & { readonly domains: Domains | undefined }) {
+export function ServiceOverview({ service, summary, domains, isRemoved }: OverviewTabProps) {
   const t = useTranslations('service');
   const s = useTranslations('services');
-  const why = useServiceExplanation()(summary);
-  const { culprit } = summary;
   const usage = useServiceUsage(service.id);
   const measured = usage.of(service.id);
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
-      {culprit === undefined ? null : (
-        <Banner
-          tone={summary.state.family === 'bad' ? 'bad' : 'warn'}
-          actions={
-            <>
-              <Remedies task={culprit} />
-              <LinkButton href={routes.task({ id: culprit.id })}>{t('explain')}</LinkButton>
-            </>
-          }
-        >
-          <p className="font-semibold break-words">{why?.headline}</p>
-          <p className="text-muted">
-            {t('culprit', { slot: culprit.slot })} <RelTime atMs={culprit.status.atMs} />
-          </p>
-          {why === undefined ? null : <WhyDetails task={culprit} why={why} />}
-        </Banner>
-      )}
+      <Culprit summary={summary} />
       <RolloutStrip service={service} summary={summary} />
       {summary.healthy === 0 || (usage.isSettled && measured?.usage === undefined) ? null : (
         <ContainerGauges
@@ -81,31 +67,38 @@ export function ServiceOverview({
           tasks={measured?.tasksMeasured ?? summary.healthy}
         />
       )}
-      {domains === undefined || routeLabelsOf(service).length === 0 ? null : (
+      {isRemoved || routeLabelsOf(service).length === 0 ? null : (
         <Suspense>
           <ServiceDomains serviceId={service.id} query={domains} />
         </Suspense>
       )}
       <div className="grid items-start gap-4 lg:grid-cols-[minmax(0,3fr)_minmax(0,2fr)]">
-        <Panel
-          title={t('slots')}
-          isFlush
-          actions={
-            <span className="flex items-center gap-3 pr-2">
-              <SlotBar
-                slots={summary.bar}
-                label={s('tasksOf', { healthy: summary.healthy, desired: summary.desired })}
-                className="w-32"
-              />
-              <span className="figures">
-                {summary.healthy}
-                <span className="text-muted">/{summary.desired}</span>
+        <div className="min-w-0 space-y-4">
+          <Panel
+            title={t('slots')}
+            isFlush
+            actions={
+              <span className="flex items-center gap-3 pr-2">
+                <SlotBar
+                  slots={summary.bar}
+                  label={s('tasksOf', { healthy: summary.healthy, desired: summary.desired })}
+                  className="w-32"
+                />
+                <span className="figures">
+                  {summary.healthy}
+                  <span className="text-muted">/{summary.desired}</span>
+                </span>
               </span>
-            </span>
-          }
-        >
-          <Slots summary={summary} />
-        </Panel>
+            }
+          >
+            <Slots summary={summary} />
+          </Panel>
+          {isRemoved ? null : (
+            <Suspense>
+              <ServiceRedeploy key={service.id} service={service} />
+            </Suspense>
+          )}
+        </div>
         <div className="min-w-0 space-y-4">
           <Panel title={t('details')}>
             <RunFacts service={service} summary={summary} />
@@ -118,6 +111,29 @@ export function ServiceOverview({
         </div>
       </div>
     </div>
+  );
+}
+
+function Culprit({ summary }: { readonly summary: ServiceSummary }) {
+  const t = useTranslations('service');
+  const why = useServiceExplanation()(summary);
+  const { culprit } = summary;
+  return culprit === undefined ? null : (
+    <Banner
+      tone={summary.state.family === 'bad' ? 'bad' : 'warn'}
+      actions={
+        <>
+          <Remedies task={culprit} />
+          <LinkButton href={routes.task({ id: culprit.id })}>{t('explain')}</LinkButton>
+        </>
+      }
+    >
+      <p className="font-semibold break-words">{why?.headline}</p>
+      <p className="text-muted">
+        {t('culprit', { slot: culprit.slot })} <RelTime atMs={culprit.status.atMs} />
+      </p>
+      {why === undefined ? null : <WhyDetails task={culprit} why={why} />}
+    </Banner>
   );
 }
 

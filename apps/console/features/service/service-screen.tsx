@@ -144,7 +144,7 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
       >
         <Suspense fallback={<Loading />}>
           {tab === 'overview' ? (
-            <ServiceOverview service={service} summary={summary} domains={isGone ? undefined : domains} />
+            <ServiceOverview service={service} summary={summary} domains={domains} isRemoved={isGone} />
           ) : null}
           {tab === 'tasks' ? <TasksTab by="service" id={service.id} label={t('tabs.tasks')} /> : null}
           {tab === 'logs' ? (
