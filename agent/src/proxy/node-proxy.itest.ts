@@ -1,12 +1,14 @@
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { copyFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type ServerResponse } from 'node:http';
 import { Agent } from 'node:https';
+import { join } from 'node:path';
 
-import { afterAll, afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { afterAll, afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
 import { reservePort } from '@skep/kernel/testing';
 
+import { findHaproxy } from './haproxy/haproxy-process.ts';
 import type { ProxyAssignment } from './plan/proxy-input.ts';
 import { assignment, endpoint, owner } from './testing/assignments.ts';
 import { ProxyFixture, selfSigned } from './testing/proxy-fixture.ts';
@@ -154,6 +156,33 @@ test('keeps serving across a restart of the agent, which restarts it without any
   await fixture.restartAgent();
   process.kill(worker ?? Number.NaN, 'SIGKILL');
   await expect.poll(() => taskOf().catch(String), { timeout: 30_000 }).toBe('127.0.1.2');
+});
+
+test('loads an upgraded HAProxy without a failed request, but not one that cannot run', async () => {
+  const [installed, program] = [findHaproxy() ?? '', join(fixture.root, 'haproxy')];
+  const install = (): void => {
+    copyFileSync(installed, `${program}.new`);
+    renameSync(`${program}.new`, program);
+  };
+  install();
+  vi.stubEnv('PATH', `${fixture.root}:${process.env['PATH']}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await apply();
+  const worker = await fixture.api.workerPid();
+  const outcomes = await underLoad(async () => {
+    rmSync(program);
+    await apply();
+    writeFileSync(program, '#!/bin/sh\nexit 127\n', { mode: 0o755 });
+    await apply();
+    expect(await fixture.api.workerPid()).toBe(worker);
+    install();
+    await expect
+      .poll(async () => (await fixture.api.workerPid()) ?? worker, { timeout: 30_000 })
+      .not.toBe(worker);
+    await apply({ endpoints: [endpoint('app', '127.0.1.2')] });
+    expect(await taskOf()).toBe('127.0.1.2');
+  });
+  expect([outcomes, conditions(), fixture.warnings]).toEqual([[200], [], []]);
 });
 
 test('reports a port that is in use, serves on the other, and takes the port once it is free', async () => {

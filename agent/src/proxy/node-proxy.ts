@@ -111,7 +111,9 @@ export class NodeProxy {
       this.#scheduleCheck(count + 1);
       const isRetry = count % CHECKS_PER_RETRY === 0;
       const isDraining = (this.#applied?.draining.length ?? 0) > 0;
-      if (this.#hasProblem ? isRetry : this.#process.pid === undefined || (isRetry && isDraining)) {
+      const isDue =
+        isRetry && (this.#hasProblem || isDraining || this.#process.replacedProgram !== undefined);
+      if (isDue || (!this.#hasProblem && this.#process.pid === undefined)) {
         void this.#run();
       }
       if (isRetry) {
@@ -149,6 +151,9 @@ export class NodeProxy {
   }
 
   async #reconcile(): Promise<Problem | undefined> {
+    if (await this.#process.reloadIfReplaced()) {
+      this.#options.log.info('proxy reloaded, because HAProxy was upgraded');
+    }
     const isRunning = this.#process.pid !== undefined;
     if (this.#source === undefined) {
       return isRunning ? undefined : this.#start();

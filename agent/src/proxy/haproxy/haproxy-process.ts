@@ -1,7 +1,7 @@
-import { closeSync, openSync, statSync } from 'node:fs';
+import { closeSync, openSync, readlinkSync, statSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 
-import { spawn } from '@skep/io/process';
+import { runChecked, spawn } from '@skep/io/process';
 import { pollUntil } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 
@@ -61,6 +61,26 @@ export class HaproxyProcess {
 
   get pid(): number | undefined {
     return readPidFile(join(this.#files.directory, PID_FILE))?.pid;
+  }
+
+  /** The path of the running program if that file was replaced or removed, as by a package upgrade. */
+  get replacedProgram(): string | undefined {
+    try {
+      return /^(.+) \(deleted\)$/.exec(readlinkSync(`/proc/${String(this.pid)}/exe`))?.[1];
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** Reloads if the program was replaced by one that runs. The master would exit otherwise. Returns whether it did. */
+  async reloadIfReplaced(): Promise<boolean> {
+    const program = this.replacedProgram;
+    const version =
+      program && (await runChecked(program, ['-v'], { timeoutMs: SIGNAL_TIMEOUT_MS }).catch(() => undefined));
+    if (version !== undefined) {
+      await this.reload();
+    }
+    return version !== undefined;
   }
 
   /**
