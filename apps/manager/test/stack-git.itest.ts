@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 
 import { until } from '@skep/kernel/testing';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 
 import type { Client } from '@skep/contract';
 import { GitServer } from '@skep/controlplane/testing';
@@ -244,4 +244,19 @@ test('unlinking the repository leaves the stack running, and no secret was logge
   ].join();
   expect(recorded).toContain('Sell tea');
   expect([PASSWORD, webhook.secret].filter((secret) => recorded.includes(secret))).toEqual([]);
+});
+
+test('a plan warns that images are not built only if builds are off', async () => {
+  const built = await new GitServer().start();
+  onTestFinished(() => built.stop());
+  const outcomeOf = async (build: object | null) => {
+    const body = { address: built.address(), build };
+    const { blockers, warnings } = await admin.call('planStackGit', { params: { stack: 'built' }, body });
+    return [blockers.length, warnings.map(({ message }) => message)];
+  };
+  built.commit({ 'compose.yaml': 'services: { web: { build: . } }', Dockerfile: 'FROM scratch' });
+  expect(await outcomeOf(null)).toEqual([0, [expect.stringContaining('builds no images')]]);
+  expect(await outcomeOf({})).toEqual([0, [expect.stringContaining('will build web')]]);
+  built.commit({ 'compose.yaml': 'services: { web: { build: ., command: "${UNSET:?}" } }' });
+  expect(await outcomeOf({})).toEqual([1, []]);
 });

@@ -92,10 +92,10 @@ export class GitDeployer<C extends Requester> {
       code: 'will_build',
       message: `a deploy will build ${services.join(', ')} from ${recipe.context}; the plan does not show whether the image changes`,
     }));
-    return {
-      ...plan,
-      warnings: [...warnings, ...planned, ...plan.warnings.filter(({ code }) => code !== FOLLOWS_GIT)],
-    };
+    // A file with errors has no builds, so its warnings would claim that its images are not built.
+    const hasLostBuilds = build !== undefined && fetched.stack.problem !== undefined;
+    const others = hasLostBuilds ? [] : plan.warnings.filter(({ code }) => code !== FOLLOWS_GIT);
+    return { ...plan, warnings: [...warnings, ...planned, ...others] };
   }
 
   /**
