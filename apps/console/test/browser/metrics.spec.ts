@@ -52,7 +52,8 @@ test('recommends lower reservations and prefills the form', async ({ page, manag
 });
 
 test('a node change does not recreate the chart canvas', async ({ page, manager }) => {
-  await openLive(page, '/node?name=manager-1&tab=metrics');
+  // New data also recreates it. This range is not polled again within the test's timeout.
+  await openLive(page, '/node?name=manager-1&tab=metrics&range=6h');
   const lines = page.locator('canvas').first();
   const before = await lines.elementHandle();
   await manager.admin.call('patchNode', { params: { node: 'manager-1' }, body: { availability: 'pause' } });
