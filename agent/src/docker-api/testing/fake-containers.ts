@@ -325,6 +325,14 @@ export class FakeContainers implements ContainerApi {
     yield* options.tail === undefined ? selected : selected.slice(selected.length - options.tail);
   }
 
+  moveLogs(): never {
+    throw new Error('the Docker API does not move logs');
+  }
+
+  movedLogs(): never {
+    throw new Error('the Docker API does not read moved logs');
+  }
+
   async attach(ref: string, options: AttachOptions = {}): Promise<AttachedStreams> {
     const entry = this.#get(ref);
     return {

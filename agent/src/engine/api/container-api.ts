@@ -311,6 +311,13 @@ export interface ContainerApi {
   list(options?: ContainerListOptions): Promise<readonly ContainerSummary[]>;
 
   logs(ref: string, options?: LogOptions): AsyncIterable<LogRecord>;
+  /**
+   * Moves the log files of a stopped container into `directory`, which must be on the filesystem of the data directory.
+   * Returns their size. Repeating an interrupted call completes it.
+   */
+  moveLogs(ref: string, directory: string): Promise<number>;
+  /** Reads the logs that `moveLogs` has moved into `directory`. */
+  movedLogs(directory: string, options?: LogOptions): AsyncIterable<LogRecord>;
   attach(ref: string, options?: AttachOptions): Promise<AttachedStreams>;
   /** Publishes a `detach` event. Does nothing if the container does not exist. */
   noteDetach(ref: string): void;

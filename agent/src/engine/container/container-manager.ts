@@ -50,6 +50,7 @@ import { readLogs, writeControl } from './logs/log-reader.ts';
 import { cgroupPids, readProcessTable } from './monitor/process-table.ts';
 import { readStats } from './monitor/stats.ts';
 import { writeNetworkFiles } from './mounts/managed-files.ts';
+import { moveLogFiles, readMovedLogs } from './moved-logs.ts';
 import { linkedHosts } from './network/links.ts';
 import { canonicalReference, mergeAttachments } from './network/references.ts';
 import { conflict, exitStatusOf } from './process/control.ts';
@@ -242,6 +243,21 @@ export class ContainerManager implements ContainerApi {
       },
       options,
     );
+  }
+
+  async moveLogs(ref: string, directory: string): Promise<number> {
+    const entry = this.#resolve(ref);
+    return this.#lifecycle.exclusive(entry, async () => {
+      const { id, state } = entry.record;
+      if (isAlive(state.status)) {
+        throw conflict(`container ${id} is running`);
+      }
+      return moveLogFiles(this.#context.paths.container(id).log, directory);
+    });
+  }
+
+  movedLogs(directory: string, options: LogOptions = {}): AsyncIterable<LogRecord> {
+    return readMovedLogs(directory, options, closesLinesAtExit(this.#context.programs.conmon));
   }
 
   async attach(ref: string, options: AttachOptions = {}): Promise<AttachedStreams> {

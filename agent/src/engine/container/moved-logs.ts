@@ -1,0 +1,43 @@
+import { mkdir, readdir, rename, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+
+import type { LogOptions, LogRecord } from '../api/container-api.ts';
+import { readLogs } from './logs/log-reader.ts';
+
+/** The name of the newest file in a directory of moved logs. Rotated files keep their suffix. */
+const MOVED_LOG_NAME = 'container.log';
+
+/**
+ * Moves the log at `logPath` and its rotated files into `directory`, which must be on the same filesystem. Repeating an
+ * interrupted call completes it.
+ * @returns the size of the files that this call moved.
+ */
+export async function moveLogFiles(logPath: string, directory: string): Promise<number> {
+  const [source, prefix] = [dirname(logPath), basename(logPath)];
+  const names = (await readdir(source)).filter((name) => name.startsWith(prefix));
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  let bytes = 0;
+  for (const name of names) {
+    const target = join(directory, `${MOVED_LOG_NAME}${name.slice(prefix.length)}`);
+    await rename(join(source, name), target);
+    bytes += (await stat(target)).size;
+  }
+  return bytes;
+}
+
+/** Reads the logs that {@link moveLogFiles} has moved into `directory`. */
+export function readMovedLogs(
+  directory: string,
+  options: LogOptions,
+  closesLinesAtExit: boolean,
+): AsyncGenerator<LogRecord> {
+  return readLogs(
+    {
+      path: join(directory, MOVED_LOG_NAME),
+      closesLinesAtExit,
+      isLive: () => false,
+      onEnd: () => () => undefined,
+    },
+    { ...options, follow: false },
+  );
+}
