@@ -1,3 +1,4 @@
+import { logRequirements } from './host-logging.ts';
 import { mountRequirements } from './host-paths.ts';
 import { privilegeRequirements } from './host-privileges.ts';
 import type { HostRequirement } from './host-requirement.ts';
@@ -12,6 +13,7 @@ export function hostRequirementsOf(spec: ServiceSpec): HostRequirement[] {
       mountRequirements(mount, `task.container.mounts[${String(index)}]`, spec),
     ),
     ...privilegeRequirements(container),
+    ...logRequirements(spec.task.logDriver),
     ...networks.flatMap(({ target }, index) =>
       networkRequirements(target, `task.networks[${String(index)}].target`),
     ),

@@ -167,6 +167,16 @@ export {
   NodeState,
   NodeStatus,
 } from './node.ts';
+export { isRemoteLogDriver, logAddressOf, type LogAddress, type RemoteLogDriver } from './log-address.ts';
+export {
+  LOG_DRIVER_NAMES,
+  compileLogPattern,
+  compileLogTag,
+  describeLogDriverProblem,
+  isLogOptionSet,
+  logDriverProblem,
+  syslogFacilityOf,
+} from './log-drivers.ts';
 export { DATA_PATH_CONDITIONS, NodeCondition, ObservedCondition, conditionOf } from './node-condition.ts';
 export {
   GenericResource,
