@@ -191,7 +191,7 @@ const folderLayers = {
     'lifecycle',
   ],
   'agent/src/engine/build': ['files', 'cache', 'session', 'sources', 'run', 'solver'],
-  'agent/src/worker': ['state', 'session', 'stream', 'exec', 'pull', 'task', 'report'],
+  'agent/src/worker': ['state', 'session', 'retained-logs', 'stream', 'exec', 'pull', 'task', 'report'],
   'agent/src/supervise': ['heap', 'host', 'address', 'systemd', 'manager', 'membership'],
   'libs/oci/src/io': ['confined', 'archive', 'store', 'registry', 'transfer'],
   'agent/src/network': [

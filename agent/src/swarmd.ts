@@ -466,6 +466,7 @@ export class Swarmd {
         ...parts,
         ...callbacks,
         dataRoot: this.#config.dataRoot,
+        conditions: this.#conditions,
         port: this.#config.imagePort,
         bytesPerSecond: this.#config.imageBytesPerSecond,
         identity: () => identity.readTls(),

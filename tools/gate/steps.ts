@@ -114,7 +114,15 @@ const SUITES: readonly Suite[] = [
     ...IN_LAB,
     step: 'cluster',
     id: 'cluster-four-hosts',
-    paths: itests('tests/integration', 'docker-cli', 'streams', 'linearizability', 'failure', 'recovery'),
+    paths: itests(
+      'tests/integration',
+      'docker-cli',
+      'streams',
+      'retained-logs',
+      'linearizability',
+      'failure',
+      'recovery',
+    ),
   },
   {
     ...IN_LAB,

@@ -269,6 +269,11 @@ export class Engine implements EngineApi {
     return measureHost(this.#context.paths.dataRoot);
   }
 
+  /** Sets the cluster's default log driver. Existing containers keep theirs. */
+  setClusterLogDriver(driver: EngineContext['clusterLogDriver']): void {
+    this.#context.clusterLogDriver = driver;
+  }
+
   async info(): Promise<EngineInfo> {
     const statuses = this.#context.containers.list().map((entry) => entry.record.state.status);
     const count = (...matching: string[]): number =>

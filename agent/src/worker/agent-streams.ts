@@ -16,8 +16,9 @@ import type { NodeVolumes } from '../volume/node-volumes.ts';
 import { ExecSessions, type ExecSessionStore } from './exec/exec-sessions.ts';
 import { NO_SHELL, serveExec } from './exec/exec-stream.ts';
 import { HostQueryHandler, requireBuilds, requireVolumes } from './host-queries.ts';
+import type { RetainedLogs } from './retained-logs/retained-logs.ts';
 import { buildChannelOf } from './stream/build-stream.ts';
-import { serveLogs } from './stream/log-stream.ts';
+import { serveLogs, serveTaskLogs } from './stream/log-stream.ts';
 import { OpenStream, inputOf, pump } from './stream/open-stream.ts';
 import { serveStats } from './stream/stats-stream.ts';
 
@@ -35,6 +36,7 @@ export interface AgentStreamPorts {
   readonly obtainImage?: ObtainImage | undefined;
   readonly volumes?: NodeVolumes | undefined;
   readonly builds?: NodeBuilds | undefined;
+  readonly retainedLogs?: RetainedLogs | undefined;
   readonly isTaskEnded?: (taskId: string) => boolean;
 }
 
@@ -140,7 +142,7 @@ export class AgentStreams {
     const { engine, log } = this.#ports;
     switch (open.kind) {
       case 'logs':
-        await serveLogs(engine.containers, stream, { containerId: this.#container(open.taskId), open });
+        await this.#serveTaskLogs(stream, open);
         return;
       case 'containerLogs':
         await serveLogs(engine.containers, stream, { containerId: open.container, open });
@@ -189,6 +191,17 @@ export class AgentStreams {
       default:
         await this.#serveBackup(stream, open);
     }
+  }
+
+  #serveTaskLogs(stream: OpenStream, open: Extract<StreamOpen, { kind: 'logs' }>): Promise<void> {
+    const { engine, retainedLogs } = this.#ports;
+    const { containers } = engine;
+    return retainedLogs === undefined
+      ? serveLogs(containers, stream, { containerId: this.#container(open.taskId), open })
+      : serveTaskLogs({ containers, retainedLogs }, stream, {
+          containerId: this.#ports.containerOf(open.taskId),
+          open,
+        });
   }
 
   async #serveBackup(stream: OpenStream, open: VolumeStreamOpen): Promise<void> {

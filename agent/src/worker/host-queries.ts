@@ -24,10 +24,16 @@ import type { NodeVolumes } from '../volume/node-volumes.ts';
 import { PullTracker, type Tagging } from './pull/pull-tracker.ts';
 import { ensureTaggedImage, listManifestDigests } from './pull/tagged-image.ts';
 import { tryCredentials } from './pull/try-credentials.ts';
+import type { RetainedLogs } from './retained-logs/retained-logs.ts';
 
 type Engine = Pick<EngineApi, 'containers' | 'images' | 'volumes'>;
 
 type RequestOf<Name> = Extract<HostRequest, { readonly ask: Name }>;
+
+type DelegatedRequest =
+  | RequestOf<'retainedLogs'>
+  | Parameters<NodeBuilds['handle']>[0]
+  | Parameters<NodeVolumes['handle']>[0];
 
 /** Slightly below the manager's timeout for a query. */
 const MEASURE_MS = 15_000;
@@ -40,6 +46,7 @@ interface Measured {
 interface HostQueryOptions {
   readonly volumes?: NodeVolumes | undefined;
   readonly builds?: NodeBuilds | undefined;
+  readonly retainedLogs?: Pick<RetainedLogs, 'list' | 'retain'> | undefined;
   /** Whether a task will not start or run again. */
   readonly isTaskEnded?: (taskId: string) => boolean;
 }
@@ -124,10 +131,18 @@ export class HostQueryHandler {
         await this.#removeVolume(query.volume, query.withEndedTasks === true);
         return null;
       default:
-        return isBuildRequest(query)
-          ? requireBuilds(this.#worker.builds).handle(query)
-          : requireVolumes(this.#worker.volumes).handle(query);
+        return this.#delegate(query);
     }
+  }
+
+  /** Passes a query to the part of the worker that handles it. */
+  async #delegate(query: DelegatedRequest): Promise<HostResponse<HostRequest['ask']>> {
+    if (query.ask === 'retainedLogs') {
+      return this.#worker.retainedLogs?.list(query.filter) ?? { tasks: [], total: 0 };
+    }
+    return isBuildRequest(query)
+      ? requireBuilds(this.#worker.builds).handle(query)
+      : requireVolumes(this.#worker.volumes).handle(query);
   }
 
   async #removeVolume(name: string, withEndedTasks: boolean): Promise<void> {
@@ -135,8 +150,9 @@ export class HostQueryHandler {
     if (withEndedTasks) {
       const { usedBy } = await volumes.inspect(name);
       const users = (await containers.list({ all: true })).filter(({ id }) => usedBy.includes(id));
-      // If another container blocks the removal, the ended ones keep their logs.
-      for (const { id } of users.every((user) => this.#isOfEndedTask(user)) ? users : []) {
+      // If another container blocks the removal, the ended ones stay.
+      for (const { id, labels } of users.every((user) => this.#isOfEndedTask(user)) ? users : []) {
+        await this.#worker.retainedLogs?.retain(id, { id: labels[TASK_ID_LABEL] ?? id });
         await containers.remove(id, { removeVolumes: true }).catch((error: unknown) => {
           if (!isSwarmError(error, 'not_found')) {
             throw error;

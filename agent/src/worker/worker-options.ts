@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 
 import type { Timers } from '@skep/kernel';
-import type { NodeDescription, NodeRole } from '@skep/model';
+import type { LogSettings, NodeDescription, NodeRole } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 
 import type { NodeBuilds } from '../builds/node-builds.ts';
@@ -14,6 +14,7 @@ import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { NodeProxy } from '../proxy/node-proxy.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import type { NodeConditions } from './report/node-conditions.ts';
+import type { RetainedLogs } from './retained-logs/retained-logs.ts';
 import type { Welcome } from './session/session-client.ts';
 import type { WorkerStore } from './state/worker-store.ts';
 
@@ -69,6 +70,10 @@ export interface WorkerOptions {
   readonly volumes?: NodeVolumes;
   /** Absent in a simulation. */
   readonly builds?: NodeBuilds;
+  /** Absent in a simulation: logs are deleted with their containers. */
+  readonly retainedLogs?: RetainedLogs;
+  /** Passes the cluster's default log driver to the engine. Absent in a simulation. */
+  readonly setClusterLogDriver?: (driver: LogSettings['driver']) => void;
   /** Absent in a simulation. */
   readonly dataPath?: DataPathProbe;
   /** Absent in a simulation. */

@@ -2,9 +2,10 @@ import type { Logger } from 'pino';
 
 import { limitConcurrency } from '@skep/io/concurrency';
 import { processTimers } from '@skep/io/timers';
-import { defined, errorMessage, hostOf } from '@skep/kernel';
+import { defined, hostOf } from '@skep/kernel';
 import { isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
 import {
+  LOG_SETTINGS_ID,
   SESSION_PROTOCOL_VERSION,
   type AgentMessage,
   type Assignments,
@@ -30,6 +31,7 @@ import {
   type AssignmentState,
 } from './state/assignment-state.ts';
 import { adoptedStatus } from './task/adopted-status.ts';
+import { listTaskContainers, removeTaskContainer } from './task/task-containers.ts';
 import type { TaskNode } from './task/task-files.ts';
 import { TaskRunner, observe, type RunnerPorts } from './task/task-runner.ts';
 import { VolumeWriters } from './task/volume-writers.ts';
@@ -91,6 +93,7 @@ export class Worker {
       obtainImage: options.images?.obtain,
       volumes: options.volumes,
       builds: options.builds,
+      retainedLogs: options.retainedLogs,
       isTaskEnded: (taskId) => isTerminalState(this.#runners.get(taskId)?.status.state ?? 'shutdown'),
     });
     this.#writers = new VolumeWriters({
@@ -120,7 +123,9 @@ export class Worker {
   async start(): Promise<void> {
     this.#description = await this.#options.describe();
     this.#assignments = this.#options.store.load();
-    const containers = await this.#taskContainers();
+    this.#applyLogSettings();
+    await this.#options.retainedLogs?.start();
+    const containers = await listTaskContainers(this.#options);
     const statuses = this.#options.store.loadStatuses();
     const unacknowledged = new Map<string, TaskStatus>();
     for (const task of this.#assignments.tasks.values()) {
@@ -170,6 +175,7 @@ export class Worker {
     await this.#session.stop(options);
     await this.#options.images?.stop();
     await this.#options.volumes?.stop();
+    await this.#options.retainedLogs?.stop();
     this.#options.dataPath?.stop();
     this.#usage.stop();
     this.#reporter.stop();
@@ -213,36 +219,16 @@ export class Worker {
   async erase(): Promise<void> {
     await this.stop();
     await this.#options.proxy?.remove();
-    const containers = [...(await this.#taskContainers()).values()];
+    const containers = [...(await listTaskContainers(this.#options)).values()];
     const removals = limitConcurrency(REMOVAL_CONCURRENCY);
-    await Promise.all(containers.map(({ id }) => removals(() => this.#removeContainer(id))));
+    await Promise.all(containers.map((each) => removals(() => removeTaskContainer(this.#options, each))));
+    await this.#options.retainedLogs?.erase();
     this.#options.store.clear();
     this.#assignments = emptyAssignmentState();
     this.#assignmentVersion = undefined;
+    this.#applyLogSettings();
     await this.#options.networks.clearClusterState();
     await this.#options.volumes?.discardAll();
-  }
-
-  async #removeContainer(id: string): Promise<void> {
-    try {
-      await this.#options.engine.containers.remove(id, { force: true, removeVolumes: true });
-    } catch (error) {
-      this.#log.warn(
-        { containerId: id, err: errorMessage(error) },
-        'failed to remove the container of a task',
-      );
-    }
-  }
-
-  async #taskContainers(): Promise<Map<string, ContainerSummary>> {
-    const containers = new Map<string, ContainerSummary>();
-    for (const summary of await this.#options.engine.containers.list({ all: true })) {
-      const taskId = summary.labels[TASK_ID_LABEL];
-      if (taskId !== undefined) {
-        containers.set(taskId, summary);
-      }
-    }
-    return containers;
   }
 
   #newRunnerPorts(): RunnerPorts {
@@ -261,6 +247,7 @@ export class Worker {
       }),
       starts: limitConcurrency(parallelStarts),
       writers: this.#writers,
+      retainedLogs: this.#options.retainedLogs,
       node: () => this.#taskNode(),
       payloads: () => this.#assignments,
       networkReady: () => this.#network.ready(),
@@ -324,6 +311,7 @@ export class Worker {
         // Before the task statuses: the leader must know where data is before it replaces a task.
         this.#options.volumes?.connected(welcome.level ?? 0);
         this.#options.dataPath?.connected(welcome.level ?? 0, this.#send);
+        this.#options.retainedLogs?.connected(welcome.level ?? 0, this.#send);
         this.#reporter.connected();
         this.#streams.connected(welcome.level ?? 0);
         this.#options.images?.connected(welcome.level ?? 0);
@@ -337,6 +325,7 @@ export class Worker {
         this.#options.images?.disconnected();
         this.#options.volumes?.disconnected();
         this.#options.dataPath?.disconnected();
+        this.#options.retainedLogs?.disconnected();
         this.#reporter.disconnected();
         this.#streams.closeAll();
       },
@@ -415,6 +404,7 @@ export class Worker {
     if (delta.hasNetworkChange || update.mode === 'complete') {
       this.#network.follow(() => this.#networkState());
     }
+    this.#applyLogSettings();
     this.#proxy.assigned(this.#assignments, update);
     for (const taskId of delta.changedTaskIds) {
       this.#assignTask(taskId);
@@ -430,6 +420,12 @@ export class Worker {
     if (update.mode === 'complete') {
       this.#removeStrays();
     }
+  }
+
+  #applyLogSettings(): void {
+    const settings = this.#assignments.logSettings.get(LOG_SETTINGS_ID);
+    this.#options.retainedLogs?.configure(settings);
+    this.#options.setClusterLogDriver?.(settings?.driver);
   }
 
   #assignTask(taskId: string): void {
@@ -460,12 +456,12 @@ export class Worker {
   #removeStrays(): void {
     const strays = [...this.#strays.values()];
     this.#strays.clear();
-    for (const { id, labels } of strays) {
+    for (const stray of strays) {
       this.#log.info(
-        { containerId: id, taskId: labels[TASK_ID_LABEL] },
+        { containerId: stray.id, taskId: stray.labels[TASK_ID_LABEL] },
         'removing the container of an unassigned task',
       );
-      void this.#removeContainer(id);
+      void removeTaskContainer(this.#options, stray);
     }
   }
 

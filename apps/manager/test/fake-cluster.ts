@@ -17,6 +17,7 @@ import {
   type LeaderDuty,
   type ManagerInfo,
   type NodeVolumes,
+  type RetainedLogsResult,
   type ServerCertificate,
   type StreamChannel,
   type StreamInput,
@@ -43,6 +44,7 @@ import {
   type WatchOptions,
   type WriteTx,
 } from '@skep/store';
+import { filterRetainedTasks, type RetainedLogsFilter } from '@skep/wire';
 
 const newId = (): string => newObjectId((count) => randomBytes(count));
 
@@ -150,6 +152,8 @@ export class FakeManager implements ControlPlane {
   readonly logins: ControlPlane['logins'] = { credentialsOf: () => Promise.resolve([]) };
   /** `TestApiServer.stop` removes the directory. */
   readonly packages = new PackageStore(join(tmpdir(), `skep-shelf-${newId()}`));
+  /** The logs that the nodes retain, newest first, and the nodes that do not respond to a search. */
+  retainedLogs: Pick<RetainedLogsResult, 'tasks' | 'missing'> = { tasks: [], missing: [] };
   /** Implements `openStream`. */
   streams: (request: StreamRequest) => FakeStream = () => {
     throw new SwarmError('unavailable', 'no agent answers');
@@ -297,7 +301,11 @@ export class FakeManager implements ControlPlane {
 
   openStream(request: StreamRequest): Promise<StreamChannel> {
     return new Promise((resolve) => {
-      resolve(this.streams(request));
+      resolve(
+        request.kind === 'findRetainedLogs'
+          ? searchRetainedLogs(this.retainedLogs, request.filter)
+          : this.streams(request),
+      );
     });
   }
 
@@ -455,4 +463,14 @@ export class FakeStream implements StreamChannel {
       this.#onClose = undefined;
     }
   }
+}
+
+function searchRetainedLogs(
+  { tasks, missing }: Pick<RetainedLogsResult, 'tasks' | 'missing'>,
+  filter: RetainedLogsFilter,
+): FakeStream {
+  const stream = new FakeStream();
+  stream.emit({ type: 'retainedLogs', ...filterRetainedTasks(tasks, filter), missing });
+  stream.end();
+  return stream;
 }

@@ -320,7 +320,7 @@ describe('logs', () => {
     socket.send({ t: 'start', select: { services: ['nope'] }, follow: false });
     expect(await socket.frame('error')).toMatchObject({
       code: 'not_found',
-      message: 'service nope not found',
+      message: expect.stringContaining('service nope not found, and no node has its logs'),
     });
   });
 

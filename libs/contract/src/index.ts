@@ -81,6 +81,7 @@ export {
   LogsPage,
   LogsSelect,
   type LogsLine,
+  type LogsNotice,
   type LogsServerFrame,
   type LogsTask,
 } from './sockets/logs.ts';

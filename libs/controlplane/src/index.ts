@@ -11,7 +11,14 @@ export type {
 } from './broker/channel-messages.ts';
 export { HostClient } from './broker/host-client.ts';
 export { assertVolumeBackupsSupported, type NodeVolumes } from './broker/node-volumes.ts';
-export type { StreamChannel, StreamInput, StreamItem, StreamRequest } from './broker/stream-api.ts';
+export { findRetainedLogs } from './broker/retained-logs.ts';
+export type {
+  RetainedLogsResult,
+  StreamChannel,
+  StreamInput,
+  StreamItem,
+  StreamRequest,
+} from './broker/stream-api.ts';
 export { certificateExpiryMs } from './ca/certificate-expiry.ts';
 export { RepeatedUses, credentialEntry, type CredentialUse } from './credentials/credential-audit.ts';
 export { getHelperCredentials } from './credentials/credential-helper.ts';

@@ -127,6 +127,7 @@ export {
   DockerSwarmUnlock,
   assertNoCaRotation,
   clusterToDocker,
+  logDriverPatch,
   mergeSwarmSpec,
   swarmSpecToDocker,
   updateSwarmSpec,

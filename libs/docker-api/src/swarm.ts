@@ -1,5 +1,5 @@
-import { SwarmError } from '@skep/kernel';
-import type { ClusterSpec, ObjectMeta } from '@skep/model';
+import { SwarmError, isDeepEqual, replacingPatch } from '@skep/kernel';
+import type { Cluster, ClusterSpec, ObjectMeta } from '@skep/model';
 import { z } from 'zod';
 
 import { compact } from './body.ts';
@@ -69,6 +69,7 @@ export const DockerSwarmUnlock = z.object({ UnlockKey: z.string().optional() });
 export interface ClusterSummary extends Pick<ObjectMeta, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs'> {
   readonly spec: ClusterSpec;
   readonly caForceRotate?: number | undefined;
+  readonly logDriver?: Cluster['logDriver'];
   readonly tls: DockerTlsInfo;
   readonly addressPools: readonly string[];
   readonly subnetPrefixLength: number;
@@ -140,6 +141,21 @@ export function updateSwarmSpec(
   };
 }
 
+/**
+ * Returns the merge patch of the cluster for `TaskDefaults.LogDriver`, which is empty without a change. An absent driver
+ * changes nothing, so that a client that does not know the field cannot remove the size limit of logs.
+ */
+export function logDriverPatch(current: Cluster['logDriver'], spec: DockerSwarmSpec): { logDriver?: object } {
+  const { Name, Options: options = {} } = spec.TaskDefaults?.LogDriver ?? {};
+  if (!Name && Object.keys(options).length === 0) {
+    return {};
+  }
+  const desired = { name: Name || 'json-file', options };
+  return isDeepEqual({ options: {}, ...current }, desired)
+    ? {}
+    : { logDriver: replacingPatch(current ?? {}, desired) };
+}
+
 /** @throws SwarmError `unimplemented` if `spec` changes the `ForceRotate` counter, which requests a new root CA. */
 export function assertNoCaRotation(spec: DockerSwarmSpec, counter = 0): void {
   if ((spec.CAConfig?.ForceRotate ?? counter) !== counter) {
@@ -164,10 +180,17 @@ function mergeRaft(
 }
 
 export function clusterToDocker(cluster: ClusterSummary): DockerClusterInfo {
+  const { logDriver } = cluster;
   return {
     ID: cluster.id,
     ...metaToDocker(cluster),
-    Spec: swarmSpecToDocker(cluster.spec, cluster.caForceRotate),
+    Spec: {
+      ...swarmSpecToDocker(cluster.spec, cluster.caForceRotate),
+      TaskDefaults:
+        logDriver === undefined
+          ? {}
+          : { LogDriver: compact({ Name: logDriver.name, Options: logDriver.options }) },
+    },
     TLSInfo: cluster.tls,
     RootRotationInProgress: false,
     DefaultAddrPool: cluster.addressPools,

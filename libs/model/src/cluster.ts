@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { HostPermission } from './host-requirement.ts';
+import { LogRetention, LogSettings } from './log-settings.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
 import { NotificationChannel, NotificationState } from './notification.ts';
 import { ProxySettings } from './proxy-settings.ts';
@@ -57,6 +58,13 @@ export const Cluster = z.strictObject({
    * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means false.
    */
   maskSensitiveValues: z.boolean().optional(),
+  /**
+   * The log driver of containers that name none: Docker's `TaskDefaults.LogDriver`. Absent in clusters created by 0.1.0
+   * and 0.2.0, where it means `json-file` without a size limit.
+   */
+  logDriver: LogSettings.shape.driver,
+  /** Absent until it is changed; see `logSettingsOf`. */
+  logRetention: LogRetention.optional(),
   /** Docker's `CAConfig.ForceRotate` counter, as given at init. Clients compare it with the value that they sent. */
   caForceRotate: z.int().min(0).optional(),
   /** Set from a restore of the cluster until its volumes are back. Volume failover and scheduled backups are suspended. */

@@ -293,6 +293,15 @@ export {
   type ManagerFeature,
   type SessionFeature,
 } from './version-gates.ts';
+export {
+  DEFAULT_LOG_DRIVER,
+  DEFAULT_LOG_RETENTION,
+  LogRetention,
+  LogSettings,
+  describeLogRetention,
+  effectiveLogDriver,
+  logSettingsOf,
+} from './log-settings.ts';
 export { STACK_LABEL } from './stack-label.ts';
 export { MASKED_PATHS, READONLY_PATHS } from './protected-paths.ts';
 export { BUILD_TIMEOUT_MS, BuildOptions, BuildRecord, BuildTimeoutMs, type BuiltImage } from './build.ts';

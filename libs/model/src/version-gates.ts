@@ -24,6 +24,8 @@ export const VERSION_GATES = {
   bindSubmounts: { session: 8 },
   volumeInventory: { session: 9 },
   volumeTransfers: { session: 9 },
+  /** The cluster's log settings, and the logs of removed tasks. */
+  retainedLogs: { session: 9 },
   nodeConditions: { session: 9 },
   dataPathProbes: { session: 9 },
   /** tmpfs options, image mounts, AppArmor profiles and unconfined system paths. */
@@ -48,6 +50,8 @@ export const VERSION_GATES = {
   storedContainerOptions: { manager: 7 },
   /** `Service.waitingFor` and `Task.generation`. */
   rolloutState: { manager: 7 },
+  /** `Cluster.logDriver` and `Cluster.logRetention`. */
+  logSettings: { manager: 7 },
   caRotationCounter: { manager: 7 },
   loopbackRestrictions: { manager: 7 },
   /** Masked values and the `metrics` role. */

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { ConfigSpec, Task } from '@skep/model';
+import { ConfigSpec, LogSettings, Task } from '@skep/model';
 
 import { WireEndpoint, WireNetwork, WirePeer, WireService } from './network-state.ts';
 import { WireCertificate, WireProxy, WireRoutes } from './proxy.ts';
@@ -29,6 +29,7 @@ export const ASSIGNMENT_KINDS = [
   'proxy',
   'routes',
   'certificate',
+  'logSettings',
 ] as const;
 export type AssignmentKind = (typeof ASSIGNMENT_KINDS)[number];
 
@@ -45,6 +46,8 @@ export const AssignmentChange = z.union([
   put('proxy', WireProxy),
   put('routes', WireRoutes),
   put('certificate', WireCertificate),
+  // Only for agents with the gate `retainedLogs`.
+  put('logSettings', LogSettings),
   z.strictObject({ op: z.literal('remove'), kind: z.enum(ASSIGNMENT_KINDS), id: z.string() }),
 ]);
 export type AssignmentChange = z.infer<typeof AssignmentChange>;

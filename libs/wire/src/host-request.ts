@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { RegistryCredentials } from '@skep/model';
 
 import { BUILD_REQUESTS, BUILD_RESPONSES } from './builds.ts';
+import { RetainedLogsFilter, RetainedLogsPage } from './retained-logs.ts';
 import { VOLUME_REQUESTS, VOLUME_RESPONSES } from './volumes.ts';
 
 const Path = z.string().max(4096);
@@ -20,6 +21,8 @@ export const HostRequest = z.discriminatedUnion('ask', [
   z.strictObject({ ask: z.literal('files'), volume: Name, path: Path }),
   /** The latest health check results of a container. */
   z.strictObject({ ask: z.literal('probes'), container: Name }),
+  /** Only for agents with the gate `retainedLogs`. */
+  z.strictObject({ ask: z.literal('retainedLogs'), filter: RetainedLogsFilter }),
   /** The next four requests are rejected for the container of a task. */
   z.strictObject({ ask: z.literal('startContainer'), container: Name }),
   z.strictObject({ ask: z.literal('stopContainer'), container: Name, timeoutSeconds: z.int().optional() }),
@@ -182,6 +185,7 @@ export const HOST_RESPONSES = {
   files: z.object({ files: z.array(VolumeFile), isCut: z.boolean() }),
   /** Oldest first. Empty if the container has no health check. */
   probes: z.array(HostProbe),
+  retainedLogs: RetainedLogsPage,
   startContainer: z.null(),
   stopContainer: z.null(),
   restartContainer: z.null(),

@@ -27,6 +27,18 @@ export {
 export { IMAGE_PORT_DEFAULT, ImageReport, ImageSource, NodeImage } from './images.ts';
 export { EXEC_BUFFER_BYTES, ExecEnded, ExecOffsets, ResumableExecOptions } from './resumable-exec.ts';
 export { WireEndpoint, WireNetwork, WirePeer, WireService } from './network-state.ts';
+export {
+  LOG_SETTINGS_ID,
+  RETAINED_TASKS_MAX,
+  RetainedLogsFilter,
+  RetainedTask,
+  filterRetainedTasks,
+  newestFirst,
+  selectsService,
+  type RetainedLogsPage,
+  type RetainedLogsReport,
+  type RetainedService,
+} from './retained-logs.ts';
 export { PullCredentials } from './pull-credentials.ts';
 export { RpcClient, type RpcClientPorts, type RpcConnection, type RpcSocket } from './rpc/client.ts';
 export { CHANNEL_FRAME_BYTES_MAX, RPC_ENDPOINTS, type RpcEndpoint } from './rpc/endpoints.ts';

@@ -9,6 +9,7 @@ import { DataPathReport } from './data-path.ts';
 import { HostRequest } from './host-request.ts';
 import { ImageReport } from './images.ts';
 import { ExecEnded, ExecOffsets, ResumableExecOptions } from './resumable-exec.ts';
+import { RetainedLogsReport } from './retained-logs.ts';
 import { UsageReport } from './usage.ts';
 import { VOLUME_STREAMS, VolumeReport } from './volumes.ts';
 
@@ -179,6 +180,7 @@ export const AgentMessage = z.discriminatedUnion('t', [
   ImageReport,
   VolumeReport,
   ConditionReport,
+  RetainedLogsReport,
   DataPathReport,
   ExecEnded,
   StreamPart,

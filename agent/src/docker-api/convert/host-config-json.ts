@@ -17,6 +17,7 @@ export function hostConfigToDocker(details: ContainerDetails): DockerHostConfigJ
     ...(createRequestOf(details) === undefined
       ? hostConfigOfTask(details)
       : withRequiredFields(requested ?? {})),
+    LogConfig: logConfigToDocker(config.logging),
     NetworkMode: details.networkMode,
     Links: linksToDocker(details, requested?.['Links']),
     ...namespacesToDocker(config.namespaces),
@@ -35,8 +36,15 @@ function namespacesToDocker({ pid = '', ipc = 'private', cgroup = 'private' }: N
   return { PidMode: pid, IpcMode: ipc, CgroupnsMode: cgroup };
 }
 
+/** Includes the node's defaults, which the engine has applied. */
+function logConfigToDocker({
+  driver = 'json-file',
+  options = {},
+}: ContainerDetails['config']['logging'] = {}): object {
+  return { Type: driver, Config: options };
+}
+
 interface RequestedHostConfig {
-  readonly LogConfig?: { readonly Type?: string; readonly Config?: object };
   readonly PortBindings?: Readonly<Record<string, readonly object[] | null>>;
   readonly Devices?: readonly object[];
   readonly ShmSize?: number;
@@ -44,13 +52,12 @@ interface RequestedHostConfig {
 
 /** Fills in the fields that clients read without checking that they exist. */
 function withRequiredFields(requested: RequestedHostConfig): Readonly<Record<string, unknown>> {
-  const { LogConfig: log, PortBindings: ports, Devices: devices } = requested;
+  const { PortBindings: ports, Devices: devices } = requested;
   return {
     ...requested,
     // Containers created by 0.1.0 have the client's 0 stored.
     ShmSize: requested.ShmSize || HOST_CONFIG_DEFAULTS.ShmSize,
     ...compact({
-      LogConfig: log && { Type: log.Type || 'json-file', Config: log.Config ?? {} },
       PortBindings:
         ports &&
         Object.fromEntries(
@@ -128,10 +135,9 @@ function limitsToDocker(resources: ResourceConfig): Readonly<Record<string, unkn
 
 /** Returns the non-default fields of a container that was not created through this API, such as a task's. */
 function hostConfigOfTask({ config }: ContainerDetails): Readonly<Record<string, unknown>> {
-  const { security = {}, network = {}, namespaces = {}, resources = {}, logging } = config;
+  const { security = {}, network = {}, namespaces = {}, resources = {} } = config;
   return compact({
     AutoRemove: config.autoRemove,
-    LogConfig: logging && { Type: logging.driver ?? 'json-file', Config: logging.options ?? {} },
     Mounts: config.mounts?.map(mountToDocker),
     CapAdd: security.capAdd,
     CapDrop: security.capDrop,

@@ -6,11 +6,13 @@ import {
   SWARM_MESSAGES,
   assertNoCaRotation,
   clusterToDocker,
+  logDriverPatch,
   mergeSwarmSpec,
   parseBody,
   updateSwarmSpec,
 } from '@skep/docker-api';
 import { SwarmError, defined, isDeepEqual, replacingPatch } from '@skep/kernel';
+import { describeLogDriverProblem, logDriverProblem } from '@skep/model';
 
 import type { SwarmInitOptions, SwarmJoinOptions } from '../../supervise/membership/node-control.ts';
 import type { DockerApiContext } from '../context.ts';
@@ -86,6 +88,7 @@ async function assertNotInSwarm({ node }: DockerApiContext): Promise<void> {
 
 async function init(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const body = parseBody(DockerSwarmInit, await exchange.requiredJson());
+  assertLogDriver(body.Spec);
   const isForced = body.ForceNewCluster === true;
   if (isForced) {
     assertNoCaRotation(body.Spec ?? {});
@@ -114,6 +117,15 @@ async function init(context: DockerApiContext, exchange: Exchange): Promise<void
   exchange.sendJson(200, nodeId);
 }
 
+/** Rejects an invalid default log driver before the request has changed anything. */
+function assertLogDriver(spec: DockerSwarmSpec | undefined): void {
+  const { Name, Options: options } = spec?.TaskDefaults?.LogDriver ?? {};
+  const problem = logDriverProblem({ name: Name || 'json-file', options });
+  if (problem !== undefined) {
+    throw new SwarmError('invalid_argument', `TaskDefaults.LogDriver: ${describeLogDriverProblem(problem)}`);
+  }
+}
+
 /** Applies the settings of an init request if they change anything. */
 async function applySpec(context: DockerApiContext, spec: DockerSwarmSpec): Promise<void> {
   if (Object.keys(spec).length === 0) {
@@ -122,9 +134,12 @@ async function applySpec(context: DockerApiContext, spec: DockerSwarmSpec): Prom
   await onManager(context, { kind: 'swarm' }, async (swarm) => {
     const cluster = await swarm.call('getCluster');
     const desired = mergeSwarmSpec(cluster.spec, spec);
-    const caForceRotate = spec.CAConfig?.ForceRotate;
-    if (!isDeepEqual(desired, cluster.spec) || caForceRotate !== undefined) {
-      const body = { ...replacingPatch(cluster.spec, desired), ...defined({ caForceRotate }) };
+    const others = defined({
+      caForceRotate: spec.CAConfig?.ForceRotate,
+      ...logDriverPatch(cluster.logDriver, spec),
+    });
+    if (!isDeepEqual(desired, cluster.spec) || Object.keys(others).length > 0) {
+      const body = { ...replacingPatch(cluster.spec, desired), ...others };
       await swarm.call('patchCluster', { query: { version: cluster.version }, body });
     }
   });
@@ -154,6 +169,8 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
       throw new SwarmError('version_conflict', SWARM_MESSAGES.outOfSequence);
     }
     const desired = updateSwarmSpec(cluster.spec, body, cluster.caForceRotate);
+    assertLogDriver(body);
+    const logs = logDriverPatch(cluster.logDriver, body);
     for (const role of ['worker', 'manager'] as const) {
       if (exchange.flag(role === 'worker' ? 'rotateWorkerToken' : 'rotateManagerToken')) {
         await swarm.call('rotateJoinToken', { body: { role } });
@@ -162,12 +179,12 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
     if (exchange.flag('rotateManagerUnlockKey')) {
       await swarm.call('rotateUnlockKey');
     }
-    if (!isDeepEqual(desired, cluster.spec)) {
+    if (!isDeepEqual(desired, cluster.spec) || logs.logDriver !== undefined) {
       // A token rotation increments the cluster's version. The client's version was checked above.
       const { version: current } = await swarm.call('getCluster');
       await swarm.call('patchCluster', {
         query: { version: current },
-        body: replacingPatch(cluster.spec, desired),
+        body: { ...replacingPatch(cluster.spec, desired), ...logs },
       });
     }
   });

@@ -24,7 +24,16 @@ const SWARM_SPEC = fields(
   ),
   under('Dispatcher', 'HeartbeatPeriod'),
   under('EncryptionConfig', 'AutoLockManagers'),
-  under('TaskDefaults', rejected('LogDriver', 'set a log driver for each service')),
+  under(
+    'TaskDefaults',
+    under(
+      'LogDriver',
+      differs(
+        'Name Options',
+        'also applies to standalone containers; an empty driver leaves the setting unchanged',
+      ),
+    ),
+  ),
   under(
     'CAConfig',
     'NodeCertExpiry',

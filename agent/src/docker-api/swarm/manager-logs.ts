@@ -38,7 +38,8 @@ function startFrame(options: SwarmLogOptions): LogsClientFrame {
         ? {}
         : { services: [...options.services] }),
       ...(options.tasks === undefined ? {} : { tasks: [...options.tasks] }),
-      previous: true,
+      // The Docker CLI inspects the task of each line, and fails if that task no longer exists.
+      previous: false,
     },
     follow: options.follow,
     tail: options.tail === undefined ? undefined : Math.min(options.tail, 100_000),

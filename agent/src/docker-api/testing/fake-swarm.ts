@@ -169,12 +169,15 @@ export class FakeSwarm implements SwarmApi {
 
   readonly #operations: Operations = {
     getCluster: () => this.#cluster,
-    patchCluster: ({ query, body: { caForceRotate, ...patch } }) => {
+    patchCluster: ({ query, body: { caForceRotate, logDriver, ...patch } }) => {
       const next = this.#nextVersion(this.#cluster, query?.version);
       this.#cluster = {
         ...this.#cluster,
         ...next,
         caForceRotate: Cluster.shape.caForceRotate.parse(caForceRotate) ?? this.#cluster.caForceRotate,
+        logDriver: Cluster.shape.logDriver.parse(
+          logDriver ? mergePatch(this.#cluster.logDriver, logDriver) : this.#cluster.logDriver,
+        ),
         spec: ClusterSpec.parse(mergePatch(this.#cluster.spec, patch)),
       };
       return this.#changed(this.#cluster);

@@ -33,6 +33,7 @@ import type { EngineContext } from '../state/engine-context.ts';
 import { parsePublications } from '../state/port-checks.ts';
 import { hostRoot } from '../state/user-namespaces.ts';
 import { profileRequest } from './config/apparmor-options.ts';
+import { withClusterLogging } from './config/cluster-logging.ts';
 import { bindSourceOf } from './config/docker-socket.ts';
 import { observeHostLimits } from './config/host-limits.ts';
 import { findInitProgram } from './config/init-program.ts';
@@ -55,7 +56,8 @@ export async function createContainer(
   void context.cgroupLock.warmUp();
   const image = context.images.get(requested.image);
   checkPlatform(image, requested);
-  const { config: given, warnings } = checkConfig(context, withStableReferences(context, requested));
+  const complete = withClusterLogging(withStableReferences(context, requested), context.clusterLogDriver);
+  const { config: given, warnings } = checkConfig(context, complete);
   const id = newHexId(randomBytes);
   const name = chooseName(context, given.name);
   const effective = unwrap(mergeConfig(given, image.config, { containerId: id, hostname: hostname() }));

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
+import type { LogSettings } from '@skep/model';
 import type { ArchivePool, ImageStore } from '@skep/oci';
 import type { Logger } from 'pino';
 
@@ -50,6 +51,8 @@ export interface EngineContext {
   readonly seccompIsAvailable: boolean;
   readonly seccomp: SeccompCompiler;
   readonly appArmor: AppArmor;
+  /** The cluster's default for new containers. Undefined outside a cluster, and in one that has no default. */
+  clusterLogDriver?: LogSettings['driver'];
 }
 
 /** Returns a container's OCI runtime. @throws SwarmError `failed_precondition` if it is not installed. */

@@ -13,12 +13,15 @@ import type { NetworkApi } from '../../network/api/network-api.ts';
 import { DataPathProbe } from '../../network/probe/data-path-probe.ts';
 import { ProbeSocket } from '../../network/probe/probe-socket.ts';
 import { NodeVolumes } from '../../volume/node-volumes.ts';
+import type { NodeConditions } from '../../worker/report/node-conditions.ts';
+import { RetainedLogs } from '../../worker/retained-logs/retained-logs.ts';
 import { announcementRoute } from '../address/address-announcer.ts';
 
 interface NodeDataOptions extends Pick<NodeImagesOptions, 'port' | 'bytesPerSecond' | 'identity'> {
   readonly engine: Engine;
   readonly networks: Pick<NetworkApi, 'listNetworks'>;
   readonly dataRoot: string;
+  readonly conditions: Pick<NodeConditions, 'list'>;
   readonly state: () => Pick<MembershipState, 'nodeId' | 'advertiseAddr' | 'managers'>;
   /** A manager has announced a new address. Returns whether it is used. */
   readonly managerMoved: (manager: ManagerAddress) => boolean;
@@ -31,6 +34,8 @@ export function newNodeData(options: NodeDataOptions): {
   readonly volumes: NodeVolumes;
   readonly builds: NodeBuilds;
   readonly dataPath: DataPathProbe;
+  readonly retainedLogs: RetainedLogs;
+  readonly setClusterLogDriver: Engine['setClusterLogDriver'];
 } {
   const { engine, state, identity, log } = options;
   const volumes: NodeVolumes = new NodeVolumes({
@@ -67,5 +72,21 @@ export function newNodeData(options: NodeDataOptions): {
     random: () => Math.random(),
     log: log.child({ component: 'data-path' }),
   });
-  return { images, volumes, builds, dataPath };
+  const retainedLogs = new RetainedLogs({
+    // The engine's directory may be a filesystem of its own.
+    directory: join(options.dataRoot, 'engine', 'retained-logs'),
+    containers: engine.containers,
+    hasDiskPressure: () => options.conditions.list().some(({ kind }) => kind === 'diskPressure'),
+    timers: processTimers,
+    nowMs: () => Date.now(),
+    log: log.child({ component: 'retained-logs' }),
+  });
+  return {
+    images,
+    volumes,
+    builds,
+    dataPath,
+    retainedLogs,
+    setClusterLogDriver: engine.setClusterLogDriver.bind(engine),
+  };
 }

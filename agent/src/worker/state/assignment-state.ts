@@ -1,4 +1,4 @@
-import type { Task } from '@skep/model';
+import type { LogSettings, Task } from '@skep/model';
 import {
   ASSIGNMENT_KINDS,
   type AssignmentChange,
@@ -25,6 +25,7 @@ export interface AssignmentState {
   readonly proxy: Map<string, WireProxy>;
   readonly routes: Map<string, WireRoutes>;
   readonly certificates: Map<string, WireCertificate>;
+  readonly logSettings: Map<string, LogSettings>;
 }
 
 /** The changes that one update made. */
@@ -47,6 +48,7 @@ export function emptyAssignmentState(): AssignmentState {
     proxy: new Map(),
     routes: new Map(),
     certificates: new Map(),
+    logSettings: new Map(),
   };
 }
 
@@ -72,6 +74,8 @@ export function tableOf(state: AssignmentState, kind: AssignmentChange['kind']):
       return state.routes;
     case 'certificate':
       return state.certificates;
+    case 'logSettings':
+      return state.logSettings;
   }
 }
 
@@ -114,6 +118,7 @@ export function applyAssignments(state: AssignmentState, update: Assignments): A
       case 'proxy':
       case 'routes':
       case 'certificate':
+      case 'logSettings':
         break;
       default:
         hasNetworkChange = true;

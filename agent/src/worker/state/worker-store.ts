@@ -15,7 +15,14 @@ CREATE TABLE IF NOT EXISTS shellEnd (value BLOB NOT NULL);
 `;
 
 /** Secrets, configs and the proxy's assignments are excluded, so that their content stays in memory. */
-const PERSISTED_KINDS: ReadonlySet<string> = new Set(['task', 'network', 'peer', 'service', 'endpoint']);
+const PERSISTED_KINDS: ReadonlySet<string> = new Set([
+  'task',
+  'network',
+  'peer',
+  'service',
+  'endpoint',
+  'logSettings',
+]);
 
 /**
  * Persists this node's assignments and task statuses, so that a restarted swarmd resumes immediately, even without a

@@ -1,7 +1,9 @@
 import { sleep } from '@skep/io/timers';
+import { isSwarmError } from '@skep/kernel';
 import type { LogLine, StreamOpen } from '@skep/wire';
 
-import type { ContainerApi, LogRecord } from '../../engine/api/container-api.ts';
+import type { ContainerApi, LogOptions, LogRecord } from '../../engine/api/container-api.ts';
+import type { RetainedLogs } from '../retained-logs/retained-logs.ts';
 import { DATA_PART_BYTES, LINE_OVERHEAD_BYTES, type OpenStream } from './open-stream.ts';
 
 const LINES_PER_PART = 500;
@@ -18,11 +20,41 @@ export async function serveLogs(
   stream: OpenStream,
   { containerId, open }: { readonly containerId: string; readonly open: LogSelection },
 ): Promise<void> {
-  const { signal } = stream.abort;
   if (open.follow) {
-    await waitForStart(containers, containerId, signal);
+    await waitForStart(containers, containerId, stream.abort.signal);
   }
-  const records = containers.logs(containerId, {
+  await sendLogs(stream, open, (options) => containers.logs(containerId, options));
+}
+
+/** Serves the logs of a task, whose container may be gone or may be removed at any moment. */
+export async function serveTaskLogs(
+  ports: {
+    readonly containers: Pick<ContainerApi, 'inspect'>;
+    readonly retainedLogs: Pick<RetainedLogs, 'read'>;
+  },
+  stream: OpenStream,
+  {
+    containerId,
+    open,
+  }: { readonly containerId: string | undefined; readonly open: LogSelection & { readonly taskId: string } },
+): Promise<void> {
+  if (open.follow && containerId !== undefined) {
+    await waitForStart(ports.containers, containerId, stream.abort.signal).catch((error: unknown) => {
+      if (!isSwarmError(error, 'not_found')) {
+        throw error;
+      }
+    });
+  }
+  await sendLogs(stream, open, (options) => ports.retainedLogs.read(open.taskId, containerId, options));
+}
+
+async function sendLogs(
+  stream: OpenStream,
+  open: LogSelection,
+  read: (options: LogOptions) => AsyncIterable<LogRecord>,
+): Promise<void> {
+  const { signal } = stream.abort;
+  const records = read({
     follow: open.follow,
     partialLineHoldMs: PARTIAL_LINE_HOLD_MS,
     stdout: open.stdout,

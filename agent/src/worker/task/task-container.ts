@@ -10,6 +10,7 @@ import {
   type Task,
   type TemplateContext,
 } from '@skep/model';
+import { LOG_SETTINGS_ID } from '@skep/wire';
 
 import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type {
@@ -199,7 +200,8 @@ function swarmLabels(task: Task, node: TaskNode): Record<string, string> {
 export function toContainerConfig(task: Task, node: TaskNode, payloads: Payloads): ContainerConfig {
   const { container } = task.spec;
   const context = templateContextOf(task, node);
-  const { logDriver } = task.spec;
+  // For a task, the cluster's default takes precedence over the node's.
+  const { logDriver = payloads.logSettings?.get(LOG_SETTINGS_ID)?.driver } = task.spec;
   return defined<ContainerConfig>({
     image: container.image,
     name: taskNameOf(task),

@@ -7,6 +7,7 @@ import {
   type FileTarget,
   type Task,
   type TemplateContext,
+  type LogSettings,
 } from '@skep/model';
 import type { WirePayload } from '@skep/wire';
 
@@ -23,6 +24,7 @@ export interface TaskNode {
 export interface Payloads {
   readonly secrets: ReadonlyMap<string, WirePayload>;
   readonly configs: ReadonlyMap<string, WirePayload>;
+  readonly logSettings?: ReadonlyMap<string, LogSettings>;
 }
 
 /** Returns the fields that a task's templates can use. */

@@ -48,6 +48,7 @@ export interface RunnerPorts extends HookPorts {
   /** Limits concurrent container creations and starts. */
   readonly starts: Limiter;
   readonly writers: Pick<VolumeWriters, 'busyVolume' | 'changed'>;
+  readonly retainedLogs?: { retain(containerId: string, task: Task): Promise<void> } | undefined;
   readonly node: () => TaskNode;
   readonly payloads: () => Payloads;
   /** Resolves when the network state of the latest assignments has been applied. */
@@ -473,6 +474,7 @@ export class TaskRunner {
       return true;
     }
     try {
+      await this.#ports.retainedLogs?.retain(id, this.#task);
       await this.#ports.containers.remove(id, { force: true, removeVolumes: true });
       this.#container = { kind: 'none' };
       return true;

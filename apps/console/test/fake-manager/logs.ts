@@ -5,7 +5,8 @@ import type { Task } from '@skep/model';
 import { FakeStream } from '../../../manager/test/fake-cluster.ts';
 import type { World } from './world.ts';
 
-type LogsRequest = Extract<StreamRequest, { kind: 'logs' }>;
+type RetainedRequest = Extract<StreamRequest, { retained: unknown }>;
+type LogsRequest = Exclude<Extract<StreamRequest, { kind: 'logs' }>, RetainedRequest>;
 type Line = Extract<StreamItem, { type: 'lines' }>['lines'][number];
 
 const MESSAGES: readonly string[] = [
@@ -81,6 +82,16 @@ export class LogStream extends FakeStream {
   #emitLines({ id, nodeId = '' }: Task, lines: readonly Line[]): void {
     this.emit({ type: 'lines', taskId: id, nodeId, lines });
   }
+}
+
+/** Returns the final output of tasks that no longer exist. */
+export function retainedLogStream({ retained }: RetainedRequest): FakeStream {
+  const stream = new FakeStream();
+  for (const task of retained) {
+    stream.emit({ type: 'lines', ...task, lines: EXIT_LINES.map((text) => lineOf(Date.now(), text)) });
+  }
+  stream.end();
+  return stream;
 }
 
 function lineOf(atMs: number, text: string): Line {

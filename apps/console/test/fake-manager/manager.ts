@@ -9,7 +9,7 @@ import { setSetupLink } from '@skep/orchestrator/control/cluster';
 import { TestApiServer } from '../../../manager/test/test-api-server.ts';
 import { FakeHistory } from './history.ts';
 import { FakeHosts } from './hosts.ts';
-import { LogStream } from './logs.ts';
+import { LogStream, retainedLogStream } from './logs.ts';
 import { PASSWORD } from './password.ts';
 import { SCENARIOS } from './scenarios.ts';
 import { Shells } from './shell.ts';
@@ -95,8 +95,11 @@ export class FakeManager {
         const { nodeId, open } = request;
         return open.kind === 'containerExec' ? this.shells.open(open) : this.hosts.open({ nodeId, open });
       }
-      if (request.kind === 'stats') {
-        throw new Error('the console asks for no stats');
+      if (request.kind === 'stats' || request.kind === 'findRetainedLogs') {
+        throw new Error(`unexpected stream of kind ${request.kind}`);
+      }
+      if ('retained' in request) {
+        return retainedLogStream(request);
       }
       return request.kind === 'exec'
         ? this.shells.open(request)

@@ -44,7 +44,7 @@ export class ContainerLogsGateway extends BaseLogsGateway {
     const parts = containerLogs(this.hosts.client, this.hosts.resolveNode(node), container);
     const reader = new LogReader({ ...parts, socket, clock: this.clock });
     opened(reader);
-    reader.read(parts.sources.find(frame.select), frame);
+    reader.read({ sources: parts.sources.find(frame.select) }, frame);
   }
 }
 

@@ -4,6 +4,7 @@ import type { ControlPlane, StreamChannel, StreamItem } from '@skep/controlplane
 import { defined, errorMessage } from '@skep/kernel';
 
 import { CONTROL_PLANE } from '../core/tokens.ts';
+import { selectLogs, type LogSelection } from './log-selection.ts';
 import { LogSources, type LogOptions, type LogSource, type LogTask } from './log-sources.ts';
 
 type Line = ResponseOf<'getLogs'>['lines'][number];
@@ -23,7 +24,8 @@ export class LogCollector {
   ) {}
 
   async collect(query: RequestOf<'getLogs'>['query']): Promise<ResponseOf<'getLogs'>> {
-    const sources = this.sources.find(
+    const selection = await selectLogs(
+      this.controlPlane,
       defined({
         services: query.service,
         stacks: query.stack,
@@ -31,11 +33,12 @@ export class LogCollector {
         nodes: query.node,
         previous: query.previous,
       }),
+      query,
     );
     const { tail = TAIL_DEFAULT, stdout = true, stderr = true, sinceMs, untilMs } = query;
     const options = defined<LogOptions>({ follow: false, tail, stdout, stderr, sinceMs, untilMs });
-    const batch = new LogBatch(this.sources);
-    await Promise.all(sources.map((source) => this.#read(source, options, batch)));
+    const batch = new LogBatch(this.sources, selection);
+    await Promise.all(selection.sources.map((source) => this.#read(source, options, batch)));
     return batch.result(tail);
   }
 
@@ -69,12 +72,14 @@ export class LogCollector {
 
 class LogBatch {
   readonly #sources: LogSources;
+  readonly #selection: LogSelection;
   readonly #lines: Line[] = [];
   readonly #tasks = new Map<string, LogTask & { problem?: string }>();
   #chars = 0;
 
-  constructor(sources: LogSources) {
+  constructor(sources: LogSources, selection: LogSelection) {
     this.#sources = sources;
+    this.#selection = selection;
   }
 
   add(item: StreamItem): void {
@@ -97,6 +102,10 @@ class LogBatch {
   failed(source: LogSource, message: string): void {
     if ('taskId' in source) {
       this.#task(source.taskId).problem = message;
+    } else if ('retained' in source) {
+      for (const { taskId } of source.retained) {
+        this.#task(taskId).problem = message;
+      }
     } else {
       this.#tasks.set(source.serviceId, {
         id: '',
@@ -112,14 +121,18 @@ class LogBatch {
 
   result(tail: number): ResponseOf<'getLogs'> {
     const lines = this.#lines.sort(byTime);
+    const notices = (this.#selection.notices ?? []).map(({ message }) => message);
     return {
+      ...(notices.length === 0 ? {} : { notices }),
       tasks: [...this.#tasks.values()].map(({ version: _version, ...task }) => task),
       lines: tail === 0 ? [] : lines.slice(-tail),
     };
   }
 
   #task(taskId: string): LogTask & { problem?: string } {
-    const task = this.#tasks.get(taskId) ?? { ...this.#sources.task(taskId) };
+    const task = this.#tasks.get(taskId) ?? {
+      ...(this.#selection.retained?.get(taskId) ?? this.#sources.task(taskId)),
+    };
     this.#tasks.set(taskId, task);
     return task;
   }

@@ -13,6 +13,7 @@ import type { WebSocket } from 'ws';
 import { toSwarmError } from '../request/problem.filter.ts';
 import { closeWhenRead } from './close-when-read.ts';
 import { LogMerger } from './log-merger.ts';
+import type { LogSelection } from './log-selection.ts';
 import type { LogSource, LogSources } from './log-sources.ts';
 
 /** Output is batched into one frame for this long, and up to this size. */
@@ -44,6 +45,9 @@ interface ReaderParts extends LogParts {
 }
 
 function idOf(source: LogSource): string {
+  if ('retained' in source) {
+    return 'retained';
+  }
   return 'taskId' in source ? source.taskId : source.serviceId;
 }
 
@@ -58,6 +62,7 @@ export class LogReader {
   readonly #timers: (() => void)[] = [];
   /** The IDs of the services and tasks that have been opened. */
   readonly #seen = new Set<string>();
+  #retained: LogSelection['retained'];
   #open = 0;
   #unacked = 0;
   #hasAcked = false;
@@ -72,7 +77,14 @@ export class LogReader {
     this.#parts = parts;
   }
 
-  read(sources: readonly LogSource[], start: Start): void {
+  read({ sources, retained, notices = [] }: LogSelection, start: Start): void {
+    if (this.#isClosed) {
+      return;
+    }
+    this.#retained = retained;
+    for (const [index, notice] of notices.entries()) {
+      this.#send({ t: 'src', taskIndex: -1 - index, state: 'unreachable', ...notice });
+    }
     this.#isWaitingForTasks = start.follow && start.select.nodes !== undefined;
     this.#add(sources, start);
     this.#timers.push(
@@ -90,6 +102,7 @@ export class LogReader {
         }),
       );
     }
+    this.#endIfDone();
   }
 
   #add(sources: readonly LogSource[], start: Start): void {
@@ -221,7 +234,7 @@ export class LogReader {
     }
     const index = this.#indexes.size;
     this.#indexes.set(taskId, index);
-    const task = this.#parts.sources.task(taskId);
+    const task = this.#retained?.get(taskId) ?? this.#parts.sources.task(taskId);
     this.#send({ t: 'tasks', add: [[index, taskId, task.service, task.slot, task.node, task.version]] });
     return index;
   }

@@ -13,8 +13,11 @@ import { servicesOfStack } from '../views/views.ts';
 /** Maximum number of streams per reader. */
 const SOURCES_MAX = 200;
 
-/** A service, including its future tasks, or one task. */
-export type LogSource = { readonly serviceId: string } | { readonly taskId: string };
+/** A service, including its future tasks, one task, or the retained logs of tasks that no longer exist. */
+export type LogSource =
+  | { readonly serviceId: string }
+  | { readonly taskId: string }
+  | { readonly retained: { taskId: string; nodeId: string }[] };
 
 /** The task metadata that accompanies log lines. */
 export interface LogTask {
@@ -26,42 +29,19 @@ export interface LogTask {
   readonly version: number;
 }
 
-export type LogOptions = Omit<Extract<StreamRequest, { kind: 'logs' }>, 'kind' | 'taskId' | 'serviceId'>;
+export type LogOptions = Omit<
+  Extract<StreamRequest, { kind: 'logs' }>,
+  'kind' | 'taskId' | 'serviceId' | 'retained'
+>;
 
 /** Resolves a selection of names and IDs to log sources. */
 @Injectable()
 export class LogSources {
   constructor(@Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane) {}
 
-  /** @throws SwarmError `not_found` for an unknown name, `invalid_argument` for an empty selection. */
+  /** Returns the sources in the store. @throws SwarmError as {@link sourcesOf} does. */
   find(select: LogsSelect): LogSource[] {
-    return this.controlPlane.view((tx) => {
-      const services = [
-        ...(select.services ?? []).map((ref) => resolveService(tx, ref)),
-        ...(select.stacks ?? []).flatMap((name) => stackServices(tx, name)),
-      ];
-      const tasks = [
-        ...(select.tasks ?? []).map((ref) => resolveTask(tx, ref)),
-        ...(select.nodes ?? []).flatMap((ref) => this.#nodeTasks(tx, ref, select.previous === true)),
-      ];
-      const serviceIds = new Set(services.map(({ id }) => id));
-      const sources: LogSource[] = [
-        ...[...serviceIds].map((serviceId) => ({ serviceId })),
-        ...uniqueIds(tasks.filter(({ serviceId }) => !serviceIds.has(serviceId))).map((taskId) => ({
-          taskId,
-        })),
-      ];
-      if (sources.length === 0) {
-        throw new SwarmError('invalid_argument', 'select a service, stack, task or node that has tasks');
-      }
-      if (sources.length > SOURCES_MAX) {
-        throw new SwarmError(
-          'resource_exhausted',
-          `the selection has ${String(sources.length)} log sources; the limit is ${String(SOURCES_MAX)}`,
-        );
-      }
-      return sources;
-    });
+    return this.controlPlane.view((tx) => sourcesOf(tx, select, this.controlPlane.nodeId));
   }
 
   request(source: LogSource, options: LogOptions): StreamRequest {
@@ -71,22 +51,48 @@ export class LogSources {
   task(taskId: string): LogTask {
     return this.controlPlane.view((tx) => {
       const task = tx.get('task', taskId);
-      const node = task?.nodeId === undefined ? undefined : tx.get('node', task.nodeId);
       return {
         id: taskId,
         service: task?.serviceName ?? '',
         slot: task?.slot ?? 0,
         nodeId: task?.nodeId ?? '',
-        node: node === undefined ? (task?.nodeId ?? '') : nodeName(node),
+        node: nodeNameOf(tx, task?.nodeId ?? ''),
         version: task?.specVersion ?? 0,
       };
     });
   }
+}
 
-  #nodeTasks(tx: ReadTx, ref: string, withPrevious: boolean): Task[] {
-    const node = findNode(tx, ref, this.controlPlane.nodeId);
-    return tx.tasksByNode(node.id).filter(({ status }) => withPrevious || !isTerminalState(status.state));
+/** @throws SwarmError `not_found` for an unknown name, `resource_exhausted` for too many sources. */
+export function sourcesOf(tx: ReadTx, select: LogsSelect, ownNodeId: string): LogSource[] {
+  const services = [
+    ...(select.services ?? []).map((ref) => resolveService(tx, ref)),
+    ...(select.stacks ?? []).flatMap((name) => stackServices(tx, name)),
+  ];
+  const tasks = [
+    ...(select.tasks ?? []).map((ref) => resolveTask(tx, ref)),
+    ...(select.nodes ?? [])
+      .flatMap((ref) => tx.tasksByNode(findNode(tx, ref, ownNodeId).id))
+      .filter(({ status }) => select.previous === true || !isTerminalState(status.state)),
+  ];
+  const serviceIds = new Set(services.map(({ id }) => id));
+  const sources: LogSource[] = [
+    ...[...serviceIds].map((serviceId) => ({ serviceId })),
+    ...uniqueIds(tasks.filter(({ serviceId }) => !serviceIds.has(serviceId))).map((taskId) => ({ taskId })),
+  ];
+  if (sources.length > SOURCES_MAX) {
+    throw new SwarmError(
+      'resource_exhausted',
+      `the selection has ${String(sources.length)} log sources; the limit is ${String(SOURCES_MAX)}`,
+    );
   }
+  return sources;
+}
+
+/** Returns the name of a node, or its ID if it was removed. */
+export function nodeNameOf(tx: ReadTx, nodeId: string): string {
+  const node = tx.get('node', nodeId);
+  return node === undefined ? nodeId : nodeName(node);
 }
 
 function stackServices(tx: ReadTx, name: string): Service[] {

@@ -8,6 +8,7 @@ import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { LOG_SOCKET, BaseLogsGateway } from './base-logs.gateway.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { LogReader, type Start } from './log-reader.ts';
+import { selectLogs } from './log-selection.ts';
 import { LogSources } from './log-sources.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.logs, ...LOG_SOCKET };
@@ -24,11 +25,16 @@ export class LogsGateway extends BaseLogsGateway {
     super();
   }
 
-  protected override read({ socket }: Connection, frame: Start, opened: (reader: LogReader) => void): void {
-    const selected = this.sources.find(frame.select);
+  protected override read(connection: Connection, frame: Start, opened: (reader: LogReader) => void): void {
     const { controlPlane, sources, clock } = this;
-    const reader = new LogReader({ socket, controlPlane, sources, clock });
+    const reader = new LogReader({ socket: connection.socket, controlPlane, sources, clock });
     opened(reader);
-    reader.read(selected, frame);
+    selectLogs(controlPlane, frame.select, frame)
+      .then((selection) => {
+        reader.read(selection, frame);
+      })
+      .catch((error: unknown) => {
+        connection.fail(error);
+      });
   }
 }

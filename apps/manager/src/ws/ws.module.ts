@@ -5,6 +5,7 @@ import { AuthModule } from '../auth/auth.module.ts';
 import { HealthModule } from '../health/health.module.ts';
 import { ContainerExecGateway } from './container-exec.gateway.ts';
 import { ContainerLogsGateway } from './container-logs.gateway.ts';
+import { EndedTasks } from './ended-tasks.ts';
 import { ExecAuditor } from './exec-auditor.ts';
 import { ExecGateway } from './exec.gateway.ts';
 import { LogCollector } from './log-collector.ts';
@@ -20,6 +21,7 @@ import { StreamGateway } from './stream.gateway.ts';
   providers: [
     ContainerExecGateway,
     ContainerLogsGateway,
+    EndedTasks,
     ExecAuditor,
     ExecGateway,
     LogCollector,
@@ -30,6 +32,6 @@ import { StreamGateway } from './stream.gateway.ts';
     StateFeed,
     StreamGateway,
   ],
-  exports: [ExecAuditor, LogCollector, SocketAdapter],
+  exports: [EndedTasks, ExecAuditor, LogCollector, SocketAdapter],
 })
 export class WebSocketModule {}

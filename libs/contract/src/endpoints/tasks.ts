@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { TaskState } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
+import { MissingNode, nodeShape } from '../schemas/host-lists.ts';
 import { QueryFlag, QueryList, Ref, listShape, page, queryInt } from '../schemas/query.ts';
 import { TaskView } from '../schemas/views.ts';
 import { ExplainView } from '../schemas/why.ts';
@@ -15,6 +16,22 @@ const Probe = z.object({
   /** 0 means healthy. */
   exitCode: z.int(),
   output: z.string(),
+});
+
+/** An ended task whose logs can be read. */
+const EndedTask = z.object({
+  id: z.string(),
+  serviceId: z.string(),
+  service: z.string(),
+  /** 0 for tasks of global services. */
+  slot: z.int(),
+  ...nodeShape,
+  startedAtMs: z.int().optional(),
+  endedAtMs: z.int(),
+  exitCode: z.int().optional(),
+  /** This and `expiresAtMs` are absent while the task is in the task history, where its logs do not expire. */
+  sizeBytes: z.int().optional(),
+  expiresAtMs: z.int().optional(),
 });
 
 export const taskEndpoints = {
@@ -87,7 +104,7 @@ export const taskEndpoints = {
       stack: QueryList.optional(),
       task: QueryList.optional(),
       node: QueryList.optional(),
-      /** Includes terminated tasks. */
+      /** `true` includes the ended tasks of nodes. `false` omits the retained logs of tasks that no longer exist. */
       previous: QueryFlag.optional(),
       tail: queryInt(0, 10_000).optional(),
       sinceMs: queryInt(0, Number.MAX_SAFE_INTEGER).optional(),
@@ -96,5 +113,33 @@ export const taskEndpoints = {
       stderr: QueryFlag.optional(),
     }),
     response: LogsPage,
+  }),
+  listEndedTasks: endpoint({
+    method: 'GET',
+    path: '/logs/tasks',
+    tag: 'logs',
+    summary:
+      'List the ended tasks that have logs, newest first, including those of removed services. The result is the union of the filters',
+    access: 'task.logs',
+    query: z.strictObject({
+      /** Service IDs or names. */
+      service: QueryList.optional(),
+      stack: QueryList.optional(),
+      /** Task IDs or ID prefixes. */
+      task: QueryList.optional(),
+      node: QueryList.optional(),
+      /** Selects tasks that ran at some time in this range. */
+      sinceMs: queryInt(0, Number.MAX_SAFE_INTEGER).optional(),
+      untilMs: queryInt(0, Number.MAX_SAFE_INTEGER).optional(),
+      /** Default: 100. */
+      limit: queryInt(1, 1_000).optional(),
+    }),
+    response: z.object({
+      items: z.array(EndedTask),
+      /** The number of matches, including those beyond the limit. */
+      total: z.int(),
+      /** Nodes that may have more. */
+      missing: z.array(MissingNode),
+    }),
   }),
 };

@@ -49,6 +49,8 @@ export const ClusterView = z.strictObject({
   volumeFailover: clusterShape.volumeFailover,
   restrictLoopback: clusterShape.restrictLoopback,
   maskSensitiveValues: clusterShape.maskSensitiveValues,
+  logDriver: clusterShape.logDriver,
+  logRetention: clusterShape.logRetention,
   caForceRotate: clusterShape.caForceRotate,
   recovery: clusterShape.recovery,
 });

@@ -13,7 +13,10 @@ export const LogsSelect = z.strictObject({
   stacks: Refs.optional(),
   tasks: Refs.optional(),
   nodes: Refs.optional(),
-  /** Includes terminated tasks. */
+  /**
+   * `true` includes the ended tasks of `nodes`. Services and stacks always include their task history. `false` omits the
+   * retained logs of tasks that no longer exist.
+   */
   previous: z.boolean().optional(),
 });
 export type LogsSelect = z.infer<typeof LogsSelect>;
@@ -64,15 +67,22 @@ export type LogsTask = readonly [
   version: number,
 ];
 
+/** Why logs of ended tasks are missing, for clients that translate the message. */
+export type LogsNotice =
+  | { readonly code: 'nodeUnreachable'; readonly node: string }
+  | { readonly code: 'truncated'; readonly shown: number; readonly total: number };
+
 export type LogsServerFrame =
   | { readonly t: 'tasks'; readonly add: readonly LogsTask[] }
   | { readonly t: 'l'; readonly b: readonly LogsLine[] }
   | {
       readonly t: 'src';
+      /** Negative for a notice that is not about one task. */
       readonly taskIndex: number;
       readonly state: 'ended' | 'unreachable' | 'rate-limited';
       readonly dropped?: number;
       readonly message?: string;
+      readonly notice?: LogsNotice;
     }
   /** The time of the last line sent, which a reconnecting client uses for `sinceMs`. */
   | { readonly t: 'pos'; readonly tsNs: string }
@@ -102,5 +112,7 @@ export const LogsPage = z.object({
       text: z.string(),
     }),
   ),
+  /** Why logs of ended tasks are missing, such as a node that is down. */
+  notices: z.array(z.string()).optional(),
 });
 export type LogsPage = z.infer<typeof LogsPage>;

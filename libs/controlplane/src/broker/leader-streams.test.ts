@@ -37,6 +37,7 @@ test('following service logs scans the task list once, and then handles only cha
       );
     },
     onApplied: (callback) => cluster.store.onApplied(callback),
+    retainedLogs: { mayHave: () => false },
     onSession: () => () => undefined,
   });
   streams.open({ ...LOGS, serviceId });

@@ -4,7 +4,9 @@ import { nodeTitle } from '@skep/orchestrator';
 import type { StoreEvent } from '@skep/store';
 
 import { hasContainer, readLogs, type LogRequest } from './follow-logs.ts';
+import { HostClient } from './host-client.ts';
 import { MergedStream, type StreamSource } from './merged-stream.ts';
+import { openRetainedLogs, searchRetainedLogs } from './retained-logs.ts';
 import type { StreamChannel, StreamRequest } from './stream-api.ts';
 import type { LeaderStreamPorts } from './stream-ports.ts';
 
@@ -13,6 +15,7 @@ type StatsRequest = Extract<StreamRequest, { kind: 'stats' }>;
 /** Opens streams to agents over their sessions. Runs on the leader. */
 export class LeaderStreams {
   readonly #ports: LeaderStreamPorts;
+  readonly #hosts = new HostClient({ openStream: (request) => Promise.resolve(this.open(request)) });
 
   constructor(ports: LeaderStreamPorts) {
     this.#ports = ports;
@@ -24,7 +27,12 @@ export class LeaderStreams {
       case 'exec':
         return this.#openExec(request);
       case 'logs':
+        if ('retained' in request) {
+          return openRetainedLogs(this.#ports, request);
+        }
         return 'taskId' in request ? this.#openTaskLogs(request) : this.#openServiceLogs(request);
+      case 'findRetainedLogs':
+        return searchRetainedLogs(this.#ports, this.#hosts, request);
       case 'stats':
         return this.#openStats(request);
       case 'host':

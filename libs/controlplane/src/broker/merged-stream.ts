@@ -28,7 +28,7 @@ export class MergedStream implements StreamChannel {
   #onItem: ((item: StreamItem) => void) | undefined;
   #onClose: ((error?: SwarmError) => void) | undefined;
   #onDrain: (() => void) | undefined;
-  #notices: StreamItem[] = [];
+  readonly #notices: StreamItem[] = [];
   #isPaused = false;
   #isOpen = true;
   #closeError: SwarmError | undefined;
@@ -72,7 +72,8 @@ export class MergedStream implements StreamChannel {
     source.stream.close();
   }
 
-  notice(item: Extract<StreamItem, { type: 'notice' }>): void {
+  /** Delivers an item that comes from the leader itself. The stream does not end before the consumer has it. */
+  notice(item: Extract<StreamItem, { type: 'notice' | 'retainedLogs' }>): void {
     if (this.#onItem !== undefined && !this.#isPaused) {
       this.#onItem(item);
     } else if (this.#notices.length < NOTICES_MAX) {
@@ -117,16 +118,22 @@ export class MergedStream implements StreamChannel {
 
   resume(): void {
     this.#isPaused = false;
-    const notices = this.#notices;
-    this.#notices = [];
-    notices.forEach((item) => this.#onItem?.(item));
+    const onItem = this.#onItem;
+    if (onItem !== undefined) {
+      this.#notices.splice(0).forEach((item) => {
+        onItem(item);
+      });
+      this.#notifyClosed();
+    }
     [...this.#sources].forEach(({ stream }) => {
       stream.resume();
     });
   }
 
   close(): void {
+    this.#notices.length = 0;
     this.#end(undefined);
+    this.#notifyClosed();
   }
 
   #sourceFailed(source: StreamSource, error: SwarmError): void {
@@ -166,7 +173,7 @@ export class MergedStream implements StreamChannel {
   }
 
   #notifyClosed(): void {
-    if (!this.#isOpen) {
+    if (!this.#isOpen && this.#notices.length === 0) {
       const onClose = this.#onClose;
       this.#onClose = undefined;
       onClose?.(this.#closeError);

@@ -1,15 +1,57 @@
 import { z } from 'zod';
 
 import type { SwarmError } from '@skep/kernel';
-import { ExecOpen, HostStreamOpen, LogLine, LogsOpen, ExecOffsets, StatsOpen, TaskStats } from '@skep/wire';
+import {
+  ExecOpen,
+  HostStreamOpen,
+  LogLine,
+  LogsOpen,
+  ExecOffsets,
+  RetainedLogsFilter,
+  RetainedTask,
+  StatsOpen,
+  TaskStats,
+} from '@skep/wire';
 
 export const Bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array, 'must be bytes');
+
+/** A search for retained logs. The tasks of `nodeIds` match in addition to those of `filter.select`. */
+const RetainedLogsQuery = z.strictObject({
+  kind: z.literal('findRetainedLogs'),
+  filter: RetainedLogsFilter,
+  nodeIds: z.array(z.string()),
+});
+export type RetainedLogsQuery = z.infer<typeof RetainedLogsQuery>;
+
+const RetainedLogsResult = z.strictObject({
+  type: z.literal('retainedLogs'),
+  /** Newest first. */
+  tasks: z.array(RetainedTask.extend({ nodeId: z.string() })),
+  /** The number of matches, including those beyond the limit. */
+  total: z.int(),
+  /** Nodes that may have more. `isIndexed`: the node has reported logs of a selected service. */
+  missing: z.array(
+    z.object({
+      nodeId: z.string(),
+      code: z.enum(['down', 'timeout', 'failed']),
+      reason: z.string(),
+      isIndexed: z.boolean(),
+    }),
+  ),
+});
+export type RetainedLogsResult = z.infer<typeof RetainedLogsResult>;
 
 /** The streams that {@link ControlPlane.openStream} can open. */
 export const StreamRequest = z.union([
   LogsOpen,
   /** Logs of all tasks of a service. With `follow`, this includes tasks that start later. */
   LogsOpen.omit({ taskId: true }).extend({ serviceId: z.string() }),
+  /** Logs of tasks that are no longer in the store. */
+  LogsOpen.omit({ taskId: true }).extend({
+    retained: z.array(z.strictObject({ taskId: z.string(), nodeId: z.string() })),
+  }),
+  /** Responds with one `retainedLogs` item. */
+  RetainedLogsQuery,
   ExecOpen,
   /** Samples of the given tasks, or of all running tasks of a service or node. */
   StatsOpen.partial({ taskIds: true }).extend({
@@ -33,6 +75,7 @@ export const StreamItem = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('exit'), exitCode: z.int() }),
   /** The first item of a resumable exec session. If it ends without an exit code or error, another client has resumed it. */
   z.strictObject({ type: z.literal('shell'), place: ExecOffsets }),
+  RetainedLogsResult,
   /** A warning that does not end the stream, such as an unreachable task or node. */
   z.strictObject({
     type: z.literal('notice'),

@@ -28,6 +28,7 @@ import { NodeLiveness, reconnectTimeoutMs } from './nodes/node-liveness.ts';
 import { recordExecEnd, storeDescription } from './nodes/node-records.ts';
 import { applyReports, heartbeatMs, markDown, gracePeriodMs, systemContext } from './nodes/node-status.ts';
 import { registerNode, effectiveRole, type Hello } from './nodes/registration.ts';
+import { RetainedLogIndex } from './nodes/retained-log-index.ts';
 import { StatusBatcher, type PendingReport } from './nodes/status-batcher.ts';
 import { UsageCache, type UsageView } from './nodes/usage-cache.ts';
 import { leaderReply, sendWelcome } from './session-replies.ts';
@@ -36,6 +37,8 @@ import type { AgentStream } from './session/session-streams.ts';
 import { TimeSlicedQueue } from './time-sliced-queue.ts';
 
 const SWEEP_MS = 200;
+
+type InventoryReport = Extract<AgentMessage, { t: 'images' | 'volumes' | 'retainedLogs' }>;
 
 export interface DispatcherPorts extends ChangesStateInBatches {
   /** The node ID of this manager. */
@@ -66,6 +69,7 @@ export class Dispatcher {
   /** The image inventories that nodes have reported. Empty on a follower. */
   readonly images = new ImageIndex();
   readonly volumes = new VolumeReports();
+  readonly retainedLogs = new RetainedLogIndex();
   readonly clones: CloneGuard;
   readonly #onSession = new Listeners<string>();
   #isLeading = false;
@@ -148,6 +152,7 @@ export class Dispatcher {
     this.#usage.clear();
     this.images.clear();
     this.volumes.clear();
+    this.retainedLogs.clear();
     const reply = this.#notLeader();
     for (const session of this.#sessions.values()) {
       session.post(reply);
@@ -176,6 +181,7 @@ export class Dispatcher {
       this.#assignments.applied(tx, applied.events);
     });
     for (const event of applied.events) {
+      this.retainedLogs.applied(event);
       if (event.kind === 'node') {
         this.#onNodeChanged(event.id, event.new);
       }
@@ -366,12 +372,6 @@ export class Dispatcher {
       case 'usage':
         session.setUsageInterval(this.#usage.record(session.nodeId, message));
         return;
-      case 'images':
-        this.images.record(session.nodeId, message);
-        return;
-      case 'volumes':
-        this.volumes.record(session.nodeId, message);
-        return;
       case 'dataPath':
         storeDataPath(this.#ports, session, message.result);
         return;
@@ -381,6 +381,18 @@ export class Dispatcher {
       case 'shellEnded':
         recordExecEnd(this.#ports, session.nodeId, message);
         return;
+      default:
+        this.#recordInventory(session.nodeId, message);
+    }
+  }
+
+  #recordInventory(nodeId: string, report: InventoryReport): void {
+    if (report.t === 'images') {
+      this.images.record(nodeId, report);
+    } else if (report.t === 'volumes') {
+      this.volumes.record(nodeId, report);
+    } else {
+      this.retainedLogs.record(nodeId, report);
     }
   }
 

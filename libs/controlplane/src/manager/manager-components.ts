@@ -149,12 +149,7 @@ export class ManagerComponents {
     this.dispatcher.onSession((nodeId) => {
       this.upgrades.loop.current?.onSession(nodeId);
     });
-    this.streams = new LeaderStreams({
-      view: (fn) => this.view(fn),
-      openOnNode: (nodeId, open) => this.dispatcher.openStream(nodeId, open),
-      onApplied: (callback) => this.replica.store.onApplied(callback),
-      onSession: (callback) => this.dispatcher.onSession(callback),
-    });
+    this.streams = this.#newStreams();
     this.leaderLink = new LeaderLink({
       log: log.child({ component: 'broker' }),
       dial: (leader) => this.dial(leader, 'forward'),
@@ -250,6 +245,16 @@ export class ManagerComponents {
       transferLeadership: (nodeId) => this.raft.transferLeadership(nodeId),
       view: (fn) => this.view(fn),
       update: (context, fn) => this.replica.update(context, fn),
+    });
+  }
+
+  #newStreams(): LeaderStreams {
+    return new LeaderStreams({
+      view: (fn) => this.view(fn),
+      retainedLogs: this.dispatcher.retainedLogs,
+      openOnNode: (nodeId, open) => this.dispatcher.openStream(nodeId, open),
+      onApplied: (callback) => this.replica.store.onApplied(callback),
+      onSession: (callback) => this.dispatcher.onSession(callback),
     });
   }
 

@@ -4,6 +4,7 @@ import { SwarmError, defined, hostOf, present, type Clock } from '@skep/kernel';
 import {
   DEFAULT_ADDRESS_POOLS,
   DEFAULT_DATA_PATH_PORT,
+  DEFAULT_LOG_DRIVER,
   DEFAULT_NODE_CERT_EXPIRY_NS,
   DEFAULT_SUBNET_PREFIX_LENGTH,
   defaultClusterSpec,
@@ -157,6 +158,7 @@ function createFirstObjects(
       volumeFailover: false,
       restrictLoopback: true,
       maskSensitiveValues: true,
+      logDriver: DEFAULT_LOG_DRIVER,
     },
     {
       newId: options.newId,

@@ -1,5 +1,12 @@
-import { SwarmError, isDeepEqual, parsePrefix } from '@skep/kernel';
-import type { Cluster, ClusterSpec, HostPermission, Network } from '@skep/model';
+import { SwarmError, defined, isDeepEqual, parsePrefix } from '@skep/kernel';
+import {
+  describeLogDriverProblem,
+  logDriverProblem,
+  type Cluster,
+  type ClusterSpec,
+  type HostPermission,
+  type Network,
+} from '@skep/model';
 import type { NewObject, ReadTx, WriteTx } from '@skep/store';
 
 import { rangesOf } from '../allocator/host-ranges.ts';
@@ -51,8 +58,10 @@ export function requireCluster(tx: ReadTx): Cluster {
   return cluster;
 }
 
+type LogFields = Pick<Cluster, 'logDriver' | 'logRetention'>;
+
 /** Optional settings that are absent keep their values. */
-export interface UpdateClusterInput {
+export interface UpdateClusterInput extends LogFields {
   readonly spec: ClusterSpec;
   readonly deployerRights?: readonly HostPermission[] | undefined;
   readonly volumeFailover?: boolean | undefined;
@@ -89,6 +98,7 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
     changedFrom: cluster.version,
     spec: input.spec,
     ...loopbackSetting(tx, input.restrictLoopback),
+    ...logSettings(tx, input),
     ...(input.caForceRotate === undefined ? {} : { caForceRotate: input.caForceRotate }),
     ...(volumeFailover === undefined ? {} : { volumeFailover }),
     ...(maskSensitiveValues === undefined ? {} : { maskSensitiveValues }),
@@ -108,6 +118,18 @@ function loopbackSetting(tx: ReadTx, restrictLoopback?: boolean): Pick<Cluster, 
     assertManagersSupport(tx, 'loopbackRestrictions', 'loopback restrictions');
   }
   return restrictLoopback === undefined ? {} : { restrictLoopback };
+}
+
+function logSettings(tx: ReadTx, { logDriver, logRetention }: LogFields): LogFields {
+  const problem = logDriver && logDriverProblem(logDriver);
+  if (problem !== undefined) {
+    const field = problem.option === undefined ? 'name' : `options.${problem.option}`;
+    throw invalidField(`logDriver.${field}`, describeLogDriverProblem(problem));
+  }
+  if ((logDriver ?? logRetention) !== undefined) {
+    assertManagersSupport(tx, 'logSettings', 'log settings');
+  }
+  return defined({ logDriver, logRetention });
 }
 
 export function setJoinTokens(

@@ -1,9 +1,10 @@
-import { defined, fail, ok, parseDurationMs, unwrap, type Result } from '@skep/kernel';
-import { HostPermission } from '@skep/model';
+import { defined, fail, ok, parseDurationMs, replacingPatch, unwrap, type Result } from '@skep/kernel';
+import { HostPermission, type Cluster } from '@skep/model';
 
 import { parseHostPermissions } from '../../flags/host-permissions.ts';
+import { keyValues, compact, parseBytesFlag, parseMilliseconds } from '../../flags/parse.ts';
 import { print } from '../../terminal/output.ts';
-import type { Command } from '../command.ts';
+import { collect, type Command } from '../command.ts';
 import { printUnlockKey } from './recovery.ts';
 
 interface SettingsOptions {
@@ -11,6 +12,10 @@ interface SettingsOptions {
   readonly certExpiry?: string;
   readonly deployerPermissions?: string;
   readonly dispatcherHeartbeat?: string;
+  readonly logDriver?: string;
+  readonly logOpt?: readonly string[];
+  readonly logRetention?: string;
+  readonly logRetentionSize?: string;
   readonly maskSensitiveValues?: string;
   readonly restrictLoopback?: string;
   readonly taskHistoryLimit?: string;
@@ -28,6 +33,8 @@ export function registerSettings(program: Command): void {
       'swarm update --dispatcher-heartbeat 5s',
       'swarm update --autolock true',
       'swarm update --volume-failover false',
+      'swarm update --log-opt max-size=50m --log-opt max-file=3',
+      'swarm update --log-retention 30d --log-retention-size 5g',
       'swarm update --deployer-permissions host.paths,host.network',
     )
     .option('--autolock <true|false>', 'require the unlock key when a manager restarts')
@@ -39,6 +46,23 @@ export function registerSettings(program: Command): void {
     .option(
       '--dispatcher-heartbeat <duration>',
       'node heartbeat interval; tasks are rescheduled after 3 missed heartbeats (initially 1s)',
+    )
+    .option(
+      '--log-driver <name>',
+      'default logging driver of new containers; replaces its options (initially json-file)',
+    )
+    .option(
+      '--log-opt <key=value>',
+      'set an option of the default logging driver (repeatable); max-size=-1 means unlimited',
+      collect,
+    )
+    .option(
+      '--log-retention <duration>',
+      'how long to keep the logs of ended tasks; 0 deletes them (initially 7d)',
+    )
+    .option(
+      '--log-retention-size <bytes>',
+      'size limit of the logs of ended tasks on each node (initially 1g)',
     )
     .option(
       '--mask-sensitive-values <true|false>',
@@ -54,8 +78,16 @@ export function registerSettings(program: Command): void {
       "when a volume's node is unavailable, start its tasks on another node without the data (true), or wait (false)",
     )
     .handle<SettingsOptions>(async ({ connection, options }) => {
-      await connection.client.call('patchCluster', { body: unwrap(settingsPatch(options)) });
+      const { client } = connection;
+      const current = options.logDriver === undefined ? undefined : await client.call('getCluster', {});
+      const body = unwrap(settingsPatch(options, current?.logDriver));
+      await client.call('patchCluster', { body });
       print('Swarm updated.');
+      if (body['logDriver'] !== undefined) {
+        print(
+          'The log settings apply to new containers. To recreate the tasks of a service, run "swarm service update --force SERVICE".',
+        );
+      }
       if (options.autolock === 'true') {
         await printUnlockKey(connection);
       }
@@ -63,7 +95,10 @@ export function registerSettings(program: Command): void {
 }
 
 /** Converts flags to a merge patch of the cluster spec. */
-export function settingsPatch(options: SettingsOptions): Result<Record<string, unknown>> {
+export function settingsPatch(
+  options: SettingsOptions,
+  currentDriver?: Cluster['logDriver'],
+): Result<Record<string, unknown>> {
   const { certExpiry, deployerPermissions, dispatcherHeartbeat, taskHistoryLimit } = options;
   const patch: Record<string, unknown> = defined({
     autoLockManagers: parseBoolean(options.autolock),
@@ -72,6 +107,11 @@ export function settingsPatch(options: SettingsOptions): Result<Record<string, u
       deployerPermissions === undefined ? undefined : parseHostPermissions(deployerPermissions),
     dispatcher:
       dispatcherHeartbeat === undefined ? undefined : { heartbeatPeriodNs: nanoseconds(dispatcherHeartbeat) },
+    logDriver: logDriverPatch(options, currentDriver),
+    logRetention: compact({
+      periodMs: parseMilliseconds('--log-retention', options.logRetention),
+      maxBytes: parseBytesFlag('--log-retention-size', options.logRetentionSize),
+    }),
     maskSensitiveValues: parseBoolean(options.maskSensitiveValues),
     orchestration:
       taskHistoryLimit === undefined ? undefined : { taskHistoryRetentionLimit: Number(taskHistoryLimit) },
@@ -81,6 +121,18 @@ export function settingsPatch(options: SettingsOptions): Result<Record<string, u
   return Object.keys(patch).length > 0
     ? ok(patch)
     : fail('invalid_argument', 'nothing to update; see "swarm update --help" for the settings');
+}
+
+/** As for a service, `--log-driver` replaces the driver and all its options, and `--log-opt` alone changes options. */
+function logDriverPatch(
+  { logDriver: name, logOpt }: SettingsOptions,
+  current: object = {},
+): object | undefined {
+  const options = keyValues(logOpt);
+  if (name !== undefined) {
+    return replacingPatch(current, { name, options });
+  }
+  return logOpt === undefined ? undefined : { options };
 }
 
 const parseBoolean = (text?: string): boolean | undefined =>

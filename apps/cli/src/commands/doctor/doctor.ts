@@ -18,6 +18,7 @@ import { checkCertificates } from './certificates.ts';
 import { checkConditions, checkHostConditions, failedCheck } from './conditions.ts';
 import { checkDomains } from './domains.ts';
 import type { Finding } from './finding.ts';
+import { checkLogLimit } from './logs.ts';
 import { checkDataPath, checkHostNetwork, formatNodeNames } from './network.ts';
 import { checkVolumes } from './volumes.ts';
 
@@ -77,6 +78,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   backups: async (connection) => (await checkBackups(connection).catch(ignoreNotFound)) ?? [],
   access: checkMasking,
   loopback: checkLoopback,
+  logs: checkLogLimit,
   history: async ({ client }) => {
     const { deps } = await client.call('getHealth', {});
     const reason = deps.dbReason === undefined ? '' : ` (${deps.dbReason})`;

@@ -29,16 +29,16 @@ export async function findTask(
 
 /** Explains a slot number beyond the replica count, or a task ID that no longer exists. */
 async function scaleDownHint(client: Connection['client'], name: string): Promise<string | undefined> {
-  const removed = 'scaling down removes tasks together with their logs';
+  const logs = `"swarm logs ${name}" shows its logs until they expire`;
   const [, service, slot] = /^(.+)\.(\d+)$/.exec(name) ?? [];
   if (service === undefined) {
     return /^[a-z\d]{12,}$/.test(name)
-      ? `${removed}, and so does the task history limit; "swarm service ps" lists the remaining tasks`
+      ? `scaling down and the task history limit remove tasks; ${logs}`
       : undefined;
   }
   const { items } = await client.call('listServices', { query: { name: [service] } });
   const mode = items.find(({ spec }) => spec.name === service)?.spec.mode;
   return mode?.type === 'replicated' && Number(slot) > mode.replicas
-    ? `${service} is scaled to ${String(mode.replicas)}, and ${removed}`
+    ? `${service} is scaled to ${String(mode.replicas)}; ${logs}`
     : undefined;
 }

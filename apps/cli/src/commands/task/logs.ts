@@ -11,12 +11,15 @@ import type { Connection } from '../../connection/connection.ts';
 import { ignoreNotFound } from '../../connection/errors.ts';
 import { controlOutputFlow } from '../../connection/output-flow.ts';
 import { parseCount } from '../../flags/parse.ts';
-import { note } from '../../terminal/output.ts';
+import { note, type ListOptions } from '../../terminal/output.ts';
 import { sanitizeLine } from '../../terminal/sanitize.ts';
 import type { Command } from '../command.ts';
+import { ENDED_TASKS_MAX, printEndedTasks } from './ended-tasks.ts';
 import { findTask } from './find-task.ts';
 
-interface LogsOptions {
+interface LogsOptions extends ListOptions {
+  readonly list?: boolean;
+  readonly until?: string;
   readonly follow?: boolean;
   readonly tail?: string;
   readonly since?: string;
@@ -25,58 +28,100 @@ interface LogsOptions {
 }
 
 const LOGS_EXAMPLES = {
-  service: 'swarm service logs --follow web',
-  stack: 'swarm stack logs --follow shop',
-  any: 'swarm logs --follow web',
-};
+  service: ['swarm service logs --follow web', 'swarm service logs --list web'],
+  stack: ['swarm stack logs --follow shop', 'swarm stack logs --list shop'],
+  any: ['swarm logs --follow web', 'swarm logs --list', 'swarm logs web.3'],
+} as const;
+
+/** A task ID, or its prefix as lists show it. */
+const TASK_ID = /^[a-z\d]{12,}$/;
 
 /** Registers `logs` for a service or a stack. The top-level command also accepts a task. */
 export function registerLogs(parent: Command, kind: 'service' | 'stack' | 'any'): void {
   parent
-    .command(`logs <${kind === 'any' ? 'service-or-task' : kind}>`)
+    .command(kind === 'any' ? 'logs [service-or-task]' : `logs <${kind}>`)
     .description(`show the logs of a ${kind === 'any' ? 'service or task' : kind}`)
-    .examples(LOGS_EXAMPLES[kind])
+    .examples(...LOGS_EXAMPLES[kind])
     .option('-f, --follow', 'follow the log output')
     .option('-n, --tail <lines>', 'number of most recent lines to show per task (default: all)')
     .option('--since <time>', 'show logs since a timestamp (2026-01-31T10:00:00Z) or for a duration (10m)')
+    .option('--until <time>', 'show logs before a timestamp, or up to a duration ago')
     .option('-t, --timestamps', 'show timestamps')
     .option('--raw', 'do not prefix lines with the task name')
+    .option('--list', 'list the ended tasks that have logs')
+    .listOptions()
     .handle<LogsOptions>(async ({ connection, options, args }) => {
-      const [name = ''] = args;
+      const [name] = args;
+      assertCompatible(options);
+      if (options.list === true) {
+        const names = name === undefined ? {} : { [kind === 'stack' ? 'stack' : 'service']: [name] };
+        const tasks = kind === 'any' && name !== undefined && TASK_ID.test(name) ? { task: [name] } : {};
+        await printEndedTasks(connection, { ...names, ...tasks, ...rangeOf(options) }, options);
+        return;
+      }
+      if (name === undefined) {
+        throw new SwarmError(
+          'invalid_argument',
+          'name a service or task, or use --list to list the ended tasks',
+        );
+      }
       const select = kind === 'any' ? await selectAny(connection, name) : { [`${kind}s`]: [name] };
       await streamLogs(connection, { ...startFrame(options), select }, options);
     });
 }
 
-/** Selects the service with this name, or else a task, which may have terminated. */
+function assertCompatible({ list, follow, tail, quiet, format = 'table' }: LogsOptions): void {
+  if (list === true && (follow === true || tail !== undefined)) {
+    throw new SwarmError('invalid_argument', '--list shows no log lines; omit --follow and --tail');
+  }
+  if (list !== true && (quiet === true || format !== 'table')) {
+    throw new SwarmError('invalid_argument', '--format and --quiet require --list');
+  }
+}
+
+/** Selects the service with this name, or else a task. Either may have been removed. */
 async function selectAny(connection: Connection, name: string): Promise<StartFrame['select']> {
-  const service = await connection.client
-    .call('getService', { params: { service: name } })
-    .catch(ignoreNotFound);
-  return service === undefined
-    ? { tasks: [(await findTask(connection, name, { isRunning: false })).id], previous: true }
-    : { services: [name] };
+  const { client } = connection;
+  if (await client.call('getService', { params: { service: name } }).catch(ignoreNotFound)) {
+    return { services: [name] };
+  }
+  const task = await findTask(connection, name, { isRunning: false }).catch(ignoreNotFound);
+  if (task !== undefined) {
+    return task.serviceName === name ? { services: [task.serviceId] } : { tasks: [task.id], previous: true };
+  }
+  const [, service = name, slot] = /^(.+)\.(\d+)$/.exec(name) ?? [];
+  const query = { service: [service], limit: slot === undefined ? 1 : ENDED_TASKS_MAX };
+  // An older manager has no retained logs.
+  const { items = [] } = (await client.call('listEndedTasks', { query }).catch(ignoreNotFound)) ?? {};
+  if (slot === undefined) {
+    return items.length === 0 && TASK_ID.test(name) ? { tasks: [name] } : { services: [name] };
+  }
+  // Without a match, the manager explains why the slot has no logs.
+  return { tasks: [items.find((each) => each.slot === Number(slot))?.id ?? name] };
 }
 
 type StartFrame = Extract<LogsClientFrame, { t: 'start' }>;
 
-function startFrame({ follow, tail, since }: LogsOptions): Omit<StartFrame, 'select'> {
+function startFrame(options: LogsOptions): Omit<StartFrame, 'select'> {
+  const { follow, tail } = options;
   const lines = tail === 'all' ? undefined : parseCount('--tail', tail);
+  return defined({ t: 'start', follow: follow === true, tail: lines, ...rangeOf(options) });
+}
+
+function rangeOf({ since, until }: LogsOptions): { sinceMs?: number; untilMs?: number } {
   return defined({
-    t: 'start',
-    follow: follow === true,
-    tail: lines,
-    sinceMs: since === undefined ? undefined : parseSince(since),
+    sinceMs: since === undefined ? undefined : parseTime('--since', since),
+    untilMs: until === undefined ? undefined : parseTime('--until', until),
   });
 }
 
-function parseSince(text: string): number {
+function parseTime(flag: string, text: string): number {
   const duration = parseDurationMs(text);
   const time = duration.ok ? Date.now() - duration.value : Date.parse(text);
   if (Number.isNaN(time)) {
     throw new SwarmError(
       'invalid_argument',
-      `invalid --since "${text}"; use a duration such as 10m, or a timestamp such as 2026-01-31T10:00:00Z`,
+      `invalid ${flag} "${text}"; use a duration such as 10m, or a timestamp such as 2026-01-31T10:00:00Z`,
     );
   }
   return Math.max(0, Math.round(time));
@@ -133,7 +178,8 @@ function printFrame(frame: LogsServerFrame, reader: LogReader, { timestamps, raw
     (line.stream === 'stderr' ? process.stderr : process.stdout).write(`${time}${origin}${line.text}\n`);
   }
   if (frame.t === 'src' && frame.state !== 'ended') {
-    note(`${label(reader.task(frame.taskIndex))}: ${frame.message ?? frame.state}`);
+    const subject = frame.taskIndex < 0 ? 'warning' : label(reader.task(frame.taskIndex));
+    note(`${subject}: ${frame.message ?? frame.state}`);
   }
 }
 

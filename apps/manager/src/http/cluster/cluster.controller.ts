@@ -3,8 +3,8 @@ import { Controller, Inject } from '@nestjs/common';
 import type { ClusterView, JoinTokensView, RaftView, RequestOf, ResponseOf } from '@skep/contract';
 import { syncUnlockKey, type ControlPlane } from '@skep/controlplane';
 import { fieldChanges, summarize } from '@skep/controlplane/audit';
-import { type RandomBytes, mergePatch } from '@skep/kernel';
-import { Cluster, ClusterSpec } from '@skep/model';
+import { type RandomBytes, isRecord, mergePatch } from '@skep/kernel';
+import { Cluster, ClusterSpec, DEFAULT_LOG_DRIVER, logSettingsOf } from '@skep/model';
 import { requireCluster, updateCluster } from '@skep/orchestrator/control/cluster';
 
 import { AuditLog } from '../../audit/audit-log.ts';
@@ -27,14 +27,38 @@ const ExtraSettings = Cluster.pick({
   .extend({ deployerPermissions: Cluster.shape.deployerRights })
   .strip();
 
-function settingsOf({
-  spec,
-  deployerPermissions,
-  volumeFailover,
-  restrictLoopback,
-  maskSensitiveValues,
-}: ClusterView): unknown {
-  return { ...spec, deployerPermissions, volumeFailover, restrictLoopback, maskSensitiveValues };
+const LogFields = Cluster.pick({ logDriver: true, logRetention: true });
+
+function settingsOf(cluster: ClusterView): unknown {
+  const { spec, deployerPermissions, volumeFailover, restrictLoopback, maskSensitiveValues } = cluster;
+  // An empty object makes the audit entry name each field that is set for the first time.
+  const { driver, retention: logRetention } = logSettingsOf(cluster);
+  const logDriver = { options: {}, ...driver };
+  return {
+    ...spec,
+    deployerPermissions,
+    volumeFailover,
+    restrictLoopback,
+    maskSensitiveValues,
+    logDriver,
+    logRetention,
+  };
+}
+
+/** Returns the log settings that a patch changes. `null` restores the default of a new cluster. */
+function patchedLogFields(
+  cluster: Cluster,
+  { logDriver, logRetention }: Record<string, unknown>,
+): Pick<Cluster, 'logDriver' | 'logRetention'> {
+  const { driver = { name: 'json-file' }, retention } = logSettingsOf(cluster);
+  // The options of one driver are invalid for another.
+  const isOtherDriver = isRecord(logDriver) && (logDriver['name'] ?? driver.name) !== driver.name;
+  const merge = (current: object, patch: unknown, initial: object): unknown =>
+    patch === undefined ? undefined : patch === null ? initial : mergePatch(current, patch);
+  return validateValue(LogFields, {
+    logDriver: merge(isOtherDriver ? {} : driver, logDriver, DEFAULT_LOG_DRIVER),
+    logRetention: merge(retention, logRetention, logSettingsOf(undefined).retention),
+  });
 }
 
 @Controller()
@@ -59,7 +83,9 @@ export class ClusterController {
   ): Promise<ResponseOf<'patchCluster'>> {
     const { deployerPermissions: deployerRights, ...extra } = validateValue(ExtraSettings, body);
     const patch = Object.fromEntries(
-      Object.entries(body).filter(([key]) => !Object.hasOwn(ExtraSettings.shape, key)),
+      Object.entries(body).filter(
+        ([key]) => ![ExtraSettings, LogFields].some(({ shape }) => Object.hasOwn(shape, key)),
+      ),
     );
     const before = settingsOf(this.get());
     const { rev } = await this.writer.write<Cluster>(
@@ -71,7 +97,14 @@ export class ClusterController {
       },
       (tx) => {
         const spec = validateValue(ClusterSpec, mergePatch(requireCluster(tx).spec, patch));
-        const cluster = updateCluster(tx, { spec, deployerRights, ...extra, version: query.version });
+        const logs = patchedLogFields(requireCluster(tx), body);
+        const cluster = updateCluster(tx, {
+          spec,
+          deployerRights,
+          ...extra,
+          ...logs,
+          version: query.version,
+        });
         return syncUnlockKey(tx, cluster, this.randomBytes);
       },
     );

@@ -18,6 +18,7 @@ import { listResponse } from '../../request/list-response.ts';
 import { hasLabel, isAny, toPage, type ListFacts } from '../../request/list.ts';
 import { snapshotNodes, problemOfTask, withWhy } from '../../views/findings.ts';
 import { servicesOfStack } from '../../views/views.ts';
+import { EndedTasks } from '../../ws/ended-tasks.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
 
 /** The console shows the rest of the task while it waits. */
@@ -29,6 +30,7 @@ export class TasksController {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LogCollector) private readonly logs: LogCollector,
+    @Inject(EndedTasks) private readonly endedTasks: EndedTasks,
     @Inject(HostsService) private readonly hosts: HostsService,
   ) {}
 
@@ -66,6 +68,11 @@ export class TasksController {
   @Handles('getLogs')
   getLogs(@Input() { query }: RequestOf<'getLogs'>): Promise<ResponseOf<'getLogs'>> {
     return this.logs.collect(query);
+  }
+
+  @Handles('listEndedTasks')
+  listEnded(@Input() { query }: RequestOf<'listEndedTasks'>): Promise<ResponseOf<'listEndedTasks'>> {
+    return this.endedTasks.list(query);
   }
 
   /** Narrows the tasks by index. Unknown names and IDs match nothing, as in Docker's filters. */

@@ -1,6 +1,14 @@
 import { defined } from '@skep/kernel';
-import { CONSOLE_ROUTE_ID, stopSettingsOf, sessionSupports, type Attachment, type Task } from '@skep/model';
 import {
+  CONSOLE_ROUTE_ID,
+  logSettingsOf,
+  stopSettingsOf,
+  sessionSupports,
+  type Attachment,
+  type Task,
+} from '@skep/model';
+import {
+  LOG_SETTINGS_ID,
   PROXY_ASSIGNMENT_ID,
   type AssignmentChange,
   type AssignmentKind,
@@ -25,6 +33,7 @@ import {
 
 /** The order of puts: dependencies come before tasks. Removals use the reverse order. */
 const PUT_ORDER: readonly AssignmentKind[] = [
+  'logSettings',
   'secret',
   'config',
   'network',
@@ -125,6 +134,7 @@ export class AssignmentSet {
     });
     this.#scope = scopeOf(view, this.nodeId);
     const keys = new Keys();
+    keys.add('logSettings', LOG_SETTINGS_ID);
     for (const task of view.tasks.onNode(this.nodeId)) {
       keys.add('task', task.id);
     }
@@ -193,6 +203,7 @@ export class AssignmentSet {
         keys.add(object.kind, object.id);
         return false;
       case 'cluster':
+        keys.add('logSettings', LOG_SETTINGS_ID);
         keys.add('proxy', PROXY_ASSIGNMENT_ID);
         keys.add('routes', CONSOLE_ROUTE_ID);
         return false;
@@ -324,11 +335,8 @@ export class AssignmentSet {
       case 'secret':
       case 'config':
         return this.#desiredPayload(view, kind, id);
-      case 'network': {
-        const network = this.#scope.networkIds.has(id) ? view.networks.get(id) : undefined;
-        const value = network === undefined ? undefined : toWireNetwork(network);
-        return value === undefined ? undefined : withFingerprint({ op: 'put', kind, id, value });
-      }
+      case 'network':
+        return this.#desiredNetwork(view, id);
       case 'peer': {
         const node = id === this.nodeId ? undefined : view.nodes.get(id);
         return node === undefined ? undefined : view.shared.peer(node);
@@ -344,9 +352,19 @@ export class AssignmentSet {
       }
       case 'endpoint':
         return this.#desiredEndpoint(view, id);
+      case 'logSettings':
+        return sessionSupports(this.#sessionLevel, 'retainedLogs')
+          ? withFingerprint({ op: 'put', kind, id, value: logSettingsOf(view.cluster()) })
+          : undefined;
       default:
         return this.#runsProxy ? desiredProxyObject(view, kind, id) : undefined;
     }
+  }
+
+  #desiredNetwork(view: AssignmentView, id: string): DesiredObject | undefined {
+    const network = this.#scope.networkIds.has(id) ? view.networks.get(id) : undefined;
+    const value = network === undefined ? undefined : toWireNetwork(network);
+    return value === undefined ? undefined : withFingerprint({ op: 'put', kind: 'network', id, value });
   }
 
   #desiredTask(view: AssignmentView, id: string): DesiredObject | undefined {

@@ -1,5 +1,5 @@
 import { isDeepEqual } from '@skep/kernel';
-import { stopSettingsOf, type Cluster, type Node, type Service, type Task } from '@skep/model';
+import { logSettingsOf, stopSettingsOf, type Cluster, type Node, type Service, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { defaultHostnameOf } from './task-hostnames.ts';
@@ -76,7 +76,10 @@ export class SubscriberIndex<L extends Subscriber> {
       case 'node':
         return isSamePeer(event.old, event.new) ? this.#ofLabels(event) : this.#byNode.values();
       case 'cluster':
-        return isSameProxy(event.old, event.new) ? [] : this.#byNode.values();
+        return isSameProxy(event.old, event.new) &&
+          isDeepEqual(logSettingsOf(event.old), logSettingsOf(event.new))
+          ? []
+          : this.#byNode.values();
       case 'certificate':
         return event.old?.bundle?.chainPem === event.new?.bundle?.chainPem ? [] : this.#byNode.values();
       default:

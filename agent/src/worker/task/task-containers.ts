@@ -1,0 +1,41 @@
+import { errorMessage } from '@skep/kernel';
+import type { Logger } from 'pino';
+
+import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
+import type { ContainerApi, ContainerSummary } from '../../engine/api/container-api.ts';
+import type { RetainedLogs } from '../retained-logs/retained-logs.ts';
+
+interface Ports {
+  readonly engine: { readonly containers: ContainerApi };
+  readonly retainedLogs?: Pick<RetainedLogs, 'retain'>;
+  readonly log: Logger;
+}
+
+/** Returns the containers of tasks, by task ID. */
+export async function listTaskContainers({ engine }: Ports): Promise<Map<string, ContainerSummary>> {
+  const containers = new Map<string, ContainerSummary>();
+  for (const summary of await engine.containers.list({ all: true })) {
+    const taskId = summary.labels[TASK_ID_LABEL];
+    if (taskId !== undefined) {
+      containers.set(taskId, summary);
+    }
+  }
+  return containers;
+}
+
+/** Kills and removes a container that no task runner manages. It only logs a failure. */
+export async function removeTaskContainer(
+  { engine, retainedLogs, log }: Ports,
+  { id, labels }: ContainerSummary,
+): Promise<void> {
+  try {
+    if (retainedLogs !== undefined) {
+      // Fails if the container has already stopped.
+      await engine.containers.kill(id).catch(() => undefined);
+      await retainedLogs.retain(id, { id: labels[TASK_ID_LABEL] ?? id });
+    }
+    await engine.containers.remove(id, { force: true, removeVolumes: true });
+  } catch (error) {
+    log.warn({ containerId: id, err: errorMessage(error) }, 'failed to remove the container of a task');
+  }
+}

@@ -1,0 +1,74 @@
+import { z } from 'zod';
+
+import { formatBytes, formatDurationMs } from '@skep/kernel';
+
+import { LogDriver } from './service.ts';
+
+const DAY_MS = 86_400_000;
+
+/** How long, and within which size, each node keeps the logs of tasks whose containers were removed. */
+export const LogRetention = z.strictObject({
+  /** Counted from the end of the task. 0 turns retention off. */
+  periodMs: z
+    .int()
+    .min(0)
+    .max(365 * DAY_MS, 'must be at most 365 days'),
+  /** The total size per node. */
+  maxBytes: z
+    .int()
+    .min(1024 ** 2, 'must be at least 1 MiB; to turn retention off, set the period to 0')
+    .max(1024 ** 4, 'must be at most 1 TiB'),
+});
+export type LogRetention = z.infer<typeof LogRetention>;
+
+export const DEFAULT_LOG_RETENTION: LogRetention = { periodMs: 7 * DAY_MS, maxBytes: 1024 ** 3 };
+
+/** The cluster's log settings, as the nodes receive them. */
+export const LogSettings = z.strictObject({ driver: LogDriver.optional(), retention: LogRetention });
+export type LogSettings = z.infer<typeof LogSettings>;
+
+interface ClusterLogFields {
+  readonly logDriver?: LogSettings['driver'];
+  readonly logRetention?: LogRetention | undefined;
+}
+
+export function logSettingsOf(cluster: ClusterLogFields | undefined): LogSettings {
+  const { logDriver: driver, logRetention: retention = DEFAULT_LOG_RETENTION } = cluster ?? {};
+  return driver === undefined ? { retention } : { driver, retention };
+}
+
+/** Describes the retention for a message about missing logs. */
+export function describeLogRetention({ periodMs, maxBytes }: LogRetention): string {
+  return periodMs === 0
+    ? 'log retention is off; turn it on with "swarm update --log-retention 7d"'
+    : `logs of ended tasks expire after ${formatDurationMs(periodMs)}, or earlier if a node has more than ${formatBytes(maxBytes)} of them or is short of disk space`;
+}
+
+type Driver = NonNullable<LogSettings['driver']>;
+
+/** The same bound as that of Docker's `local` driver: 100 MiB per container. */
+const DEFAULT_BOUND = { 'max-size': '20m', 'max-file': '5' };
+
+/** The default log driver of new clusters. */
+export const DEFAULT_LOG_DRIVER: Driver = { name: 'json-file', options: DEFAULT_BOUND };
+
+/**
+ * Returns the log driver of a new container. One that names no driver gets the cluster's, with its own options on top.
+ * One that names `json-file` without `max-size` gets only the cluster's size limit. `max-size=-1` means unlimited.
+ */
+export function effectiveLogDriver(
+  requested: { readonly name?: string | undefined; readonly options?: Driver['options'] },
+  cluster: Driver,
+): Driver {
+  const { name, options = {} } = requested.name
+    ? { ...requested, name: requested.name }
+    : { name: cluster.name, options: { ...cluster.options, ...requested.options } };
+  if (name !== 'json-file' || options['max-size'] !== undefined) {
+    return { name, options };
+  }
+  const hasBound = cluster.options?.['max-size'] !== undefined;
+  const bound = Object.entries((hasBound ? cluster.options : undefined) ?? DEFAULT_BOUND).filter(([key]) =>
+    Object.hasOwn(DEFAULT_BOUND, key),
+  );
+  return { name, options: { ...Object.fromEntries(bound), ...options } };
+}
