@@ -7,6 +7,7 @@ import { nodeSpecFromDocker, nodeToDocker } from './node.ts';
 import {
   DockerSwarmSpec,
   clusterToDocker,
+  logDriverPatch,
   mergeSwarmSpec,
   swarmSpecToDocker,
   updateSwarmSpec,
@@ -210,4 +211,11 @@ describe('the cluster', () => {
     expect(converted).toMatchObject({ DefaultAddrPool: ['10.0.0.0/8'], SubnetSize: 24, DataPathPort: 4789 });
     expect(JSON.stringify(converted)).not.toMatch(/SWMTKN|KeyPem/i);
   });
+});
+
+test('TaskDefaults.LogDriver replaces the default log driver, unless it is empty or unchanged', () => {
+  const current = { name: 'json-file', options: { 'max-size': '20m' } };
+  const patchOf = (LogDriver: object) => logDriverPatch(current, { TaskDefaults: { LogDriver } });
+  expect(patchOf({ Name: 'local' })).toEqual({ logDriver: { name: 'local', options: { 'max-size': null } } });
+  expect([patchOf({}), patchOf({ Name: 'json-file', Options: current.options })]).toEqual([{}, {}]);
 });

@@ -37,3 +37,18 @@ test('rejects an unknown permission and lists the valid ones', () => {
     'unknown permission "paths"; use all, none, or a comma-separated list of host.paths, host.privileges, host.network',
   );
 });
+
+test('--log-opt changes options, and --log-driver replaces them', () => {
+  const current = { name: 'json-file', options: { 'max-size': '20m' } };
+  expect(settingsPatch({ logOpt: ['max-size=-1'], logRetention: '0', logRetentionSize: '2m' })).toEqual({
+    ok: true,
+    value: {
+      logDriver: { options: { 'max-size': '-1' } },
+      logRetention: { periodMs: 0, maxBytes: 2 * 1024 ** 2 },
+    },
+  });
+  expect(settingsPatch({ logDriver: 'json-file', logOpt: ['tag=a'] }, current)).toEqual({
+    ok: true,
+    value: { logDriver: { name: 'json-file', options: { 'max-size': null, tag: 'a' } } },
+  });
+});
