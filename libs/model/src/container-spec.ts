@@ -72,7 +72,7 @@ export const ImageMount = z.strictObject({
 });
 export type ImageMount = z.infer<typeof ImageMount>;
 
-/** Where the content of a secret or config appears inside the container. */
+/** Where the content of a secret or config appears inside the container. For a secret, `env:NAME` is a variable. */
 export const FileTarget = z.strictObject({
   name: z.string().min(1).max(4096),
   uid: z.string(),

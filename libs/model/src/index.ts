@@ -305,3 +305,12 @@ export {
 export { STACK_LABEL } from './stack-label.ts';
 export { MASKED_PATHS, READONLY_PATHS } from './protected-paths.ts';
 export { BUILD_TIMEOUT_MS, BuildOptions, BuildRecord, BuildTimeoutMs, type BuiltImage } from './build.ts';
+export { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from './peer-discovery.ts';
+export {
+  VARIABLE_TARGET_PREFIX,
+  hasSecretVariables,
+  secretVariableOf,
+  variableNameProblem,
+  variableValueOf,
+  variableValueProblem,
+} from './secret-variables.ts';

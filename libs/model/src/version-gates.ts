@@ -32,6 +32,10 @@ export const VERSION_GATES = {
   containerOptions: { session: 9 },
   /** The assignments of the ingress proxy, and route metrics. */
   ingressProxy: { session: 9 },
+  /** Secrets with the target `env:NAME`. */
+  secretVariables: { session: 9 },
+  /** `WireService.hasPeerDiscovery`. */
+  peerDiscovery: { session: 9 },
   /** Builds and image uploads through a manager. */
   clusterBuilds: { session: 9 },
 
@@ -45,6 +49,9 @@ export const VERSION_GATES = {
   domains: { manager: 7 },
   /** Redeploy webhooks and image watches. */
   redeploys: { manager: 7 },
+  /** The leader validates secret variables, and keeps their tasks off older nodes. */
+  storedSecretVariables: { manager: 7 },
+  storedPeerDiscovery: { manager: 7 },
   volumeRecords: { manager: 7 },
   imageBackups: { manager: 7 },
   storedContainerOptions: { manager: 7 },
