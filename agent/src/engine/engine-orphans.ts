@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
@@ -46,6 +47,14 @@ export async function removeOrphans(context: EngineContext): Promise<void> {
       (id) => deleteContainer(runtime, id),
     );
   }
+  await each(paths.secrets, isUnowned, async (id) => {
+    const stateRoot = paths.container(id).privateRuntime;
+    // crun names its state file `status`, and runc `state.json`.
+    const runtime = runtimes.get(existsSync(join(stateRoot, id, 'state.json')) ? 'runc' : 'crun');
+    if (runtime !== undefined && existsSync(join(stateRoot, id))) {
+      await deleteContainer({ ...runtime, stateRoot }, id);
+    }
+  });
   await each(paths.bundles, isUnowned, (id) => {
     const { shm, userNamespace, bundle } = paths.container(id);
     unmount(shm);

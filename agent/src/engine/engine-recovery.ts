@@ -11,7 +11,7 @@ import { removeOrphans } from './engine-orphans.ts';
 import { processStartTicks, startFifoPath } from './runtime/oci-runtime.ts';
 import { killInterruptedStart } from './runtime/orphaned-processes.ts';
 import { isAlive, type ContainerEntry } from './state/container-record.ts';
-import type { EngineContext } from './state/engine-context.ts';
+import { findRuntime, type EngineContext } from './state/engine-context.ts';
 
 /**
  * Reconciles the container records with the host at startup. Adopts running containers, records missed exits, rolls
@@ -132,7 +132,7 @@ function hasUnrecordedExit(context: EngineContext, { record }: ContainerEntry): 
     return existsSync(join(context.paths.exits, record.id));
   }
   // The start is recorded while the process already runs, so the record may lack both the start and the exit.
-  const stateRoot = context.runtimes.get(record.runtime)?.stateRoot ?? '';
+  const stateRoot = findRuntime(context, record)?.stateRoot ?? '';
   const wasStarted =
     existsSync(join(context.paths.container(record.id).bundle, 'pid')) &&
     existsSync(join(stateRoot, record.id)) &&
@@ -173,7 +173,7 @@ async function findProcess(
   if (ticks === undefined || (isAlive(record.state.status) && !isRecorded)) {
     return 'none';
   }
-  const stateRoot = context.runtimes.get(record.runtime)?.stateRoot ?? '';
+  const stateRoot = findRuntime(context, record)?.stateRoot ?? '';
   return existsSync(startFifoPath(stateRoot, record.id)) ? 'waiting' : 'started';
 }
 

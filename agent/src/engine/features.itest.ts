@@ -1,4 +1,14 @@
-import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  statfsSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -12,6 +22,8 @@ import { EngineFixture, recordEvents } from './testing/engine-fixture.ts';
 
 const none = { image: 'busybox', network: { mode: 'none' } } as const;
 const sleeper = { ...none, cmd: ['sleep', '1000'] } as const;
+
+const RAMFS_MAGIC = 0x858458f6;
 
 let fixture: EngineFixture;
 let registry: RegistryProcess;
@@ -80,13 +92,46 @@ test('mounts secrets and configs with their owner and mode, and never writes the
   expect(await fixture.inside(id, '(echo > /run/secrets/key) 2>&1; mount | grep secrets')).toMatch(
     /Read-only.*\n.*ramfs/,
   );
-  const { execFileSync } = await import('node:child_process');
   const found = execFileSync('sh', ['-c', `grep -rl ${canary} ${fixture.root}/data || true`], {
     encoding: 'utf8',
   });
   expect(found).toBe('');
   await fixture.remove(id);
 });
+
+test.each(['crun', 'runc'])(
+  'keeps secret variables in the ramfs under %s, across a restart of the engine',
+  async (runtime) => {
+    const canary = 'canary-é"\\\n=71d0';
+    const files = [
+      { kind: 'variable', target: 'TOKEN', content: Buffer.from(canary) },
+      { kind: 'variable', target: 'BIG', content: Buffer.alloc(131_067, 'x') },
+    ] as const;
+    const id = await fixture.start({
+      ...none,
+      runtime,
+      files,
+      cmd: ['sh', '-c', 'echo ${#BIG}; exec sleep 1000'],
+    });
+    await fixture.close();
+    const { containers, execs } = await fixture.open();
+    await execs.startDetached(await execs.create(id, { cmd: ['sleep', '1000'] }));
+    expect(
+      await fixture.inside(id, 'printf %s "$TOKEN"; ls /run/secrets 2>/dev/null; true', 'www-data'),
+    ).toBe(canary);
+    expect(await fixture.inside(id, 'grep -c =71d0 /proc/1/environ')).toBe('1\n');
+    expect(await fixture.logText(id)).toBe('131067\n');
+    expect(JSON.stringify(await containers.inspect(id))).not.toContain('=71d0');
+    const grep = ['-rlaF', '--devices=skip', '--exclude-dir=merged', '=71d0', fixture.root];
+    const paths = spawnSync('grep', grep, { encoding: 'utf8' }).stdout.trim().split('\n');
+    expect(new Set(paths.map((path) => statfsSync(path).type))).toEqual(new Set([RAMFS_MAGIC]));
+    await containers.stop(id, { timeoutSeconds: 0 });
+    await containers.start(id);
+    expect(await fixture.inside(id, 'printf %s "$TOKEN"')).toBe(canary);
+    await fixture.remove(id);
+    expect(paths.filter((path) => existsSync(path))).toEqual([]);
+  },
+);
 
 test('applies resource limits and reports an OOM kill', async () => {
   const recorded = recordEvents(fixture.engine);

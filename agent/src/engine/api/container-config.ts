@@ -134,10 +134,13 @@ export interface TmpfsMountConfig {
   readonly isUnlisted?: boolean;
 }
 
-/** A file that is mounted into the container. Its content is stored only in memory (ramfs). */
+/** A file that is mounted into the container, or a secret environment variable. Its content is stored only in memory (ramfs). */
 export interface InjectedFile {
-  /** A relative `target` is resolved against `/run/secrets/` for a secret, and against `/` for a config. */
-  readonly kind: 'secret' | 'config';
+  /**
+   * A relative `target` is resolved against `/run/secrets/` for a secret, and against `/` for a config. For a variable,
+   * `target` is its name, and `content` must be UTF-8 without NUL bytes.
+   */
+  readonly kind: 'secret' | 'config' | 'variable';
   readonly target: string;
   readonly content: Uint8Array;
   readonly uid?: number;

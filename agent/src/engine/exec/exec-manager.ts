@@ -16,7 +16,7 @@ import { runConmonExec, runPipedExec, type RunningExec } from '../runtime/exec-s
 import type { OciProcess, OciSpec } from '../runtime/oci-types.ts';
 import { statInRoot } from '../runtime/system-calls.ts';
 import { publishContainerEvent } from '../state/container-events.ts';
-import { volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
+import { secretVariablesOf, volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
 import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { BoundedOutput } from './bounded-output.ts';
 import { buildExecProcess } from './exec-process.ts';
@@ -225,6 +225,10 @@ export class ExecManager implements ExecApi {
         execId: exec.id,
         directory: this.#directory(exec),
         process: JSON.stringify(await this.#buildProcess(exec, container, options.size)),
+        processPath:
+          secretVariablesOf(container.record).length === 0
+            ? undefined
+            : join(this.#context.paths.container(exec.containerId).privateRuntime, `exec-${exec.id}.json`),
         wantsStdin: (exec.config.attachStdin ?? false) && options.attach,
         tty,
         endsWithEngine: options.endsWithEngine ?? false,
@@ -278,7 +282,9 @@ export class ExecManager implements ExecApi {
           availableCapabilities: this.#context.availableCapabilities,
           consoleSize: size,
           groupAdd: container.record.config.security?.groupAdd,
-          keepsHome: container.record.effective.env.some((entry) => entry.startsWith('HOME=')),
+          keepsHome:
+            container.record.effective.env.some((entry) => entry.startsWith('HOME=')) ||
+            secretVariablesOf(container.record).some(({ target }) => target === 'HOME'),
         }),
       ),
     );

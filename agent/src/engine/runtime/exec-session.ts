@@ -26,6 +26,8 @@ export interface ExecRequest {
   readonly directory: string;
   /** JSON of the OCI process. */
   readonly process: string;
+  /** The file for `process`, if it must not be in `directory`. It is removed together with the directory. */
+  readonly processPath?: string | undefined;
   readonly wantsStdin: boolean;
   readonly tty: boolean;
   /** The next engine must kill this exec if this engine crashes. */
@@ -41,12 +43,19 @@ export interface RunningExec extends StartedExec {
 
 async function prepareDirectory(request: ExecRequest): Promise<string> {
   await mkdir(join(request.directory, 'exits'), { recursive: true, mode: 0o700 });
-  const path = join(request.directory, 'process.json');
+  const path = request.processPath ?? join(request.directory, 'process.json');
   await writeFile(path, request.process, { mode: 0o600 });
   if (request.endsWithEngine) {
     await writeFile(join(request.directory, ENDS_WITH_ENGINE), '');
   }
   return path;
+}
+
+async function removeFiles({ directory, processPath }: ExecRequest): Promise<void> {
+  await rm(directory, { recursive: true, force: true });
+  if (processPath !== undefined) {
+    await rm(processPath, { force: true });
+  }
 }
 
 /**
@@ -72,7 +81,7 @@ export async function runPipedExec(request: ExecRequest): Promise<RunningExec> {
   stdin?.on('error', () => undefined);
   const exitCode = exitOf(child).then(async (code) => {
     const runtimeLog = code === 0 ? '' : (readTextIfPresent(logPath) ?? '').slice(-LOG_BYTES_MAX).trim();
-    await rm(request.directory, { recursive: true, force: true });
+    await removeFiles(request);
     return runtimeLog === '' ? code : failedExecCode(runtimeLog);
   });
   return {
@@ -149,7 +158,7 @@ export async function runConmonExec(request: ExecRequest, attach: boolean): Prom
   const pid = response.data ?? response.pid ?? -1;
   if (pid <= 0) {
     streams?.detach();
-    await rm(directory, { recursive: true, force: true });
+    await removeFiles(request);
     throw new SwarmError('invalid_argument', `OCI runtime exec failed: ${response.message ?? runtime.name}`);
   }
   const exitCode = waitForExit(request);
@@ -186,6 +195,6 @@ async function waitForExit(request: ExecRequest): Promise<number> {
     watcher.start();
     check();
   });
-  await rm(request.directory, { recursive: true, force: true });
+  await removeFiles(request);
   return exitCode;
 }

@@ -61,8 +61,8 @@ export interface ResolvedMount extends MountPoint {
 
 /** A secret or config. Its content is stored only in the ramfs. */
 export interface InjectedFileRecord {
-  readonly kind: 'secret' | 'config';
-  /** Absolute path inside the container. */
+  readonly kind: 'secret' | 'config' | 'variable';
+  /** Absolute path inside the container, or the name of the variable. */
   readonly target: string;
   /** The path relative to the container's directory in the ramfs. */
   readonly storedAs: string;
@@ -103,6 +103,10 @@ export interface ContainerEntry {
 
 export function volumeNamesOf({ mounts }: Pick<ContainerRecord, 'mounts'>): string[] {
   return mounts.flatMap(({ type, name }) => (type === 'volume' && name !== undefined ? [name] : []));
+}
+
+export function secretVariablesOf({ files }: Pick<ContainerRecord, 'files'>): InjectedFileRecord[] {
+  return files.filter(({ kind }) => kind === 'variable');
 }
 
 export function imageIdsOf({ imageId, mounts }: ContainerRecord): string[] {

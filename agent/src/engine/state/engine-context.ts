@@ -14,7 +14,7 @@ import type { OciRuntime } from '../runtime/conmon.ts';
 import type { ExitWatcher } from '../runtime/exit-watcher.ts';
 import type { HostPrograms } from '../runtime/program-versions.ts';
 import type { SeccompCompiler } from '../runtime/seccomp-compiler.ts';
-import type { ContainerRecord } from './container-record.ts';
+import { secretVariablesOf, type ContainerRecord } from './container-record.ts';
 import type { ContainerStore } from './container-store.ts';
 import type { EnginePaths } from './engine-paths.ts';
 import type { EventBus } from './event-bus.ts';
@@ -55,9 +55,17 @@ export interface EngineContext {
   clusterLogDriver?: LogSettings['driver'];
 }
 
+/** Returns a container's OCI runtime with the state directory that it uses, or undefined if it is not installed. */
+export function findRuntime(context: EngineContext, record: ContainerRecord): OciRuntime | undefined {
+  const runtime = context.runtimes.get(record.runtime);
+  return runtime === undefined || secretVariablesOf(record).length === 0
+    ? runtime
+    : { ...runtime, stateRoot: context.paths.container(record.id).privateRuntime };
+}
+
 /** Returns a container's OCI runtime. @throws SwarmError `failed_precondition` if it is not installed. */
 export function runtimeOf(context: EngineContext, record: ContainerRecord): OciRuntime {
-  const runtime = context.runtimes.get(record.runtime);
+  const runtime = findRuntime(context, record);
   if (runtime === undefined) {
     throw new SwarmError(
       'failed_precondition',

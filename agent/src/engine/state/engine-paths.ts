@@ -91,6 +91,7 @@ export class EnginePaths {
       bundle,
       shm: `${bundle}/shm`,
       files: `${this.secrets}/${id}`,
+      privateRuntime: `${this.secrets}/${id}/runtime`,
       userNamespace: `${bundle}/user-namespace`,
       mapped: `${this.mapped}/${id}`,
     };
@@ -109,6 +110,11 @@ export interface ContainerPaths {
   readonly bundle: string;
   readonly shm: string;
   readonly files: string;
+  /**
+   * For a container with secret variables, a directory in the ramfs for all files that contain its environment: the OCI
+   * spec, the runtime's state (crun copies the spec into it), and the process specs of execs.
+   */
+  readonly privateRuntime: string;
   /** A bind mount that pins the user namespace until the container's process has joined it. */
   readonly userNamespace: string;
   /** ID-mapped mounts of the layers, present only while the root filesystem is being mounted. */

@@ -290,12 +290,13 @@ test('applies the requested owners to secrets and configs', async () => {
     files: [
       { kind: 'secret', target: 'key', content: Buffer.from('top'), uid: 33, gid: 34, mode: 0o400 },
       { kind: 'config', target: '/etc/app.conf', content: Buffer.from('a=1') },
+      { kind: 'variable', target: 'KEY', content: Buffer.from('-secret') },
     ],
   });
   expect(
     await fixture.inside(id, 'stat -c "%u:%g" /run/secrets/key /etc/app.conf; cat /run/secrets/key'),
   ).toBe('33:34\n0:0\ntop');
-  expect(await fixture.inside(id, 'cat /run/secrets/key', '33')).toBe('top');
+  expect(await fixture.inside(id, 'cat /run/secrets/key; echo $KEY', '33')).toBe('top-secret\n');
   await fixture.remove(id);
 });
 

@@ -71,3 +71,24 @@ test.each([
 ])('rejects an invalid template with the reason', (template, reason) => {
   expect(() => appIni(template)).toThrow(reason);
 });
+
+function variableFrom(content: string, templating?: 'golang') {
+  const secrets = [{ secretId: 's', secretName: 'pw', file: target('env:PW') }];
+  const payload = { id: 's', name: 'pw', data: text(content), ...(templating && { templating }) };
+  const payloads = { secrets: new Map([['s', payload]]), configs: new Map() };
+  return injectedFilesOf({ ...task, spec: { container: { image: 'app', secrets } } }, node, payloads);
+}
+
+test.each([
+  ['a b \n', 'a b '],
+  ['a\r\n', 'a'],
+  ['a\nb\n\n', 'a\nb\n'],
+  ['\n', ''],
+])('the secret %j becomes the variable %j', (content, value) => {
+  expect(variableFrom(content)).toEqual([{ kind: 'variable', target: 'PW', content: text(value) }]);
+});
+
+test('a variable is checked after its template is rendered', () => {
+  expect(variableFrom('pw{{.Task.Slot}}', 'golang')[0]?.content).toEqual(text('pw3'));
+  expect(() => variableFrom('pw\0{{.Task.Slot}}', 'golang')).toThrow('it contains a NUL byte');
+});

@@ -2,8 +2,11 @@ import { SwarmError } from '@skep/kernel';
 import {
   expandTemplate,
   payloadTemplate,
+  secretVariableOf,
   slotOrNodeOf,
   taskNameOf,
+  variableValueOf,
+  variableValueProblem,
   type FileTarget,
   type Task,
   type TemplateContext,
@@ -41,7 +44,7 @@ export function templateContextOf(task: Task, node: TaskNode): TemplateContext {
 }
 
 interface Reference {
-  readonly kind: InjectedFile['kind'];
+  readonly kind: 'secret' | 'config';
   readonly id: string;
   readonly name: string;
   readonly file: FileTarget;
@@ -65,9 +68,9 @@ function referencesOf({ secrets = [], configs = [] }: Task['spec']['container'])
 }
 
 /**
- * Returns a task's secrets and configs as files, with their templates expanded.
+ * Returns a task's secrets and configs as files or variables, with their templates expanded.
  * @throws SwarmError `unavailable` (retryable) until all contents have arrived, `invalid_argument` for an invalid
- * template.
+ * template or a value that a variable cannot hold.
  */
 export function injectedFilesOf(task: Task, node: TaskNode, payloads: Payloads): InjectedFile[] {
   const references = referencesOf(task.spec.container);
@@ -80,14 +83,27 @@ export function injectedFilesOf(task: Task, node: TaskNode, payloads: Payloads):
     secret: (target: string) => contentAt('secret', target),
     config: (target: string) => contentAt('config', target),
   };
-  return files.map(({ kind, name, file, payload: { data, templating } }) => ({
-    kind,
-    target: file.name,
-    content: templating === undefined ? data : payloadTemplate(data, `${kind} ${name}`, lookups)(context),
-    uid: ownerId(file.uid, `${kind} ${name}`),
-    gid: ownerId(file.gid, `${kind} ${name}`),
-    mode: file.mode,
-  }));
+  return files.map(({ kind, name, file, payload: { data, templating } }) => {
+    const what = `${kind} ${name}`;
+    const content = templating === undefined ? data : payloadTemplate(data, what, lookups)(context);
+    const variable = kind === 'secret' ? secretVariableOf(file.name) : undefined;
+    if (variable !== undefined) {
+      return toVariable(content, { secret: name, variable });
+    }
+    const [uid, gid] = [ownerId(file.uid, what), ownerId(file.gid, what)];
+    return { kind, target: file.name, content, uid, gid, mode: file.mode };
+  });
+}
+
+function toVariable(
+  content: Uint8Array,
+  names: { readonly secret: string; readonly variable: string },
+): InjectedFile {
+  const problem = variableValueProblem(content, names);
+  if (problem !== undefined) {
+    throw new SwarmError('invalid_argument', problem);
+  }
+  return { kind: 'variable', target: names.variable, content: variableValueOf(content) };
 }
 
 function environmentOf({ spec }: Task, name: string, context: TemplateContext): string | undefined {

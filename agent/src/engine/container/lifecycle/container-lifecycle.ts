@@ -111,6 +111,8 @@ export class ContainerLifecycle {
         return false;
       }
       if (files !== undefined) {
+        // The runtime state of a prepared process can be among the replaced files.
+        await discardPreparedProcess(this.#context, entry);
         const { id, idMap } = entry.record;
         const records = storeFiles(this.#context.paths.container(id), files, idMap);
         entry.record = { ...entry.record, files: records };

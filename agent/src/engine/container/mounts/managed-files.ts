@@ -5,6 +5,7 @@ import {
   existsSync,
   mkdirSync,
   openSync,
+  readFileSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -19,7 +20,11 @@ import type { InjectedFile } from '../../api/container-config.ts';
 import type { HostsEntry, PreparedNetwork } from '../../api/network-provider.ts';
 import type { OciMount } from '../../runtime/oci-types.ts';
 import { MS_NODEV, MS_NOSUID, mount, mountFlagsOf } from '../../runtime/system-calls.ts';
-import type { ContainerRecord, InjectedFileRecord } from '../../state/container-record.ts';
+import {
+  secretVariablesOf,
+  type ContainerRecord,
+  type InjectedFileRecord,
+} from '../../state/container-record.ts';
 import type { ContainerPaths } from '../../state/engine-paths.ts';
 import { hostRoot } from '../../state/user-namespaces.ts';
 
@@ -156,6 +161,11 @@ export function storeFiles(
   }
   mkdirSync(join(paths.files, 'secrets'), { recursive: true, mode: 0o755 });
   return files.map((file, index) => {
+    if (file.kind === 'variable') {
+      const stored = { kind: file.kind, target: file.target, storedAs: `variable-${String(index)}` };
+      writeFileSync(join(paths.files, stored.storedAs), file.content, { mode: 0o600, flag: 'wx' });
+      return stored;
+    }
     const target = absoluteTarget(file);
     const isUnderSecrets = target.startsWith(`${SECRETS_DIRECTORY}/`);
     const storedAs = isUnderSecrets
@@ -185,6 +195,13 @@ function absoluteTarget(file: InjectedFile): string {
   return file.kind === 'secret' ? `${SECRETS_DIRECTORY}/${file.target}` : `/${file.target}`;
 }
 
+/** Returns the secret variables of a container as `NAME=value`. Never store or log them. */
+export function readSecretVariables(paths: ContainerPaths, record: ContainerRecord): string[] {
+  return secretVariablesOf(record).map(
+    ({ target, storedAs }) => `${target}=${readFileSync(join(paths.files, storedAs), 'utf8')}`,
+  );
+}
+
 /** Returns the mounts of stored files: one for `/run/secrets`, and one for each file outside it. */
 export function injectedFileMounts(paths: ContainerPaths, files: readonly InjectedFileRecord[]): OciMount[] {
   const options = ['rbind', 'ro', 'nosuid', 'nodev', 'rprivate'];
@@ -210,15 +227,17 @@ export function injectedFileMounts(paths: ContainerPaths, files: readonly Inject
           },
         ]
       : []),
-    ...others.map((file) => {
-      const source = join(paths.files, file.storedAs);
-      const isProgram = (statSync(source).mode & 0o111) !== 0;
-      return {
-        destination: file.target,
-        type: 'bind',
-        source,
-        options: isProgram ? options : [...options, 'noexec'],
-      };
-    }),
+    ...others
+      .filter(({ kind }) => kind !== 'variable')
+      .map((file) => {
+        const source = join(paths.files, file.storedAs);
+        const isProgram = (statSync(source).mode & 0o111) !== 0;
+        return {
+          destination: file.target,
+          type: 'bind',
+          source,
+          options: isProgram ? options : [...options, 'noexec'],
+        };
+      }),
   ];
 }

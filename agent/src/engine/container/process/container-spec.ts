@@ -18,7 +18,7 @@ import { cgroupsPathOf, runtimeOf, type EngineContext } from '../../state/engine
 import { resolveUser, type UserDatabase } from '../../state/user-lookup.ts';
 import { prepareProfile } from '../config/apparmor-options.ts';
 import { findInitProgram } from '../config/init-program.ts';
-import { networkFileMounts } from '../mounts/managed-files.ts';
+import { networkFileMounts, readSecretVariables } from '../mounts/managed-files.ts';
 import { linkedEnvironment } from '../network/links.ts';
 import { chooseNamespaces, prepareShm, type PreparedNamespaces } from './namespaces.ts';
 
@@ -50,11 +50,12 @@ export function makeSpec(
       : [{ destination: INIT_TARGET, type: 'bind', source: initProgram, options: ['bind', 'ro'] }];
   const gpus = gpuParts(config.resources?.gpus ?? []);
   const links = linkedEnvironment(context.containers, record);
+  const secrets = readSecretVariables(paths, record);
   const spec = unwrap(
     buildOciSpec(
       defined({
         config,
-        effective: { ...effective, env: [...links, ...effective.env, ...gpus.env] },
+        effective: { ...effective, env: [...links, ...effective.env, ...gpus.env, ...secrets] },
         rootfsPath: prepared.rootfs,
         cgroupsPath: cgroupsPathOf(context, record),
         user: { ...user, additionalGids: [...user.additionalGids, ...gpus.groups] },

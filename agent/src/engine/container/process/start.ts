@@ -1,4 +1,4 @@
-import { chownSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { chownSync, mkdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { defined } from '@skep/kernel';
@@ -6,9 +6,15 @@ import { toHostOwner } from '@skep/oci';
 
 import { startConmon, type ConmonRequest, type WaitingConmon } from '../../runtime/conmon.ts';
 import { processStartTicks, startContainer } from '../../runtime/oci-runtime.ts';
+import type { OciSpec } from '../../runtime/oci-types.ts';
 import { unmount } from '../../runtime/system-calls.ts';
-import type { ContainerEntry, ContainerRecord } from '../../state/container-record.ts';
+import {
+  secretVariablesOf,
+  type ContainerEntry,
+  type ContainerRecord,
+} from '../../state/container-record.ts';
 import { runtimeOf, type EngineContext } from '../../state/engine-context.ts';
+import type { ContainerPaths } from '../../state/engine-paths.ts';
 import { allowTraversal } from '../../state/user-namespaces.ts';
 import { hardLimit, logLimits } from '../logs/log-rotation.ts';
 import { unmountImages } from '../mounts/image-mounts.ts';
@@ -53,7 +59,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
     createNetworkFiles(paths);
     const binds = await prepareMounts(context, record, rootfs);
     const spec = makeSpec(context, record, { ...namespaces, rootfs, binds });
-    writeFileSync(join(paths.bundle, 'config.json'), JSON.stringify(spec), { mode: 0o600 });
+    writeSpec(paths, record, spec);
     const waiting = conmon;
     conmon = undefined;
     // Configure the interfaces while the runtime loads. Only the process needs them, and it has not started yet.
@@ -76,6 +82,20 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
     await teardown(context, entry);
     throw translateRuntimeError(error, programOf(record));
   }
+}
+
+/** Writes `config.json`. With secret variables it is a link into the ramfs, because the bundle can reach a disk or swap. */
+function writeSpec(paths: ContainerPaths, record: ContainerRecord, spec: OciSpec): void {
+  const inBundle = join(paths.bundle, 'config.json');
+  if (secretVariablesOf(record).length === 0) {
+    writeFileSync(inBundle, JSON.stringify(spec), { mode: 0o600 });
+    return;
+  }
+  const inMemory = join(paths.privateRuntime, 'config.json');
+  mkdirSync(paths.privateRuntime, { recursive: true, mode: 0o700 });
+  writeFileSync(inMemory, JSON.stringify(spec), { mode: 0o600 });
+  rmSync(inBundle, { force: true });
+  symlinkSync(inMemory, inBundle);
 }
 
 /** Like `Promise.all`, but rejects only after both have settled, so that the teardown cannot race with either. */

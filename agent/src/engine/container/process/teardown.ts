@@ -6,7 +6,7 @@ import { forgetConmon } from '../../runtime/conmon.ts';
 import { deleteContainer, removeExitedContainer } from '../../runtime/oci-runtime.ts';
 import { unmount } from '../../runtime/system-calls.ts';
 import type { ContainerEntry } from '../../state/container-record.ts';
-import { cgroupsPathOf, type EngineContext } from '../../state/engine-context.ts';
+import { cgroupsPathOf, findRuntime, type EngineContext } from '../../state/engine-context.ts';
 import { unmountImages } from '../mounts/image-mounts.ts';
 import { releaseVolumes } from '../mounts/volumes.ts';
 import { releaseRootfs } from '../rootfs/root-references.ts';
@@ -34,7 +34,7 @@ export async function killProcesses(
 ): Promise<void> {
   const { record } = entry;
   forgetConmon(record.id);
-  const runtime = context.runtimes.get(record.runtime);
+  const runtime = findRuntime(context, record);
   if (runtime !== undefined && existsSync(join(runtime.stateRoot, record.id))) {
     await bestEffort(context, entry)('runtime', async () => {
       const cgroups = cgroupDirectories(context.cgroups, cgroupsPathOf(context, record));
