@@ -44,7 +44,7 @@ import { KernelReconciler } from './reconciler/kernel-reconciler.ts';
 import { LocalNetworkStore } from './state/local-network-store.ts';
 import { DEFAULT_NAMING } from './state/naming.ts';
 import type { Naming } from './state/naming.ts';
-import { ClusterFile, StateFile } from './state/state-file.ts';
+import { ClusterFile, ClusterFileSelf, StateFile } from './state/state-file.ts';
 import { poolsOf, type ClusterNetworkState, type LocalNetwork, type PredefinedIds } from './state/state.ts';
 import { writeDelayMs } from './state/write-delay.ts';
 
@@ -465,7 +465,7 @@ export class NetworkManager implements NetworkApi {
           cluster === undefined
             ? undefined
             : {
-                self: { ...cluster.self },
+                self: ClusterFileSelf.parse(cluster.self),
                 networks: [...cluster.networks],
                 peers: [...cluster.peers],
                 services: [...cluster.services],

@@ -468,8 +468,9 @@ export class Worker {
   #networkState(): ClusterNetworkState {
     const { nodeId, advertiseAddr, dataPathAddr, dataPathPort, managers } = this.#options.state();
     const { networks, peers, services, endpoints } = this.#assignments;
+    const hostname = this.#description?.hostname;
     return {
-      self: { nodeId, dataPathAddr: dataPathAddr ?? advertiseAddr, dataPathPort },
+      self: { nodeId, hostname, dataPathAddr: dataPathAddr ?? advertiseAddr, dataPathPort },
       networks: [...networks.values()],
       peers: [...peers.values()],
       services: [...services.values()],

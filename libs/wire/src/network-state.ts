@@ -37,6 +37,8 @@ export const WireService = z.strictObject({
   ingressPorts: z.array(PortConfig),
   /** Published ports that are balanced evenly over all tasks, instead of preferring tasks on the receiving node. */
   evenPorts: z.array(z.int()).optional(),
+  /** DNS also lists the tasks that are not healthy yet. Only for agents with the gate `peerDiscovery`. */
+  hasPeerDiscovery: z.boolean().optional(),
   /** DNS aliases per network. */
   aliases: z.array(z.strictObject({ networkId: z.string(), names: z.array(z.string()) })),
 });
@@ -59,7 +61,10 @@ export const WireEndpoint = z.strictObject({
   /** Without prefix length. */
   address: z.string(),
   isServing: z.boolean(),
-  /** Aliases of a standalone container, or the host names of a task. Sent from session level 8 on. */
+  /**
+   * Aliases of a standalone container, or the host names of a task. A task that is stopping has none, and gives up its
+   * slot name too. Sent from session level 8 on.
+   */
   aliases: z.array(z.string()).optional(),
 });
 export type WireEndpoint = z.infer<typeof WireEndpoint>;

@@ -3,6 +3,7 @@ import { formatIp } from '@skep/kernel';
 import type { Link } from '../../engine/api/link.ts';
 import type { LocalAttachment } from '../state/state.ts';
 import type { NameIndex, NetworkNames } from './dns-names.ts';
+import { resolveSlotName } from './slot-names.ts';
 
 /** How the embedded DNS server handles one question from a container. */
 export type DnsDecision =
@@ -46,13 +47,16 @@ export function decideDns(question: DnsQuestion, view: DnsView): DnsDecision {
   return { type: 'addresses', addresses: recordsOf(found, question.type, view.rotation) };
 }
 
-function recordsOf({ network, key, self }: FoundName, type: string, rotation: number): readonly string[] {
+function recordsOf(found: FoundName, type: string, rotation: number): readonly string[] {
+  const { network, key, self, slot } = found;
   switch (type) {
     case 'A':
     case 'ANY':
       return [
-        ...(self === undefined ? [] : [self]),
-        ...rotate(network.addresses.get(key) ?? network.hostnames.get(key) ?? [], rotation),
+        ...new Set([
+          ...(self === undefined ? [] : [self]),
+          ...rotate(slot ?? network.addresses.get(key) ?? network.hostnames.get(key) ?? [], rotation),
+        ]),
       ];
     case 'AAAA':
       return rotate(network.ipv6Addresses.get(key) ?? [], rotation);
@@ -70,10 +74,19 @@ function decidePointer(name: string, view: DnsView): DnsDecision {
     const network = view.index.networks.get(networkId);
     const found = network?.reverse.get(address);
     if (network !== undefined && found !== undefined) {
-      return { type: 'pointer', name: `${found}.${network.name}` };
+      return { type: 'pointer', name: slotNameOf(address, network, view) ?? `${found}.${network.name}` };
     }
   }
   return { type: 'forward' };
+}
+
+/** Returns the first slot name that leads this client back to the address, as applications that verify peers require. */
+function slotNameOf(address: string, network: NetworkNames, view: DnsView): string | undefined {
+  const names = network.reverseSlots.get(address) ?? [];
+  return [...names, ...names.map((name) => `${name}.${network.name.toLowerCase()}`)].find((name) => {
+    const found = lookUp(name, view);
+    return found !== undefined && recordsOf(found, 'A', 0).includes(address);
+  });
 }
 
 /** Parses the address in a reverse lookup name (RFC 1035 3.5, RFC 3596 2.5). */
@@ -93,6 +106,8 @@ interface FoundName {
   readonly key: string;
   /** The client's own address, when it is a starting task and the name lists the tasks of its service. */
   readonly self: string | undefined;
+  /** The address of a slot name, if it has one. */
+  readonly slot?: readonly string[];
 }
 
 function lookUp(name: string, view: DnsView): FoundName | undefined {
@@ -112,7 +127,16 @@ function lookUp(name: string, view: DnsView): FoundName | undefined {
     }
   }
   const host = candidates.find((candidate) => candidate.network.hostnames.has(candidate.name));
-  return host === undefined ? undefined : { network: host.network, key: host.name, self: undefined };
+  if (host !== undefined) {
+    return { network: host.network, key: host.name, self: undefined };
+  }
+  for (const { network, address, name: key } of candidates) {
+    const slot = resolveSlotName(network.slots, key, address);
+    if (slot !== undefined) {
+      return { network, key, self: undefined, slot };
+    }
+  }
+  return undefined;
 }
 
 /** A link alias exists even if its target does not. */

@@ -2,6 +2,13 @@ import type { WireEndpoint, WireService } from '@skep/wire';
 
 import { startingEndpoints } from '../state/starting-endpoints.ts';
 import type { ClusterNetworkState, LocalContainer, LocalNetwork } from '../state/state.ts';
+import {
+  buildServiceSlots,
+  isStartingPeer,
+  slotLabelsOf,
+  type ServiceSlots,
+  type SlotNodes,
+} from './slot-names.ts';
 
 /** The names and addresses of all networks on this host. Built once per state change. */
 export interface NameIndex {
@@ -18,8 +25,12 @@ export interface NetworkNames {
   readonly hostnames: ReadonlyMap<string, readonly string[]>;
   /** By the address of a starting task: the names that list the tasks of its service. It finds itself first in them. */
   readonly ownNames: ReadonlyMap<string, readonly string[]>;
+  /** By service name and alias. Slot names apply only when not even a host name matches. */
+  readonly slots: ReadonlyMap<string, ServiceSlots>;
   /** PTR names by address. */
   readonly reverse: ReadonlyMap<string, string>;
+  /** By the address of a task with peer discovery: the slot names that its PTR record prefers, best first. */
+  readonly reverseSlots: ReadonlyMap<string, readonly string[]>;
 }
 
 export interface NameSources {
@@ -34,13 +45,15 @@ interface NamesBuilder {
   readonly ipv6Addresses: Map<string, string[]>;
   readonly hostnames: Map<string, string[]>;
   readonly ownNames: Map<string, string[]>;
+  readonly slots: Map<string, ServiceSlots>;
   readonly reverse: Map<string, string>;
+  readonly reverseSlots: Map<string, readonly string[]>;
 }
 
 /**
  * Builds the names of each network: containers by name, short ID and alias, including those on other hosts; services by
- * name and alias (the VIP, or the task addresses with dnsrr); `tasks.<service>`; and tasks by name. A service takes
- * precedence over a container of the same name. Docker's default bridge has no names.
+ * name and alias (the VIP, or the task addresses with dnsrr); `tasks.<service>`; `<slot>.<service>`; and tasks by name.
+ * A service takes precedence over a container of the same name. Docker's default bridge has no names.
  */
 export function buildNameIndex(sources: NameSources): NameIndex {
   const networks = new Map<string, NamesBuilder>();
@@ -51,7 +64,9 @@ export function buildNameIndex(sources: NameSources): NameIndex {
       ipv6Addresses: new Map(),
       hostnames: new Map(),
       ownNames: new Map(),
+      slots: new Map(),
       reverse: new Map(),
+      reverseSlots: new Map(),
     });
   };
   for (const network of sources.localNetworks) {
@@ -202,31 +217,56 @@ function addServices(cluster: ClusterNetworkState, networks: ReadonlyMap<string,
       network.reverse.set(endpoint.address, endpoint.taskName);
     }
   }
+  const nodes = slotNodesOf(cluster);
   for (const service of [...cluster.services].sort((a, b) => (a.id < b.id ? -1 : 1))) {
     for (const [networkId, network] of networks) {
       const members = endpoints.get(`${service.id} ${networkId}`) ?? [];
-      addService(service, members, { networkId, network });
+      addService(service, members, { networkId, network, nodes });
     }
   }
+}
+
+function slotNodesOf({ self, peers }: ClusterNetworkState): SlotNodes {
+  const hostnames = new Map(peers.map(({ nodeId, hostname }) => [nodeId, hostname]));
+  if (self.hostname !== undefined) {
+    hostnames.set(self.nodeId, self.hostname);
+  }
+  const ready = peers.filter(({ isReady }) => isReady).map(({ nodeId }) => nodeId);
+  return { selfId: self.nodeId, readyIds: new Set([self.nodeId, ...ready]), hostnames };
 }
 
 function addService(
   service: WireService,
   members: readonly WireEndpoint[],
-  target: { readonly networkId: string; readonly network: NamesBuilder },
+  target: { readonly networkId: string; readonly network: NamesBuilder; readonly nodes: SlotNodes },
 ): void {
-  const { networkId, network } = target;
+  const { networkId, network, nodes } = target;
   const virtualIp = service.virtualIps.find((vip) => vip.networkId === networkId)?.address;
   if (virtualIp === undefined && members.length === 0) {
     return;
   }
+  const peers = service.hasPeerDiscovery === true ? members : [];
+  const starting = peers.filter((peer) => isStartingPeer(peer) && nodes.readyIds.has(peer.nodeId));
   const serving = [
     ...new Set(members.filter((member) => member.isServing).map((member) => member.address)),
   ].sort();
   const addresses = service.mode === 'vip' && virtualIp !== undefined ? [virtualIp] : serving;
-  for (const name of namesOf(service, networkId)) {
+  const tasks = [...serving, ...starting.map((peer) => peer.address).sort()];
+  const slots = buildServiceSlots(service, members, nodes);
+  const names = namesOf(service, networkId);
+  for (const name of names) {
     network.addresses.set(name, addresses);
-    network.addresses.set(`tasks.${name}`, serving);
+    network.addresses.set(`tasks.${name}`, tasks);
+    network.slots.set(name, slots);
+  }
+  // The first alias of a stack's service is its short name, which is what its peers are configured with.
+  const preferred = [...names.slice(1, 2), ...names.slice(0, 1)];
+  for (const peer of peers) {
+    const label = slotLabelsOf(peer, nodes).at(-1) ?? '';
+    network.reverseSlots.set(
+      peer.address,
+      preferred.map((name) => `${label}.${name}`),
+    );
   }
   if (virtualIp !== undefined) {
     network.reverse.set(virtualIp, service.name);

@@ -7,13 +7,20 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
 import { z } from 'zod';
 
+/** Parsing drops the fields that are not persisted. */
+export const ClusterFileSelf = z.object({
+  nodeId: z.string(),
+  dataPathAddr: z.string(),
+  dataPathPort: z.int(),
+});
+
 /** The last cluster state from the managers, so that DNS and routes work before they reconnect. */
 export const ClusterFile = z.strictObject({
   v: z.literal(1),
   nodeIndexes: z.record(z.string(), z.int().positive()),
   state: z
     .strictObject({
-      self: z.strictObject({ nodeId: z.string(), dataPathAddr: z.string(), dataPathPort: z.int() }),
+      self: ClusterFileSelf,
       networks: z.array(WireNetwork),
       peers: z.array(WirePeer),
       services: z.array(WireService),

@@ -25,6 +25,8 @@ export interface ClusterNetworkState {
 /** This host's identity in the cluster. */
 export interface SelfNode {
   readonly nodeId: string;
+  /** The node's host name. It is not persisted, because earlier versions would discard the file. */
+  readonly hostname?: string | undefined;
   /** Underlay IPv4 address that VXLAN packets of this host come from. */
   readonly dataPathAddr: string;
   /** UDP port of the VXLAN data path. The default is 4789. */

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 
-import type { ContainerSpec, Node, Task } from '@skep/model';
+import type { ContainerSpec, Node, Service, Task } from '@skep/model';
 
 import { ChangeCache } from './change-cache.ts';
+import { toWireService } from './wire-objects.ts';
 
 const NODE = { id: 'n1', description: { hostname: 'h1' } } as Node;
 
@@ -47,4 +48,13 @@ test('no host name is sent for the ingress network, for a stopping task or to an
   const shared = new ChangeCache();
   expect(aliasesOf(task, {}, shared)).toEqual(['db']);
   expect(aliasesOf(task, { sessionLevel: 7 }, shared)).toBeUndefined();
+});
+
+test('peer discovery is sent only to agents that know it', () => {
+  const spec = { name: 'zk', labels: { 'skep.peer-discovery': 'true' }, task: taskWith({}).spec };
+  const service = { id: 's1', spec, endpoint: { mode: 'dnsrr', virtualIps: [] } } as unknown as Service;
+  const sent = [8, 9].map((sessionLevel) =>
+    toWireService(service, { networkIds: new Set(['front']), sessionLevel }),
+  );
+  expect(sent.map((one) => one !== undefined && 'hasPeerDiscovery' in one)).toEqual([false, true]);
 });

@@ -4,6 +4,7 @@ import {
   compareTaskStates,
   stopSettingsOf,
   evenPortsOf,
+  hasPeerDiscovery,
   isServingTask,
   isTerminalState,
   routesOf,
@@ -118,6 +119,9 @@ export function toWireService(
     virtualIps,
     ingressPorts,
     ...(evenPorts.length === 0 || !sessionSupports(sessionLevel, 'evenPorts') ? {} : { evenPorts }),
+    ...(hasPeerDiscovery(service.spec) && sessionSupports(sessionLevel, 'peerDiscovery')
+      ? { hasPeerDiscovery: true }
+      : {}),
     aliases: joined
       .filter(({ aliases }) => aliases !== undefined && aliases.length > 0)
       .map(({ target, aliases }) => ({ networkId: target, names: [...(aliases ?? [])] })),
