@@ -6,6 +6,7 @@ import type { ControlEnv } from './env.ts';
 import { originalNameOf, retirePayload, type PayloadKind } from './payload-versions.ts';
 import { createPayload } from './payload.ts';
 import { resolvePayload, resolveService } from './resolve.ts';
+import { assertRotatedVariables } from './secret-variables.ts';
 import { updateService } from './service.ts';
 
 export interface RotatePayloadInput {
@@ -83,6 +84,9 @@ function addVersion(tx: WriteTx, kind: PayloadKind, { current, data, env }: Adde
   const { spec } = current;
   if (isDeepEqual(current.data, data)) {
     throw new SwarmError('failed_precondition', `${kind} ${spec.name} already has this value`);
+  }
+  if (kind === 'secret') {
+    assertRotatedVariables(tx, current, data);
   }
   retirePayload(tx, kind, current);
   return createPayload(tx, kind, { spec, data }, env);

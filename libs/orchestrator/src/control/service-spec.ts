@@ -21,7 +21,9 @@ import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
 import { assertImageWatch } from './image-watch-label.ts';
 import { originalNameOf } from './payload-versions.ts';
+import { assertPeerDiscovery } from './peer-discovery-label.ts';
 import { resolveNetwork } from './resolve.ts';
+import { assertSecretVariables } from './secret-variables.ts';
 import { assertRoutes } from './service-routes.ts';
 import { assertStaticAddresses } from './static-addresses.ts';
 
@@ -50,6 +52,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
     assertManagersSupport(tx, 'storedContainerOptions', 'image mounts');
   }
   assertMeshLabels(spec);
+  assertPeerDiscovery(tx, spec);
   assertPortsFree(tx, spec, ownId);
   if (needsIngress(spec) && ingressNetwork(tx) === undefined) {
     throw new SwarmError(
@@ -60,6 +63,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   const task = resolveNetworks(tx, spec.task);
   assertStaticAddresses(tx, { ...spec, task }, ownId);
   const resolved = { ...spec, task: resolvePayloads(tx, task) };
+  assertSecretVariables(tx, resolved.task.container);
   assertRoutes(tx, resolved, ownId);
   return resolved;
 }

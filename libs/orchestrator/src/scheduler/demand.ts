@@ -1,5 +1,7 @@
 import {
   hasCustomConfinement,
+  hasPeerDiscovery,
+  hasSecretVariables,
   hasTmpfsOptions,
   constraintsOf,
   levelOf,
@@ -90,9 +92,13 @@ export function demandOf(service: Service, task: Pick<Task, 'spec'>): Demand {
     platforms: placement.platforms ?? [],
     hostPorts: staticHostPorts(ports),
     hostAddresses: hostAddressesOf(service.spec),
-    sessionLevel: sessionLevelFor(
-      task,
-      ports.some(({ hostIp }) => hostIp !== undefined),
+    sessionLevel: Math.max(
+      sessionLevelFor(
+        task,
+        ports.some(({ hostIp }) => hostIp !== undefined),
+      ),
+      hasSecretVariables(task.spec.container) ? levelOf('secretVariables') : 0,
+      hasPeerDiscovery(service.spec) ? levelOf('peerDiscovery') : 0,
     ),
     maxReplicasPerNode: placement.maxReplicasPerNode ?? 0,
     volumeDrivers: (task.spec.container.mounts ?? []).flatMap((mount) => mount.volume?.driver?.name ?? []),
