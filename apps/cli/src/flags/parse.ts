@@ -9,6 +9,8 @@ import {
   BIND_RECURSIVE,
   Mount,
   PortConfig,
+  VARIABLE_TARGET_PREFIX,
+  variableNameProblem,
   type ContainerSpec,
   type FileTarget,
   type NetworkAttachmentConfig,
@@ -193,14 +195,17 @@ export function parsePublishFlag(text: string): PortConfig[] {
   return [checked.data];
 }
 
-/** Parses --secret and --config: a name, or source=...,target=...,mode=0400. */
+const FILE_KEYS = ['source', 'src', 'target', 'uid', 'gid', 'mode'];
+
+/** Parses --secret and --config: a name, source=...,target=...,mode=0400, or a name followed by options. */
 export function parseFileFlag(
   text: string,
   prefix: string,
 ): { readonly name: string; readonly file: FileTarget } {
   const flag = prefix === '' ? '--secret' : '--config';
+  const keys = prefix === '' ? [...FILE_KEYS, 'type'] : FILE_KEYS;
   const pairs: Record<string, string> = text.includes('=')
-    ? commaPairs(flag, text, ['source', 'src', 'target', 'uid', 'gid', 'mode'])
+    ? commaPairs(flag, /^[^=]*,/.test(text) ? `source=${text}` : text, keys)
     : { source: text };
   const name = pairs['source'] ?? pairs['src'];
   if (name === undefined || name === '') {
@@ -210,7 +215,7 @@ export function parseFileFlag(
   return {
     name,
     file: {
-      name: pairs['target'] ?? `${prefix}${name}`,
+      name: variableTarget(text, name, pairs) ?? pairs['target'] ?? `${prefix}${name}`,
       uid: pairs['uid'] ?? '0',
       gid: pairs['gid'] ?? '0',
       mode: /^[0-7]{1,5}$/.test(mode)
@@ -218,6 +223,24 @@ export function parseFileFlag(
         : throwInvalid(`${flag} "${text}": mode "${mode}" must be octal, such as 0400`),
     },
   };
+}
+
+/** Returns the target of a secret with Podman's `type=env`, or undefined for a file. */
+function variableTarget(
+  text: string,
+  name: string,
+  pairs: Readonly<Record<string, string>>,
+): string | undefined {
+  const { type = 'mount', target = name } = pairs;
+  if (type !== 'env') {
+    return type === 'mount' ? undefined : throwInvalid(`--secret "${text}": type must be mount or env`);
+  }
+  const fileKey = ['uid', 'gid', 'mode'].find((key) => key in pairs);
+  const problem =
+    fileKey === undefined ? variableNameProblem(target) : `${fileKey} applies only to files; remove it`;
+  return problem === undefined
+    ? `${VARIABLE_TARGET_PREFIX}${target}`
+    : throwInvalid(`--secret "${text}": ${problem}`);
 }
 
 /** Parses --network: a name, or name=...,alias=...,ip=..., where ip is the service's VIP. */

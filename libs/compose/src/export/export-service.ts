@@ -3,6 +3,7 @@ import {
   FILE_DIGEST_LABEL,
   STACK_LABEL,
   START_AFTER_LABEL,
+  secretVariableOf,
   startAfterOf,
   type ContainerSpec,
   type FileTarget,
@@ -200,8 +201,13 @@ function exportReference(
   { name, uid, gid, mode }: FileTarget,
   folder: string,
 ): string | object {
-  const isDefault = name === `${folder}${source}` && uid === '0' && gid === '0' && mode === 0o444;
-  return isDefault ? source : { source, target: name, uid, gid, mode };
+  const hasDefaultAccess = uid === '0' && gid === '0' && mode === 0o444;
+  if (hasDefaultAccess && secretVariableOf(name) !== undefined) {
+    return { source, target: name };
+  }
+  return hasDefaultAccess && name === `${folder}${source}`
+    ? source
+    : { source, target: name, uid, gid, mode };
 }
 
 function exportSecurity({ privileges = {}, hostAccess = {} }: ContainerSpec): string[] | undefined {

@@ -113,7 +113,7 @@ export const keyHelp: KeyHelp = {
   'services.mac_address': 'No effect; each task gets its address automatically',
   'services.secrets': 'Secrets to mount under `/run/secrets`',
   'services.secrets.source': 'Name of the secret in the top-level `secrets`',
-  'services.secrets.target': 'File name under `/run/secrets`',
+  'services.secrets.target': 'File name under `/run/secrets`, or `env:NAME` for an environment variable',
   'services.configs': 'Configs to mount as files',
   'services.configs.source': 'Name of the config in the top-level `configs`',
   'services.configs.target': 'Path of the file in the container',

@@ -122,7 +122,8 @@ export const keyHelp: KeyHelp = {
   'services.mac_address': 'Sans effet ; chaque tâche reçoit son adresse automatiquement',
   'services.secrets': 'Secrets à monter sous `/run/secrets`',
   'services.secrets.source': 'Nom du secret dans la section `secrets` de premier niveau',
-  'services.secrets.target': 'Nom du fichier sous `/run/secrets`',
+  'services.secrets.target':
+    'Nom du fichier sous `/run/secrets`, ou `env:NOM` pour une variable d’environnement',
   'services.configs': 'Configs à monter comme fichiers',
   'services.configs.source': 'Nom de la config dans la section `configs` de premier niveau',
   'services.configs.target': 'Chemin du fichier dans le conteneur',

@@ -8,6 +8,7 @@ import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { collect, type Command } from '../command.ts';
 import { applyImageWatch } from './image-watch.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
+import { applyPeerDiscovery } from './peer-discovery.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
 interface CreateFlags extends SpecFlags, WaitFlags {
@@ -76,7 +77,10 @@ export function toSpec(image: string, args: readonly string[], flags: CreateFlag
   });
   const all = flags as Readonly<Record<string, unknown>>;
   const hosts = [...((all['host'] as readonly string[] | undefined) ?? []), ...(flags.addHost ?? [])];
-  const withLists = applyListFlags(base, { ...all, host: hosts }, { add: '' });
+  const withLists = applyPeerDiscovery(
+    applyListFlags(base, { ...all, host: hosts }, { add: '' }),
+    flags.peerDiscovery,
+  );
   const spec = changeCapabilities(applyImageWatch(withLists, flags.imageWatch), flags);
   return { ...spec, task: applyTaskFlags(spec.task, flags) };
 }

@@ -179,7 +179,7 @@ export const LIST_FLAGS: readonly ListFlag[] = [
     value: 'secret',
     key: 'name',
     what: 'a secret',
-    syntax: 'key or source=key,target=tls.key,mode=0400',
+    syntax: 'key, source=key,target=tls.key,mode=0400 or key,type=env,target=API_KEY',
     change: inContainer(({ secrets }, { add, remove }) => ({
       secrets: edit(
         secrets,

@@ -45,6 +45,7 @@ export interface SpecFlags extends UpdateConfigFlags {
   /** False for `--no-healthcheck`. */
   readonly healthcheck?: boolean;
   readonly endpointMode?: string;
+  readonly peerDiscovery?: boolean;
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
   readonly logDriver?: string;
@@ -96,6 +97,8 @@ export function addSpecFlags(command: Command): Command {
       '--endpoint-mode <vip|dnsrr>',
       'service discovery: one virtual IP, or DNS round robin (default: vip)',
     )
+    .option('--peer-discovery', 'resolve tasks.NAME and slot names before the tasks are healthy')
+    .option('--no-peer-discovery', 'resolve only healthy tasks')
     .option('--cap-add <capability>', 'add a Linux capability (repeatable)', collect)
     .option('--cap-drop <capability>', 'drop a Linux capability (repeatable)', collect)
     .option('--log-driver <name>', 'logging driver')

@@ -9,6 +9,7 @@ import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { collect, type Command } from '../command.ts';
 import { applyImageWatch } from './image-watch.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
+import { applyPeerDiscovery } from './peer-discovery.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
 interface UpdateFlags extends SpecFlags, WaitFlags {
@@ -78,7 +79,10 @@ export function applyUpdateFlags(
     name,
     networkIds.get(name) ?? name,
   ]);
-  const withLists = applyListFlags(spec, { ...all, networkRm: removed }, { add: '-add', remove: '-rm' });
+  const withLists = applyPeerDiscovery(
+    applyListFlags(spec, { ...all, networkRm: removed }, { add: '-add', remove: '-rm' }),
+    flags.peerDiscovery,
+  );
   const next = changeCapabilities(applyImageWatch(withLists, flags.imageWatch), flags);
   const { task } = next;
   const container = {
