@@ -1,6 +1,7 @@
 import { isDeepEqual } from '@skep/kernel/deep-equal';
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
-import type { ServiceSpec } from '@skep/model';
+import type { FileTarget, ServiceSpec } from '@skep/model';
+import { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from '@skep/model/peer-discovery';
 
 import { bytesText, cpusText, durationText } from '../changes/value-text.ts';
 import { splitLabels } from './route-rows.ts';
@@ -14,10 +15,14 @@ function updateOf(update: ServiceSpec['update']): ServiceForm['update'] {
   return found ?? 'custom';
 }
 
+function payload(id: string, name: string, { name: target, ...access }: FileTarget): PayloadRow {
+  const isDefault = access.uid === '0' && access.gid === '0' && access.mode === 0o444;
+  return isDefault ? { id, name, target } : { id, name, target, access };
+}
+
 function containerForm(container: ServiceSpec['task']['container']) {
   const { healthcheck } = container;
   const isShell = healthcheck?.test?.[0] === 'CMD-SHELL';
-  const payload = (id: string, name: string, target: string): PayloadRow => ({ id, name, target });
   return {
     image: container.image,
     env: (container.env ?? []).join('\n'),
@@ -27,8 +32,8 @@ function containerForm(container: ServiceSpec['task']['container']) {
       target: mount.target,
       readOnly: mount.readOnly ?? false,
     })),
-    secrets: (container.secrets ?? []).map((each) => payload(each.secretId, each.secretName, each.file.name)),
-    configs: (container.configs ?? []).map((each) => payload(each.configId, each.configName, each.file.name)),
+    secrets: (container.secrets ?? []).map((each) => payload(each.secretId, each.secretName, each.file)),
+    configs: (container.configs ?? []).map((each) => payload(each.configId, each.configName, each.file)),
     healthCommand: isShell ? (healthcheck.test ?? []).slice(1).join(' ') : '',
     healthInterval: isShell ? durationText(healthcheck.intervalNs) : '',
     healthRetries: isShell && healthcheck.retries !== undefined ? String(healthcheck.retries) : '',
@@ -64,10 +69,12 @@ export function fromSpec(spec: ServiceSpec, networkName: (target: string) => str
     cpuLimit: cpusText(resources?.limits?.nanoCpus),
     memoryLimit: bytesText(resources?.limits?.memoryBytes),
     networks: (networks ?? []).map(({ target }) => networkName(target)),
+    peerDiscovery: hasPeerDiscovery(spec),
     constraints: (placement?.constraints ?? []).join('\n'),
     update: updateOf(spec.update),
     restart: restart?.condition ?? 'any',
     labels: Object.entries(others)
+      .filter(([key]) => key !== PEER_DISCOVERY_LABEL)
       .map(([key, value]) => (value === '' ? key : `${key}=${value}`))
       .join('\n'),
   };

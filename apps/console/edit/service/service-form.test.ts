@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { ServiceSpec } from '@skep/model';
 
+import { fromSpec } from './form-from-spec.ts';
 import { EMPTY_FORM, fieldOfPath, nameFromImage, toSpec, type ServiceForm } from './service-form.ts';
 
 const form = (part: Partial<ServiceForm>): ServiceForm => ({ ...EMPTY_FORM, image: 'nginx:alpine', ...part });
@@ -14,6 +15,22 @@ test.each([
   ['', ''],
 ])('the name of %s is %s', (image, name) => {
   expect(nameFromImage(image)).toBe(name);
+});
+
+test('preserves peer discovery, secret variables, and the owner and mode of secret files', () => {
+  const secrets = [
+    { name: 'env:KEY', uid: '0', gid: '0', mode: 0o444 },
+    { name: 'key', uid: '101', gid: '0', mode: 0o400 },
+  ].map((file) => ({ secretId: 's', secretName: 'key', file }));
+  const spec: ServiceSpec = {
+    name: 'db',
+    labels: { 'skep.peer-discovery': 'true' },
+    task: { container: { image: 'db', secrets } },
+    mode: { type: 'global' },
+  };
+  const opened = fromSpec(spec, (target) => target);
+  expect(opened).toMatchObject({ peerDiscovery: true, labels: '' });
+  expect(toSpec(opened).spec).toEqual(spec);
 });
 
 test('builds a minimal spec from an image alone', () => {

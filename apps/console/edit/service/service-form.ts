@@ -1,4 +1,5 @@
 import type { ServiceSpec } from '@skep/model';
+import { PEER_DISCOVERY_LABEL } from '@skep/model/peer-discovery';
 import { isRouteLabel } from '@skep/model/route-labels';
 
 import { parseDurationField, parseSizeField, splitWords } from './command-line.ts';
@@ -24,6 +25,8 @@ export interface PayloadRow {
   readonly id: string;
   readonly name: string;
   readonly target: string;
+  /** The owner and mode of the file, unless they are the defaults. The form preserves them. */
+  readonly access?: { readonly uid: string; readonly gid: string; readonly mode: number };
 }
 
 /** The state of the deploy form. Fields are strings, so that partial input is never lost or normalized. */
@@ -42,6 +45,7 @@ export interface ServiceForm {
   readonly cpuLimit: string;
   readonly memoryLimit: string;
   readonly networks: readonly string[];
+  readonly peerDiscovery: boolean;
   readonly mounts: readonly MountRow[];
   readonly secrets: readonly PayloadRow[];
   readonly configs: readonly PayloadRow[];
@@ -71,6 +75,7 @@ export const EMPTY_FORM: ServiceForm = {
   cpuLimit: '',
   memoryLimit: '',
   networks: [],
+  peerDiscovery: false,
   mounts: [],
   secrets: [],
   configs: [],
@@ -88,7 +93,7 @@ export const EMPTY_FORM: ServiceForm = {
 
 /** Adds the fields that the draft of an earlier version lacks. */
 export function completeForm(draft: ServiceForm): ServiceForm {
-  return 'routes' in (draft as object) ? draft : { ...EMPTY_FORM, ...draft };
+  return Object.keys(EMPTY_FORM).every((field) => field in draft) ? draft : { ...EMPTY_FORM, ...draft };
 }
 
 export type FormField = keyof ServiceForm;
@@ -292,7 +297,13 @@ function withoutUndefined<T extends object>(value: T): { [K in keyof T]: Exclude
 }
 
 function payloadFile(row: PayloadRow, mode: number) {
-  return { name: row.target.trim() === '' ? row.name : row.target.trim(), uid: '0', gid: '0', mode };
+  return {
+    name: row.target.trim() === '' ? row.name : row.target.trim(),
+    uid: '0',
+    gid: '0',
+    mode,
+    ...row.access,
+  };
 }
 
 function containerOf(
@@ -361,7 +372,11 @@ export function toSpec(form: ServiceForm): {
   const parser = new FieldParser();
   const env = parseEnv(form.env);
   const labels = parseLabels(form.labels);
-  const allLabels = { ...labels.value, ...labelsOfRoutes(form.routes) };
+  const allLabels = {
+    ...labels.value,
+    ...labelsOfRoutes(form.routes),
+    ...(form.peerDiscovery ? { [PEER_DISCOVERY_LABEL]: 'true' } : {}),
+  };
   const routeError = routeErrorOf(form.routes);
   if (routeError !== undefined) {
     parser.errors.push({ field: 'routes', ...routeError });

@@ -8,7 +8,7 @@ import { useTranslations } from 'use-intl';
 import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { useRows } from '../../live/live.tsx';
 import type { FormPart } from '../../navigation/pages.ts';
-import { TextAreaField } from '../../ui/controls/field.tsx';
+import { Checkbox, TextAreaField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import type { FieldErrors } from './field-errors.ts';
@@ -196,7 +196,7 @@ function NetworksSection({ form, change, errors }: PartProps) {
   return (
     <Section
       title={t('sections.networks')}
-      summary={join(...form.networks)}
+      summary={join(...form.networks, form.peerDiscovery ? t('fields.peerDiscovery') : '')}
       isInvalid={errors.networks !== undefined}
     >
       {networks.length === 0 ? <p className="text-muted">{t('noNetworks')}</p> : null}
@@ -222,6 +222,12 @@ function NetworksSection({ form, change, errors }: PartProps) {
       {errors.networks === undefined ? null : (
         <p className="text-xs font-medium text-bad">{errors.networks}</p>
       )}
+      <Checkbox
+        label={t('fields.peerDiscovery')}
+        hint={t('peerDiscoveryHint')}
+        checked={form.peerDiscovery}
+        onChange={(peerDiscovery) => change({ peerDiscovery })}
+      />
     </Section>
   );
 }
@@ -242,6 +248,7 @@ function PayloadsSection({ form, change, errors }: PartProps) {
         choices={secrets}
         chosen={form.secrets}
         prefix="/run/secrets/"
+        hasVariables
         error={errors.secrets}
         onChange={(chosen) => {
           change({ secrets: chosen });

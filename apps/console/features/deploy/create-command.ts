@@ -1,5 +1,6 @@
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import type { ServiceSpec } from '@skep/model';
+import { secretVariableOf } from '@skep/model/secret-variables';
 
 type Ports = NonNullable<NonNullable<ServiceSpec['endpoint']>['ports']>;
 type Mounts = NonNullable<ServiceSpec['task']['container']['mounts']>;
@@ -22,6 +23,14 @@ function portOption(port: Ports[number]): string {
 function mountOption(mount: Mounts[number]): string {
   const source = mount.source === undefined ? '' : `,source=${mount.source}`;
   return `--mount ${shellQuoteIfNeeded(`type=${mount.type}${source},target=${mount.target}${mount.readOnly === true ? ',readonly' : ''}`)}`;
+}
+
+function secretOption(name: string, target: string): string {
+  const variable = secretVariableOf(target);
+  if (variable !== undefined) {
+    return `${name},type=env,target=${variable}`;
+  }
+  return target === name ? name : `source=${name},target=${target}`;
 }
 
 function modeOptions(mode: ServiceSpec['mode']): readonly string[] {
@@ -69,7 +78,7 @@ export function serviceCreateCommand(spec: ServiceSpec): string {
     ...(container.mounts ?? []).map(mountOption),
     ...each(
       'secret',
-      container.secrets?.map(({ secretName }) => secretName),
+      container.secrets?.map(({ secretName, file }) => secretOption(secretName, file.name)),
     ),
     ...each(
       'config',

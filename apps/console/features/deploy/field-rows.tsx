@@ -3,6 +3,8 @@
 import { Plus, X } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
+import { VARIABLE_TARGET_PREFIX, secretVariableOf } from '@skep/model/secret-variables';
+
 import type { MountRow, PayloadRow, PortRow } from '../../edit/service/service-form.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Select, TextInput } from '../../ui/controls/field.tsx';
@@ -191,28 +193,80 @@ interface PayloadRowsProps extends RowsProps<PayloadRow> {
   readonly chosen: readonly PayloadRow[];
   /** Directory in the container for a relative target. */
   readonly prefix: string;
+  /** A target can be an environment variable. One object can then be chosen several times. */
+  readonly hasVariables?: boolean;
 }
 
-export function PayloadRows({ label, choices, chosen, prefix, error, onChange }: PayloadRowsProps) {
+/** The target of one secret or config: a file, or for a secret an environment variable. */
+function PayloadTarget({
+  row,
+  prefix,
+  hasVariables,
+  onChange,
+}: {
+  readonly row: PayloadRow;
+  readonly prefix: string;
+  readonly hasVariables: boolean;
+  readonly onChange: (target: string) => void;
+}) {
   const t = useTranslations('deploy');
-  const available = choices.filter((choice) => !chosen.some(({ id }) => id === choice.id));
+  const variable = hasVariables ? secretVariableOf(row.target) : undefined;
+  const suggested = row.name.toUpperCase().replace(/\W/g, '_').replace(/^\d/, '_$&');
+  return (
+    <>
+      {hasVariables ? (
+        <Select
+          aria-label={t('secretTypeOf', { name: row.name })}
+          className="w-auto!"
+          value={variable === undefined ? 'file' : 'variable'}
+          onChange={(event) =>
+            onChange(event.target.value === 'file' ? '' : `${VARIABLE_TARGET_PREFIX}${suggested}`)
+          }
+        >
+          <option value="file">{t('secretTypes.file')}</option>
+          <option value="variable">{t('secretTypes.variable')}</option>
+        </Select>
+      ) : null}
+      <span aria-hidden="true" className="text-muted">
+        → {variable === undefined ? prefix : '$'}
+      </span>
+      <TextInput
+        mono
+        aria-label={t(variable === undefined ? 'payloadTargetOf' : 'secretVariableOf', { name: row.name })}
+        placeholder={variable === undefined ? row.name : undefined}
+        className="w-40!"
+        value={variable ?? row.target}
+        onChange={(event) =>
+          onChange(`${variable === undefined ? '' : VARIABLE_TARGET_PREFIX}${event.target.value}`)
+        }
+      />
+    </>
+  );
+}
+
+export function PayloadRows({
+  label,
+  choices,
+  chosen,
+  prefix,
+  hasVariables = false,
+  error,
+  onChange,
+}: PayloadRowsProps) {
+  const t = useTranslations('deploy');
+  const available = choices.filter((choice) => hasVariables || !chosen.some(({ id }) => id === choice.id));
   return (
     <fieldset>
       <legend className="mb-1 font-medium">{label}</legend>
       <div className="space-y-1.5">
         {chosen.map((row, index) => (
-          <div key={row.id} className="flex flex-wrap items-center gap-1.5">
+          <div key={index} className="flex flex-wrap items-center gap-1.5">
             <code className="min-w-32">{row.name}</code>
-            <span aria-hidden="true" className="text-muted">
-              → {prefix}
-            </span>
-            <TextInput
-              mono
-              aria-label={t('payloadTargetOf', { name: row.name })}
-              placeholder={row.name}
-              className="w-40!"
-              value={row.target}
-              onChange={(event) => onChange(replaceAt(chosen, index, { target: event.target.value }))}
+            <PayloadTarget
+              row={row}
+              prefix={prefix}
+              hasVariables={hasVariables}
+              onChange={(target) => onChange(replaceAt(chosen, index, { target }))}
             />
             <IconButton
               label={t('removePayload', { name: row.name })}

@@ -2,6 +2,9 @@
 
 import { useTranslations } from 'use-intl';
 
+import { hasPeerDiscovery } from '@skep/model/peer-discovery';
+import { hasSecretVariables, secretVariableOf } from '@skep/model/secret-variables';
+
 import { EnvironmentFacts, MountFacts, EmptyFact } from '../../components/cluster/spec-facts.tsx';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
@@ -35,8 +38,9 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
         <Fact name={t('stopGrace')}>{duration((container.stopGracePeriodNs ?? 10e9) / 1e6)}</Fact>
       </FactsPanel>
       <FactsPanel title={t('sections.environment')}>
-        {(container.env ?? []).length === 0 ? <EmptyFact /> : null}
+        {(container.env ?? []).length === 0 && !hasSecretVariables(container) ? <EmptyFact /> : null}
         <EnvironmentFacts env={container.env} />
+        <SecretVariables container={container} />
       </FactsPanel>
       <FactsPanel title={t('sections.ports')}>
         {(spec.endpoint?.ports ?? []).length === 0 ? <EmptyFact /> : null}
@@ -57,6 +61,7 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
           </Fact>
         ))}
         <Fact name={t('networks')}>{networkNames.length === 0 ? t('none') : networkNames.join(', ')}</Fact>
+        <SlotNames spec={spec} />
       </FactsPanel>
       <HealthSection health={container.healthcheck} />
       <StorageSections container={container} />
@@ -92,6 +97,36 @@ function FromImage() {
 
 type Container = ServiceRow['spec']['task']['container'];
 
+function SecretVariables({ container }: { readonly container: Container }) {
+  const t = useTranslations('service');
+  return (container.secrets ?? []).map(({ secretName, file }) => {
+    const variable = secretVariableOf(file.name);
+    return variable === undefined ? null : (
+      <Fact key={variable} name={<code className="break-all">{variable}</code>}>
+        <span className="text-muted">{t('fromSecret')}</span> <code>{secretName}</code>
+      </Fact>
+    );
+  });
+}
+
+/** The DNS names of the slots. Only overlay networks have them. */
+function SlotNames({ spec }: Pick<ServiceRow, 'spec'>) {
+  const t = useTranslations('service');
+  const [network] = spec.task.networks ?? [];
+  if (network === undefined || network.target === 'host' || network.target === 'none') {
+    return null;
+  }
+  const name = network.aliases?.[0] ?? spec.name;
+  const replicas = spec.mode.type === 'replicated' ? spec.mode.replicas : 0;
+  const range = replicas > 1 ? `1.${name} … ${String(replicas)}.${name}` : `1.${name}`;
+  return (
+    <Fact name={t('slotNames')}>
+      <code>{spec.mode.type.startsWith('global') ? `NODE.${name}` : range}</code>{' '}
+      <span className="text-muted">{t(hasPeerDiscovery(spec) ? 'resolvesStarting' : 'resolvesHealthy')}</span>
+    </Fact>
+  );
+}
+
 function HealthSection({ health }: { readonly health: Container['healthcheck'] }) {
   const t = useTranslations('service');
   const duration = useDuration();
@@ -126,7 +161,7 @@ function StorageSections({ container }: { readonly container: Container }) {
       <FactsPanel title={t('sections.payloads')}>
         {(container.secrets ?? []).length + (container.configs ?? []).length === 0 ? <EmptyFact /> : null}
         {(container.secrets ?? []).map((secret) => (
-          <Fact key={secret.secretId} name={t('secret')}>
+          <Fact key={secret.file.name} name={t('secret')}>
             <code>{secret.secretName}</code> → <code>{secret.file.name}</code>
           </Fact>
         ))}

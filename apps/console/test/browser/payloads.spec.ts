@@ -88,3 +88,28 @@ test('never shows a stale config diff for a newly selected version', async ({ pa
   release();
   await expect(compared.getByText('The values are identical.')).toBeVisible();
 });
+
+test('the service form sets a secret variable and peer discovery', async ({ page, manager }) => {
+  await manager.admin.call('createSecret', { body: { name: 'db-password', data: btoa('hunter2') } });
+  await manager.admin.call('createNetwork', { body: { name: 'peers' } });
+  const task = {
+    container: { image: 'busybox:1.37', env: ['DB_PASSWORD=old'] },
+    networks: [{ target: 'peers' }],
+  };
+  await manager.admin.call('createService', {
+    body: { name: 'kv', task, mode: { type: 'replicated', replicas: 3 } },
+  });
+  await openLive(page, '/deploy?service=kv');
+  await page.locator('summary', { hasText: 'Networks' }).click();
+  await page.getByLabel('Peer discovery').check();
+  await page.locator('summary', { hasText: 'Secrets' }).click();
+  await page.getByRole('group', { name: 'Secrets' }).getByRole('combobox').selectOption('db-password');
+  await page.getByLabel('Type of db-password').selectOption('Environment variable');
+  await expect(page.getByRole('alert').getByText('DB_PASSWORD is set both').first()).toBeVisible();
+  await page.getByLabel('Variable name of db-password').fill('PGPASSWORD');
+  await page.locator('button[type=submit]').click();
+  await expect(page).toHaveURL(/service\?name=kv/);
+  await openLive(page, '/service?name=kv&tab=config');
+  await expect(page.getByText('from secret db-password')).toBeVisible();
+  await expect(page.getByText('1.kv … 3.kv (peer discovery')).toBeVisible();
+});
