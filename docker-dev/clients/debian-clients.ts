@@ -95,6 +95,16 @@ export function fetchTini(architecture: string): string {
   return join(CACHE, name);
 }
 
+/** Returns the paths of `etcd` and `etcdctl`, which are missing if the download failed. Installing them would start a daemon. */
+export function fetchEtcd(): string[] {
+  const programs = [
+    ['etcd-server', { suite: 'bookworm', package: 'etcd-server', program: 'usr/bin/etcd' }],
+    ['etcd-client', { suite: 'bookworm', package: 'etcd-client', program: 'usr/bin/etcdctl' }],
+  ] as const;
+  fetchMissing(programs);
+  return programs.map(([name, { program }]) => join(CACHE, name, program));
+}
+
 function hasVersion(program: string, version: RegExp): boolean {
   // Plugins accept only the subcommand. docker accepts both, but its subcommand contacts the daemon.
   const argument = program.includes(PLUGINS) ? 'version' : '--version';

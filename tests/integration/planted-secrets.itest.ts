@@ -36,7 +36,12 @@ const withInput = (input: string, ...args: string[]) =>
 
 const STACK = (image: string): string => `
 services:
-  app: {image: "${image}", command: sleep 1000, secrets: [pin], deploy: {update_config: {monitor: 1s}}}
+  app:
+    image: "${image}"
+    command: sleep 1000
+    stop_signal: SIGKILL
+    secrets: [pin, {source: pin, target: "env:PIN"}]
+    deploy: {update_config: {monitor: 1s}}
 secrets: {pin: {file: ./pin}}
 `;
 
@@ -103,6 +108,8 @@ beforeAll(async () => {
     'h1',
     ...['--config', config, 'service', 'create', '--quiet', '--with-registry-auth', '--mode', 'global'],
     ...['--name', 'web', '--update-monitor', '1s', '--secret', 'word', '--env', `MARK=${CONTROL_VALUE}`],
+    ...['--secret', 'source=word,target=env:WORD', '--stop-signal', 'SIGKILL'],
+    ...['--health-cmd', 'test "$WORD" = "$(cat /run/secrets/word)"', '--health-interval', '1s'],
     ...[fixture.image, 'sleep', '1000'],
   );
   await on('h2', '--config', config, 'pull', '--quiet', fixture.image);
@@ -132,6 +139,8 @@ beforeAll(async () => {
     withInput('PLANTED-again', 'secret', 'create', 'word', '-'),
     withInput('PLANTED-bad', 'secret', 'create', 'no/name', '-'),
     withInput('PLANTED-key\n', 'swarm', 'unlock'),
+    fixture.docker('h1', 'service update --detach --env-add WORD=clash web'),
+    run([SWARM_CLI, '--host', host, 'secret', 'rotate', 'word'], { input: 'PLANTED\0', timeoutMs: 30_000 }),
     fixture.docker('h2', 'swarm', 'join', '--token', 'SWMTKN-1-PLANTED-token', '10.88.0.1:2377'),
   ]);
   for (const { exitCode, stdout, stderr } of rejections) {
@@ -143,7 +152,7 @@ beforeAll(async () => {
 afterAll(async () => {
   bucket?.kill('SIGKILL');
   rmSync(folder, { recursive: true, force: true });
-  await on('h1', 'swarm', 'update', '--autolock=false');
+  await on('h1', 'swarm', 'update', '--autolock=false', '--dispatcher-heartbeat=1s');
   await mustCall(fixture.lab.host('h1').paths.apiSocket, {
     method: 'DELETE',
     path: '/api/v1/cluster/backup-schedule',
@@ -205,6 +214,43 @@ async function readEverything(host: string): Promise<Map<string, string>> {
   }
   return responses;
 }
+
+const webOn = (host: string): Promise<string> =>
+  on(host, 'ps --quiet --filter name=web. --filter health=healthy');
+
+test('a secret variable survives an update by the docker CLI, a rotation and a restart of swarmd', async () => {
+  // On a busy machine, a restart of swarmd can take longer than three default heartbeats.
+  await on('h1', 'swarm update --dispatcher-heartbeat 20s');
+  await on('h1', 'service update --detach --label-add team=shop web');
+  writeFileSync(join(folder, 'word'), 'PLANTED-rotated\n');
+  await fixture.swarmOk('h1', 'secret rotate word', join(folder, 'word'));
+  const container = await webOn('h2');
+  await fixture.lab.host('h2').killAgent();
+  await fixture.lab.host('h2').startAgent();
+  const script = 'echo "$WORD"; tr "\\0" "\\n" </proc/1/environ | grep ^WORD=';
+  expect(await on('h2', 'exec', container, 'sh', '-c', script)).toBe('PLANTED-rotated\nWORD=PLANTED-rotated');
+  // The following tests also search the committed image and the files of a running exec.
+  await on('h2', 'commit', container, 'committed');
+  await on('h2', 'exec', '--detach', container, 'sleep', '1000');
+  const [exec = ''] = JSON.parse(
+    await on('h2', 'inspect', '--format', '{{json .ExecIDs}}', container),
+  ) as string[];
+  const inspected = await get('h2', `/exec/${exec}/json`);
+  expect(inspected).toContain('sleep');
+  expect(formsIn(inspected)).toEqual([]);
+}, 120_000);
+
+test('no plan, export, revision or event contains a secret variable', async () => {
+  writeFileSync(join(folder, 'pin'), 'PLANTED-next');
+  const outputs = await Promise.all([
+    fixture.swarmOk('h1', 'stack plan --compose-file', join(folder, 'stack.yml'), 'shop'),
+    fixture.swarmOk('h1', 'stack export shop'),
+    fixture.swarmOk('h1', 'service history --format json web'),
+    fixture.swarmOk('h1', 'events --format json'),
+  ]);
+  expect(outputs[1]).toContain('target: env:PIN');
+  expect(formsIn(outputs.join('\n'))).toEqual([]);
+}, 60_000);
 
 test.each(HOSTS)('the Docker API of %s exposes no secret', async (host) => {
   const responses = await readEverything(host);

@@ -143,7 +143,8 @@ const SUITES: readonly Suite[] = [
     ...IN_LAB,
     step: 'cluster',
     id: 'cluster-three-managers',
-    paths: itests('tests/integration', 'backups', 'database', 'big-lists'),
+    inputs: [...LAB_INPUTS, 'docs/services/clustered-applications.md'],
+    paths: itests('tests/integration', 'backups', 'database', 'clustered-applications', 'big-lists'),
     // At its full size, big-lists needs all CPUs of a small machine.
     inSoak: { load: 'exclusive' },
   },
