@@ -73,6 +73,15 @@ const SINGLE = {
       seconds: integer('duration of the steady state', 20),
     },
   },
+  schedules: {
+    entry: 'libs/controlplane/src/bench/agents/schedules-bench.ts',
+    summary: 'Measure the start latency and the idle CPU usage of a leader with 1,000 scheduled jobs',
+    options: {
+      json,
+      schedules: integer('number of scheduled jobs', 1000),
+      seconds: integer('duration of the idle phase', 20),
+    },
+  },
   cluster: {
     entry: 'docker-dev/bench/cluster-bench.ts',
     summary: 'Compare a cluster with Docker Swarm: replicas, updates, removals, failover',

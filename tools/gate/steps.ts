@@ -82,6 +82,7 @@ const SEEDS = {
   swarm: { from: 5, test: 16, soak: 500 },
   storage: { from: 5, test: 12, soak: 1000 },
   controllers: { from: 9, test: 8, soak: 1000 },
+  schedules: { from: 5, test: 4, soak: 500 },
 };
 
 function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {

@@ -17,6 +17,7 @@ import { registerNotification } from './commands/notification.ts';
 import { registerPayload } from './commands/payload/payload.ts';
 import { registerProxy } from './commands/proxy.ts';
 import { registerRegistry } from './commands/registry.ts';
+import { registerSchedule } from './commands/schedule/schedule.ts';
 import { registerService } from './commands/service/service.ts';
 import { registerStack } from './commands/stack/stack.ts';
 import { registerTemplate } from './commands/stack/template.ts';
@@ -56,6 +57,7 @@ export function createProgram(): Command {
   registerRecovery(program);
   registerNode(program);
   registerService(program);
+  registerSchedule(program);
   registerStack(program);
   registerTemplate(program);
   registerTask(program);

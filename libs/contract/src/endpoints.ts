@@ -14,6 +14,7 @@ import { pruneEndpoints } from './endpoints/prune.ts';
 import { redeployEndpoints } from './endpoints/redeploy.ts';
 import { registryEndpoints } from './endpoints/registries.ts';
 import { configEndpoints, networkEndpoints, secretEndpoints } from './endpoints/resources.ts';
+import { scheduleEndpoints } from './endpoints/schedules.ts';
 import { serviceEndpoints } from './endpoints/services.ts';
 import { sessionEndpoints } from './endpoints/session.ts';
 import { stackGitEndpoints } from './endpoints/stack-git.ts';
@@ -38,6 +39,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof nodeEndpoints &
   typeof serviceEndpoints &
   typeof redeployEndpoints &
+  typeof scheduleEndpoints &
   typeof domainEndpoints &
   typeof certificateEndpoints &
   typeof taskEndpoints &
@@ -70,6 +72,7 @@ export const ENDPOINTS: Endpoints = {
   ...nodeEndpoints,
   ...serviceEndpoints,
   ...redeployEndpoints,
+  ...scheduleEndpoints,
   ...domainEndpoints,
   ...certificateEndpoints,
   ...taskEndpoints,

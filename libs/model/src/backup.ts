@@ -169,7 +169,7 @@ export const BackupRecord = z.strictObject({
 });
 export type BackupRecord = z.infer<typeof BackupRecord>;
 
-function isTimeZone(name: string): boolean {
+export function isTimeZone(name: string): boolean {
   try {
     new Intl.DateTimeFormat('en', { timeZone: name });
     return true;

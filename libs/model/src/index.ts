@@ -13,6 +13,7 @@ export {
   SavedImage,
   SavedVolume,
   formatBackupDestination,
+  isTimeZone,
 } from './backup.ts';
 export { parseBackupHooks, type BackupHookSettings } from './backup-hooks.ts';
 export { BIND_PROPAGATIONS, isBindPropagation, type BindPropagation } from './bind-propagation.ts';
@@ -193,6 +194,15 @@ export {
   pinnedDigestOf,
   taggedNameOf,
 } from './redeploy.ts';
+export {
+  CONCURRENCY_POLICIES,
+  MANUAL_SCHEDULE,
+  SCHEDULE_DEFAULTS,
+  SCHEDULE_LABELS,
+  isAheadOfClock,
+  runsInProgress,
+} from './schedule-labels.ts';
+export { JobRun, JobRunRecord, JobRunTask, ScheduleSettings, ScheduleState } from './schedule.ts';
 export { Secret, SecretSpec, SECRET_BYTES_MAX } from './secret.ts';
 export {
   DependencyWait,

@@ -7,6 +7,7 @@ import { DurationNs, Labels, Uint64, changedFromShape, objectMetaShape } from '.
 import { ObjectName } from './name.ts';
 import { RedeployState } from './redeploy.ts';
 import { ResourceRequirements } from './resources.ts';
+import { ScheduleState } from './schedule.ts';
 
 export const RestartPolicy = z.strictObject({
   condition: z.enum(['none', 'on-failure', 'any']).optional(),
@@ -189,6 +190,8 @@ export const Service = z.strictObject({
   webhookId: z.string().optional(),
   /** For jobs: incremented at each run. Tasks record the iteration that they belong to. */
   jobIteration: z.int().nonnegative().optional(),
+  /** Present for a scheduled job. It has tasks only for the runs that are in progress. */
+  schedule: ScheduleState.optional(),
   /** True from the request to remove the service until its last task is gone. */
   pendingDelete: z.boolean().optional(),
 });

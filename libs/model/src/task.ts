@@ -86,7 +86,7 @@ export const Task = z.strictObject({
   restarts: z.strictObject({ count: z.int().nonnegative(), sinceMs: z.int() }).optional(),
   /** The consecutive exits of this task's predecessors; see `crashLoopOf`. */
   loop: CrashLoop.optional(),
-  /** Distinguishes a draining task from its replacement, which has the same slot and spec version. */
+  /** Distinguishes tasks with the same slot and spec version: a draining task and its replacement, or concurrent runs. */
   generation: z.int().positive().optional(),
   /** The request that caused the task, for correlation in logs. */
   requestId: z.string().optional(),

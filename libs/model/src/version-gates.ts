@@ -52,6 +52,7 @@ export const VERSION_GATES = {
   /** The leader validates secret variables, and keeps their tasks off older nodes. */
   storedSecretVariables: { manager: 7 },
   storedPeerDiscovery: { manager: 7 },
+  scheduledJobs: { manager: 7 },
   volumeRecords: { manager: 7 },
   imageBackups: { manager: 7 },
   storedContainerOptions: { manager: 7 },

@@ -55,6 +55,7 @@ export {
 export { reconcileService } from './reconciler/reconcile-service.ts';
 export { recordWait, blockingDependency } from './reconciler/start-order.ts';
 export type { PendingScaleUp, TaskPlan } from './reconciler/task-plan.ts';
+export { runSchedule } from './schedules/run-schedule.ts';
 export { demandOf } from './scheduler/demand.ts';
 export { NodeSet } from './scheduler/node-set.ts';
 export { isActive } from './tasks/slot.ts';

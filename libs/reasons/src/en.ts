@@ -1,5 +1,6 @@
 import { certificatesEn } from './certificates-en.ts';
 import { domainsEn } from './domains-en.ts';
+import { schedulesEn } from './schedules-en.ts';
 
 /**
  * The English texts, which are the reference: `problems` and their `next` steps. A message can use its
@@ -9,6 +10,7 @@ import { domainsEn } from './domains-en.ts';
 export const en = {
   problems: {
     ...certificatesEn.problems,
+    ...schedulesEn.problems,
     ...domainsEn.problems,
     'sched.constraint': 'No node satisfies the constraint {constraint}.',
     'sched.constraintNode': '{node} does not satisfy the constraint {constraint}.',
@@ -135,6 +137,7 @@ export const en = {
   },
   next: {
     ...certificatesEn.next,
+    ...schedulesEn.next,
     ...domainsEn.next,
     'sched.constraint': 'Make a node satisfy the constraint, or change the placement constraints of {self}.',
     'sched.resources': 'Lower the reservations of {self}, or add a node.',
@@ -277,6 +280,7 @@ export const en = {
   /** Event messages, by action. `{by}` is the actor, and `{place}` is the task's slot name. */
   events: {
     ...certificatesEn.events,
+    ...schedulesEn.events,
     'node.ready': 'Node {name} is ready.',
     'node.down': 'Node {name} is down.',
     'node.active': '{by} activated node {name}.',

@@ -62,6 +62,10 @@ const OVERRIDES_CAUSE_STEP: ReadonlySet<string> = new Set([
   'service.rollingBack',
   'service.rollbackPaused',
   'service.rolledBack',
+  'service.runFailed',
+  'service.runTimedOut',
+  'service.runMissed',
+  'service.clockBehind',
   'run.left',
   'run.maxattempts',
 ]);

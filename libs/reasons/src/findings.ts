@@ -180,8 +180,8 @@ export function serviceProblem(
   };
 }
 
-function lastChangeMs({ updateStatus, updatedAtMs }: ServiceFacts): number {
-  return updateStatus?.completedAtMs ?? updateStatus?.startedAtMs ?? updatedAtMs;
+function lastChangeMs({ schedule, updateStatus, updatedAtMs }: ServiceFacts): number {
+  return schedule?.failure?.atMs ?? updateStatus?.completedAtMs ?? updateStatus?.startedAtMs ?? updatedAtMs;
 }
 
 function stringifyParams(params: Readonly<Record<string, string | number>> = {}): Params {

@@ -1,10 +1,12 @@
 import { certificatesFr } from './certificates-fr.ts';
 import { domainsFr } from './domains-fr.ts';
+import { schedulesFr } from './schedules-fr.ts';
 import type { Texts } from './texts.ts';
 
 export const fr: Texts = {
   problems: {
     ...certificatesFr.problems,
+    ...schedulesFr.problems,
     ...domainsFr.problems,
     'sched.constraint': 'Aucun nœud ne satisfait la contrainte {constraint}.',
     'sched.constraintNode': '{node} ne satisfait pas la contrainte {constraint}.',
@@ -140,6 +142,7 @@ export const fr: Texts = {
   },
   next: {
     ...certificatesFr.next,
+    ...schedulesFr.next,
     ...domainsFr.next,
     'sched.constraint':
       'Adaptez un nœud à la contrainte, ou modifiez les contraintes de placement de {self}.',
@@ -287,6 +290,7 @@ export const fr: Texts = {
   },
   events: {
     ...certificatesFr.events,
+    ...schedulesFr.events,
     'node.ready': 'Le nœud {name} est prêt.',
     'node.down': 'Le nœud {name} est hors ligne.',
     'node.active': '{by} a activé le nœud {name}.',

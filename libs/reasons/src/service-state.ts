@@ -1,7 +1,9 @@
 import { crashLoopOf } from '@skep/model/crash-loop';
+import { runsInProgress } from '@skep/model/schedule-labels';
 
 import { stackOf, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
 import { legacyFailedSlots, legacyPausedBy } from './legacy-status.ts';
+import { scheduleState } from './schedule-state.ts';
 import { slotsOf, type Slot } from './slots.ts';
 import {
   isEnded,
@@ -52,6 +54,9 @@ function eligibleSlots(slots: readonly Slot[]): readonly Slot[] {
 
 export function desiredCount(service: ServiceFacts, slots: readonly Slot[]): number {
   const { mode } = service.spec;
+  if (service.schedule !== undefined && runsInProgress(service.schedule).length === 0) {
+    return 0;
+  }
   switch (mode.type) {
     case 'replicated':
       return mode.replicas;
@@ -352,12 +357,13 @@ function shownSlots(service: ServiceFacts, all: readonly Slot[]): readonly Slot[
   return all.filter((slot) => filled.has(slot) || isFinished(slot));
 }
 
-function stateOf(service: ServiceFacts, facts: SlotCounts, updated: number): ViewState {
+function stateOf(service: ServiceFacts, facts: SlotCounts, updated: number, nowMs: number): ViewState {
   if (service.pendingDelete === true) {
     return view('off', 'stopped', 'service.removing');
   }
   if (service.spec.mode.type.endsWith('-job')) {
-    return dependencyState(service, facts) ?? jobState(facts);
+    const state = dependencyState(service, facts) ?? jobState(facts);
+    return service.schedule === undefined ? state : scheduleState(service.schedule, state, nowMs);
   }
   return (
     dependencyState(service, facts) ??
@@ -426,7 +432,7 @@ export function summarise(
     givenUp: givenUp.length,
   };
   const checking = waiting.map(latestOf).find(isAwaitingHealthCheck);
-  const state = stateOf(service, facts, updated);
+  const state = stateOf(service, facts, updated, nowMs);
   const bar = shown.map((slot): Family => (looping.keys.has(slot.key) ? 'bad' : familyOf(slot, nodeOf)));
   while (bar.length < Math.min(desired, 1000)) {
     bar.push('wait');

@@ -9,6 +9,8 @@ import {
   isStoragePlant,
   isSwarmPlant,
   RAFT_PLANTS,
+  isSchedulesPlant,
+  SCHEDULES_PLANTS,
   STORAGE_PLANTS,
   SWARM_PLANTS,
 } from './core/plants.ts';
@@ -21,7 +23,8 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
 
   --world NAME  raft: a Raft group; swarm: a complete cluster;
                 storage: a cluster with volumes and backups;
-                controllers: a cluster with the background controllers (default: all)
+                controllers: a cluster with the background controllers;
+                schedules: a cluster with scheduled jobs (default: all)
   --seed N      run one seed, and print its scenario and result
   --seeds N     run N seeds of each world, and print a summary (default 100)
   --from N      first seed of --seeds (default 1)
@@ -31,7 +34,8 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 ${RAFT_PLANTS.join(', ')},
                 ${SWARM_PLANTS.join(', ')},
                 ${STORAGE_PLANTS.join(', ')},
-                ${CONTROLLERS_PLANTS.join(', ')}
+                ${CONTROLLERS_PLANTS.join(', ')},
+                ${SCHEDULES_PLANTS.join(', ')}
   --verbose     print a line for each run`;
 
 const OPTIONS = {
@@ -90,6 +94,7 @@ function worldsOf(world: string | undefined, plant: string | undefined): readonl
     swarm: isRaftPlant(plant) || isSwarmPlant(plant),
     storage: isStoragePlant(plant),
     controllers: isControllersPlant(plant),
+    schedules: isSchedulesPlant(plant),
   };
   const found = named.find((each) => hasPlant[each]);
   return found === undefined ? undefined : [found];

@@ -3,19 +3,27 @@ import { describe, expect, test } from 'vitest';
 import {
   CONTROLLERS_PLANTS,
   RAFT_PLANTS,
+  SCHEDULES_PLANTS,
   STORAGE_PLANTS,
   SWARM_PLANTS,
   type ControllersPlant,
   type RaftPlant,
+  type SchedulesPlant,
   type StoragePlant,
   type SwarmPlant,
 } from './core/plants.ts';
 import { runWorld, type World } from './run-world.ts';
 
-type Plant = RaftPlant | SwarmPlant | StoragePlant | ControllersPlant;
+type Plant = RaftPlant | SwarmPlant | StoragePlant | ControllersPlant | SchedulesPlant;
 
 /** Number of seeds to try if the recorded one no longer detects the bug. Any code change alters what a seed does. */
-const SEEDS_MAX: Readonly<Record<World, number>> = { raft: 100, swarm: 8, storage: 12, controllers: 12 };
+const SEEDS_MAX: Readonly<Record<World, number>> = {
+  raft: 100,
+  swarm: 8,
+  storage: 12,
+  controllers: 12,
+  schedules: 8,
+};
 
 /**
  * For each planted bug, a seed that detects it and the violated invariant. `npm run sim -- --plant NAME` finds a new
@@ -76,10 +84,13 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   useOrderBeforeCommit: ['controllers', 1, 'anytime_orderIsStoredFirst'],
   forgetBackoff: ['controllers', 1, 'anytime_backoffIsRespected'],
   renewTooLate: ['controllers', 1, 'anytime_renewedBeforeExpiry'],
+  forgetTick: ['schedules', 1, 'anytime_oneRunPerTick'],
+  startUnrecordedRun: ['schedules', 1, 'anytime_runIsRecordedFirst'],
+  dropNextTick: ['schedules', 1, 'eventually_schedulesContinue'],
 };
 
 describe('detects the planted bug', () => {
-  test.each([...RAFT_PLANTS, ...SWARM_PLANTS, ...STORAGE_PLANTS, ...CONTROLLERS_PLANTS])(
+  test.each([...RAFT_PLANTS, ...SWARM_PLANTS, ...STORAGE_PLANTS, ...CONTROLLERS_PLANTS, ...SCHEDULES_PLANTS])(
     '%s',
     async (plant) => {
       const [world, seed, property] = DETECTIONS[plant];

@@ -2,15 +2,22 @@ import { Prng, errorMessage } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 
 import { drawControllersScenario, runControllersWorld } from './controllers/controllers-world.ts';
-import { isControllersPlant, isRaftPlant, isStoragePlant, isSwarmPlant } from './core/plants.ts';
+import {
+  isControllersPlant,
+  isRaftPlant,
+  isSchedulesPlant,
+  isStoragePlant,
+  isSwarmPlant,
+} from './core/plants.ts';
 import { RaftWorld, type RaftRun } from './raft/raft-world.ts';
 import { drawScenario } from './raft/scenario.ts';
+import { drawSchedulesScenario, runSchedulesWorld } from './schedules/schedules-world.ts';
 import { drawStorageScenario } from './storage/storage-scenario.ts';
 import { StorageWorld } from './storage/storage-world.ts';
 import { drawSwarmScenario } from './swarm/swarm-scenario.ts';
 import { SwarmWorld, type SwarmRun } from './swarm/swarm-world.ts';
 
-export const WORLDS = ['raft', 'swarm', 'storage', 'controllers'] as const;
+export const WORLDS = ['raft', 'swarm', 'storage', 'controllers', 'schedules'] as const;
 export type World = (typeof WORLDS)[number];
 
 /** A crash of the code under test, a violated safety invariant, or a failure to converge. */
@@ -60,6 +67,9 @@ async function simulate(world: World, seed: number, plant: string): Promise<Raft
   if (world === 'controllers') {
     return runControllersWorld(seed, isControllersPlant(plant) ? plant : undefined);
   }
+  if (world === 'schedules') {
+    return runSchedulesWorld(seed, isSchedulesPlant(plant) ? plant : undefined);
+  }
   return new SwarmWorld(seed, isRaftPlant(plant) || isSwarmPlant(plant) ? plant : undefined).run();
 }
 
@@ -82,6 +92,9 @@ export function scenarioOf(world: World, seed: number): object {
   }
   if (world === 'controllers') {
     return drawControllersScenario(root.fork('controllers scenario'));
+  }
+  if (world === 'schedules') {
+    return drawSchedulesScenario(root.fork('schedules scenario'));
   }
   return world === 'raft'
     ? drawScenario(root.fork('scenario'))

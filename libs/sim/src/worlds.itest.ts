@@ -10,6 +10,7 @@ const SEEDS: Readonly<Record<World, number>> = {
   raft: Number(process.env['SEEDS'] ?? 40),
   swarm: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
   storage: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
+  schedules: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
   // Its many controllers share the events of a seed, so each needs more seeds to be exercised.
   controllers: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
 };
@@ -28,6 +29,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   raft: { committed: 40 },
   swarm: { committed: 40 },
   storage: { committed: 40, writes: 100, moves: 0, backups: 1, expired: 1 },
+  schedules: { committed: 40, leaders: 1, scheduledRuns: 5, missedRuns: 0, skippedRuns: 0 },
   controllers: {
     committed: 20,
     leaders: 1,
@@ -89,7 +91,7 @@ function regressions(): (readonly [World, number])[] {
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => {
-      const match = /^(raft|swarm|storage|controllers) (\d+) \S/.exec(line);
+      const match = /^(raft|swarm|storage|controllers|schedules) (\d+) \S/.exec(line);
       if (match === null) {
         throw new Error(`regressions.txt: "${line}" does not begin with world, seed and property`);
       }

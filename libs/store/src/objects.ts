@@ -7,6 +7,7 @@ import type {
   CertificateConfig,
   Cluster,
   Config,
+  JobRunRecord,
   Login,
   Network,
   Node,
@@ -45,6 +46,7 @@ export interface ObjectOf {
   certificate: Certificate;
   certificateConfig: CertificateConfig;
   serviceWebhook: ServiceWebhook;
+  jobRun: JobRunRecord;
 }
 
 export type Kind = keyof ObjectOf;
@@ -72,6 +74,7 @@ export const KINDS = [
   'certificate',
   'certificateConfig',
   'serviceWebhook',
+  'jobRun',
 ] as const satisfies readonly Kind[];
 
 /**
@@ -84,6 +87,7 @@ const IGNORABLE: ReadonlySet<string> = new Set<Kind>([
   'backup',
   'upgrade',
   'serviceWebhook',
+  'jobRun',
 ]);
 
 /**
@@ -150,6 +154,7 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   certificate: 'certificate',
   certificateConfig: 'certificate settings',
   serviceWebhook: 'webhook',
+  jobRun: 'job run',
 };
 
 /** Returns an object's name for messages, or its ID if it has none. */

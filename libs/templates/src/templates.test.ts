@@ -69,9 +69,10 @@ describe.each(VARIANTS)('$title', ({ template, given }) => {
   });
 
   test('pins its images and defines health checks', () => {
-    for (const { task } of result.ok ? result.stack.services : []) {
+    for (const { task, labels } of result.ok ? result.stack.services : []) {
       expect(task.container.image).toMatch(/:v?\d+\.\d+/);
-      expect(task.container.healthcheck).toBeDefined();
+      // The exit code is the health of a scheduled job.
+      expect(task.container.healthcheck ?? labels?.['skep.schedule']).toBeDefined();
     }
   });
 
@@ -82,7 +83,10 @@ describe.each(VARIANTS)('$title', ({ template, given }) => {
     );
     for (const { update, rollback, mode } of withVolumes) {
       expect([update?.order, rollback?.order]).not.toContain('start-first');
-      expect(mode).toEqual({ type: 'replicated', replicas: 1 });
+      expect([
+        { type: 'replicated', replicas: 1 },
+        { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 },
+      ]).toContainEqual(mode);
     }
   });
 

@@ -25,6 +25,10 @@ import { onManager } from './swarm-access.ts';
 import { streamSwarmLogs } from './swarm-logs.ts';
 import { versionParameter } from './version-parameter.ts';
 
+/** The Docker CLI waits for the tasks of every new job. */
+const SCHEDULE_WARNING =
+  'the job is scheduled and does not run now; without --detach, docker waits for its first run';
+
 export function serviceRoutes(context: DockerApiContext): Route[] {
   return [
     route('GET /services', (exchange) => list(context, exchange)),
@@ -189,7 +193,10 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
       swarm.call('createService', { body: { ...resolvedSpec, ...auth } }),
     );
   });
-  const { warnings = [] } = created;
+  const warnings = [
+    ...(created.warnings ?? []),
+    ...(created.item.schedule === undefined ? [] : [SCHEDULE_WARNING]),
+  ];
   exchange.sendJson(201, {
     ID: created.item.id,
     ...(warnings.length === 0 ? {} : { Warnings: warnings }),

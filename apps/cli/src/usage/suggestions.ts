@@ -22,6 +22,7 @@ const COMMAND_SUGGESTIONS: Readonly<Record<string, Readonly<Record<string, strin
     describe: 'swarm service inspect ...',
     diff: 'swarm stack diff -c compose.yaml <stack>',
     down: 'swarm stack rm <stack>',
+    cron: 'swarm schedule ls',
     drain: 'swarm node drain ...',
     edit: 'swarm service update ...',
     expose: 'swarm service update --publish-add <port> ...',

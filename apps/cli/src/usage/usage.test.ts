@@ -19,6 +19,7 @@ const VALUES: Readonly<Record<string, readonly [good: string, bad: string]>> = {
   config: ['source=site,target=/etc/site', 'target=/etc/site'],
   count: ['3', 'three'],
   cpus: ['0.5', 'half'],
+  cron: ['30 3 * * *', ''],
   days: ['30', '0'],
   domain: ['example.org', ''],
   duration: ['1m30s', 'soon'],

@@ -77,6 +77,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   config: (text) => parseFileFlag(text, '/'),
   count: integer,
   cpus: between(0, 100_000),
+  cron: nonEmpty,
   days: (text) => integer(text) ?? between(1, 366)(text),
   domain: nonEmpty,
   duration: parses(parseDurationMs),

@@ -8,6 +8,7 @@ import type { Connection } from '../connection/connection.ts';
 import { terminalReader } from '../terminal/locale.ts';
 import { note } from '../terminal/output.ts';
 import { ProgressLine } from '../terminal/progress-line.ts';
+import { formatSchedule } from '../terminal/schedule-text.ts';
 import {
   evaluateConvergence,
   type ServiceTarget,
@@ -20,12 +21,12 @@ import { failedDependency, partialRollback, type Observed } from './outcome.ts';
 import { formatProblem, type MessageContext } from './slot-problems.ts';
 import { volumeWaitOf } from './volume-wait.ts';
 
-const POLL_MS = 250;
+export const POLL_MS = 250;
 /** A service has converged once it is stable for this long. After a crash loop it takes longer. */
 const STABLE_MS = 1500;
 const STABLE_AFTER_CRASH_MS = 15_000;
 /** Long enough for a leader election. */
-const OUTAGE_MS = 30_000;
+export const OUTAGE_MS = 30_000;
 /** The reason of a pending task can be outdated until the scheduler has seen the latest change. */
 const BLOCKED_MS = 3000;
 
@@ -42,7 +43,7 @@ interface Failure {
 }
 
 /**
- * Shows the progress of services until all have converged and are stable.
+ * Shows the progress of services until all have converged and are stable. A scheduled job has nothing to wait for.
  * @throws SwarmError with a one-line reason per service: a paused or rolled back update, an exhausted restart policy, a
  * crash loop, a failed dependency, or a timeout (`deadline_exceeded`).
  */
@@ -52,7 +53,14 @@ export async function converge(
   { isQuiet, limitMs }: ConvergeOptions,
 ): Promise<void> {
   const line = new ProgressLine(!isQuiet);
-  const waiters = services.map((target) => new ServiceWaiter(connection, target, { line, limitMs }));
+  for (const { spec, schedule } of services) {
+    if (schedule !== undefined) {
+      line.end(`${spec.name}: scheduled, ${formatSchedule(schedule, Date.now())}`);
+    }
+  }
+  const waiters = services
+    .filter(({ schedule }) => schedule === undefined)
+    .map((target) => new ServiceWaiter(connection, target, { line, limitMs }));
   const failures = new Map<string, Failure>();
   const isBlocked = (): boolean => [...failures.values()].some((failure) => failure.isBlocked === true);
   let pending = waiters;

@@ -16,7 +16,7 @@ import {
 } from './slot-problems.ts';
 
 /** The service as the change returned it, which is the state to wait for. */
-export type ServiceTarget = Pick<ServiceView, 'id' | 'spec' | 'specVersion' | 'updateStatus'>;
+export type ServiceTarget = Pick<ServiceView, 'id' | 'spec' | 'specVersion' | 'updateStatus' | 'schedule'>;
 
 export interface ServiceSnapshot {
   readonly view: ServiceView;

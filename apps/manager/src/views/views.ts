@@ -111,6 +111,9 @@ export function countIn(service: Service, tasks: readonly Task[], nodeOf: NodeLo
     return node !== undefined && node.status.state !== 'down';
   }).length;
   const desired = tasks.filter(({ desiredState }) => desiredState === 'running').length;
+  if (service.schedule !== undefined) {
+    return { running, desired, completed: completed(service, tasks) };
+  }
   switch (mode.type) {
     case 'replicated':
       return { running, desired: mode.replicas, ...completedOneShots(service, tasks) };

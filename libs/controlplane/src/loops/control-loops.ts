@@ -39,6 +39,8 @@ const RETRY_MAX_MS = 100;
 const BACKOFF_BASE_MS = 20;
 const BACKOFF_MAX_MS = 2000;
 
+const CLOCK_JUMP_MS = 1000;
+
 /** The interval of the sweep for orphaned tasks and expired sessions. */
 const SWEEP_INTERVAL_MS = 60_000;
 
@@ -115,7 +117,8 @@ export class ControlLoops {
     }
     const nowMs = this.#ports.clock.nowMs();
     const atMs = Math.max(nowMs + this.#backoffMs(), this.#nextWorkMs(nowMs));
-    if (atMs >= this.#passAtMs) {
+    // Timers use the monotonic clock, so one that is overdue has missed a jump of the wall clock.
+    if (atMs >= this.#passAtMs && nowMs - this.#passAtMs < CLOCK_JUMP_MS) {
       return;
     }
     this.#cancelPass?.();

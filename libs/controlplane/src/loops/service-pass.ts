@@ -12,6 +12,7 @@ import {
   reconcileService,
   removeServiceIfEmpty,
   recordWait,
+  runSchedule,
   blockingDependency,
   type VolumeIndex,
 } from '@skep/orchestrator';
@@ -30,6 +31,10 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
     wakeTimes.set(serviceId, dropTasks(tx, serviceId));
     work.recordServicePass(serviceId);
     return false;
+  }
+  const schedule = runSchedule(tx, stored);
+  if (schedule.mustCommit) {
+    return true;
   }
   const { service, error } = allocateService(tx, stored, context.allocator);
   if (error !== undefined) {
@@ -60,7 +65,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
     wakeTimes.set(serviceId, earliest(plan.wakeAtMs, reapAtMs));
     wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), plan.rolloutWakeAtMs);
   } else {
-    wakeTimes.set(serviceId, earliest(plan.wakeAtMs, plan.rolloutWakeAtMs, reapAtMs));
+    wakeTimes.set(serviceId, earliest(plan.wakeAtMs, plan.rolloutWakeAtMs, reapAtMs, schedule.wakeAtMs));
   }
   return plan.hasMore === true && !hasSettled;
 }

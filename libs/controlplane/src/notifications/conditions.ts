@@ -99,6 +99,8 @@ const SERVICE_HOLD_MS: Readonly<Record<string, number>> = {
   'service.down': MINUTE_MS,
   'service.looping': 10_000,
   'service.jobFailed': 0,
+  'service.runFailed': 0,
+  'service.runTimedOut': 0,
   'service.unplaced': 2 * MINUTE_MS,
 };
 const DEGRADED_HOLD_MS = 5 * MINUTE_MS;
@@ -117,6 +119,7 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
     conditions: [
       ...problems.flatMap((problem) => problemCondition(problem, summaries, (id) => byId.get(id)) ?? []),
       ...services.flatMap(({ service }) => rolloutEvent(service, facts.nowMs) ?? []),
+      ...services.flatMap(({ service }) => missedRunEvent(service, facts.nowMs) ?? []),
       ...facts.incidents.map(incidentCondition),
       ...nodes.flatMap(nodeConditions),
       ...certificateConditions(facts),
@@ -160,7 +163,11 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
 
 /** Whether the service is unhealthy or updating. Its alert does not resolve until the outcome is known. */
 function isUnsettled({ summary: { state } }: SummarisedService): boolean {
-  return !['ok', 'off'].includes(state.family) && state.label !== 'service.rolledBack';
+  // A job that runs often is in progress at most evaluations.
+  return (
+    !['ok', 'off'].includes(state.family) &&
+    !['service.rolledBack', 'service.runInProgress'].includes(state.label)
+  );
 }
 
 function serviceSubject({ spec }: ServiceFacts): Omit<Subject, 'kind'> {
@@ -191,9 +198,11 @@ function problemCondition(
       const { service, state } = problem;
       const summary = summaries.get(service.id)?.summary;
       const finding = summary && serviceProblem(service, summary, nodeOf);
-      // A rollback is a one-time event, and a user who paused an update needs no alert.
-      const isRollback = ['service.rolledBack', 'service.rollingBack'].includes(state.label);
-      if (finding === undefined || isRollback || pausedBy(service) !== undefined) {
+      // A rollback and a missed run are one-time events, and a user who paused an update needs no alert.
+      const isEvent = ['service.rolledBack', 'service.rollingBack', 'service.runMissed'].includes(
+        state.label,
+      );
+      if (finding === undefined || isEvent || pausedBy(service) !== undefined) {
         return undefined;
       }
       const common = { ...serviceSubject(service), finding };
@@ -238,6 +247,22 @@ function serviceHoldMs({ code }: Finding, { culprit }: Extract<Problem, { kind: 
 /** The kind is `service`, so that existing channels and their stack filters receive it. */
 function incidentCondition({ id, ...incident }: VolumeIncident): Condition {
   return { ...incident, key: `${EVENT_PREFIX}volume:${id}`, kind: 'service', holdMs: 0 };
+}
+
+/** Returns the one-time event for the last missed run of a scheduled job. */
+function missedRunEvent(service: ServiceFacts, nowMs: number): Condition | undefined {
+  const { missed } = service.schedule ?? {};
+  if (missed === undefined || Math.abs(nowMs - missed.atMs) > EVENT_MAX_AGE_MS) {
+    return undefined;
+  }
+  const run = String(missed.number);
+  const finding = {
+    code: 'service.runMissed',
+    params: { self: service.spec.name, run },
+    sinceMs: missed.atMs,
+  };
+  const key = `${EVENT_PREFIX}missed:${service.id}:${run}`;
+  return { key, kind: 'service', ...serviceSubject(service), severity: 'error', finding, holdMs: 0 };
 }
 
 /** Returns the one-time event for a rollout that completed or was rolled back. */

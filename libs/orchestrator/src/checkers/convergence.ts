@@ -28,6 +28,9 @@ export function convergenceProblem(tx: ReadTx): string | undefined {
 }
 
 function problemOf(tx: ReadTx, service: Service): string | undefined {
+  if (service.schedule !== undefined) {
+    return undefined;
+  }
   const tasks = tx.tasksByService(service.id);
   const active = tasks.filter((task) => TASK_STATE_ORDER[task.desiredState] <= TASK_STATE_ORDER.running);
   const running = active.filter((task) => task.desiredState === 'running' && task.status.state === 'running');

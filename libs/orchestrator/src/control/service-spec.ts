@@ -23,6 +23,7 @@ import { assertImageWatch } from './image-watch-label.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { assertPeerDiscovery } from './peer-discovery-label.ts';
 import { resolveNetwork } from './resolve.ts';
+import { assertSchedule } from './schedule-labels.ts';
 import { assertSecretVariables } from './secret-variables.ts';
 import { assertRoutes } from './service-routes.ts';
 import { assertStaticAddresses } from './static-addresses.ts';
@@ -38,6 +39,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   assertPlacement(spec.task);
   assertMode(spec);
   assertImageWatch(tx, spec, ownId === undefined ? undefined : tx.get('service', ownId)?.spec);
+  assertSchedule(tx, spec, ownId === undefined ? undefined : tx.get('service', ownId));
   assertPorts(spec);
   if (spec.endpoint?.ports?.some(({ hostIp }) => hostIp !== undefined) === true) {
     assertManagersSupport(tx, 'staticAddresses', 'ports published on a specific host IP');

@@ -8,6 +8,7 @@ import { nextSpecVersion } from '../tasks/spec-version.ts';
 import { pruneServiceCredentials } from './credentials.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
 import { resolveService } from './resolve.ts';
+import { scheduleField } from './schedule-labels.ts';
 import { assertDomainsFree } from './service-routes.ts';
 import { resolveServiceSpec } from './service-spec.ts';
 
@@ -30,6 +31,7 @@ export function createService(
     changedFrom: tx.logIndex,
     specVersion: nextSpecVersion(tx),
     ...(isJob(spec) ? { jobIteration: 0 } : {}),
+    ...scheduleField(tx, spec),
   });
 }
 
@@ -50,7 +52,7 @@ export interface UpdateServiceInput {
 
 /**
  * Replaces a service's spec and keeps the old one as `previousSpec`. A change that needs new tasks starts a rolling
- * update, or a new run of a job. Resubmitting the same spec restarts a paused update, as in Swarm. Other changes apply
+ * update, or a new run of a job that has no schedule. Resubmitting the same spec restarts a paused update, as in Swarm. Other changes apply
  * in place.
  * @throws SwarmError `not_found`, `version_conflict` "update out of sequence", `unimplemented` for a new name or mode
  * (as in Swarm), and the errors of {@link createService}.
@@ -88,9 +90,20 @@ function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec): Service 
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
     specVersion: isRollout || isNewRun ? nextSpecVersion(tx, service) : service.specVersion,
-    ...(isNewRun ? { jobIteration: (service.jobIteration ?? 0) + 1 } : {}),
+    ...jobFields(tx, service, spec, isNewRun),
     ...(status === undefined ? {} : { updateStatus: status }),
   });
+}
+
+/** A change never starts a run of a scheduled job. Its next task gets the new spec. */
+function jobFields(
+  tx: WriteTx,
+  service: Service,
+  spec: ServiceSpec,
+  isNewRun: boolean,
+): Pick<Service, 'schedule' | 'jobIteration'> {
+  const field = scheduleField(tx, spec, service);
+  return isNewRun && field.schedule === undefined ? { jobIteration: (service.jobIteration ?? 0) + 1 } : field;
 }
 
 function isPaused(service: Service): boolean {
@@ -121,7 +134,7 @@ export interface RollbackInput extends ServiceTarget {
 }
 
 /**
- * Restores the previous spec, using the rollback policy. A second rollback undoes the first. A job starts a new run.
+ * Restores the previous spec, using the rollback policy. A second rollback undoes the first. A job without a schedule starts a new run.
  * @throws SwarmError `failed_precondition` "service web does not have a previous spec".
  */
 export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
@@ -148,7 +161,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
     specVersion: nextSpecVersion(tx, service),
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
-    ...(isJob(spec) ? { jobIteration: (service.jobIteration ?? 0) + 1 } : { updateStatus }),
+    ...(isJob(spec) ? jobFields(tx, service, spec, true) : { updateStatus }),
   });
 }
 

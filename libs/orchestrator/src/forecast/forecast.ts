@@ -1,4 +1,4 @@
-import { constraintsOf, type Service, type Task } from '@skep/model';
+import { runsInProgress, constraintsOf, type Service, type Task } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { unfitCauseOf } from '../nodes/node-fitness.ts';
@@ -20,12 +20,29 @@ function isUnschedulable(task: Task): boolean {
   return task.status.state === 'pending' && task.status.reason?.code.startsWith('sched.') === true;
 }
 
+interface ForecastContext {
+  readonly nodes: NodeSet;
+  readonly index?: VolumeIndex;
+}
+
 /** Predicts which tasks a change starts, restarts and stops, using the rules of the reconciler and scheduler. */
 export function forecastTasks(
   tx: WriteTx,
   before: Service | undefined,
   after: Service | undefined,
-  { nodes, index = new VolumeIndex(tx) }: { readonly nodes: NodeSet; readonly index?: VolumeIndex },
+  context: ForecastContext,
+): Forecast {
+  // A change of a scheduled job affects only its later runs.
+  return after?.schedule === undefined
+    ? forecastChange(tx, before, after, context)
+    : { started: 0, restarted: 0, stopped: 0 };
+}
+
+function forecastChange(
+  tx: WriteTx,
+  before: Service | undefined,
+  after: Service | undefined,
+  { nodes, index = new VolumeIndex(tx) }: ForecastContext,
 ): Forecast {
   if (after?.spec.mode.type.startsWith('global') === true) {
     return forecastGlobal(tx, before, after, nodes);
@@ -187,7 +204,10 @@ function placeSlots(
 
 /** Returns the number of tasks that a service keeps running. */
 function slotCountOf(tx: ReadTx, service: Service | undefined): number {
-  if (service === undefined) {
+  if (
+    service === undefined ||
+    (service.schedule !== undefined && runsInProgress(service.schedule).length === 0)
+  ) {
     return 0;
   }
   const { mode } = service.spec;

@@ -31,6 +31,8 @@ export interface ReapInput {
   readonly nowMs: number;
   /** The current run of a job. Its completed tasks are never deleted. */
   readonly jobIteration?: number;
+  /** The runs of a scheduled job that are in progress. Each counts as a current run with its own slots. */
+  readonly openRuns?: readonly number[];
 }
 
 /**
@@ -50,7 +52,7 @@ export function planReap(input: ReapInput): ReapPlan {
     } else if (isRetired(task) && isOfExpiredRun(task, input)) {
       plan.remove.push(task.id);
     } else if (isRetired(task)) {
-      history.set(slotOrNodeOf(task), []);
+      history.set(historyKey(task, input), []);
     }
   }
   if (history.size === 0) {
@@ -58,7 +60,7 @@ export function planReap(input: ReapInput): ReapPlan {
   }
   for (const task of input.tasks) {
     if (!(isRetired(task) && isOfExpiredRun(task, input)) && !isRemovable(task, input.node)) {
-      history.get(slotOrNodeOf(task))?.push(task);
+      history.get(historyKey(task, input))?.push(task);
     }
   }
   for (const tasks of history.values()) {
@@ -69,13 +71,22 @@ export function planReap(input: ReapInput): ReapPlan {
   return plan;
 }
 
+const isOfOpenRun = ({ jobIteration = 0 }: Task, { openRuns }: ReapInput): boolean =>
+  openRuns?.includes(jobIteration) === true;
+
+const historyKey = (task: Task, input: ReapInput): string =>
+  isOfOpenRun(task, input) ? `${slotOrNodeOf(task)}/${String(task.jobIteration)}` : slotOrNodeOf(task);
+
 /** The completed tasks of a job's current run are its result. */
-const isResult = (task: Task, { jobIteration }: ReapInput): boolean =>
-  task.status.state === 'complete' && (task.jobIteration ?? 0) === jobIteration;
+const isResult = (task: Task, input: ReapInput): boolean =>
+  task.status.state === 'complete' &&
+  ((task.jobIteration ?? 0) === input.jobIteration || isOfOpenRun(task, input));
 
 /** A job keeps as many runs as the history limit allows, including the current one. */
-const isOfExpiredRun = (task: Task, { jobIteration, historyLimit }: ReapInput): boolean =>
-  jobIteration !== undefined && jobIteration - (task.jobIteration ?? 0) >= Math.max(1, historyLimit);
+const isOfExpiredRun = (task: Task, input: ReapInput): boolean =>
+  input.jobIteration !== undefined &&
+  input.jobIteration - (task.jobIteration ?? 0) >= Math.max(1, input.historyLimit) &&
+  !isOfOpenRun(task, input);
 
 /** Whether a task is marked for removal and can have no container. */
 function isRemovable(task: Task, node: ReapInput['node']): boolean {

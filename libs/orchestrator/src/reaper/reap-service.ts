@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import type { Service, Task } from '@skep/model';
+import { runsInProgress, type Service, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { planReap } from './plan-reap.ts';
@@ -34,6 +34,7 @@ export function reapTasks(
       historyLimit: tx.cluster()?.spec.orchestration.taskHistoryRetentionLimit ?? HISTORY_LIMIT_DEFAULT,
       nowMs: tx.nowMs,
       jobIteration: service?.jobIteration,
+      openRuns: runsInProgress(service?.schedule).map(({ number }) => number),
     }),
   );
   for (const taskId of plan.orphan) {

@@ -37,7 +37,9 @@ export function newTask(
     ...(planned.nodeId === undefined ? {} : { nodeId: planned.nodeId }),
     ...(service.spec.labels === undefined ? {} : { labels: service.spec.labels }),
     ...(ports === undefined || ports.length === 0 ? {} : { endpointPorts: ports }),
-    ...(service.jobIteration === undefined ? {} : { jobIteration: service.jobIteration }),
+    ...(service.jobIteration === undefined
+      ? {}
+      : { jobIteration: planned.jobIteration ?? service.jobIteration }),
     ...(planned.startAfterMs === undefined ? {} : { startAfterMs: planned.startAfterMs }),
     ...(planned.restarts === undefined ? {} : { restarts: planned.restarts }),
     ...(planned.generation === undefined ? {} : { generation: planned.generation }),

@@ -1,10 +1,10 @@
-import type { Node, Task } from '@skep/model';
+import { runsInProgress, type Node, type Task } from '@skep/model';
 
 import { isAlive, isNodeReachable, isActive, slotsByNode, slotsByNumber, type Slot } from '../tasks/slot.ts';
 import { fillNodes } from './reconcile-global.ts';
 import { reconcileSlot, type SlotResult } from './reconcile-slot.ts';
 import { startReadyTasks } from './start-ready.ts';
-import { emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
+import { emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 interface Run {
   readonly tasks: readonly Task[];
@@ -97,4 +97,45 @@ export function reconcileGlobalJob(input: ReconcileInput & { readonly nodes: rea
   }
   fillNodes(input, { plan, slots, filled });
   return afterEarlierRuns(plan, run);
+}
+
+type JobInput = ReconcileInput & { readonly nodes: () => readonly Node[] };
+
+/** Reconciles one run of a scheduled job as a job of its own. Tasks of other runs in the input are stopped. */
+export function reconcileRun(input: JobInput, jobIteration: number): TaskPlan {
+  const run = { ...input, service: { ...input.service, jobIteration } };
+  const plan =
+    input.service.spec.mode.type === 'global-job'
+      ? reconcileGlobalJob({ ...run, nodes: input.nodes() })
+      : reconcileReplicatedJob(run);
+  // The store allows one active task per slot, spec version and generation, and concurrent runs share their slots.
+  const fields = jobIteration === 0 ? { jobIteration } : { jobIteration, generation: jobIteration };
+  return { ...plan, create: plan.create.map((task) => ({ ...task, ...fields })) };
+}
+
+/** Reconciles a scheduled job. Only the runs in progress have tasks, so a node that joins between runs gets none. */
+export function reconcileScheduledJob(input: JobInput): TaskPlan {
+  const plan = emptyPlan();
+  const numbers = runsInProgress(input.service.schedule).map(({ number }) => number);
+  const ended = input.tasks.filter(({ jobIteration = 0 }) => !numbers.includes(jobIteration));
+  if (numbers.length === 0) {
+    ended.filter(isActive).forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
+  }
+  for (const number of numbers.toReversed()) {
+    const tasks = [...ended, ...input.tasks.filter(({ jobIteration }) => jobIteration === number)];
+    const createMax = Math.max(0, input.createMax - plan.create.length);
+    const run = reconcileRun({ ...input, tasks, createMax }, number);
+    plan.create.push(...run.create);
+    plan.stop.push(...run.stop);
+    plan.start.push(...run.start);
+    plan.explain.push(...run.explain);
+    plan.events.push(...run.events);
+    if (run.wakeAtMs !== undefined) {
+      wakeAt(plan, run.wakeAtMs);
+    }
+    if (run.hasMore === true) {
+      plan.hasMore = true;
+    }
+  }
+  return plan;
 }

@@ -3,7 +3,7 @@ import type { Node } from '@skep/model';
 
 import { isGone } from '../tasks/slot.ts';
 import { reconcileGlobal } from './reconcile-global.ts';
-import { reconcileGlobalJob, reconcileReplicatedJob } from './reconcile-job.ts';
+import { reconcileGlobalJob, reconcileReplicatedJob, reconcileScheduledJob } from './reconcile-job.ts';
 import { reconcileReplicated } from './reconcile-replicated.ts';
 import { holdBack } from './start-order.ts';
 import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
@@ -21,7 +21,7 @@ export function reconcileService(base: ReconcileInput & { readonly nodes: () => 
     }
     return plan;
   }
-  const plan = reconcileMode(input);
+  const plan = service.schedule === undefined ? reconcileMode(input) : reconcileScheduledJob(input);
   if (input.blockedBy !== undefined) {
     holdBack(plan, input);
   }

@@ -3,6 +3,7 @@ import {
   CRASH_LOOP_COUNT_FAILED,
   crashLoopOf,
   hasExited,
+  runsInProgress,
   startAfterOf,
   type DependencyWait,
   type Service,
@@ -46,7 +47,11 @@ export function blockingDependency(tx: ReadTx, service: Service, nowMs: number):
 
 function findWait(service: Service, search: Search): DependencyWait | undefined {
   const { tx } = search;
-  if (isScaledToZero(service) || service.updateStatus?.state.startsWith('rollback') === true) {
+  if (
+    isScaledToZero(service) ||
+    isBetweenRuns(service) ||
+    service.updateStatus?.state.startsWith('rollback') === true
+  ) {
     return undefined;
   }
   if (tx.tasksByService(service.id).some((task) => hasStarted(service, task))) {
@@ -55,11 +60,12 @@ function findWait(service: Service, search: Search): DependencyWait | undefined 
   let first: DependencyWait | undefined;
   for (const { service: name, condition } of startAfterOf(service.spec.labels)) {
     const dependency = tx.byName('service', name);
-    // A service that does not exist, or has no replicas, is not waited for.
-    if (dependency === undefined || isScaledToZero(dependency)) {
+    // A service that does not exist, has no replicas or runs on a schedule is not waited for.
+    if (dependency === undefined || isScaledToZero(dependency) || dependency.schedule !== undefined) {
       continue;
     }
-    if (wasRolledBackSince(dependency, service)) {
+    // A scheduled job has no rollout to hold back, and a rollback must not block all of its later runs.
+    if (service.schedule === undefined && wasRolledBackSince(dependency, service)) {
       return { service: name, failure: { service: name, cause: 'rolledBack' } };
     }
     const slots = currentSlots(tx, dependency);
@@ -78,8 +84,16 @@ function findWait(service: Service, search: Search): DependencyWait | undefined 
 const isScaledToZero = ({ spec: { mode } }: Service): boolean =>
   mode.type === 'replicated' && mode.replicas === 0;
 
+const isBetweenRuns = ({ schedule }: Service): boolean =>
+  schedule !== undefined && runsInProgress(schedule).length === 0;
+
+/** Each run of a scheduled job waits for its dependencies. */
 function hasStarted(service: Service, task: Task): boolean {
-  if (task.specVersion === service.specVersion) {
+  if (
+    service.schedule === undefined
+      ? task.specVersion === service.specVersion
+      : task.jobIteration === service.jobIteration
+  ) {
     return task.startedAtMs !== undefined || task.status.state === 'complete';
   }
   // Reverting to the spec that is still running replaces nothing.

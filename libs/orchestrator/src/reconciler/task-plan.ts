@@ -14,6 +14,8 @@ export interface NewTask {
   readonly restarts?: NonNullable<Task['restarts']>;
   readonly loop?: CrashLoop;
   readonly generation?: number;
+  /** The run of a scheduled job, which can have several at a time. */
+  readonly jobIteration?: number;
   /** Why the task does not start immediately. */
   readonly reason?: TaskReason;
 }

@@ -11,6 +11,9 @@ import {
 
 type Policy = ReturnType<typeof effectiveRestartPolicy>;
 
+/** The default retries of a scheduled job. A run that retried forever would never fail, and would block later runs. */
+const SCHEDULED_ATTEMPTS = 3;
+
 export type RestartDecision =
   | {
       readonly action: 'restart';
@@ -35,8 +38,10 @@ export function decideRestart(service: Service, task: Task, nowMs: number): Rest
     return { action: 'leave' };
   }
   const previous = restartsInWindow(policy, task, nowMs);
-  if (policy.maxAttempts > 0 && previous.count >= policy.maxAttempts) {
-    return { action: 'give-up', attempts: policy.maxAttempts };
+  const attempts =
+    policy.maxAttempts === 0 && service.schedule !== undefined ? SCHEDULED_ATTEMPTS : policy.maxAttempts;
+  if (attempts > 0 && previous.count >= attempts) {
+    return { action: 'give-up', attempts };
   }
   const restarts = { count: previous.count + 1, sinceMs: previous.sinceMs };
   const delayMs = policy.delayNs / 1e6;

@@ -17,7 +17,7 @@ export function isActive(task: Task): boolean {
 }
 
 /** Whether the task's container may still exist. */
-export function isAlive(task: Task): boolean {
+export function isAlive(task: Pick<Task, 'status'>): boolean {
   return !isTerminalState(task.status.state);
 }
 

@@ -68,6 +68,9 @@ export const CONTROLLERS_PLANTS = [
   'renewTooLate',
 ] as const;
 
+export const SCHEDULES_PLANTS = ['forgetTick', 'startUnrecordedRun', 'dropNextTick'] as const;
+
+export type SchedulesPlant = (typeof SCHEDULES_PLANTS)[number];
 export type ControllersPlant = (typeof CONTROLLERS_PLANTS)[number];
 export type StoragePlant = (typeof STORAGE_PLANTS)[number];
 export type RaftPlant = (typeof RAFT_PLANTS)[number];
@@ -87,4 +90,8 @@ export function isControllersPlant(text: string): text is ControllersPlant {
 
 export function isStoragePlant(text: string): text is StoragePlant {
   return STORAGE_PLANTS.some((plant) => plant === text);
+}
+
+export function isSchedulesPlant(text: string): text is SchedulesPlant {
+  return SCHEDULES_PLANTS.some((plant) => plant === text);
 }

@@ -137,20 +137,18 @@ export const postgres: Template = {
     entrypoint: [sh, -c]
     command:
       - |
-        while sleep $$(( (97200 - $$(date +%s) % 86400) % 86400 + 1 )); do
-          export PGPASSWORD="$$(cat /run/secrets/password)"
-          name="/dumps/$$(date +%F).dump"
-          pg_dump -h db -U app -Fc -f "$$name.part" app && mv "$$name.part" "$$name" &&
-            find /dumps -name '*.dump' -mtime +7 -delete
-        done
+        export PGPASSWORD="$$(cat /run/secrets/password)"
+        name="/dumps/$$(date +%F).dump"
+        pg_dump -h db -U app -Fc -f "$$name.part" app && mv "$$name.part" "$$name" &&
+          find /dumps -name '*.dump' -mtime +7 -delete
     secrets: [password]
     volumes:
       - dumps:/dumps
-    healthcheck:
-      test: [CMD, pg_isready, -q, -h, db, -U, app]
-      interval: 1m
-      start_period: 1m
     deploy:
+      mode: replicated-job
+      labels:
+        skep.schedule: "0 3 * * *"
+        skep.schedule.deadline: 12h
       placement:
         constraints: [node.hostname == $NODE]
 

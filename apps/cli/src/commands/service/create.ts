@@ -9,9 +9,10 @@ import { collect, type Command } from '../command.ts';
 import { applyImageWatch } from './image-watch.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { applyPeerDiscovery } from './peer-discovery.ts';
+import { addScheduleFlags, applyScheduleFlags, type ScheduleFlags } from './schedule-flags.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
-interface CreateFlags extends SpecFlags, WaitFlags {
+interface CreateFlags extends SpecFlags, ScheduleFlags, WaitFlags {
   readonly name?: string;
   readonly replicas?: string;
   readonly maxConcurrent?: string;
@@ -31,7 +32,10 @@ export function registerServiceCreate(service: Command): void {
     )
     .option('--name <name>', 'service name (default: derived from the image name)')
     .option('--replicas <count>', 'number of tasks (default: 1)')
-    .option('--mode <replicated|global|replicated-job|global-job>', 'service mode (default: replicated)')
+    .option(
+      '--mode <replicated|global|replicated-job|global-job>',
+      'service mode (default: replicated, or replicated-job with --schedule)',
+    )
     .option(
       '--max-concurrent <count>',
       'maximum number of concurrent tasks of a replicated job (default: --replicas)',
@@ -45,7 +49,7 @@ export function registerServiceCreate(service: Command): void {
       collect,
     );
   }
-  addSpecFlags(command).waitOptions('for the service to converge');
+  addScheduleFlags(addSpecFlags(command)).waitOptions('for the service to converge');
   command.handle<CreateFlags>(async ({ connection, options, args }) => {
     const [image = '', ...containerArgs] = args;
     const { item, warnings } = await connection.client.call('createService', {
@@ -63,7 +67,11 @@ export function toSpec(image: string, args: readonly string[], flags: CreateFlag
   const rollback = updateConfigOf('rollback', flags, undefined);
   const base: ServiceSpec = defined({
     name: flags.name ?? nameFromImage(image),
-    mode: parseMode(flags.mode, flags.replicas, flags.maxConcurrent),
+    mode: parseMode(
+      flags.mode ?? (flags.schedule === undefined ? undefined : 'replicated-job'),
+      flags.replicas,
+      flags.maxConcurrent,
+    ),
     task: {
       container: {
         image,
@@ -78,7 +86,7 @@ export function toSpec(image: string, args: readonly string[], flags: CreateFlag
   const all = flags as Readonly<Record<string, unknown>>;
   const hosts = [...((all['host'] as readonly string[] | undefined) ?? []), ...(flags.addHost ?? [])];
   const withLists = applyPeerDiscovery(
-    applyListFlags(base, { ...all, host: hosts }, { add: '' }),
+    applyListFlags(applyScheduleFlags(base, flags), { ...all, host: hosts }, { add: '' }),
     flags.peerDiscovery,
   );
   const spec = changeCapabilities(applyImageWatch(withLists, flags.imageWatch), flags);

@@ -5,6 +5,11 @@ const NOTED_STATES: ReadonlySet<string> = new Set([
   'service.waiting',
   'service.blocked',
   'service.jobFailed',
+  'service.runFailed',
+  'service.runTimedOut',
+  'service.runMissed',
+  'service.runOverdue',
+  'service.clockBehind',
   'service.paused',
   'service.rollbackPaused',
 ]);

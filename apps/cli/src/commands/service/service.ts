@@ -13,6 +13,7 @@ import {
   shortId,
   type ListOptions,
 } from '../../terminal/output.ts';
+import { formatSchedule } from '../../terminal/schedule-text.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { findCrashLoops, formatProblem } from '../../wait/slot-problems.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
@@ -103,11 +104,13 @@ export function printServices(
     {
       items,
       header: ['ID', 'NAME', 'MODE', 'REPLICAS', 'IMAGE', 'PORTS', ...(hasNotes ? ['NOTE'] : [])],
-      row: ({ id, spec, tasks, endpoint }) => [
+      row: ({ id, spec, tasks, endpoint, schedule }) => [
         shortId(id),
         spec.name,
         spec.mode.type,
-        replicasOf(spec.mode, tasks),
+        schedule === undefined
+          ? replicasOf(spec.mode, tasks)
+          : `${String(tasks.running)}/${String(tasks.desired)} (${formatSchedule(schedule, Date.now())})`,
         isTable ? imageTitle(spec.task.container.image) : spec.task.container.image,
         (endpoint?.ports ?? []).map(formatPort).join(', '),
         ...(hasNotes ? [notes.get(id) ?? ''] : []),

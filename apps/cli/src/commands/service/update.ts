@@ -10,9 +10,10 @@ import { collect, type Command } from '../command.ts';
 import { applyImageWatch } from './image-watch.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { applyPeerDiscovery } from './peer-discovery.ts';
+import { addScheduleFlags, applyScheduleFlags, type ScheduleFlags } from './schedule-flags.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
-interface UpdateFlags extends SpecFlags, WaitFlags {
+interface UpdateFlags extends SpecFlags, ScheduleFlags, WaitFlags {
   readonly image?: string;
   readonly args?: string;
   readonly replicas?: string;
@@ -39,7 +40,7 @@ export function registerServiceUpdate(service: Command): void {
     command.option(`--${name}-add <${value}>`, listHelp('add or update', what, syntax), collect);
     command.option(`--${name}-rm <${key}>`, listHelp('remove', what), collect);
   }
-  addSpecFlags(command).waitOptions('for the update to complete');
+  addScheduleFlags(addSpecFlags(command)).waitOptions('for the update to complete');
   command.handle<UpdateFlags>(async ({ connection, options, args }) => {
     const [name = ''] = args;
     const { item, warnings } = await updateService(connection, name, options);
@@ -80,7 +81,11 @@ export function applyUpdateFlags(
     networkIds.get(name) ?? name,
   ]);
   const withLists = applyPeerDiscovery(
-    applyListFlags(spec, { ...all, networkRm: removed }, { add: '-add', remove: '-rm' }),
+    applyListFlags(
+      applyScheduleFlags(spec, flags),
+      { ...all, networkRm: removed },
+      { add: '-add', remove: '-rm' },
+    ),
     flags.peerDiscovery,
   );
   const next = changeCapabilities(applyImageWatch(withLists, flags.imageWatch), flags);

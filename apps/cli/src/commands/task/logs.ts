@@ -17,7 +17,7 @@ import type { Command } from '../command.ts';
 import { ENDED_TASKS_MAX, printEndedTasks } from './ended-tasks.ts';
 import { findTask } from './find-task.ts';
 
-interface LogsOptions extends ListOptions {
+export interface LogsOptions extends ListOptions {
   readonly list?: boolean;
   readonly until?: string;
   readonly follow?: boolean;
@@ -38,16 +38,11 @@ const TASK_ID = /^[a-z\d]{12,}$/;
 
 /** Registers `logs` for a service or a stack. The top-level command also accepts a task. */
 export function registerLogs(parent: Command, kind: 'service' | 'stack' | 'any'): void {
-  parent
+  const command = parent
     .command(kind === 'any' ? 'logs [service-or-task]' : `logs <${kind}>`)
     .description(`show the logs of a ${kind === 'any' ? 'service or task' : kind}`)
-    .examples(...LOGS_EXAMPLES[kind])
-    .option('-f, --follow', 'follow the log output')
-    .option('-n, --tail <lines>', 'number of most recent lines to show per task (default: all)')
-    .option('--since <time>', 'show logs since a timestamp (2026-01-31T10:00:00Z) or for a duration (10m)')
-    .option('--until <time>', 'show logs before a timestamp, or up to a duration ago')
-    .option('-t, --timestamps', 'show timestamps')
-    .option('--raw', 'do not prefix lines with the task name')
+    .examples(...LOGS_EXAMPLES[kind]);
+  addLogsOptions(command)
     .option('--list', 'list the ended tasks that have logs')
     .listOptions()
     .handle<LogsOptions>(async ({ connection, options, args }) => {
@@ -66,8 +61,26 @@ export function registerLogs(parent: Command, kind: 'service' | 'stack' | 'any')
         );
       }
       const select = kind === 'any' ? await selectAny(connection, name) : { [`${kind}s`]: [name] };
-      await streamLogs(connection, { ...startFrame(options), select }, options);
+      await printLogs(connection, select, options);
     });
+}
+
+export function addLogsOptions(command: Command): Command {
+  return command
+    .option('-f, --follow', 'follow the log output')
+    .option('-n, --tail <lines>', 'number of most recent lines to show per task (default: all)')
+    .option('--since <time>', 'show logs since a timestamp (2026-01-31T10:00:00Z) or for a duration (10m)')
+    .option('--until <time>', 'show logs before a timestamp, or up to a duration ago')
+    .option('-t, --timestamps', 'show timestamps')
+    .option('--raw', 'do not prefix lines with the task name');
+}
+
+export function printLogs(
+  connection: Connection,
+  select: StartFrame['select'],
+  options: LogsOptions,
+): Promise<void> {
+  return streamLogs(connection, { ...startFrame(options), select }, options);
 }
 
 function assertCompatible({ list, follow, tail, quiet, format = 'table' }: LogsOptions): void {

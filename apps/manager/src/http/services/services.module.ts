@@ -5,13 +5,14 @@ import { HistoryModule } from '../../history/history.module.ts';
 import { PlanningModule } from '../../planning/planning.module.ts';
 import { ImageUpdater } from './image-updater.ts';
 import { RollbackImages } from './rollback-images.ts';
+import { SchedulesController } from './schedules.controller.ts';
 import { ServiceComposeService } from './service-compose.service.ts';
 import { ServicesController } from './services.controller.ts';
 import { ServicesService } from './services.service.ts';
 
 @Module({
   imports: [AgentsModule, HistoryModule, PlanningModule],
-  controllers: [ServicesController],
+  controllers: [SchedulesController, ServicesController],
   providers: [ImageUpdater, RollbackImages, ServiceComposeService, ServicesService],
 })
 export class ServicesModule {}

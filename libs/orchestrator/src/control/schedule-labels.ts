@@ -1,0 +1,88 @@
+import { defined, isDeepEqual } from '@skep/kernel';
+import {
+  SCHEDULE_LABELS,
+  type JobRun,
+  type ScheduleState,
+  type Service,
+  type ServiceSpec,
+} from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { nextTick } from '../schedules/cron.ts';
+import { scheduleLabelProblem, scheduleLabelsOf, scheduleSettingsOf } from '../schedules/settings.ts';
+import { isActive } from '../tasks/slot.ts';
+import { invalidField } from './env.ts';
+
+type Labels = ServiceSpec['labels'];
+
+const isSameSchedule = (a: Labels, b: Labels): boolean =>
+  isDeepEqual(scheduleLabelsOf(a), scheduleLabelsOf(b));
+
+/**
+ * Validates the schedule labels. Unchanged labels pass, because older versions accepted any value.
+ * @throws SwarmError `invalid_argument`, or `failed_precondition` while a manager is too old.
+ */
+export function assertSchedule(tx: ReadTx, spec: ServiceSpec, before: Service | undefined): void {
+  const { labels } = spec.task.container;
+  const [misplaced] = Object.keys(scheduleLabelsOf(labels));
+  if (misplaced !== undefined && !isSameSchedule(labels, before?.spec.task.container.labels)) {
+    throw invalidField(
+      'task.container.labels',
+      `label ${misplaced} has no effect on a container; set it on the service, with --label or under deploy.labels`,
+    );
+  }
+  if (isSameSchedule(spec.labels, before?.spec.labels)) {
+    return;
+  }
+  const hasSchedule = spec.labels?.[SCHEDULE_LABELS.cron] !== undefined;
+  if (!hasSchedule && before?.schedule !== undefined) {
+    throw invalidField(
+      'labels',
+      `label ${SCHEDULE_LABELS.cron} cannot be removed, because a job without a schedule runs at once; set it to "manual", or remove the service`,
+    );
+  }
+  const problem = scheduleLabelProblem(spec.labels);
+  if (problem !== undefined) {
+    throw invalidField('labels', problem);
+  }
+  if (hasSchedule && !spec.mode.type.endsWith('-job')) {
+    throw invalidField(
+      'mode',
+      `a ${spec.mode.type} service cannot have a schedule; create it with the mode replicated-job or global-job`,
+    );
+  }
+  if (hasSchedule) {
+    assertManagersSupport(tx, 'scheduledJobs', 'scheduled jobs');
+  }
+}
+
+/** Returns the state with its first tick after now. Earlier ticks neither run nor count as missed. */
+export function withNextTick(state: ScheduleState, { labels }: ServiceSpec, nowMs: number): ScheduleState {
+  const lastTickMs = Math.max(nowMs, state.lastTickMs ?? 0);
+  const nextTickMs =
+    state.suspended === undefined ? nextTick(scheduleSettingsOf(labels), lastTickMs) : undefined;
+  return defined<ScheduleState>({ ...state, lastTickMs, nextTickMs });
+}
+
+/** Returns the field `schedule` of a service that gets a validated spec. It is absent if the job has no schedule. */
+export function scheduleField(tx: WriteTx, spec: ServiceSpec, before?: Service): Pick<Service, 'schedule'> {
+  const { schedule } = before ?? {};
+  if (spec.labels?.[SCHEDULE_LABELS.cron] === undefined || isSameSchedule(spec.labels, before?.spec.labels)) {
+    return schedule === undefined ? {} : { schedule };
+  }
+  const [was, is] = [scheduleSettingsOf(before?.spec.labels), scheduleSettingsOf(spec.labels)];
+  return schedule !== undefined && was.cron === is.cron && was.timeZone === is.timeZone
+    ? { schedule }
+    : { schedule: withNextTick(schedule ?? firstState(tx, before), spec, tx.nowMs) };
+}
+
+/** A job that gets a schedule while it runs keeps that run. */
+function firstState(tx: WriteTx, job: Service | undefined): ScheduleState {
+  const number = job?.jobIteration ?? 0;
+  const isRunning =
+    job !== undefined &&
+    tx.tasksByService(job.id).some((task) => task.jobIteration === number && isActive(task));
+  const run: JobRun = { number, trigger: 'manual', state: 'running', startedAtMs: tx.nowMs };
+  return { runCount: number, runs: isRunning ? [run] : [] };
+}

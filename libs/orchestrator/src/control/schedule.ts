@@ -1,0 +1,84 @@
+import { SwarmError } from '@skep/kernel';
+import {
+  isAheadOfClock,
+  type JobRun,
+  type ScheduleSettings,
+  type ScheduleState,
+  type Service,
+} from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { obstacleOf, startRun } from '../schedules/advance.ts';
+import { ticksFrom } from '../schedules/cron.ts';
+import { runHistoryOf } from '../schedules/run-history.ts';
+import { scheduleFacts, writeSchedule } from '../schedules/run-schedule.ts';
+import { scheduleSettingsOf } from '../schedules/settings.ts';
+import { withNextTick } from './schedule-labels.ts';
+
+const NEXT_TICKS_SHOWN = 5;
+
+/** @throws SwarmError `failed_precondition` if the service is not a scheduled job. */
+function requireSchedule({ spec, schedule }: Service): ScheduleState {
+  if (schedule === undefined) {
+    const remedy = spec.mode.type.endsWith('-job')
+      ? `add one with "swarm service update --schedule CRON ${spec.name}"`
+      : 'only a job can have one';
+    throw new SwarmError('failed_precondition', `service ${spec.name} has no schedule; ${remedy}`);
+  }
+  return schedule;
+}
+
+export interface ScheduleDescription extends ScheduleSettings, Pick<ScheduleState, 'suspended'> {
+  readonly nextTicksMs: number[];
+  readonly runs: JobRun[];
+}
+
+/** Returns the settings of a schedule, its next ticks and its history. */
+export function describeSchedule(tx: ReadTx, service: Service): ScheduleDescription {
+  const { suspended, nextTickMs } = requireSchedule(service);
+  const settings = scheduleSettingsOf(service.spec.labels);
+  return {
+    ...settings,
+    ...(suspended === undefined ? {} : { suspended }),
+    nextTicksMs: ticksFrom(settings, nextTickMs, NEXT_TICKS_SHOWN),
+    runs: runHistoryOf(tx, service),
+  };
+}
+
+/**
+ * Starts a run now, also while the schedule is suspended. The concurrency policy applies.
+ * @throws SwarmError `failed_precondition` if the policy allows no further run.
+ */
+export function runNow(tx: WriteTx, service: Service, by: string): Service {
+  const state = requireSchedule(service);
+  const facts = scheduleFacts(tx, service, tx.nowMs);
+  const obstacle = obstacleOf(state, facts.settings);
+  if (obstacle !== undefined) {
+    throw new SwarmError(
+      'failed_precondition',
+      `cannot run ${service.spec.name}: ${obstacle}; wait, or set the concurrency policy to replace`,
+    );
+  }
+  return writeSchedule(tx, service, startRun(state, { trigger: 'manual', by }, facts));
+}
+
+/** Stops the ticks of a schedule. A run that is in progress continues. */
+export function suspendSchedule(tx: WriteTx, service: Service, by: string): Service {
+  const state = requireSchedule(service);
+  const suspended = state.suspended ?? { by, sinceMs: tx.nowMs };
+  return writeSchedule(tx, service, withNextTick({ ...state, suspended }, service.spec, tx.nowMs));
+}
+
+/** Continues a schedule with its next tick. It also forgets a last tick that a wrong clock put far into the future. */
+export function resumeSchedule(tx: WriteTx, service: Service): Service {
+  const { suspended, ...state } = requireSchedule(service);
+  const isAhead = isAheadOfClock(state, tx.nowMs);
+  if (suspended === undefined && !isAhead) {
+    return service;
+  }
+  return writeSchedule(
+    tx,
+    service,
+    withNextTick(isAhead ? { ...state, lastTickMs: tx.nowMs } : state, service.spec, tx.nowMs),
+  );
+}

@@ -1,0 +1,198 @@
+import { Prng, defined } from '@skep/kernel';
+import { SCHEDULE_LABELS, runsInProgress, type Service, type ServiceSpec } from '@skep/model';
+import { Violation } from '@skep/orchestrator/checkers';
+import { resumeSchedule, runNow, suspendSchedule } from '@skep/orchestrator/control/schedule';
+import { createService, restartService, updateService } from '@skep/orchestrator/control/service';
+import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
+
+import type { SchedulesPlant } from '../core/plants.ts';
+import type { Problem } from '../swarm/convergence.ts';
+import type { Duties } from '../swarm/manager-extension.ts';
+import { withOverrides } from '../swarm/swarm-plants.ts';
+import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
+import { SwarmWorld, type SwarmRun } from '../swarm/swarm-world.ts';
+import type { Command } from '../swarm/workload.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
+
+const CRONS = ['*/5 * * * * *', '*/10 * * * * *'] as const;
+const ONCE = { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 } as const;
+
+function jobSpec(name: string, concurrency: string, image: string, mode: ServiceSpec['mode']): ServiceSpec {
+  const labels = {
+    [SCHEDULE_LABELS.cron]: CRONS[0],
+    [SCHEDULE_LABELS.concurrency]: concurrency,
+    [SCHEDULE_LABELS.deadline]: '5s',
+    [SCHEDULE_LABELS.timeout]: '15s',
+  };
+  return { name, labels, mode, task: { container: { image }, restart: { delayNs: 1e8, maxAttempts: 1 } } };
+}
+
+/** No job allows concurrent runs, so `anytime_slotRunsOne` also checks that runs do not overlap. */
+const JOBS = [
+  jobSpec('replacing', 'replace', 'done:1', ONCE),
+  jobSpec('failing', 'forbid', 'crash:1', ONCE),
+  jobSpec('everywhere', 'forbid', 'done:1', { type: 'global-job' }),
+];
+
+/** A swarm scenario with frequent failovers and clock jumps. */
+export function drawSchedulesScenario(random: Prng): SwarmScenario {
+  return {
+    ...drawSwarmScenario(random.fork('swarm')),
+    managers: random.pick([1, 3, 3, 3]),
+    hosts: 3,
+    commandsPerMinute: 5 + random.nextInt(20),
+    transferPerMinute: 2 + random.nextInt(8),
+    clockJumpPerMinute: 4 + random.nextInt(12),
+    roleChangesPerMinute: 0,
+  };
+}
+
+/**
+ * Runs the swarm world with scheduled jobs.
+ * @throws Violation when a property does not hold.
+ */
+export async function runSchedulesWorld(seed: number, plant?: SchedulesPlant): Promise<SwarmRun> {
+  const extension = new SchedulesExtension(new Prng(seed), plant, () => world.isSafetyPhase);
+  const world: SwarmWorld = new SwarmWorld(seed, undefined, extension);
+  const run = await world.run();
+  return { ...extension.figures, ...run };
+}
+
+class SchedulesExtension implements WorldExtension {
+  readonly scenario: SwarmScenario;
+  readonly figures = { scheduledRuns: 0, missedRuns: 0, skippedRuns: 0 };
+  readonly #random: Prng;
+  readonly #plant: SchedulesPlant | undefined;
+  readonly #isSafetyPhase: () => boolean;
+  /** The latest tick that each job has handled. */
+  readonly #lastTicks = new Map<string, number>();
+  /** The runs whose start is committed, as `job/number`. */
+  readonly #started = new Set<string>();
+  /** The jobs that are suspended, or have started a scheduled run since the faults stopped. */
+  readonly #settled = new Set<string>();
+  #logIndex = 0;
+
+  constructor(root: Prng, plant: SchedulesPlant | undefined, isSafetyPhase: () => boolean) {
+    this.scenario = drawSchedulesScenario(root.fork('schedules scenario'));
+    this.#random = root.fork('schedules workload');
+    this.#plant = plant;
+    this.#isSafetyPhase = isSafetyPhase;
+  }
+
+  duties(): Duties {
+    return {};
+  }
+
+  nextCommand(): Command {
+    const spec = this.#random.pick(JOBS);
+    const labels = { ...spec.labels, [SCHEDULE_LABELS.cron]: this.#random.pick(CRONS) };
+    const change = this.#random.pick<(tx: WriteTx, job: Service) => unknown>([
+      (tx, job) => runNow(tx, job, 'user'),
+      (tx, job) => suspendSchedule(tx, job, 'user'),
+      resumeSchedule,
+      resumeSchedule,
+      (tx, { id }) => restartService(tx, { service: id }),
+      (tx, job) => updateService(tx, { service: job.id, spec: { ...job.spec, labels } }),
+    ]);
+    return (tx) => {
+      const job = tx.get('service', spec.name);
+      if (job === undefined) {
+        JOBS.forEach((each) => createService(tx, each, { newId: () => each.name }));
+      } else {
+        change(tx, job);
+      }
+    };
+  }
+
+  /** Planted bugs: the leader records a wrong next tick, or acts on a run that it has not recorded. */
+  loopTx(tx: WriteTx): WriteTx {
+    if (this.#plant === undefined) {
+      return tx;
+    }
+    if (this.#plant === 'startUnrecordedRun') {
+      const get = (kind: Kind, id: string): unknown =>
+        withUnrecordedRun(kind === 'service' ? tx.get(kind, id) : undefined) ?? tx.get(kind, id);
+      return withOverrides(tx, { get } as Partial<WriteTx>);
+    }
+    const update = (kind: Kind, service: Service): unknown => {
+      const nextTickMs =
+        this.#plant === 'forgetTick' ? tx.get('service', service.id)?.schedule?.nextTickMs : undefined;
+      return tx.update(
+        kind,
+        service.schedule === undefined
+          ? service
+          : { ...service, schedule: defined({ ...service.schedule, nextTickMs }) },
+      );
+    };
+    return withOverrides(tx, { update } as Partial<WriteTx>);
+  }
+
+  onApplied(_tx: ReadTx, { logIndex, events }: AppliedEntry): void {
+    if (logIndex <= this.#logIndex) {
+      return;
+    }
+    this.#logIndex = logIndex;
+    for (const event of events) {
+      if (event.kind === 'service' && event.new !== undefined) {
+        this.#onService(event.new, event.old?.schedule?.runCount ?? 0);
+      }
+      const task = event.kind === 'task' && event.op === 'create' ? event.new : undefined;
+      if (task !== undefined && !this.#started.has(`${task.serviceId}/${String(task.jobIteration)}`)) {
+        throw new Violation(
+          'anytime_runIsRecordedFirst',
+          `task ${task.id} belongs to no run of ${task.serviceName}`,
+        );
+      }
+    }
+  }
+
+  #onService({ id, schedule }: Service, runCountBefore: number): void {
+    const added = schedule?.runs.filter(({ number }) => number > runCountBefore) ?? [];
+    for (const { number, state, tickMs, lastTickMs } of added.toReversed()) {
+      if (state === 'running') {
+        this.#started.add(`${id}/${String(number)}`);
+      }
+      if (tickMs === undefined) {
+        continue;
+      }
+      if (tickMs <= (this.#lastTicks.get(id) ?? 0)) {
+        throw new Violation(
+          'anytime_oneRunPerTick',
+          `${id} handled the tick ${String(tickMs)} again, as run ${String(number)}`,
+        );
+      }
+      this.#lastTicks.set(id, lastTickMs ?? tickMs);
+      this.figures[
+        state === 'running' ? 'scheduledRuns' : state === 'missed' ? 'missedRuns' : 'skippedRuns'
+      ] += 1;
+      if (state === 'running' && !this.#isSafetyPhase()) {
+        this.#settled.add(id);
+      }
+    }
+    if (schedule?.suspended !== undefined) {
+      this.#settled.add(id);
+    } else if (this.#isSafetyPhase()) {
+      this.#settled.delete(id);
+    }
+  }
+
+  problem(): Problem | undefined {
+    const stalled = [...this.#lastTicks.keys()].find((id) => !this.#settled.has(id));
+    return stalled === undefined
+      ? undefined
+      : { property: 'eventually_schedulesContinue', text: `${stalled} starts no run` };
+  }
+}
+
+function withUnrecordedRun(service: Service | undefined): Service | undefined {
+  if (service?.schedule === undefined || runsInProgress(service.schedule).length > 0) {
+    return service;
+  }
+  const run = {
+    number: service.schedule.runCount + 1,
+    trigger: 'manual',
+    state: 'running',
+    startedAtMs: service.updatedAtMs,
+  } as const;
+  return { ...service, schedule: { ...service.schedule, runs: [run] } };
+}
