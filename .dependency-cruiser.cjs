@@ -306,7 +306,7 @@ module.exports = {
           '^libs/compose/src/testing/used-keys\\.ts$',
           '^libs/compose/src/text/env-file\\.ts$',
           '^libs/compose/src/shape/key-(tree|help-en|help-fr)\\.ts$',
-          '^libs/model/src/(constraint|defaults|domain-name|route-labels|crash-loop|bind-recursive|stack-label|volume-storage)\\.ts$',
+          '^libs/model/src/(constraint|defaults|domain-name|route-labels|schedule-labels|crash-loop|bind-recursive|stack-label|volume-storage)\\.ts$',
           '^libs/reasons/src/(actions|en|fr|languages)\\.ts$',
         ],
       },

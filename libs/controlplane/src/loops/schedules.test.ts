@@ -139,6 +139,14 @@ describe('ticks', () => {
     ]);
   });
 
+  test('a forward jump of the clock is noticed within a minute', () => {
+    const job = setUpJob(jobSpec('quick', {}, { labels: { 'skep.schedule': '@daily' } }));
+    job.cluster.pass(1000);
+    job.cluster.jumpClock(24 * 60 * MINUTE_MS);
+    job.cluster.pass(MINUTE_MS + 5000);
+    expect(job.states()).toEqual(['succeeded']);
+  });
+
   test('none runs again after the clock is set back, and a long stall is reported', () => {
     const job = setUpJob(jobSpec('quick'));
     job.cluster.pass(2 * MINUTE_MS);

@@ -15,7 +15,7 @@ import { Store, encodeEntry, toEntries, toEntry, type WriteTx } from '@skep/stor
 import { ControlLoops, type ControlLoopPorts } from '../control-loops.ts';
 
 interface Timer {
-  readonly atMs: number;
+  atMs: number;
   readonly order: number;
   readonly fn: () => void;
 }
@@ -141,6 +141,12 @@ export class MiniCluster {
       this.#fire(next);
     }
     this.nowMs = endMs;
+  }
+
+  /** Moves the wall clock. Timers keep their remaining delay, as real ones do. */
+  jumpClock(deltaMs: number): void {
+    this.nowMs += deltaMs;
+    this.#timers.forEach((timer) => (timer.atMs += deltaMs));
   }
 
   #nextTimer(): Timer | undefined {
