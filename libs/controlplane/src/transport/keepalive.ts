@@ -27,6 +27,10 @@ export function startKeepalive(
   const stopTimer = every(processTimers, pingMs, () => {
     if (isHeldBack?.() === true) {
       silentMs = 0;
+      // This side cannot read the peer's pings. An unsolicited pong shows that it is alive (RFC 6455, section 5.5.3).
+      if (socket.readyState === socket.OPEN) {
+        socket.pong();
+      }
       return;
     }
     silentMs += pingMs;
