@@ -145,7 +145,7 @@ class WaitingAttachment {
 
   #deferredStdin(): Writable {
     const target = this.#stdin.promise;
-    return new Writable({
+    const writer = new Writable({
       write(chunk: Buffer, _encoding, callback) {
         void target.then((stdin) => {
           if (stdin === undefined) {
@@ -162,6 +162,8 @@ class WaitingAttachment {
         });
       },
     });
+    // The process may close its input early. Writers get the error through their callbacks.
+    return writer.on('error', () => undefined);
   }
 
   #detach(): void {
