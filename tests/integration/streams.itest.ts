@@ -47,6 +47,11 @@ afterAll(async () => {
 const docker = (): string[] => ['docker', '--host', `unix://${fixture.lab.host('h4').paths.dockerSocket}`];
 const swarm = (): string[] => [SWARM_CLI, '--host', `unix://${fixture.lab.host('h1').paths.apiSocket}`];
 const swarmExec = (script: string): string[] => ['exec', '-i', 'box', 'sh', '-c', script];
+const throughFollower = (args: readonly string[]): string[] =>
+  fixture.lab.client([
+    ...[process.execPath, SWARM_CLI, '--host', 'https://10.88.0.2:8377'],
+    ...['--ca-file', caFile, '--token', token, ...args],
+  ]);
 
 const STREAMS: Readonly<Record<string, StreamCommand>> = {
   'docker exec': (script) => [...docker(), 'exec', '-i', container, 'sh', '-c', script],
@@ -72,20 +77,9 @@ const STREAMS: Readonly<Record<string, StreamCommand>> = {
     ...swarm(),
     ...swarmExec(script),
   ],
-  'swarm exec over HTTPS through a follower': (script) =>
-    fixture.lab.client([
-      ...[
-        process.execPath,
-        SWARM_CLI,
-        '--host',
-        'https://10.88.0.2:8377',
-        '--ca-file',
-        caFile,
-        '--token',
-        token,
-      ],
-      ...swarmExec(script),
-    ]),
+  'swarm exec over HTTPS through a follower': (script) => throughFollower(swarmExec(script)),
+  'swarm run over HTTPS through a follower': (script) =>
+    throughFollower(['run', '-i', 'box', 'sh', '-c', script]),
 };
 
 describe.each(Object.entries(STREAMS))('%s', (_name, command) => {

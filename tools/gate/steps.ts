@@ -83,6 +83,7 @@ const SEEDS = {
   storage: { from: 5, test: 12, soak: 1000 },
   controllers: { from: 9, test: 8, soak: 1000 },
   schedules: { from: 5, test: 4, soak: 500 },
+  oneoff: { from: 3, test: 2, soak: 500 },
 };
 
 function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {
@@ -120,6 +121,7 @@ const SUITES: readonly Suite[] = [
       'docker-cli',
       'streams',
       'retained-logs',
+      'one-off',
       'linearizability',
       'failure',
       'recovery',

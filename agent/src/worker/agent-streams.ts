@@ -15,6 +15,7 @@ import type { VolumeDetails } from '../volume/local/volume-api.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import { ExecSessions, type ExecSessionStore } from './exec/exec-sessions.ts';
 import { NO_SHELL, serveExec } from './exec/exec-stream.ts';
+import type { OneOffTasks } from './exec/one-off-tasks.ts';
 import { HostQueryHandler, requireBuilds, requireVolumes } from './host-queries.ts';
 import type { RetainedLogs } from './retained-logs/retained-logs.ts';
 import { buildChannelOf } from './stream/build-stream.ts';
@@ -23,6 +24,8 @@ import { OpenStream, inputOf, pump } from './stream/open-stream.ts';
 import { serveStats } from './stream/stats-stream.ts';
 
 const STREAMS_MAX = 1_000;
+
+type ProcessOpen = Extract<StreamOpen, { kind: 'exec' | 'containerExec' | 'run' }>;
 
 export interface AgentStreamPorts {
   readonly engine: EngineApi;
@@ -37,6 +40,7 @@ export interface AgentStreamPorts {
   readonly volumes?: NodeVolumes | undefined;
   readonly builds?: NodeBuilds | undefined;
   readonly retainedLogs?: RetainedLogs | undefined;
+  readonly oneOffTasks?: Pick<OneOffTasks, 'serve'>;
   readonly isTaskEnded?: (taskId: string) => boolean;
 }
 
@@ -139,7 +143,7 @@ export class AgentStreams {
   }
 
   async #serve(stream: OpenStream, open: StreamOpen): Promise<void> {
-    const { engine, log } = this.#ports;
+    const { engine } = this.#ports;
     switch (open.kind) {
       case 'logs':
         await this.#serveTaskLogs(stream, open);
@@ -155,16 +159,10 @@ export class AgentStreams {
         );
         return;
       case 'exec':
-      case 'containerExec': {
-        const containerId = (): string =>
-          open.kind === 'exec' ? this.#container(open.taskId) : open.container;
-        if (open.shell === undefined) {
-          await serveExec({ execs: engine.execs, log }, stream, { containerId: containerId(), open });
-        } else {
-          await this.#execSessions.serve(stream, { containerId, open, options: open.shell });
-        }
+      case 'containerExec':
+      case 'run':
+        await this.#serveProcess(stream, open);
         return;
-      }
       case 'host':
         await pumpJson(stream, await this.#host.handle(open.question));
         return;
@@ -202,6 +200,20 @@ export class AgentStreams {
           containerId: this.#ports.containerOf(open.taskId),
           open,
         });
+  }
+
+  async #serveProcess(stream: OpenStream, open: ProcessOpen): Promise<void> {
+    const { engine, log, oneOffTasks } = this.#ports;
+    if (open.kind === 'run') {
+      await oneOffTasks?.serve(stream, open.taskId);
+      return;
+    }
+    const containerId = (): string => (open.kind === 'exec' ? this.#container(open.taskId) : open.container);
+    if (open.shell === undefined) {
+      await serveExec({ execs: engine.execs, log }, stream, { containerId: containerId(), open });
+    } else {
+      await this.#execSessions.serve(stream, { containerId, open, options: open.shell });
+    }
   }
 
   async #serveBackup(stream: OpenStream, open: VolumeStreamOpen): Promise<void> {

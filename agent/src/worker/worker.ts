@@ -17,6 +17,7 @@ import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import type { ContainerSummary } from '../engine/api/container-api.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
 import { AgentStreams } from './agent-streams.ts';
+import { OneOffTasks } from './exec/one-off-tasks.ts';
 import { NetworkFollower } from './network-follower.ts';
 import { ProxyFollower } from './proxy-follower.ts';
 import { ImagePuller, type ImagePullerOptions } from './pull/image-puller.ts';
@@ -31,6 +32,7 @@ import {
   type AssignmentState,
 } from './state/assignment-state.ts';
 import { adoptedStatus } from './task/adopted-status.ts';
+import { followHealth } from './task/follow-health.ts';
 import { listTaskContainers, removeTaskContainer } from './task/task-containers.ts';
 import type { TaskNode } from './task/task-files.ts';
 import { TaskRunner, observe, type RunnerPorts } from './task/task-runner.ts';
@@ -61,6 +63,7 @@ export class Worker {
   readonly #proxy: ProxyFollower;
   readonly #runners = new Map<string, TaskRunner>();
   readonly #writers: VolumeWriters;
+  readonly #oneOffTasks: OneOffTasks;
   readonly #runnerPorts: RunnerPorts;
   #assignments: AssignmentState = emptyAssignmentState();
   #assignmentVersion: string | undefined;
@@ -82,7 +85,14 @@ export class Worker {
     options.networks.watchPortConflicts?.((held) => {
       options.conditions?.set('portConflict', portConflictParams(held));
     });
+    this.#oneOffTasks = new OneOffTasks({
+      containers: options.engine.containers,
+      log: options.log,
+      runnerOf: (taskId) => this.#runners.get(taskId),
+      assignmentOf: (taskId) => this.#assignments.tasks.get(taskId),
+    });
     this.#streams = new AgentStreams({
+      oneOffTasks: this.#oneOffTasks,
       engine: options.engine,
       log: options.log,
       containerOf: (taskId) => this.#runners.get(taskId)?.containerId,
@@ -138,7 +148,7 @@ export class Worker {
       this.#runners.set(
         task.id,
         new TaskRunner(this.#runnerPorts, {
-          task,
+          task: this.#oneOffTasks.restored(task),
           status: stored?.status ?? task.status,
           container: container === undefined ? NO_CONTAINER : observe(container),
         }),
@@ -151,7 +161,9 @@ export class Worker {
       }
     }
     this.#reporter.restore(unacknowledged);
-    this.#unsubscribe = this.#followHealth();
+    this.#unsubscribe = followHealth(this.#options.engine, (id, health) =>
+      this.#runners.get(id)?.healthChanged(health),
+    );
     this.#log.info({ tasks: this.#runners.size, strays: containers.size }, 'worker started');
     if (this.#runners.size > 0 || this.#assignments.networks.size > 0) {
       this.#network.follow(() => this.#networkState());
@@ -254,10 +266,12 @@ export class Worker {
       proxyReady: () => this.#proxy.applied(),
       report: (taskId, status) => {
         this.#reporter.report(taskId, status);
+        this.#oneOffTasks.changed(taskId);
       },
       onRemoved: (taskId) => {
         this.#runners.delete(taskId);
         this.#reporter.forget(taskId);
+        this.#oneOffTasks.removed(taskId);
         this.#options.store.forgetTask(taskId);
       },
       nowMs,
@@ -435,13 +449,13 @@ export class Worker {
     }
     const runner = this.#runners.get(taskId);
     if (runner !== undefined) {
-      runner.assign(task);
+      runner.assign(this.#oneOffTasks.effective(task));
       return;
     }
     const stray = this.#strays.get(taskId);
     this.#strays.delete(taskId);
     const created = new TaskRunner(this.#runnerPorts, {
-      task,
+      task: this.#oneOffTasks.effective(task),
       status: adoptedStatus(task.status, stray),
       container: stray === undefined ? NO_CONTAINER : observe(stray),
     });
@@ -477,17 +491,5 @@ export class Worker {
       endpoints: [...endpoints.values()],
       managers: managers.map(({ addr }) => hostOf(addr)),
     };
-  }
-
-  #followHealth(): () => void {
-    return this.#options.engine.events.subscribe(({ kind, action, attributes }) => {
-      if (kind !== 'container' || !action.startsWith('health_status: ')) {
-        return;
-      }
-      const health = action.slice('health_status: '.length);
-      if (health === 'healthy' || health === 'unhealthy' || health === 'starting') {
-        this.#runners.get(attributes[TASK_ID_LABEL] ?? '')?.healthChanged(health);
-      }
-    });
   }
 }

@@ -3,14 +3,19 @@ import pc from 'picocolors';
 
 import { ERROR_MAPPINGS, errorMessage, isSwarmError } from '@skep/kernel';
 
+import { Command } from './commands/command.ts';
 import { createProgram } from './program.ts';
 import { note } from './terminal/output.ts';
 import { sanitize, sanitizeLine } from './terminal/sanitize.ts';
 
 /** Runs a command line and returns its exit code. This is the only place that prints a command's error. */
 export async function runCommandLine(argv: readonly string[]): Promise<number> {
+  let exitCodeOf: Command['exitCodeOf'];
   try {
-    await createProgram().parseAsync([...argv], { from: 'user' });
+    const program = createProgram().hook('preSubcommand', (_program, command) => {
+      exitCodeOf = command instanceof Command ? command.exitCodeOf : undefined;
+    });
+    await program.parseAsync([...argv], { from: 'user' });
     return Number(process.exitCode ?? 0);
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) {
@@ -25,6 +30,6 @@ export async function runCommandLine(argv: readonly string[]): Promise<number> {
       }
     }
     process.stderr.write(`${pc.red('error:')} ${sanitize(errorMessage(error))}\n`);
-    return isSwarmError(error) ? ERROR_MAPPINGS[error.code].exitCode : 1;
+    return exitCodeOf?.(error) ?? (isSwarmError(error) ? ERROR_MAPPINGS[error.code].exitCode : 1);
   }
 }

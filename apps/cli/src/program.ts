@@ -24,6 +24,7 @@ import { registerTemplate } from './commands/stack/template.ts';
 import { registerSystem } from './commands/system/system.ts';
 import { registerExec } from './commands/task/exec.ts';
 import { registerLogs } from './commands/task/logs.ts';
+import { registerRun } from './commands/task/run.ts';
 import { registerTask } from './commands/task/task.ts';
 import { registerUpgrade } from './commands/upgrade/upgrade.ts';
 import { registerVolume } from './commands/volume/volume.ts';
@@ -76,6 +77,7 @@ export function createProgram(): Command {
   registerLogs(program, 'any');
   registerWhy(program);
   registerExec(program);
+  registerRun(program);
   registerSystem(program);
   registerUpgrade(program);
   registerAccess(program);

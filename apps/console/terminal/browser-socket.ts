@@ -1,15 +1,23 @@
 import type { ExecSocket, ExecSocketHandlers } from './exec-session.ts';
 
-/** Where a shell runs: in a task, or in any container of a node. */
-export type ShellTarget = { readonly taskId: string } | { readonly container: string; readonly node: string };
+/** Where a shell runs: in a task, in any container of a node, or in a new one-off task of a service. */
+export type ShellTarget =
+  | { readonly taskId: string }
+  | { readonly container: string; readonly node: string }
+  | { readonly serviceId: string; readonly commandLine: string };
 
-/** Opens the exec WebSocket of a task or container on the manager that served this page. */
+function pathOf(target: ShellTarget): string {
+  if ('serviceId' in target) {
+    return `services/${encodeURIComponent(target.serviceId)}/run`;
+  }
+  return 'taskId' in target
+    ? `tasks/${encodeURIComponent(target.taskId)}/exec`
+    : `nodes/${encodeURIComponent(target.node)}/containers/${encodeURIComponent(target.container)}/exec`;
+}
+
+/** Opens the WebSocket of a target on the manager that served this page. */
 export function connectExec(target: ShellTarget, handlers: ExecSocketHandlers): ExecSocket {
-  const path =
-    'taskId' in target
-      ? `tasks/${encodeURIComponent(target.taskId)}`
-      : `nodes/${encodeURIComponent(target.node)}/containers/${encodeURIComponent(target.container)}`;
-  const url = new URL(`/api/v1/${path}/exec`, window.location.href);
+  const url = new URL(`/api/v1/${pathOf(target)}`, window.location.href);
   url.protocol = url.protocol === 'https:' ? 'wss:' : 'ws:';
   const socket = new WebSocket(url);
   socket.binaryType = 'arraybuffer';

@@ -36,6 +36,8 @@ export interface ExecSessionOptions {
   readonly connect: (handlers: ExecSocketHandlers) => ExecSocket;
   /** If empty, the first shell found in the container runs. */
   readonly command: readonly string[];
+  /** A one-off task cannot be resumed: it ends with its connection. */
+  readonly isOneOff?: boolean;
   readonly size: { readonly cols: number; readonly rows: number };
   /** Renders output and calls `done` afterwards, which provides backpressure. */
   readonly render: (bytes: Uint8Array, done: () => void) => void;
@@ -120,7 +122,7 @@ export class ExecSession {
 
   /** Terminates the command. Its exit code is reported as usual. */
   end(): void {
-    if (this.#id !== undefined && this.#state.phase === 'open') {
+    if ((this.#id !== undefined || this.#options.isOneOff === true) && this.#state.phase === 'open') {
       this.#sendFrame({ t: 'close' });
     } else {
       this.detach();
@@ -176,7 +178,7 @@ export class ExecSession {
     this.#sendFrame({
       t: 'start',
       tty: true,
-      keep: true,
+      ...(this.#options.isOneOff === true ? {} : { keep: true }),
       ...this.#size,
       ...(this.#id === undefined
         ? { env: ['TERM=xterm-256color'], ...(command.length === 0 ? {} : { cmd: [...command] }) }
@@ -214,6 +216,8 @@ export class ExecSession {
     switch (frame.t) {
       case 'started':
         this.#onStarted(frame);
+        break;
+      case 'ack':
         break;
       case 'exit':
         this.#setState({ phase: 'ended', code: frame.code });

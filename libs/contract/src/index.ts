@@ -71,6 +71,7 @@ export {
   type ExecKept,
   type ExecServerFrame,
 } from './sockets/exec.ts';
+export { RUN_UNACKED_INPUT_BYTES_MAX, RunStartFrame, runPath } from './sockets/run.ts';
 export { HostUserView, MissingNode, NodeResult } from './schemas/host-lists.ts';
 export { isContinuation, logLevelOf } from './sockets/log-level.ts';
 export { LogReader, type LogLine, type LogTask } from './sockets/log-reader.ts';

@@ -233,6 +233,7 @@ export {
   type StartCondition,
 } from './start-order.ts';
 export { stopSettingsOf, withStopSettings } from './stop-settings.ts';
+export { OneOffOptions, originServiceIdOf } from './one-off.ts';
 export { slotOrNodeOf, taskNameOf } from './task-name.ts';
 export { expandTemplate, payloadTemplate, type TemplateContext } from './task-template.ts';
 export {

@@ -5,7 +5,10 @@ export function slotOrNodeOf({ slot, nodeId }: Pick<Task, 'slot' | 'nodeId'>): s
   return slot > 0 ? String(slot) : (nodeId ?? '');
 }
 
-/** Returns the name of a task and its container, `<service>.<slot or node ID>.<task ID>`: `web.1.8zkw...`. */
-export function taskNameOf(task: Pick<Task, 'serviceName' | 'slot' | 'nodeId' | 'id'>): string {
-  return `${task.serviceName}.${slotOrNodeOf(task)}.${task.id}`;
+/**
+ * Returns the name of a task and its container, `<service>.<slot or node ID>.<task ID>`: `web.1.8zkw...`. A one-off
+ * task is `web.run.8zkw...`.
+ */
+export function taskNameOf(task: Pick<Task, 'serviceName' | 'slot' | 'nodeId' | 'id' | 'oneOff'>): string {
+  return `${task.serviceName}.${task.oneOff === undefined ? slotOrNodeOf(task) : 'run'}.${task.id}`;
 }

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
+import { OneOff } from './one-off.ts';
 import { GenericResource } from './resources.ts';
 import { PortConfig, TaskSpec } from './service.ts';
 import { TaskState } from './task-state.ts';
@@ -88,6 +89,8 @@ export const Task = z.strictObject({
   loop: CrashLoop.optional(),
   /** Distinguishes tasks with the same slot and spec version: a draining task and its replacement, or concurrent runs. */
   generation: z.int().positive().optional(),
+  /** Set for a task of `swarm run`. */
+  oneOff: OneOff.optional(),
   /** The request that caused the task, for correlation in logs. */
   requestId: z.string().optional(),
 });

@@ -38,6 +38,8 @@ export const VERSION_GATES = {
   peerDiscovery: { session: 9 },
   /** Builds and image uploads through a manager. */
   clusterBuilds: { session: 9 },
+  /** `Task.oneOff` and the stream `run`. */
+  oneOffStreams: { session: 9 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -53,6 +55,7 @@ export const VERSION_GATES = {
   storedSecretVariables: { manager: 7 },
   storedPeerDiscovery: { manager: 7 },
   scheduledJobs: { manager: 7 },
+  oneOffTasks: { manager: 7 },
   volumeRecords: { manager: 7 },
   imageBackups: { manager: 7 },
   storedContainerOptions: { manager: 7 },

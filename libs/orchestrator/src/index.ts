@@ -39,6 +39,13 @@ export { certificateStatusOf, usedCertificates } from './certificates/status.ts'
 export { forecastTasks } from './forecast/forecast.ts';
 export { canRedeploy, canStoreRolloutState } from './nodes/manager-level.ts';
 export { nodeTitle } from './nodes/node-name.ts';
+export {
+  outcomeOf,
+  planOneOff,
+  stopMessageOf,
+  type OneOffClient,
+  type OneOffStep,
+} from './one-off/plan-one-off.ts';
 export { fitsOf, hasLocalData } from './placement/fit.ts';
 export { groupTasks, scheduleTasks } from './placement/schedule-tasks.ts';
 export { basicAuthUsersOf } from './routes/basic-auth-users.ts';

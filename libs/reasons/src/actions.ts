@@ -177,6 +177,8 @@ const PHRASES: Readonly<Record<string, Localized>> = {
   'stackGit.poll': text('Poll the repository of a stack', 'Interroger le dépôt d’une stack'),
   'stackGit.remove': text('Disconnect a stack from Git', 'Déconnecter une stack de Git'),
   'stackGit.update': text('Update the Git settings of a stack', 'Modifier les paramètres Git d’une stack'),
+  'service.run': text('Run a command', 'Exécuter une commande'),
+  'service.runEnd': text('Finish a command', 'Terminer une commande'),
   'task.exec': text('Open a shell', 'Ouvrir un shell'),
   'task.execEnd': text('Close a shell', 'Fermer un shell'),
   'up.set': text('Set up the first account', 'Créer le premier compte'),

@@ -82,6 +82,8 @@ export const StatsOpen = z.strictObject({
 export const StreamOpen = z.discriminatedUnion('kind', [
   LogsOpen,
   ExecOpen,
+  /** Attaches to a one-off task, with the parts of `exec`. Only for agents with the gate `oneOffStreams`. */
+  z.strictObject({ kind: z.literal('run'), taskId: z.string() }),
   StatsOpen,
   /** Lists the names of the local volumes, as JSON. This and the next two are for backups, from session level 4 on. */
   z.strictObject({ kind: z.literal('listVolumes') }),

@@ -25,7 +25,11 @@ export async function serveExec(
   { containerId, open }: { readonly containerId: string; readonly open: ExecRequest },
 ): Promise<void> {
   const { execId, started } = await startExec(execs, { containerId, open });
-  forwardInput({ execs, log }, stream, { started, execId });
+  forwardInput(stream, started.stdin, ({ rows, cols }) => {
+    execs.resize(execId, rows, cols).catch((error: unknown) => {
+      log.debug({ err: errorMessage(error) }, 'failed to resize a terminal');
+    });
+  });
   const detach = (): void => {
     started.detach();
     // A terminal has no end of input. Other commands survive a lost session, for example during a leader election.
@@ -72,25 +76,24 @@ export async function startExec(
   return { execId, started: await execs.start(execId, { ...size, endsWithEngine: true }) };
 }
 
-function forwardInput(
-  { execs, log }: ExecPorts,
+/** Passes a stream's input, its end and its terminal size on to a process. */
+export function forwardInput(
   stream: OpenStream,
-  { started, execId }: { readonly started: StartedExec; readonly execId: string },
+  stdin: NodeJS.WritableStream | undefined,
+  resize: (size: { readonly rows: number; readonly cols: number }) => void,
 ): void {
   stream.onInput = (part) => {
     if (part.data !== undefined && part.channel === 'stdin') {
       const bytes = part.data.byteLength;
-      started.stdin?.write(part.data, () => {
+      stdin?.write(part.data, () => {
         stream.consumed(bytes);
       });
     }
     if (part.end === true) {
-      started.stdin?.end();
+      stdin?.end();
     }
     if (part.resize !== undefined) {
-      execs.resize(execId, part.resize.rows, part.resize.cols).catch((error: unknown) => {
-        log.debug({ err: errorMessage(error) }, 'failed to resize a terminal');
-      });
+      resize(part.resize);
     }
   };
 }

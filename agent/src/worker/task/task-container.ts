@@ -182,6 +182,21 @@ function toEnvironment(task: Task, context: TemplateContext): string[] | undefin
   return resources.length === 0 ? env : [...(env ?? []), ...resources];
 }
 
+function withOverrides(env: string[] | undefined, overrides: readonly string[] = []): string[] | undefined {
+  const nameOf = (line: string): string | undefined => line.split('=', 1)[0];
+  const names = new Set(overrides.map(nameOf));
+  return names.size === 0 ? env : [...(env ?? []).filter((line) => !names.has(nameOf(line))), ...overrides];
+}
+
+/** The client of a one-off task can close its standard input, and sets the size of its terminal. */
+function oneOffStreamsOf({ oneOff }: Task): Pick<ContainerConfig, 'stdinOnce' | 'consoleSize'> {
+  const size = oneOff?.terminalSize;
+  return defined({
+    stdinOnce: oneOff && true,
+    consoleSize: size && { height: size.rows, width: size.cols },
+  });
+}
+
 function swarmLabels(task: Task, node: TaskNode): Record<string, string> {
   return {
     'com.docker.swarm.node.id': node.id,
@@ -207,7 +222,7 @@ export function toContainerConfig(task: Task, node: TaskNode, payloads: Payloads
     name: taskNameOf(task),
     entrypoint: container.command,
     cmd: container.args,
-    env: toEnvironment(task, context),
+    env: withOverrides(toEnvironment(task, context), task.oneOff?.env),
     labels: { ...container.labels, ...swarmLabels(task, node) },
     user: container.user === '' ? undefined : container.user,
     workingDir: container.dir === '' ? undefined : container.dir,
@@ -218,6 +233,7 @@ export function toContainerConfig(task: Task, node: TaskNode, payloads: Payloads
     domainname: container.domainname,
     tty: container.tty,
     openStdin: container.openStdin,
+    ...oneOffStreamsOf(task),
     stopSignal: container.stopSignal === '' ? undefined : container.stopSignal,
     stopTimeoutSeconds: Math.ceil(effectiveStopGraceNs(container) / NS_PER_SECOND),
     healthcheck: toHealthcheck(container),

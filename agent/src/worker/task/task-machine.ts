@@ -268,7 +268,7 @@ export function nextStep(snapshot: TaskSnapshot): TaskStep {
         : report(snapshot, { state: 'ready', message: 'prepared' });
     case 'ready':
       if (compareTaskStates(task.desiredState, 'running') < 0) {
-        return snapshot.isPrepared === true || mayConflictWithPredecessor(task)
+        return snapshot.isPrepared === true || task.oneOff !== undefined || mayConflictWithPredecessor(task)
           ? WAIT
           : { kind: 'makeReady' };
       }

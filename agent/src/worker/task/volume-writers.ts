@@ -74,7 +74,10 @@ export class VolumeWriters {
         return true;
       }
     }
-    return this.#ports.stoppingTasks().some((task) => this.#sourcesOf(task).some(overlaps));
+    // A one-off task runs beside the service's own tasks, so it never delays them.
+    return this.#ports
+      .stoppingTasks()
+      .some((task) => task.oneOff === undefined && this.#sourcesOf(task).some(overlaps));
   }
 
   /** Includes all bind mounts, because a task of an older stack has no label for its data directories. */

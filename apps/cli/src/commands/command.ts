@@ -8,6 +8,8 @@ import { rootOf } from '../usage/tree.ts';
 export class Command extends BaseCommand {
   /** Shown in `--help` and in the CLI reference. */
   exampleLines: readonly string[] = [];
+  /** Replaces the usual exit codes of errors. */
+  exitCodeOf: ((error: unknown) => number) | undefined;
 
   override createCommand(name?: string): Command {
     return new Command(name);
@@ -17,6 +19,12 @@ export class Command extends BaseCommand {
   examples(...lines: readonly string[]): this {
     this.exampleLines = lines;
     return this.addHelpText('after', `\nExamples:\n${lines.map((line) => `  ${line}`).join('\n')}`);
+  }
+
+  /** Sets the exit code of all errors of a top-level command, including usage errors. */
+  failsWith(exitCodeOf: (error: unknown) => number): this {
+    this.exitCodeOf = exitCodeOf;
+    return this;
   }
 
   /** Adds the flags of {@link ListOptions}. `id` names what `--quiet` prints. */

@@ -42,10 +42,15 @@ export function parseDockState(text: string | null): DockState {
   try {
     const parsed = JSON.parse(text ?? '{}') as Partial<DockState>;
     const stored = { ...EMPTY_DOCK, ...parsed, refused: undefined };
-    return Array.isArray(stored.tabs) ? stored : EMPTY_DOCK;
+    return Array.isArray(stored.tabs) ? { ...stored, tabs: stored.tabs.map(afterReload) } : EMPTY_DOCK;
   } catch {
     return EMPTY_DOCK;
   }
+}
+
+/** A reload ends a one-off task, and must not run its command again. */
+function afterReload(tab: DockTab): DockTab {
+  return 'serviceId' in tab ? { ...tab, over: tab.over ?? { phase: 'lost' } } : tab;
 }
 
 /** Tabs are limited because each shell uses resources on its node. */

@@ -204,7 +204,8 @@ interface DockShellProps {
 }
 
 function DockShell({ tab, isFront, onHandle, onState }: DockShellProps) {
-  const blocked = useBlocked('taskId' in tab ? 'task.exec' : 'container.exec');
+  const execPermission = 'taskId' in tab ? 'task.exec' : 'container.exec';
+  const blocked = useBlocked('serviceId' in tab ? 'service.run' : execPermission);
   return (
     <TaskShell
       target={tab}

@@ -172,7 +172,7 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
 function HeaderActions({ service }: { readonly service: ServiceRow }) {
   const s = useTranslations('services');
   const router = useRouter();
-  const { image, scale, edit, pull, restart, rollback, remove } = useServiceEntries(service);
+  const { image, scale, edit, pull, restart, rollback, run, remove } = useServiceEntries(service);
   const { name } = service.spec;
   const versions = {
     key: 'versions',
@@ -202,7 +202,7 @@ function HeaderActions({ service }: { readonly service: ServiceRow }) {
             <Ellipsis size={16} />
           </IconButton>
         }
-        entries={[edit, pull, restart, rollback, versions, 'line', remove]}
+        entries={[edit, run, pull, restart, rollback, versions, 'line', remove]}
       />
     </>
   );

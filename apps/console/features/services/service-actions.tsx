@@ -7,6 +7,7 @@ import {
   RefreshCw,
   RotateCw,
   Scaling,
+  SquareTerminal,
   Trash2,
   type LucideIcon,
 } from 'lucide-react';
@@ -63,6 +64,7 @@ export function useServiceEntries(service: ServiceRow): Readonly<Record<ServiceA
   const openDialog = useServiceDialog();
   const operate = useBlocked('service.operate');
   const write = useBlocked('service.write');
+  const run = useBlocked('service.run');
   const { spec, previousSpec } = service;
   const scaleBlocked = spec.mode.type === 'replicated' ? operate : t('notScalable');
   const rollbackBlocked = previousSpec === undefined ? t('rollbackNone') : operate;
@@ -81,6 +83,7 @@ export function useServiceEntries(service: ServiceRow): Readonly<Record<ServiceA
     edit: { ...entry('edit', FilePen, write), shortcut: 'e' },
     restart: { ...entry('restart', RotateCw, operate), shortcut: 'r' },
     rollback: { ...entry('rollback', History, rollbackBlocked), shortcut: 'b' },
+    run: entry('run', SquareTerminal, run),
     remove: { ...entry('remove', Trash2, write), tone: 'danger' },
   };
 }

@@ -16,9 +16,10 @@ import { useBlocked } from '../session/blocked.ts';
 import { isServicePage } from './is-service-page.ts';
 import { PlanSection, usePlan } from './plan-section.tsx';
 import { PullDialog } from './pull-dialog.tsx';
+import { RunDialog } from './run-dialog.tsx';
 import { offerScaleUndo, sendScale } from './scale/scale-change.ts';
 
-export type ServiceAction = 'scale' | 'image' | 'pull' | 'restart' | 'rollback' | 'remove';
+export type ServiceAction = 'scale' | 'image' | 'pull' | 'restart' | 'rollback' | 'run' | 'remove';
 
 interface DialogProps {
   readonly service: ServiceRow;
@@ -207,6 +208,7 @@ const DIALOGS = {
   pull: PullDialog,
   restart: RestartDialog,
   rollback: RollbackDialog,
+  run: RunDialog,
   remove: RemoveDialog,
 } as const;
 

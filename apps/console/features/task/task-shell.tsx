@@ -6,6 +6,7 @@ import { useTranslations } from 'use-intl';
 
 import { DOCK_KEY, sendDockRequest, takeTypeAhead } from '../../components/dock/dock-requests.ts';
 import { isFull, parseDockState } from '../../components/dock/dock-tabs.ts';
+import { splitWords } from '../../edit/service/command-line.ts';
 import type { ShellTarget } from '../../terminal/browser-socket.ts';
 import { isShellOver, type ShellState } from '../../terminal/exec-session.ts';
 import { TerminalView, type TerminalHandle } from '../../terminal/terminal-view.tsx';
@@ -38,6 +39,21 @@ const PHASES = {
   lost: { glyph: 'unknown', family: 'warn' },
 } as const;
 
+const SHELL_LABELS = {
+  command: 'command',
+  restart: 'restart',
+  again: 'newSession',
+  end: 'end',
+  hint: 'hint',
+} as const;
+const ONE_OFF_LABELS = {
+  command: 'oneOff.command',
+  restart: 'oneOff.again',
+  again: 'oneOff.again',
+  end: 'oneOff.stop',
+  hint: 'oneOff.hint',
+} as const;
+
 /** Error codes that concern the user rather than the shell. */
 const ACCESS_ERROR_CODES: ReadonlySet<string> = new Set([
   'unauthenticated',
@@ -50,7 +66,9 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
   const t = useTranslations('terminal');
   const terminal = useRef<TerminalHandle>(null);
   const restartButton = useRef<HTMLButtonElement>(null);
-  const [command, setCommand] = useState('');
+  const isOneOff = 'serviceId' in target;
+  const labels = isOneOff ? ONE_OFF_LABELS : SHELL_LABELS;
+  const [command, setCommand] = useState(isOneOff ? target.commandLine : '');
   const [pasted, setPasted] = useState<string>();
   const { state, hasNoShell, start, type, resize, end, detach } = useShell({ target, dock, terminal });
   const { glyph, family } = PHASES[state.phase];
@@ -61,13 +79,17 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
     const line = command.trim();
     // Without a shell there is no quoting, so the words are passed as arguments.
     const args = hasNoShell ? line.split(/\s+/) : ['/bin/sh', '-c', line];
-    start(line === '' ? [] : args);
+    const shellArgs = line === '' ? [] : args;
+    start(isOneOff ? splitWords(line) : shellArgs);
   };
+  // A stray Enter must not interrupt a command and run it a second time.
+  const canRestart = !isOneOff || isOver;
   const commandField = (
     <TextInput
       mono
-      aria-label={t('command')}
-      placeholder={needsCommand ? undefined : t('commandHint')}
+      aria-label={t(labels.command)}
+      readOnly={!canRestart}
+      placeholder={needsCommand || isOneOff ? undefined : t('commandHint')}
       className="max-w-72 max-sm:max-w-none"
       value={command}
       onChange={(event) => {
@@ -84,7 +106,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
     <section aria-label={t('title', { name })} className="flex min-h-0 flex-1 flex-col">
       <Form
         className="flex flex-wrap items-center gap-2 border-b border-line px-4 py-2 sm:px-6"
-        canSubmit={blocked === undefined}
+        canSubmit={blocked === undefined && canRestart}
         onSubmit={restart}
       >
         <span role="status" className={`inline-flex items-center gap-1.5 font-medium ${FAMILY_TEXT[family]}`}>
@@ -99,15 +121,15 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
         <Button
           ref={restartButton}
           type="submit"
-          blocked={blocked}
+          blocked={blocked ?? (canRestart ? undefined : t('oneOff.running'))}
           tone={isOver ? 'primary' : 'plain'}
           icon={<Play size={14} strokeWidth={1.75} />}
         >
-          {t(isOver ? 'newSession' : 'restart')}
+          {t(isOver ? labels.again : labels.restart)}
         </Button>
         {isOver ? null : (
           <Button icon={<SquareX size={14} strokeWidth={1.75} />} onClick={end}>
-            {t('end')}
+            {t(labels.end)}
           </Button>
         )}
         {dock === undefined && state.phase === 'open' ? (
@@ -132,7 +154,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
         </Form>
       ) : null}
       {!needsCommand && (state.phase === 'refused' || state.phase === 'stopped') ? (
-        <ShellError state={state} />
+        <ShellError state={state} isOneOff={isOneOff} />
       ) : null}
       <TerminalView
         ref={terminal}
@@ -144,7 +166,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
         onReady={() => {
           // Resume an existing session as early as possible, because it waits only two minutes.
           if (dock?.over === undefined && (blocked === undefined || dock?.session !== undefined)) {
-            start([], dock?.session);
+            start(isOneOff ? splitWords(target.commandLine) : [], dock?.session);
           }
           // Buffered keystrokes belong to the most recently opened shell, which is in front.
           const isNew = dock?.isFront === true && dock.session === undefined && dock.over === undefined;
@@ -160,7 +182,9 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
           terminal.current?.focus();
         }}
       />
-      <p className="border-t border-line px-4 py-1.5 text-xs text-muted max-sm:hidden sm:px-6">{t('hint')}</p>
+      <p className="border-t border-line px-4 py-1.5 text-xs text-muted max-sm:hidden sm:px-6">
+        {t(labels.hint)}
+      </p>
       {pasted === undefined ? null : (
         <PasteDialog
           text={pasted}
@@ -174,12 +198,17 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
   );
 }
 
+interface ShellErrorProps {
+  readonly state: Extract<ShellState, { phase: 'refused' | 'stopped' }>;
+  readonly isOneOff: boolean;
+}
+
 /** Banner that shows why the shell failed, localized if the error code is known. */
-function ShellError({ state }: { readonly state: Extract<ShellState, { phase: 'refused' | 'stopped' }> }) {
+function ShellError({ state, isOneOff }: ShellErrorProps) {
   const t = useTranslations('terminal');
   const problemText = useProblemText();
   const { code, message, phase } = state;
-  const texts: Readonly<Record<string, string>> = { taken: t('taken'), not_found: t('gone') };
+  const texts: Readonly<Record<string, string>> = isOneOff ? {} : { taken: t('taken'), not_found: t('gone') };
   const isAccessError = ACCESS_ERROR_CODES.has(code);
   return (
     <div className="px-4 pt-3 sm:px-6">
@@ -189,7 +218,9 @@ function ShellError({ state }: { readonly state: Extract<ShellState, { phase: 'r
             ? problemText({ code, detail: message, title: '', status: 0 })
             : (texts[code] ?? message)}
         </p>
-        {phase === 'stopped' || isAccessError ? null : <p className="text-muted">{t('refusedHint')}</p>}
+        {phase === 'stopped' || isAccessError || isOneOff ? null : (
+          <p className="text-muted">{t('refusedHint')}</p>
+        )}
       </Banner>
     </div>
   );

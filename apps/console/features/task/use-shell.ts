@@ -92,6 +92,7 @@ export function useShell({ target, dock, terminal }: ShellOptions): Shell {
         resume,
         setTimer,
         command: args,
+        isOneOff: 'serviceId' in latest.current.target,
         size: view.size(),
         render: (bytes, done) => {
           // Drop late output from a replaced session.

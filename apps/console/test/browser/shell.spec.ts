@@ -300,3 +300,26 @@ test('the drain dialog previews which tasks move and which have downtime', async
   const line = page.getByRole('dialog').getByRole('listitem').filter({ hasText: 'shop_cache' });
   await expect(line).toContainText('1 task moves, with downtime');
 });
+
+test('runs a command as a one-off task in the dock, and not again after a reload', async ({
+  page,
+  manager,
+}) => {
+  await openLive(page, '/service?name=shop_web');
+  await page.getByRole('button', { name: 'Actions for shop_web' }).click();
+  await page.getByRole('menuitem', { name: 'Run command' }).click();
+  await page.getByRole('dialog').getByRole('textbox', { name: 'Command' }).fill('migrate "a b"');
+  await page.keyboard.press('Enter');
+  const dock = page.getByRole('region', { name: 'Dock' });
+  await expect(dock.getByRole('status')).toHaveText('Connected on w1');
+  await page.keyboard.type('exit 3\n');
+  await expect(dock.getByRole('status')).toHaveText('Exited (3)');
+  await dock.getByRole('button', { name: 'Run again' }).click();
+  await expect(dock.getByRole('status')).toHaveText('Connected on w1');
+  await page.reload();
+  await expect(dock.getByRole('status')).toHaveText('Connection lost');
+  expect(manager.shells.oneOffCommands).toEqual([
+    ['migrate', 'a b'],
+    ['migrate', 'a b'],
+  ]);
+});

@@ -95,6 +95,9 @@ export class FakeManager {
         const { nodeId, open } = request;
         return open.kind === 'containerExec' ? this.shells.open(open) : this.hosts.open({ nodeId, open });
       }
+      if (request.kind === 'run') {
+        return this.shells.run(request.options);
+      }
       if (request.kind === 'stats' || request.kind === 'findRetainedLogs') {
         throw new Error(`unexpected stream of kind ${request.kind}`);
       }

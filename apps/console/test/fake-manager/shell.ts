@@ -1,5 +1,6 @@
 import type { StreamInput } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
+import type { OneOffOptions } from '@skep/model';
 
 import { FakeStream } from '../../../manager/test/fake-cluster.ts';
 
@@ -20,6 +21,7 @@ interface ExecRequest {
 export class Shells {
   /** The ID of a task whose image has no shell. Tests set it. */
   shellless: string | undefined;
+  readonly oneOffCommands: (readonly string[])[] = [];
   readonly #shells = new Map<string, Shell>();
 
   /** Opens or resumes a session. As on a real node, a failure is a stream that ends with the error. */
@@ -37,6 +39,16 @@ export class Shells {
     this.#shells.set(id, shell);
     const stream = new ShellStream(shell);
     shell.attach(stream, request.shell === undefined ? undefined : { id, seen: resume?.seen ?? 0 });
+    return stream;
+  }
+
+  /** Starts a one-off task. Every command behaves like a shell. */
+  run({ cmd = [], cols, rows }: OneOffOptions): FakeStream {
+    this.oneOffCommands.push(cmd);
+    const shell = new Shell({ command: cmd, cols, rows });
+    const stream = new ShellStream(shell);
+    stream.emit({ type: 'started', taskId: 'one-off', nodeId: 'node', node: 'w1' });
+    shell.attach(stream, undefined);
     return stream;
   }
 

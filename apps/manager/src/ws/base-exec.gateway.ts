@@ -24,8 +24,8 @@ interface Parts {
   readonly access: Access;
 }
 
-/** Base class of the exec gateways. A subclass opens the stream, and this class handles all later frames. */
-export abstract class BaseExecGateway
+/** Base class of the gateways that relay the streams of a process. A subclass handles `start` and `close`. */
+export abstract class TerminalGateway
   implements OnGatewayConnection<Connection>, OnGatewayDisconnect<Connection>
 {
   readonly #sessions = new Map<Connection, ExecSession>();
@@ -34,9 +34,6 @@ export abstract class BaseExecGateway
   constructor(parts: Parts) {
     this.#parts = parts;
   }
-
-  /** Audits the exec, and starts or resumes the command on its node. */
-  protected abstract open(connection: Connection, frame: ExecStart): Promise<OpenedExec>;
 
   handleConnection(connection: Connection): void {
     const session = new ExecSession(connection.socket, awaitFirstFrame(connection.socket, 'no start'));
@@ -68,30 +65,26 @@ export abstract class BaseExecGateway
     this.#sessions.get(connection)?.send({ type: 'stdinEnd' });
   }
 
-  @SubscribeMessage('close')
-  end(@By() connection: Connection): void {
-    const session = this.#sessions.get(connection);
-    if (session?.isResumable !== true) {
-      throw new SwarmError(
-        'failed_precondition',
-        'close is only valid with keep: true; other sessions end when the connection closes',
-      );
-    }
-    session.send({ type: 'hangUp' });
+  protected sessionOf(connection: Connection): ExecSession | undefined {
+    return this.#sessions.get(connection);
   }
 
-  @SubscribeMessage('start')
-  async start(@By() connection: Connection, @Frame(ExecClientFrame) frame: ExecStart): Promise<void> {
+  /** Handles the `start` frame: opens the stream and connects it to the socket. */
+  protected async begin(
+    connection: Connection,
+    isTty: boolean,
+    open: () => Promise<OpenedExec>,
+  ): Promise<void> {
     const session = this.#sessions.get(connection);
     if (session === undefined) {
       return;
     }
     session.begin();
-    const opened = await this.open(connection, frame).finally(() => {
+    const opened = await open().finally(() => {
       // Early input may have paused the socket, and a rejected client must still be able to close it.
       connection.socket.resume();
     });
-    session.attach(opened, frame.tty ?? true);
+    session.attach(opened, isTty);
   }
 
   /** A resumable session ends with its socket if the user has lost access. */
@@ -104,6 +97,29 @@ export abstract class BaseExecGateway
     } catch {
       return false;
     }
+  }
+}
+
+/** Base class of the exec gateways. A subclass opens the stream, and this class handles all later frames. */
+export abstract class BaseExecGateway extends TerminalGateway {
+  /** Audits the exec, and starts or resumes the command on its node. */
+  protected abstract open(connection: Connection, frame: ExecStart): Promise<OpenedExec>;
+
+  @SubscribeMessage('close')
+  end(@By() connection: Connection): void {
+    const session = this.sessionOf(connection);
+    if (session?.isResumable !== true) {
+      throw new SwarmError(
+        'failed_precondition',
+        'close is only valid with keep: true; other sessions end when the connection closes',
+      );
+    }
+    session.send({ type: 'hangUp' });
+  }
+
+  @SubscribeMessage('start')
+  start(@By() connection: Connection, @Frame(ExecClientFrame) frame: ExecStart): Promise<void> {
+    return this.begin(connection, frame.tty ?? true, () => this.open(connection, frame));
   }
 }
 

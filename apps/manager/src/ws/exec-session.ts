@@ -17,7 +17,10 @@ export interface OpenedExec {
   readonly isResumable: boolean;
   /** Whether errors carry the node's own error codes. */
   readonly hasOwnCodes: boolean;
-  readonly started: Extract<ExecServerFrame, { t: 'started' }>;
+  /** Absent if the stream reports its start itself. */
+  readonly started?: Extract<ExecServerFrame, { t: 'started' }>;
+  /** For a stream that acknowledges its input: the unacknowledged bytes at which the socket is paused. */
+  readonly inputWindowBytes?: number;
 }
 
 /** Relays one exec session between the client's socket and the stream to the agent. */
@@ -37,6 +40,7 @@ export class ExecSession {
   /** Input received before the command started. */
   #early: Uint8Array[] = [];
   #earlyBytes = 0;
+  #unackedInput = 0;
 
   constructor(socket: WebSocket, onStart: () => void) {
     this.#socket = socket;
@@ -81,7 +85,7 @@ export class ExecSession {
     channel.onItem((item) => {
       this.#output(item);
     });
-    if (!isResumable) {
+    if (!isResumable && started !== undefined) {
       this.sendFrame(started);
     }
     // Early input may have paused the socket.
@@ -94,16 +98,27 @@ export class ExecSession {
   }
 
   stdin(data: Uint8Array): void {
+    if (data.byteLength === 0) {
+      return;
+    }
     if (this.#opened === undefined) {
       this.#early.push(data);
       this.#earlyBytes += data.byteLength;
       if (this.#early.length >= EARLY_FRAMES_MAX || this.#earlyBytes >= EARLY_BYTES_MAX) {
         this.#socket.pause();
       }
-    } else if (this.#channel?.send({ type: 'stdin', data }) === false) {
+      return;
+    }
+    this.#unackedInput += data.byteLength;
+    const isFull = this.#channel?.send({ type: 'stdin', data }) === false;
+    if (isFull || (this.#channel !== undefined && this.#isInputWindowFull())) {
       this.#socket.pause();
       this.#throttle();
     }
+  }
+
+  #isInputWindowFull(): boolean {
+    return this.#unackedInput >= (this.#opened?.inputWindowBytes ?? Infinity);
   }
 
   send(item: Parameters<StreamChannel['send']>[0]): void {
@@ -137,8 +152,16 @@ export class ExecSession {
   }
 
   #output(item: StreamItem): void {
-    if (item.type === 'shell' && this.#opened !== undefined) {
+    if (item.type === 'shell' && this.#opened?.started !== undefined) {
       this.sendFrame({ ...this.#opened.started, session: item.place });
+    } else if (item.type === 'started') {
+      this.sendFrame({ t: 'started', taskId: item.taskId, node: item.node });
+    } else if (item.type === 'consumed') {
+      this.#unackedInput -= item.bytes;
+      this.sendFrame({ t: 'ack', bytes: item.bytes });
+      if (!this.#isInputWindowFull()) {
+        this.#socket.resume();
+      }
     } else if (item.type === 'exit') {
       this.#hasExited = true;
       this.sendFrame({ t: 'exit', code: item.exitCode });

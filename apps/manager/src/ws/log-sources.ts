@@ -73,6 +73,7 @@ export function sourcesOf(tx: ReadTx, select: LogsSelect, ownNodeId: string): Lo
     ...(select.tasks ?? []).map((ref) => resolveTask(tx, ref)),
     ...(select.nodes ?? [])
       .flatMap((ref) => tx.tasksByNode(findNode(tx, ref, ownNodeId).id))
+      .filter(({ oneOff }) => oneOff === undefined)
       .filter(({ status }) => select.previous === true || !isTerminalState(status.state)),
   ];
   const serviceIds = new Set(services.map(({ id }) => id));

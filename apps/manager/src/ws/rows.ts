@@ -44,6 +44,10 @@ function toTaskRow(task: ObjectOf['task']): TaskRow {
   return { ...row, image: spec.container.image };
 }
 
+/** Whether the stream publishes an object. One-off tasks belong to their client, not to the state of a service. */
+export const isPublished = (object: ObjectOf[Kind] | undefined): object is ObjectOf[Kind] =>
+  object !== undefined && !('oneOff' in object);
+
 /** Returns the row of a stored object, without its secrets. */
 export function toRow(kind: keyof typeof TO_ROW, object: ObjectOf[Kind]): Row {
   return TO_ROW[kind](object as never) as Row;
@@ -55,7 +59,7 @@ export function toRow(kind: keyof typeof TO_ROW, object: ObjectOf[Kind]): Row {
  */
 export function toOp(event: StoreEvent): StreamOp | undefined {
   const topic = TOPIC_OF_KIND.get(event.kind);
-  if (topic === undefined) {
+  if (topic === undefined || !isPublished(event.new ?? event.old)) {
     return undefined;
   }
   const kind = KIND_OF_TOPIC[topic];

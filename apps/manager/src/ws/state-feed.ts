@@ -6,7 +6,7 @@ import type { Subscription } from '@skep/store';
 
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { drain } from '../core/watch.ts';
-import { KIND_OF_TOPIC, toOp, toRow } from './rows.ts';
+import { KIND_OF_TOPIC, isPublished, toOp, toRow } from './rows.ts';
 
 /** The stream operations of one or more applied log entries. */
 export interface FeedDelta {
@@ -90,7 +90,7 @@ export class StateFeed implements OnApplicationShutdown {
     const existing = this.controlPlane.view((tx) => tx.list(KIND_OF_TOPIC[topic]));
     return [
       ...this.#removals.filter((removal) => removal.topic === topic && removal.rev > rev),
-      ...existing.filter(({ version }) => version > rev),
+      ...existing.filter((object) => object.version > rev && isPublished(object)),
     ].map(({ id }) => id);
   }
 
@@ -132,7 +132,12 @@ export class StateFeed implements OnApplicationShutdown {
   /** Returns a lazy row for each current object of a topic. Later changes do not affect them. */
   snapshot(topic: StreamTopic): readonly (() => Readonly<Record<string, unknown>>)[] {
     const kind = KIND_OF_TOPIC[topic];
-    return this.controlPlane.view((tx) => tx.list(kind).map((object) => () => toRow(kind, object)));
+    return this.controlPlane.view((tx) =>
+      tx
+        .list(kind)
+        .filter(isPublished)
+        .map((object) => () => toRow(kind, object)),
+    );
   }
 
   /** Returns the current row of an object, or undefined if it was removed. */

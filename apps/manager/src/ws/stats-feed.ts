@@ -84,7 +84,7 @@ export class StatsFeed {
         ...base,
         taskIds: tx
           .list('task')
-          .filter(({ status }) => status.state === 'running')
+          .filter(({ status, oneOff }) => oneOff === undefined && status.state === 'running')
           .map(({ id }) => id),
       };
     });

@@ -59,6 +59,8 @@ export const taskEndpoints = {
         .optional(),
       /** Selects tasks that were created from the service's current spec. */
       upToDate: QueryFlag.optional(),
+      /** Selects the one-off tasks, which are omitted otherwise. */
+      oneOff: QueryFlag.optional(),
     }),
     response: page(TaskView),
   }),

@@ -17,6 +17,8 @@ export const PERMISSIONS = [
   'service.read',
   'service.operate',
   'service.write',
+  /** Run one-off tasks, which can read the secrets and volumes of their service. */
+  'service.run',
   'task.read',
   'task.logs',
   'task.exec',
@@ -123,6 +125,7 @@ const OPERATOR: readonly Permission[] = [...VIEWER, 'service.operate', 'node.ope
 const DEPLOYER: readonly Permission[] = [
   ...OPERATOR,
   'service.write',
+  'service.run',
   'task.exec',
   'image.build',
   'network.write',

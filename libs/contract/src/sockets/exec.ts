@@ -76,6 +76,8 @@ export type ExecServerFrame =
       readonly node: string;
       readonly session?: ExecKept;
     }
+  /** Only on the run WebSocket: the manager has passed on this many further bytes of input. */
+  | { readonly t: 'ack'; readonly bytes: number }
   | { readonly t: 'exit'; readonly code: number }
   /** Resumable sessions add the codes `taken` (attached in another window) and `no_shell` (the image has no shell). */
   | { readonly t: 'err'; readonly code: string; readonly message: string };

@@ -24,4 +24,6 @@ export const SOCKETS = {
   exec: { path: '/tasks/:task/exec', access: 'task.exec' },
   /** Uses the frames of `exec`. */
   containerExec: { path: '/nodes/:node/containers/:container/exec', access: 'container.exec' },
+  /** Uses the frames of `exec`, with its own `start`. */
+  run: { path: '/services/:service/run', access: 'service.run' },
 } as const satisfies Record<string, { readonly path: string; readonly access: Access }>;

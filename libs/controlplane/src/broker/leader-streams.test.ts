@@ -21,25 +21,28 @@ test('following service logs scans the task list once, and then handles only cha
   const { calls } = vi.spyOn(tx, 'tasksByService').mock;
   /** The number of scans over all tasks of a service. */
   let scans = 0;
-  const streams = new LeaderStreams({
-    view: (fn) => {
-      const before = calls.length;
-      const value = fn(tx);
-      scans += calls.length - before;
-      return value;
+  const streams = new LeaderStreams(
+    {
+      view: (fn) => {
+        const before = calls.length;
+        const value = fn(tx);
+        scans += calls.length - before;
+        return value;
+      },
+      openOnNode: (_nodeId, open) => {
+        opened.push(open);
+        return new AgentStream(
+          opened.length,
+          () => undefined,
+          () => undefined,
+        );
+      },
+      onApplied: (callback) => cluster.store.onApplied(callback),
+      retainedLogs: { mayHave: () => false },
+      onSession: () => () => undefined,
     },
-    openOnNode: (_nodeId, open) => {
-      opened.push(open);
-      return new AgentStream(
-        opened.length,
-        () => undefined,
-        () => undefined,
-      );
-    },
-    onApplied: (callback) => cluster.store.onApplied(callback),
-    retainedLogs: { mayHave: () => false },
-    onSession: () => () => undefined,
-  });
+    vi.fn(),
+  );
   streams.open({ ...LOGS, serviceId });
   expect([opened.length, scans]).toEqual([10, 1]);
 

@@ -11,13 +11,16 @@ import type { StreamChannel, StreamRequest } from './stream-api.ts';
 import type { LeaderStreamPorts } from './stream-ports.ts';
 
 type StatsRequest = Extract<StreamRequest, { kind: 'stats' }>;
+type OpenRun = (request: Extract<StreamRequest, { kind: 'run' }>) => StreamChannel;
 
 /** Opens streams to agents over their sessions. Runs on the leader. */
 export class LeaderStreams {
   readonly #ports: LeaderStreamPorts;
   readonly #hosts = new HostClient({ openStream: (request) => Promise.resolve(this.open(request)) });
+  readonly #openRun: OpenRun;
 
-  constructor(ports: LeaderStreamPorts) {
+  constructor(ports: LeaderStreamPorts, openRun: OpenRun) {
+    this.#openRun = openRun;
     this.#ports = ports;
   }
 
@@ -26,6 +29,8 @@ export class LeaderStreams {
     switch (request.kind) {
       case 'exec':
         return this.#openExec(request);
+      case 'run':
+        return this.#openRun(request);
       case 'logs':
         if ('retained' in request) {
           return openRetainedLogs(this.#ports, request);

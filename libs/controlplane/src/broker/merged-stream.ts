@@ -73,8 +73,9 @@ export class MergedStream implements StreamChannel {
   }
 
   /** Delivers an item that comes from the leader itself. The stream does not end before the consumer has it. */
-  notice(item: Extract<StreamItem, { type: 'notice' | 'retainedLogs' }>): void {
-    if (this.#onItem !== undefined && !this.#isPaused) {
+  notice(item: Extract<StreamItem, { type: 'notice' | 'retainedLogs' | 'started' | 'consumed' }>): void {
+    // Input must not depend on the reader of the output, and the input window bounds its acknowledgements.
+    if (this.#onItem !== undefined && (!this.#isPaused || item.type === 'consumed')) {
       this.#onItem(item);
     } else if (this.#notices.length < NOTICES_MAX) {
       this.#notices.push(item);

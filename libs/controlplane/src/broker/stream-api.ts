@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import type { SwarmError } from '@skep/kernel';
+import { Actor, OneOffOptions } from '@skep/model';
 import {
   ExecOpen,
   HostStreamOpen,
@@ -53,6 +54,14 @@ export const StreamRequest = z.union([
   /** Responds with one `retainedLogs` item. */
   RetainedLogsQuery,
   ExecOpen,
+  /** Creates a one-off task, which lives as long as the stream. The sender must limit its input by `consumed`. */
+  z.strictObject({
+    kind: z.literal('run'),
+    service: z.string(),
+    options: OneOffOptions,
+    actor: Actor,
+    requestId: z.string(),
+  }),
   /** Samples of the given tasks, or of all running tasks of a service or node. */
   StatsOpen.partial({ taskIds: true }).extend({
     serviceId: z.string().optional(),
@@ -76,6 +85,10 @@ export const StreamItem = z.discriminatedUnion('type', [
   /** The first item of a resumable exec session. If it ends without an exit code or error, another client has resumed it. */
   z.strictObject({ type: z.literal('shell'), place: ExecOffsets }),
   RetainedLogsResult,
+  /** The first item of a one-off task. */
+  z.strictObject({ type: z.literal('started'), taskId: z.string(), nodeId: z.string(), node: z.string() }),
+  /** Acknowledges input of a one-off task. */
+  z.strictObject({ type: z.literal('consumed'), bytes: z.int().positive() }),
   /** A warning that does not end the stream, such as an unreachable task or node. */
   z.strictObject({
     type: z.literal('notice'),
@@ -94,7 +107,7 @@ export const StreamInputMessage = z.discriminatedUnion('t', [
   z.strictObject({ t: z.literal('resize'), cols: z.int().positive(), rows: z.int().positive() }),
   /** Acknowledges output of a resumable exec session. */
   z.strictObject({ t: z.literal('shown'), bytes: z.int().positive() }),
-  /** Ends a resumable exec session. */
+  /** Ends a resumable exec session, or stops a one-off task. */
   z.strictObject({ t: z.literal('hangUp') }),
 ]);
 

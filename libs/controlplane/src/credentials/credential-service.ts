@@ -3,6 +3,7 @@ import {
   imagesOf,
   compareTaskStates,
   isTerminalState,
+  originServiceIdOf,
   type Login,
   type RegistryCredentials,
 } from '@skep/model';
@@ -117,7 +118,7 @@ export class CredentialService {
       if (!isNeeded) {
         throw new SwarmError('permission_denied', `no task on this node currently needs ${image}`);
       }
-      return credentialsFor(tx, { serviceId: task.serviceId, image }).filter(
+      return credentialsFor(tx, { serviceId: originServiceIdOf(task), image }).filter(
         ({ id }) => !refused.includes(id),
       );
     });

@@ -28,7 +28,9 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   const { work, wakeTimes } = context;
   const stored = tx.get('service', serviceId);
   if (stored === undefined) {
-    wakeTimes.set(serviceId, dropTasks(tx, serviceId));
+    // A one-off task is queued under its own ID, and has its own controller.
+    const isOneOff = tx.get('task', serviceId)?.oneOff !== undefined;
+    wakeTimes.set(serviceId, isOneOff ? undefined : dropTasks(tx, serviceId));
     work.recordServicePass(serviceId);
     return false;
   }

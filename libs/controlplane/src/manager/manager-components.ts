@@ -17,7 +17,7 @@ import type { ForwardedRequestHandler } from '../broker/channel-messages.ts';
 import { FollowerServer } from '../broker/follower-server.ts';
 import { Forwarder } from '../broker/forwarder.ts';
 import { LeaderLink } from '../broker/leader-link.ts';
-import { LeaderStreams } from '../broker/leader-streams.ts';
+import type { LeaderStreams } from '../broker/leader-streams.ts';
 import { nodeVolumes } from '../broker/node-volumes.ts';
 import { RequestOutcomes } from '../broker/request-outcomes.ts';
 import { CertificateService } from '../ca/certificate-service.ts';
@@ -56,6 +56,7 @@ import { PackageCopier } from '../upgrades/package-copier.ts';
 import { PackageStore } from '../upgrades/package-store.ts';
 import { UpgradeService } from '../upgrades/upgrade-service.ts';
 import type { TransferController } from '../volumes/transfer-controller.ts';
+import { streamDuties } from './stream-duties.ts';
 import { volumeDuties } from './volume-duties.ts';
 
 export interface ManagerConfig {
@@ -149,7 +150,8 @@ export class ManagerComponents {
     this.dispatcher.onSession((nodeId) => {
       this.upgrades.loop.current?.onSession(nodeId);
     });
-    this.streams = this.#newStreams();
+    const { streams, oneOffTasks } = streamDuties({ ...ports, log: log.child({ component: 'run' }) }, this);
+    this.streams = streams;
     this.leaderLink = new LeaderLink({
       log: log.child({ component: 'broker' }),
       dial: (leader) => this.dial(leader, 'forward'),
@@ -170,6 +172,7 @@ export class ManagerComponents {
     const volumes = volumeDuties({ ...ports, log: log.child({ component: 'volumes' }) }, this);
     this.transfers = volumes.transfers;
     this.leadership = new Leadership([...this.#leaderDuties(ports), volumes.inventory, volumes.transfers]);
+    this.leadership.add(oneOffTasks);
     this.#guard = this.#newStateGuard();
   }
 
@@ -245,16 +248,6 @@ export class ManagerComponents {
       transferLeadership: (nodeId) => this.raft.transferLeadership(nodeId),
       view: (fn) => this.view(fn),
       update: (context, fn) => this.replica.update(context, fn),
-    });
-  }
-
-  #newStreams(): LeaderStreams {
-    return new LeaderStreams({
-      view: (fn) => this.view(fn),
-      retainedLogs: this.dispatcher.retainedLogs,
-      openOnNode: (nodeId, open) => this.dispatcher.openStream(nodeId, open),
-      onApplied: (callback) => this.replica.store.onApplied(callback),
-      onSession: (callback) => this.dispatcher.onSession(callback),
     });
   }
 

@@ -56,7 +56,10 @@ export class UsageSample {
     this.#cluster.add(values);
     this.#history.record('node', node.id, this.#atMs, values);
     for (const task of tx.tasksByNode(node.id)) {
-      const used = task.status.state === 'running' ? usage.task(node.id, task.id) : undefined;
+      const used =
+        task.status.state === 'running' && task.oneOff === undefined
+          ? usage.task(node.id, task.id)
+          : undefined;
       if (used !== undefined) {
         for (let metric = 0; metric < READERS.length; metric += 1) {
           this.#task[metric] = READERS[metric]?.(used) ?? Number.NaN;

@@ -38,7 +38,7 @@ export function observeCluster(tx: ReadTx, leader: UpgradeLeaderState): Observed
                 : { isLeader: node.manager.isLeader, isHealthy: isHealthy(node) },
             taskIds: tx
               .tasksByNode(nodeId)
-              .filter((task) => hasSettled(task, nowMs))
+              .filter((task) => task.oneOff === undefined && hasSettled(task, nowMs))
               .map(({ id }) => id),
             report: reportOf(nodeId),
           };

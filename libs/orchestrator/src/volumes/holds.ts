@@ -1,5 +1,6 @@
 import {
   compareTaskStates,
+  originServiceIdOf,
   volumeIdOf,
   type Service,
   type Task,
@@ -22,7 +23,11 @@ export const heldNodeOf = ({ backup, fromNodeId = '', toNodeId }: VolumeTransfer
   backup === undefined ? fromNodeId : toNodeId;
 
 /** The names of the volumes that a task uses on its node. Empty until it is assigned. */
-export function volumesInUse(tx: ReadTx, task: Task, service = tx.get('service', task.serviceId)): string[] {
+export function volumesInUse(
+  tx: ReadTx,
+  task: Task,
+  service = tx.get('service', originServiceIdOf(task)),
+): string[] {
   if (task.spec.container.mounts === undefined || compareTaskStates(task.status.state, 'assigned') < 0) {
     return [];
   }

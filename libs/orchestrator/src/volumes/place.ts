@@ -15,6 +15,8 @@ export interface PlaceContext {
   readonly service: Service;
   readonly demand: Demand;
   readonly nowMs: number;
+  /** False forbids a start without the data, even if volume failover is enabled. */
+  readonly canFailOver?: boolean;
 }
 
 export type PlacedTask = SlotSpec & Pick<Task, 'id' | 'nodeId'>;
@@ -91,7 +93,8 @@ function placeUnassigned(context: PlaceContext, task: PlacedTask, located: Locat
     return unplaced(task, explainSplit(required));
   }
   const usable = common.filter((each) => copyNodeState(tx, each) === 'ready');
-  if (isFailoverEnabled(tx) && !usable.some(({ nodeId }) => meetsConstraints(tx, service, nodeId))) {
+  const canFailOver = context.canFailOver ?? isFailoverEnabled(tx);
+  if (canFailOver && !usable.some(({ nodeId }) => meetsConstraints(tx, service, nodeId))) {
     const result = placeAmong(context, task, located, () => true);
     // Otherwise the reason names the volume: the remedy for a constraint would start the task without its data.
     if (result.placed.length > 0) {
@@ -139,7 +142,11 @@ function placeAmong(
     .map(({ toNodeId }) => toNodeId);
   const attempt = (isPreferred: (nodeId: string) => boolean): GroupResult => {
     const among = (nodeId: string): boolean =>
-      isAllowed(nodeId) && isPreferred(nodeId) && !hasCopyOn(excluded, nodeId) && !targets.includes(nodeId);
+      demand.among?.(nodeId) !== false &&
+      isAllowed(nodeId) &&
+      isPreferred(nodeId) &&
+      !hasCopyOn(excluded, nodeId) &&
+      !targets.includes(nodeId);
     return scheduleGroup(nodes, { ...demand, among }, [task.id], nowMs);
   };
   for (const isPreferred of preferences(index, service, { claims, locations })) {

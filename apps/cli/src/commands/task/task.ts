@@ -34,6 +34,7 @@ interface TaskQuery {
   readonly service?: string[];
   readonly node?: string[];
   readonly stack?: string;
+  readonly oneOff?: boolean;
 }
 
 /** Prints tasks, newest first within each slot, with the error of those that are not running. */
@@ -111,6 +112,9 @@ async function printCrashLoops(
 }
 
 function taskName(task: Task, node: string): string {
+  if (task.oneOff !== undefined) {
+    return `${task.serviceName}.run`;
+  }
   return task.slot > 0 ? slotName(task) : `${task.serviceName}.${node === '' ? (task.nodeId ?? '') : node}`;
 }
 
@@ -154,8 +158,11 @@ export function registerTask(program: Command): void {
     task
       .command('ls')
       .description('list the tasks of the cluster')
-      .examples('swarm task ls', 'swarm task ls --format json'),
-  ).handle<TaskListOptions>(({ connection, options }) => printTasks(connection, {}, options));
+      .examples('swarm task ls', 'swarm task ls --format json')
+      .option('--one-off', 'list the tasks of "swarm run" instead of those of services'),
+  ).handle<TaskListOptions & { oneOff?: boolean }>(({ connection, options }) =>
+    printTasks(connection, options.oneOff === true ? { oneOff: true } : {}, options),
+  );
   task
     .command('inspect <task...>')
     .description('show detailed information on tasks')

@@ -1,6 +1,6 @@
 import type { ContainerView, HostUserView, ImageView, VolumeView } from '@skep/contract';
 import { defined } from '@skep/kernel';
-import { imagesOf } from '@skep/model';
+import { imagesOf, originServiceIdOf } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@skep/wire';
 
@@ -38,7 +38,7 @@ export function kindOf({ task, compose }: ContainerView): 'task' | 'compose' | '
 
 function toUserView(tx: ReadTx, user: ContainerReference): HostUserView {
   const task = user.taskId === undefined ? undefined : tx.get('task', user.taskId);
-  return defined({ ...user, serviceId: task?.serviceId, serviceName: task?.serviceName });
+  return defined({ ...user, serviceId: task && originServiceIdOf(task), serviceName: task?.serviceName });
 }
 
 export function toVolumeView(tx: ReadTx, at: NodeRef, volume: HostVolume): VolumeView {

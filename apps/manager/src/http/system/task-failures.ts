@@ -29,7 +29,7 @@ type FailureReason = (typeof FAILURE_REASONS)[number];
  * replays the end of its log on start.
  */
 function failureOf(event: StoreEvent, sinceMs: number): FailureReason | undefined {
-  if (event.kind !== 'task' || event.new === undefined) {
+  if (event.kind !== 'task' || event.new === undefined || event.new.oneOff !== undefined) {
     return undefined;
   }
   const { status, endedAtMs = 0 } = event.new;

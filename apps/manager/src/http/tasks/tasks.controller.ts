@@ -42,7 +42,9 @@ export class TasksController {
     });
     const nowMs = this.clock.nowMs();
     return listResponse(page, (task) =>
-      JSON.stringify(withWhy(task, taskProblem(taskFacts(task), nodeOf, nowMs), reader)),
+      JSON.stringify(
+        withWhy(withoutClientAddress(task), taskProblem(taskFacts(task), nodeOf, nowMs), reader),
+      ),
     );
   }
 
@@ -52,7 +54,7 @@ export class TasksController {
   }
 
   #withWhy(tx: ReadTx, task: Task, reader: Reader): TaskView {
-    return withWhy(task, problemOfTask(tx, task, this.clock.nowMs()), reader);
+    return withWhy(withoutClientAddress(task), problemOfTask(tx, task, this.clock.nowMs()), reader);
   }
 
   @Handles('getTaskProbes')
@@ -79,15 +81,15 @@ export class TasksController {
   #candidates(tx: ReadTx, query: RequestOf<'listTasks'>['query']): Task[] {
     const { service, node, stack } = query;
     const sets: Task[][] = [];
+    const tasksOf = ({ id }: { readonly id: string }): Task[] =>
+      query.oneOff === true
+        ? tx.list('task').filter(({ oneOff }) => oneOff?.serviceId === id)
+        : tx.tasksByService(id);
     if (service !== undefined) {
-      sets.push(
-        service
-          .flatMap((ref) => orNothing(() => resolveService(tx, ref)))
-          .flatMap(({ id }) => tx.tasksByService(id)),
-      );
+      sets.push(service.flatMap((ref) => orNothing(() => resolveService(tx, ref))).flatMap(tasksOf));
     }
     if (stack !== undefined) {
-      sets.push(servicesOfStack(tx, stack).flatMap(({ id }) => tx.tasksByService(id)));
+      sets.push(servicesOfStack(tx, stack).flatMap(tasksOf));
     }
     if (node !== undefined) {
       sets.push(
@@ -105,6 +107,14 @@ export class TasksController {
   }
 }
 
+/** The address of a client is for readers of the audit log only. */
+function withoutClientAddress(task: Task): Task {
+  const { oneOff } = task;
+  return oneOff === undefined
+    ? task
+    : { ...task, oneOff: { ...oneOff, actor: { ...oneOff.actor, from: '' } } };
+}
+
 function orNothing<T>(find: () => T): T[] {
   try {
     return [find()];
@@ -117,8 +127,9 @@ function orNothing<T>(find: () => T): T[] {
 }
 
 function matchesTask(tx: ReadTx, task: Task, query: RequestOf<'listTasks'>['query']): boolean {
-  const { slot, state, desiredState, upToDate, label } = query;
+  const { slot, state, desiredState, upToDate, label, oneOff = false } = query;
   return (
+    oneOff === (task.oneOff !== undefined) &&
     (slot === undefined || task.slot === slot) &&
     isAny(state, (value) => task.status.state === value) &&
     isAny(desiredState, (value) => task.desiredState === value) &&

@@ -95,6 +95,7 @@ export function usageOfService(tx: ReadTx, usage: UsageView, service: Service): 
   });
 }
 
-export function isRunning({ status }: Task): boolean {
-  return status.state === 'running';
+/** One-off tasks are left out: they would share the name and the series of a replica. */
+export function isRunning({ status, oneOff }: Task): boolean {
+  return oneOff === undefined && status.state === 'running';
 }

@@ -23,7 +23,7 @@ export function defaultHostnameOf({ spec, status }: Task): string | undefined {
  */
 export function hostnamesOf(task: Task, networkId: string, node: Node | undefined): string[] {
   const isJoined = task.spec.networks?.some(({ target }) => target === networkId) === true;
-  if (!isJoined || compareTaskStates(task.desiredState, 'running') > 0) {
+  if (!isJoined || task.oneOff !== undefined || compareTaskStates(task.desiredState, 'running') > 0) {
     return [];
   }
   const hostname = defaultHostnameOf(task) ?? expandHostname(task, node);

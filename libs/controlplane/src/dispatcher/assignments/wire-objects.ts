@@ -7,6 +7,7 @@ import {
   hasPeerDiscovery,
   isServingTask,
   isTerminalState,
+  originServiceIdOf,
   routesOf,
   withStopSettings,
   sessionSupports,
@@ -139,7 +140,7 @@ export function toWireTask(
       ? container
       : withStopSettings(container, stopSettingsOf(service.spec.task.container));
   if (sessionSupports(sessionLevel, 'hostAccess')) {
-    return { ...task, spec: { ...task.spec, container: ended } };
+    return { ...task, serviceId: originServiceIdOf(task), spec: { ...task.spec, container: ended } };
   }
   const joined = networks?.map(({ ipv4Address: _ofService, ...network }) => network);
   const known = defined<Task['spec']>({ ...task.spec, networks: joined, container: withoutNewFields(ended) });
@@ -170,7 +171,7 @@ export function toWireEndpoint(task: Task, networkId: string): WireEndpoint | un
     nodeId: task.nodeId,
     networkId,
     address: addressOf(address),
-    isServing: isServingTask(task),
+    isServing: task.oneOff === undefined && isServingTask(task),
   };
 }
 

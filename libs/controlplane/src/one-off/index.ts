@@ -1,0 +1,1 @@
+export { OneOffController, type OneOffPorts } from './one-off-controller.ts';

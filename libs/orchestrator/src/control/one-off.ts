@@ -1,0 +1,128 @@
+import { SwarmError, defined } from '@skep/kernel';
+import { supports, type Actor, type OneOffOptions, type Service, type Task } from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import type { AddressAllocator } from '../allocator/ipam.ts';
+import { chooseAttachments, membershipsOf } from '../allocator/vip.ts';
+import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { nameOfNode } from '../nodes/node-name.ts';
+import { oneOffSpecOf } from '../one-off/one-off-spec.ts';
+import { placeOneOff } from '../one-off/place-one-off.ts';
+import { isActive, isAlive } from '../tasks/slot.ts';
+import { concurrentTasks, exclusiveClaims, isGlobal } from '../volumes/claims.ts';
+import { invalidField } from './env.ts';
+import { resolveNode, resolveService } from './resolve.ts';
+
+export interface OneOffRequest {
+  /** An ID or name. */
+  readonly service: string;
+  readonly options: OneOffOptions;
+  readonly actor: Actor;
+  readonly requestId: string;
+}
+
+/** @throws SwarmError `failed_precondition` that names the managers to upgrade. */
+export function assertOneOffSupport(tx: ReadTx): void {
+  assertManagersSupport(tx, 'oneOffTasks', 'one-off tasks');
+}
+
+/**
+ * Creates a one-off task of a service, with its addresses and its node.
+ * @throws SwarmError `not_found`, `invalid_argument`, or `failed_precondition` if the task cannot run now.
+ */
+export function createOneOff(
+  tx: WriteTx,
+  { service: ref, options, actor, requestId }: OneOffRequest,
+  { id, allocator }: { readonly id: string; readonly allocator: AddressAllocator },
+): Task {
+  assertOneOffSupport(tx);
+  const service = resolveService(tx, ref);
+  const selected = options.node === undefined ? undefined : resolveNode(tx, options.node);
+  if (selected !== undefined && !supports(selected, 'oneOffStreams')) {
+    const message = `Skep on ${nameOfNode(selected)} is too old for one-off tasks; upgrade that node`;
+    throw new SwarmError('failed_precondition', message);
+  }
+  assertNoSecondWriter(tx, service, options);
+  const spec = oneOffSpecOf(service, options);
+  const slot = slotOf(tx, service, { slot: options.slot, nodeId: selected?.id });
+  const { nodeId, generic } = placeOneOff(tx, { service, task: { id, spec, slot }, nodeId: selected?.id });
+  const { cols, rows, env, timeoutMs } = options;
+  const terminalSize = cols === undefined || rows === undefined ? undefined : { cols, rows };
+  return tx.create(
+    'task',
+    defined({
+      id,
+      serviceId: id,
+      serviceName: service.spec.name,
+      oneOff: defined({ serviceId: service.id, actor, env, terminalSize, timeoutMs }),
+      slot,
+      nodeId,
+      spec,
+      specVersion: service.specVersion,
+      labels: service.spec.labels,
+      status: { state: 'assigned' as const, atMs: tx.nowMs, message: 'scheduler assigned task to node' },
+      desiredState: 'running' as const,
+      networks: networksOf(tx, service, allocator),
+      assignedGenericResources: generic.length === 0 ? undefined : [...generic],
+      requestId,
+    }),
+  );
+}
+
+/** Allocates an address without aliases on each network of the service, except the ingress network. */
+function networksOf(tx: ReadTx, service: Service, allocator: AddressAllocator): Task['networks'] {
+  const memberships = membershipsOf(tx, service.spec);
+  const joined = (memberships.ok ? memberships.value : [])
+    .filter(({ network }) => network.spec.ingress !== true)
+    .map(({ network }) => ({ network, aliases: [] }));
+  const attachments = memberships.ok ? chooseAttachments(tx, joined, allocator) : memberships;
+  if (!attachments.ok) {
+    throw attachments.error;
+  }
+  return attachments.value;
+}
+
+/** Without a command, the task would run the service's own program on data that a running replica has open. */
+function assertNoSecondWriter(tx: ReadTx, service: Service, { cmd = [], entrypoint }: OneOffOptions): void {
+  const [claim] = cmd.length === 0 && entrypoint === undefined ? exclusiveClaims(service) : [];
+  if (claim !== undefined && tx.tasksByService(service.id).some(isAlive)) {
+    const { name } = service.spec;
+    throw invalidField(
+      'cmd',
+      `without a command, a second instance of ${name} would write to ${claim.name} while the service uses it: specify a command, or stop the service first`,
+    );
+  }
+}
+
+/** Returns the slot whose volumes the task mounts. */
+function slotOf(
+  tx: ReadTx,
+  service: Service,
+  { slot, nodeId }: { readonly slot: number | undefined; readonly nodeId: string | undefined },
+): number {
+  const { name } = service.spec;
+  if (isGlobal(service)) {
+    if (slot !== undefined) {
+      throw invalidField('slot', `${name} is a global service and has no slots: select a node instead`);
+    }
+    return 0;
+  }
+  // A scale-down keeps the volumes of the removed slots, and may leave gaps.
+  const bound = tx
+    .list('volume')
+    .flatMap(({ users = [], nodeId: holder }) => users.map((user) => ({ ...user, nodeId: holder })))
+    .filter((user) => user.service === name && user.slot > 0);
+  const active = tx.tasksByService(service.id).filter(isActive);
+  if (slot === undefined) {
+    const lowest = [active, bound]
+      .map((all) => all.filter((each) => nodeId === undefined || each.nodeId === nodeId))
+      .concat([active])
+      .find(({ length }) => length > 0);
+    return lowest?.reduce((min, each) => Math.min(min, each.slot), Infinity) ?? 1;
+  }
+  const isNext = active.length === 0 && slot <= Math.max(1, concurrentTasks(service));
+  if (!isNext && ![...active, ...bound].some((each) => each.slot === slot)) {
+    throw invalidField('slot', `${name} has no slot ${String(slot)}; "swarm service ps ${name}" lists them`);
+  }
+  return slot;
+}

@@ -1,0 +1,122 @@
+import { SwarmError } from '@skep/kernel';
+import { isNodeLocal, levelOf, type Service, type Task } from '@skep/model';
+import type { WriteTx } from '@skep/store';
+
+import { nodeTitle } from '../nodes/node-name.ts';
+import { demandOf, type Demand } from '../scheduler/demand.ts';
+import { NodeSet } from '../scheduler/node-set.ts';
+import { scheduleGroup, type GroupResult, type Placement } from '../scheduler/schedule.ts';
+import { byNewest, isActive, isAlive } from '../tasks/slot.ts';
+import { claimsOf, isGlobal } from '../volumes/claims.ts';
+import { isBinding } from '../volumes/locate.ts';
+import { placeWithVolumes, type PlacedTask } from '../volumes/place.ts';
+import { VolumeIndex } from '../volumes/volume-index.ts';
+import { WAIT, nodeNames } from '../volumes/wait-reasons.ts';
+
+interface Request {
+  readonly service: Service;
+  readonly task: Omit<PlacedTask, 'nodeId'>;
+  /** The node that the user selected. */
+  readonly nodeId: string | undefined;
+}
+
+/**
+ * Selects the node of a one-off task, preferably that of its slot's own task. Volume failover never applies. A volume
+ * that does not exist yet is bound to the slot, so that the service finds the data later.
+ * @throws SwarmError `failed_precondition` with the reason why no node fits.
+ */
+export function placeOneOff(tx: WriteTx, request: Request): Placement {
+  const { service, task, nodeId } = request;
+  const index = new VolumeIndex(tx);
+  const context = { index, nodes: NodeSet.fromStore(tx), service, nowMs: tx.nowMs, canFailOver: false };
+  const claims = claimsOf(service, task);
+  const missing = claims.find((claim) => claim.isExternal && !claim.isPerNode && !hasCopy(index, claim.name));
+  if (missing !== undefined) {
+    throw noNode(request, WAIT.missing(missing.name).text);
+  }
+  const attempt = (candidate: string | undefined): GroupResult => {
+    const demand = demandFor(request, candidate);
+    if (claims.length === 0) {
+      return scheduleGroup(context.nodes, demand, [task.id], tx.nowMs);
+    }
+    const isPinned = isGlobal(service) && candidate !== undefined;
+    return placeWithVolumes({ ...context, demand }, isPinned ? { ...task, nodeId: candidate } : task);
+  };
+  let reason = 'no suitable node';
+  for (const candidate of candidatesOf(index, request)) {
+    const { placed, explanation } = attempt(candidate);
+    const [placement] = placed;
+    if (placement !== undefined) {
+      index.write(tx);
+      return placement;
+    }
+    const where = candidate === undefined || candidate === nodeId ? '' : `on ${nodeTitle(tx, candidate)}: `;
+    reason = `${where}${explanation?.text ?? reason}`;
+  }
+  throw noNode(request, reason);
+}
+
+const hasCopy = (index: VolumeIndex, name: string): boolean => index.copies(name).length > 0;
+
+function demandFor({ service, task }: Request, nodeId: string | undefined): Demand {
+  return {
+    ...demandOf(service, task),
+    serviceId: task.id,
+    hostPorts: [],
+    hostAddresses: [],
+    maxReplicasPerNode: 0,
+    sessionLevel: levelOf('oneOffStreams'),
+    ...(nodeId === undefined ? {} : { among: (id: string) => id === nodeId }),
+  };
+}
+
+/** Returns the nodes to try, in order. Undefined lets the scheduler choose. */
+function candidatesOf(index: VolumeIndex, request: Request): (string | undefined)[] {
+  const { service, task, nodeId } = request;
+  const holders = nodesWithData(index, request);
+  if (nodeId !== undefined) {
+    return [nodeId];
+  }
+  const tasks = index.tx.tasksBySlot(service.id, task.slot).sort(byNewest);
+  const live = nodesOf(tasks.filter((each) => isActive(each) && isAlive(each)));
+  if (isGlobal(service)) {
+    const all = index.tx.list('node').map(({ id }) => id);
+    const nodeIds = holders ?? all.sort();
+    return [...new Set([...live.filter((id) => nodeIds.includes(id)), ...nodeIds])];
+  }
+  // Skep does not track the content of other host paths, so only the slot's last node is known to have it.
+  const hasHostData = task.spec.container.mounts?.some(({ type, readOnly }) => type === 'bind' && !readOnly);
+  const [last] = [...live, ...nodesOf(tasks.filter(({ startedAtMs }) => startedAtMs !== undefined))];
+  return hasHostData === true && holders === undefined && last !== undefined ? [last] : [...live, undefined];
+}
+
+const nodesOf = (tasks: readonly Task[]): string[] => tasks.flatMap(({ nodeId }) => nodeId ?? []);
+
+/**
+ * Returns the nodes that have a copy of each existing local volume of the task. Undefined if it has no such volume.
+ * @throws SwarmError if the selected node is not among them.
+ */
+function nodesWithData(index: VolumeIndex, request: Request): string[] | undefined {
+  const { service, task, nodeId } = request;
+  let holders: string[] | undefined;
+  for (const claim of claimsOf(service, task).filter(isNodeLocal)) {
+    const copies = index
+      .copiesFor(service, task, claim)
+      .filter((copy) => copy.stale === undefined && isBinding(claim, copy));
+    const nodeIds = copies.map((copy) => copy.nodeId);
+    const [first] = copies;
+    if (first !== undefined && nodeId !== undefined && !nodeIds.includes(nodeId)) {
+      const node = nodeTitle(index.tx, nodeId);
+      const remedy = 'select that node, or none';
+      throw noNode(request, `volume ${first.name} is on ${nodeNames(copies)}, not on ${node}; ${remedy}`);
+    }
+    if (first !== undefined) {
+      holders = (holders ?? nodeIds).filter((id) => nodeIds.includes(id));
+    }
+  }
+  return holders;
+}
+
+function noNode({ service }: Request, reason: string): SwarmError {
+  return new SwarmError('failed_precondition', `cannot run a task of ${service.spec.name}: ${reason}`);
+}
