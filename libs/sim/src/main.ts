@@ -5,6 +5,8 @@ import { parseArgs } from 'node:util';
 import {
   CONTROLLERS_PLANTS,
   isControllersPlant,
+  isOneOffPlant,
+  ONE_OFF_PLANTS,
   isRaftPlant,
   isStoragePlant,
   isSwarmPlant,
@@ -24,7 +26,8 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
   --world NAME  raft: a Raft group; swarm: a complete cluster;
                 storage: a cluster with volumes and backups;
                 controllers: a cluster with the background controllers;
-                schedules: a cluster with scheduled jobs (default: all)
+                schedules: a cluster with scheduled jobs;
+                oneoff: a cluster with one-off tasks (default: all)
   --seed N      run one seed, and print its scenario and result
   --seeds N     run N seeds of each world, and print a summary (default 100)
   --from N      first seed of --seeds (default 1)
@@ -35,7 +38,8 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 ${SWARM_PLANTS.join(', ')},
                 ${STORAGE_PLANTS.join(', ')},
                 ${CONTROLLERS_PLANTS.join(', ')},
-                ${SCHEDULES_PLANTS.join(', ')}
+                ${SCHEDULES_PLANTS.join(', ')},
+                ${ONE_OFF_PLANTS.join(', ')}
   --verbose     print a line for each run`;
 
 const OPTIONS = {
@@ -95,6 +99,7 @@ function worldsOf(world: string | undefined, plant: string | undefined): readonl
     storage: isStoragePlant(plant),
     controllers: isControllersPlant(plant),
     schedules: isSchedulesPlant(plant),
+    oneoff: isOneOffPlant(plant),
   };
   const found = named.find((each) => hasPlant[each]);
   return found === undefined ? undefined : [found];

@@ -2,11 +2,13 @@ import { describe, expect, test } from 'vitest';
 
 import {
   CONTROLLERS_PLANTS,
+  ONE_OFF_PLANTS,
   RAFT_PLANTS,
   SCHEDULES_PLANTS,
   STORAGE_PLANTS,
   SWARM_PLANTS,
   type ControllersPlant,
+  type OneOffPlant,
   type RaftPlant,
   type SchedulesPlant,
   type StoragePlant,
@@ -14,7 +16,7 @@ import {
 } from './core/plants.ts';
 import { runWorld, type World } from './run-world.ts';
 
-type Plant = RaftPlant | SwarmPlant | StoragePlant | ControllersPlant | SchedulesPlant;
+type Plant = RaftPlant | SwarmPlant | StoragePlant | ControllersPlant | SchedulesPlant | OneOffPlant;
 
 /** Number of seeds to try if the recorded one no longer detects the bug. Any code change alters what a seed does. */
 const SEEDS_MAX: Readonly<Record<World, number>> = {
@@ -23,6 +25,7 @@ const SEEDS_MAX: Readonly<Record<World, number>> = {
   storage: 12,
   controllers: 12,
   schedules: 8,
+  oneoff: 8,
 };
 
 /**
@@ -84,13 +87,23 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   useOrderBeforeCommit: ['controllers', 1, 'anytime_orderIsStoredFirst'],
   forgetBackoff: ['controllers', 1, 'anytime_backoffIsRespected'],
   renewTooLate: ['controllers', 1, 'anytime_renewedBeforeExpiry'],
+  forgetOneOffTasks: ['oneoff', 2, 'eventually_oneOffTasksAreRemoved'],
+  missDisconnect: ['oneoff', 1, 'eventually_oneOffTasksAreRemoved'],
+  loopsSeeOneOffTasks: ['oneoff', 1, 'anytime_oneOffIsNoReplica'],
   forgetTick: ['schedules', 1, 'anytime_oneRunPerTick'],
   startUnrecordedRun: ['schedules', 1, 'anytime_runIsRecordedFirst'],
   dropNextTick: ['schedules', 1, 'eventually_schedulesContinue'],
 };
 
 describe('detects the planted bug', () => {
-  test.each([...RAFT_PLANTS, ...SWARM_PLANTS, ...STORAGE_PLANTS, ...CONTROLLERS_PLANTS, ...SCHEDULES_PLANTS])(
+  test.each([
+    ...RAFT_PLANTS,
+    ...SWARM_PLANTS,
+    ...STORAGE_PLANTS,
+    ...CONTROLLERS_PLANTS,
+    ...SCHEDULES_PLANTS,
+    ...ONE_OFF_PLANTS,
+  ])(
     '%s',
     async (plant) => {
       const [world, seed, property] = DETECTIONS[plant];

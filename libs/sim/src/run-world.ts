@@ -4,11 +4,13 @@ import { Violation } from '@skep/orchestrator/checkers';
 import { drawControllersScenario, runControllersWorld } from './controllers/controllers-world.ts';
 import {
   isControllersPlant,
+  isOneOffPlant,
   isRaftPlant,
   isSchedulesPlant,
   isStoragePlant,
   isSwarmPlant,
 } from './core/plants.ts';
+import { drawOneOffScenario, runOneOffWorld } from './one-off/one-off-world.ts';
 import { RaftWorld, type RaftRun } from './raft/raft-world.ts';
 import { drawScenario } from './raft/scenario.ts';
 import { drawSchedulesScenario, runSchedulesWorld } from './schedules/schedules-world.ts';
@@ -17,7 +19,7 @@ import { StorageWorld } from './storage/storage-world.ts';
 import { drawSwarmScenario } from './swarm/swarm-scenario.ts';
 import { SwarmWorld, type SwarmRun } from './swarm/swarm-world.ts';
 
-export const WORLDS = ['raft', 'swarm', 'storage', 'controllers', 'schedules'] as const;
+export const WORLDS = ['raft', 'swarm', 'storage', 'controllers', 'schedules', 'oneoff'] as const;
 export type World = (typeof WORLDS)[number];
 
 /** A crash of the code under test, a violated safety invariant, or a failure to converge. */
@@ -70,6 +72,9 @@ async function simulate(world: World, seed: number, plant: string): Promise<Raft
   if (world === 'schedules') {
     return runSchedulesWorld(seed, isSchedulesPlant(plant) ? plant : undefined);
   }
+  if (world === 'oneoff') {
+    return runOneOffWorld(seed, isOneOffPlant(plant) ? plant : undefined);
+  }
   return new SwarmWorld(seed, isRaftPlant(plant) || isSwarmPlant(plant) ? plant : undefined).run();
 }
 
@@ -95,6 +100,9 @@ export function scenarioOf(world: World, seed: number): object {
   }
   if (world === 'schedules') {
     return drawSchedulesScenario(root.fork('schedules scenario'));
+  }
+  if (world === 'oneoff') {
+    return drawOneOffScenario(root.fork('one-off scenario'));
   }
   return world === 'raft'
     ? drawScenario(root.fork('scenario'))

@@ -13,6 +13,7 @@ const SEEDS: Readonly<Record<World, number>> = {
   schedules: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
   // Its many controllers share the events of a seed, so each needs more seeds to be exercised.
   controllers: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
+  oneoff: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
 };
 const TIMEOUT_MS = 600_000;
 
@@ -30,6 +31,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   swarm: { committed: 40 },
   storage: { committed: 40, writes: 100, moves: 0, backups: 1, expired: 1 },
   schedules: { committed: 40, leaders: 1, scheduledRuns: 5, missedRuns: 0, skippedRuns: 0 },
+  oneoff: { oneOffTasks: 5, oneOffStarts: 2, oneOffFailovers: 0 },
   controllers: {
     committed: 20,
     leaders: 1,
@@ -91,7 +93,7 @@ function regressions(): (readonly [World, number])[] {
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => {
-      const match = /^(raft|swarm|storage|controllers|schedules) (\d+) \S/.exec(line);
+      const match = /^(raft|swarm|storage|controllers|schedules|oneoff) (\d+) \S/.exec(line);
       if (match === null) {
         throw new Error(`regressions.txt: "${line}" does not begin with world, seed and property`);
       }

@@ -71,6 +71,9 @@ export const CONTROLLERS_PLANTS = [
 export const SCHEDULES_PLANTS = ['forgetTick', 'startUnrecordedRun', 'dropNextTick'] as const;
 
 export type SchedulesPlant = (typeof SCHEDULES_PLANTS)[number];
+export const ONE_OFF_PLANTS = ['forgetOneOffTasks', 'missDisconnect', 'loopsSeeOneOffTasks'] as const;
+
+export type OneOffPlant = (typeof ONE_OFF_PLANTS)[number];
 export type ControllersPlant = (typeof CONTROLLERS_PLANTS)[number];
 export type StoragePlant = (typeof STORAGE_PLANTS)[number];
 export type RaftPlant = (typeof RAFT_PLANTS)[number];
@@ -86,6 +89,10 @@ export function isSwarmPlant(text: string): text is SwarmPlant {
 
 export function isControllersPlant(text: string): text is ControllersPlant {
   return CONTROLLERS_PLANTS.some((plant) => plant === text);
+}
+
+export function isOneOffPlant(text: string): text is OneOffPlant {
+  return ONE_OFF_PLANTS.some((plant) => plant === text);
 }
 
 export function isStoragePlant(text: string): text is StoragePlant {

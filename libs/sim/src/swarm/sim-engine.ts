@@ -1,3 +1,5 @@
+import type { Readable } from 'node:stream';
+
 import { TASK_ID_LABEL, type WorkerOptions } from '@skep/agent/worker';
 import { SwarmError, type Prng } from '@skep/kernel';
 
@@ -111,6 +113,8 @@ export class SimEngine {
         call(() => {
           this.#remove(this.#find(ref));
         }),
+      attach: () =>
+        call(() => ({ stdout: noOutput(), stderr: undefined, stdin: undefined, detach: () => undefined })),
       wait: (ref) => this.#wait(process, ref),
       inspect: (ref) => call(() => summaryOf(this.#find(ref))) as ReturnType<ContainerApi['inspect']>,
       list: () => call(() => this.#list()),
@@ -332,6 +336,12 @@ export class SimEngine {
       }
     });
   }
+}
+
+/** An empty stream without Node's own scheduling, which the simulator does not control. */
+function noOutput(): Readable {
+  const iterator = { next: () => Promise.resolve({ done: true, value: undefined }) };
+  return { [Symbol.asyncIterator]: () => iterator } as unknown as Readable;
 }
 
 function summaryOf(container: SimContainer): Summary {
