@@ -118,6 +118,12 @@ const SINGLE = {
       layers: integer('number of layers', 5),
     },
   },
+  run: {
+    entry: 'docker-dev/bench/run-bench.ts',
+    summary: 'Measure the time that "swarm run" adds to a program, and its parts',
+    needsRoot: true,
+    options: { json, rounds: integer('runs of each measurement', 20) },
+  },
   volumes: {
     entry: 'docker-dev/bench/volumes-bench.ts',
     summary: 'Compare a volume move with tar; measure its downtime, and the freeze and upload of backups',
