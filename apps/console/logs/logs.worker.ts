@@ -131,6 +131,7 @@ function receive(frame: LogsServerFrame, bytes: number): void {
           state: frame.state,
           dropped: frame.dropped ?? 0,
           message: frame.message,
+          notice: frame.notice,
         },
         Date.now(),
       );
@@ -140,7 +141,7 @@ function receive(frame: LogsServerFrame, bytes: number): void {
       lastNs = frame.tsNs;
       break;
     case 'end':
-      isComplete = open !== undefined && canEnd(open);
+      isComplete = frame.isFinal === true || (open !== undefined && canEnd(open));
       post({ t: 'socket', state: 'ended' });
       break;
     case 'error':

@@ -1,4 +1,4 @@
-import type { LogsSelect, LogsTask } from '@skep/contract';
+import type { LogsNotice, LogsSelect, LogsTask } from '@skep/contract';
 
 import type { Histogram } from './histogram.ts';
 import type { LogFilter } from './matcher.ts';
@@ -36,6 +36,8 @@ export interface SourceStatus {
   readonly state: 'ended' | 'unreachable' | 'rate-limited';
   readonly dropped: number;
   readonly message: string | undefined;
+  /** Set if the status is not about one task. */
+  readonly notice?: LogsNotice | undefined;
 }
 
 /** Messages from the log worker to the page. */

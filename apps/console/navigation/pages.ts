@@ -152,6 +152,12 @@ export const PAGES = {
     permission: 'task.logs',
     shortcut: 'g l',
   },
+  // `task` shows the logs of one task, and `view=logs` those of the service or stack.
+  endedTasks: {
+    path: '/logs/ended',
+    query: query<{ service?: string; stack?: string; task?: string; view?: string }>(),
+    parent: 'logs',
+  },
   nodes: {
     path: '/nodes',
     label: 'shell.entries.nodes',

@@ -63,7 +63,7 @@ describe('retained logs', () => {
     const socket = await server.socket('/logs/stream', await server.bearer('viewer')).open();
     socket.send({ t: 'start', select: { services: ['web'] }, follow: true });
     expect(await socket.frame('src')).toMatchObject({ taskIndex: -1, notice: { code: 'nodeUnreachable' } });
-    await socket.frame('end');
+    expect(await socket.frame('end')).toMatchObject({ isFinal: true });
   });
 
   test('are omitted with previous=false, and an ambiguous task prefix is rejected', async () => {

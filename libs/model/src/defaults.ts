@@ -11,6 +11,7 @@ export const DEFAULT_NODE_CERT_EXPIRY_NS = 90 * 86_400 * SECOND_NS;
 export const DEFAULT_ADDRESS_POOLS: readonly string[] = ['10.0.0.0/8'];
 export const DEFAULT_SUBNET_PREFIX_LENGTH = 24;
 export const DEFAULT_DATA_PATH_PORT = 4789;
+export const DEFAULT_LOG_RETENTION = { periodMs: 7 * 86_400_000, maxBytes: 1024 ** 3 };
 /** The range from which the allocator assigns unspecified published ports. */
 export const DYNAMIC_PORT_FIRST = 30_000;
 export const DYNAMIC_PORT_LAST = 32_767;

@@ -95,6 +95,7 @@ export { CRASH_LOOP_COUNT_FAILED, CRASH_LOOP_COUNT_MIN, crashLoopOf, recordExit 
 export {
   DEFAULT_ADDRESS_POOLS,
   DEFAULT_DATA_PATH_PORT,
+  DEFAULT_LOG_RETENTION,
   DEFAULT_HEARTBEAT_PERIOD_NS,
   DEFAULT_NODE_CERT_EXPIRY_NS,
   DEFAULT_STOP_GRACE_NS,
@@ -306,7 +307,6 @@ export {
 } from './version-gates.ts';
 export {
   DEFAULT_LOG_DRIVER,
-  DEFAULT_LOG_RETENTION,
   LogRetention,
   LogSettings,
   describeLogRetention,

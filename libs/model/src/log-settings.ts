@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { formatBytes, formatDurationMs } from '@skep/kernel';
 
+import { DEFAULT_LOG_RETENTION } from './defaults.ts';
 import { LogDriver } from './service.ts';
 
 const DAY_MS = 86_400_000;
@@ -20,8 +21,6 @@ export const LogRetention = z.strictObject({
     .max(1024 ** 4, 'must be at most 1 TiB'),
 });
 export type LogRetention = z.infer<typeof LogRetention>;
-
-export const DEFAULT_LOG_RETENTION: LogRetention = { periodMs: 7 * DAY_MS, maxBytes: 1024 ** 3 };
 
 /** The cluster's log settings, as the nodes receive them. */
 export const LogSettings = z.strictObject({ driver: LogDriver.optional(), retention: LogRetention });

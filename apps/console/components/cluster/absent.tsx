@@ -16,15 +16,26 @@ interface AbsentPageProps {
   readonly hint: string;
   /** The link to the list of such objects. */
   readonly back: Crumb;
+  /** The link to the object's retained logs. */
+  readonly logsHref?: string;
 }
 
 /** A detail page without its object: a skeleton until the cluster state has loaded, then "not found". */
-export function AbsentPage({ title, crumbs = [], message, hint, back }: AbsentPageProps) {
+export function AbsentPage({ title, crumbs = [], message, hint, back, logsHref }: AbsentPageProps) {
+  const t = useTranslations('logs');
   const isLoaded = useIsLoaded();
   return (
     <Page title={title} crumbs={crumbs}>
       {isLoaded ? (
-        <Empty title={message} action={<LinkButton href={back.href}>{back.label}</LinkButton>}>
+        <Empty
+          title={message}
+          action={
+            <span className="flex flex-wrap gap-2">
+              <LinkButton href={back.href}>{back.label}</LinkButton>
+              {logsHref === undefined ? null : <LinkButton href={logsHref}>{t('showRetained')}</LinkButton>}
+            </span>
+          }
+        >
           {hint}
         </Empty>
       ) : (

@@ -161,9 +161,14 @@ export function Notices({ logs, names }: { readonly logs: LogsHandle; readonly n
     logs.isPatternSlow ? t('slowPattern') : undefined,
     logs.refused?.message,
     dropped > 0 ? t('dropped', { count: dropped }) : undefined,
-    ...unreachable.map((note) =>
-      t('unreachable', { task: names[note.task] ?? '', message: note.message ?? '' }),
-    ),
+    ...unreachable.map(({ task, message = '', notice }) => {
+      if (notice === undefined) {
+        return t('unreachable', { task: names[task] ?? '', message });
+      }
+      return notice.code === 'truncated'
+        ? t('truncated', { shown: notice.shown, total: notice.total })
+        : t('nodeUnreachable', { node: notice.node });
+    }),
   ].filter((line) => line !== undefined);
   return lines.length === 0 ? null : (
     <ul className="border-b border-line bg-raised px-4 py-1.5 text-xs sm:px-6" role="status">

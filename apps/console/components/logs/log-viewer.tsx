@@ -14,7 +14,7 @@ import { DEFAULT_LOG_SETTINGS, toLogFilter, taskLabels, type LogSettings } from 
 import { useLogs } from '../../logs/use-logs.ts';
 import { download } from '../../ui/browser/download.ts';
 import { useIsPhone } from '../../ui/browser/media.ts';
-import { IconButton } from '../../ui/controls/button.tsx';
+import { IconButton, LinkButton } from '../../ui/controls/button.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { FilterBox } from '../../ui/lists/filter-box.tsx';
 import { sendDockRequest } from '../dock/dock-requests.ts';
@@ -40,6 +40,8 @@ interface LogViewerProps {
   /** The initial filter settings. */
   readonly first?: LogSettings;
   readonly onSettingsChange?: (settings: LogSettings) => void;
+  /** The link to the list of ended tasks. */
+  readonly endedHref?: string;
   /** The viewer is in the dock. */
   readonly isPinned?: boolean;
 }
@@ -150,6 +152,11 @@ function Viewer(props: LogViewerProps) {
           onChange={(hiddenNames) => change({ hiddenNames })}
         />
         <span className="flex flex-1 items-center justify-end gap-1">
+          {props.endedHref === undefined ? null : (
+            <LinkButton href={props.endedHref} tone="ghost">
+              {t('ended.title')}
+            </LinkButton>
+          )}
           <SocketState state={logs.socket} isFollowing={isFollowing && settings.cut === undefined} />
           <Toggle label={t('wrap')} isOn={isWrapped} onToggle={() => setWrap(!isWrapped)}>
             <WrapText size={14} />

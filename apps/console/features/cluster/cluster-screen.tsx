@@ -4,6 +4,7 @@ import { useState, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import type { ClusterView } from '@skep/contract';
+import { DEFAULT_LOG_RETENTION } from '@skep/model/defaults';
 
 import { useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
@@ -11,15 +12,17 @@ import { SectionPage } from '../../navigation/section-page.tsx';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
-import { useDuration } from '../../ui/format/quantity.tsx';
+import { useBytesText, useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
+import { optionLines, type LogFields } from './log-form.ts';
 import { ValueMasking, VolumeFailover } from './toggle-panels.tsx';
 
 const ClusterDialog = lazyDialog(async () => (await import('./cluster-dialog.tsx')).ClusterDialog);
 const JoinTokens = lazyDialog(async () => (await import('./join-tokens.tsx')).JoinTokens);
+const LogDialog = lazyDialog(async () => (await import('./log-dialog.tsx')).LogDialog);
 const LockDialog = lazyDialog(async () => (await import('./lock-dialog.tsx')).LockDialog);
 
 const NS_PER_MS = 1e6;
@@ -40,6 +43,7 @@ export function ClusterScreen() {
           <div className="min-w-0 space-y-4">
             <AutolockPanel isOn={cluster.spec.autoLockManagers} />
             <JoinTokensPanel />
+            <LogSettings cluster={cluster} />
             <RootCertificate ca={cluster.ca} />
           </div>
         </div>
@@ -100,6 +104,43 @@ function Settings({ spec }: { readonly spec: ClusterView['spec'] }) {
         </Setting>
       </dl>
       {isChanging ? <ClusterDialog spec={spec} onClose={() => setChanging(false)} /> : null}
+    </Panel>
+  );
+}
+
+function LogSettings({ cluster }: { readonly cluster: LogFields }) {
+  const t = useTranslations('cluster.logs');
+  const duration = useDuration();
+  const bytes = useBytesText();
+  const blocked = useBlocked('cluster.write');
+  const [isChanging, setChanging] = useState(false);
+  const { logDriver, logRetention: { periodMs, maxBytes } = DEFAULT_LOG_RETENTION } = cluster;
+  const isUnlimited = logDriver === undefined || logDriver.options?.['max-size'] === '-1';
+  return (
+    <Panel
+      title={t('title')}
+      actions={
+        <Button blocked={blocked} onClick={() => setChanging(true)}>
+          {t('edit')}
+        </Button>
+      }
+    >
+      <dl>
+        <Setting
+          name={t('labels.driver')}
+          value={[logDriver?.name ?? 'json-file', ...optionLines(logDriver?.options)].join(' ')}
+        >
+          {isUnlimited ? <span className="block text-warn">{t('unlimited')}</span> : null}
+          {t('hints.driver')}
+        </Setting>
+        <Setting name={t('labels.period')} value={periodMs === 0 ? t('off') : duration(periodMs)}>
+          {t('hints.period')}
+        </Setting>
+        <Setting name={t('labels.size')} value={bytes(maxBytes)}>
+          {t('hints.size')}
+        </Setting>
+      </dl>
+      {isChanging ? <LogDialog cluster={cluster} onClose={() => setChanging(false)} /> : null}
     </Panel>
   );
 }

@@ -7,9 +7,10 @@ import { useTranslations } from 'use-intl';
 import { useIsLoaded } from '../../live/live.tsx';
 import type { TimeRange } from '../../logs/histogram.ts';
 import { parseLogSettings, parseList, toLogQuery, type LogSettings } from '../../logs/settings.ts';
+import { routes } from '../../navigation/routes.ts';
 import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { replaceQuery, useQueryState } from '../../ui/browser/query-state.ts';
-import { Button } from '../../ui/controls/button.tsx';
+import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { Page, PageFill } from '../../ui/layout/page.tsx';
 import { Empty, Loading } from '../../ui/layout/states.tsx';
@@ -24,7 +25,14 @@ const LogViewer = lazyNamed(async () => (await import('../../components/logs/log
 /** Page that merges the logs of the selected sources. The URL holds the complete state, so it can be shared. */
 export function LogsScreen() {
   const t = useTranslations('logs');
-  return <Page title={t('pageTitle')}>{useIsLoaded() ? <Explorer /> : <Loading />}</Page>;
+  return (
+    <Page
+      title={t('pageTitle')}
+      actions={<LinkButton href={routes.endedTasks()}>{t('ended.title')}</LinkButton>}
+    >
+      {useIsLoaded() ? <Explorer /> : <Loading />}
+    </Page>
+  );
 }
 
 function Explorer() {

@@ -69,6 +69,7 @@ function ServiceLookup() {
         message={t('unknown', { name })}
         hint={t('unknownText')}
         back={{ label: t('toList'), href: routes.services() }}
+        logsHref={routes.endedTasks({ service: name })}
       />
     );
   }
@@ -149,7 +150,11 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
           {tab === 'tasks' ? <TasksTab by="service" id={service.id} label={t('tabs.tasks')} /> : null}
           {tab === 'logs' ? (
             <PageFill>
-              <LogViewer select={{ services: [service.id], previous: true }} name={name} />
+              <LogViewer
+                select={{ services: [service.id], previous: true }}
+                name={name}
+                endedHref={routes.endedTasks({ service: name })}
+              />
             </PageFill>
           ) : null}
           {tab === 'metrics' ? (

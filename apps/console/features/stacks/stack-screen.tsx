@@ -50,6 +50,7 @@ export function StackScreen() {
         message={t('unknown', { name })}
         hint={t('unknownText')}
         back={{ label: t('toList'), href: routes.stacks() }}
+        logsHref={routes.endedTasks({ stack: name })}
       />
     );
   }

@@ -47,6 +47,7 @@ export function TaskScreen() {
         message={t('unknown')}
         hint={t('unknownText')}
         back={{ label: t('toServices'), href: routes.services() }}
+        logsHref={routes.endedTasks({ task: id })}
       />
     );
   }

@@ -155,3 +155,30 @@ test('a slow device can leave the page while lines arrive', async ({ context, pa
   }
   await expect(page.locator('main h1')).toHaveText(/^Stacks/);
 });
+
+test('reads the retained logs of a removed service, and changes the retention', async ({ page, manager }) => {
+  const { first } = manager.world.cluster;
+  const task = { serviceId: 'gone-id', service: 'gone', nodeId: first.nodeId, version: 1, sizeBytes: 2_048 };
+  const times = { startedAtMs: Date.now() - 600_000, endedAtMs: Date.now() - 60_000 };
+  first.retainedLogs = {
+    tasks: [{ ...task, ...times, taskId: 'k3v9x2m8q1w7z5r4t6y0u2i8o', slot: 2, exitCode: 137 }],
+    missing: [{ nodeId: 'lost', code: 'down', reason: 'the node is down', isIndexed: true }],
+  };
+  await openLive(page, '/service?name=gone');
+  await page.getByRole('link', { name: 'Show retained logs' }).click();
+  await expect(page.getByRole('row', { name: /gone\.2/ })).toContainText('137');
+  await page.getByRole('link', { name: 'Show merged logs' }).click();
+  await expect(page.getByRole('log')).toContainText('unknown key');
+  await expect(page.getByText('The logs of ended tasks on lost are unavailable')).toBeVisible();
+
+  await openLive(page, '/settings/cluster');
+  await page.getByRole('button', { name: 'Configure logs' }).click();
+  await page.getByLabel('Driver options').fill('max-size=big');
+  await page.getByLabel('Retention period').fill('30d');
+  await page.getByRole('button', { name: 'Save' }).click();
+  await expect(page.getByRole('dialog')).toContainText('use a size such as 10m');
+  await page.getByLabel('Driver options').fill('max-size=5m');
+  await page.getByRole('button', { name: 'Save' }).click();
+  await expect(page.getByText('json-file max-size=5m')).toBeVisible();
+  expect(manager.world.view.cluster()?.logRetention?.periodMs).toBe(30 * 86_400_000);
+});

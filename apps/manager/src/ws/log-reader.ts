@@ -63,6 +63,7 @@ export class LogReader {
   /** The IDs of the services and tasks that have been opened. */
   readonly #seen = new Set<string>();
   #retained: LogSelection['retained'];
+  #isFinal = false;
   #open = 0;
   #unacked = 0;
   #hasAcked = false;
@@ -82,6 +83,7 @@ export class LogReader {
       return;
     }
     this.#retained = retained;
+    this.#isFinal = start.select.nodes === undefined && sources.every((source) => 'retained' in source);
     for (const [index, notice] of notices.entries()) {
       this.#send({ t: 'src', taskIndex: -1 - index, state: 'unreachable', ...notice });
     }
@@ -119,6 +121,7 @@ export class LogReader {
         }
         // After losing a source the stream must end, so that the client reconnects. A removed task is not a loss.
         this.#isWaitingForTasks &&= code === 'not_found';
+        this.#isFinal = false;
         this.#sourceEnded();
       });
     }
@@ -186,6 +189,7 @@ export class LogReader {
       this.#channels.delete(channel);
       if (error !== undefined) {
         this.#isWaitingForTasks = false;
+        this.#isFinal = false;
         this.#send({ t: 'error', code: error.code, message: error.message });
       } else if ('taskId' in source) {
         this.#send({ t: 'src', taskIndex: this.#indexOf(source.taskId), state: 'ended' });
@@ -275,7 +279,7 @@ export class LogReader {
     if (this.#open === 0 && !this.#isWaitingForTasks && !this.#isClosed) {
       this.#flush(true);
       this.#reportPosition();
-      this.#send({ t: 'end' });
+      this.#send(this.#isFinal ? { t: 'end', isFinal: true } : { t: 'end' });
       this.close();
       closeWhenRead(this.#parts.socket);
     }

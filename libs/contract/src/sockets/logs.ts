@@ -86,8 +86,8 @@ export type LogsServerFrame =
     }
   /** The time of the last line sent, which a reconnecting client uses for `sinceMs`. */
   | { readonly t: 'pos'; readonly tsNs: string }
-  /** Sent without `follow`, once every source has ended. */
-  | { readonly t: 'end' }
+  /** Sent once every source has ended. `isFinal`: only retained logs were selected, so a reconnect adds nothing. */
+  | { readonly t: 'end'; readonly isFinal?: boolean }
   | { readonly t: 'error'; readonly code: string; readonly message: string };
 
 /** The response of `GET /logs`. */

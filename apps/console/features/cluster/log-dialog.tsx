@@ -1,0 +1,66 @@
+'use client';
+
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { useSyncedCall } from '../../api/call.ts';
+import { useMutation } from '../../api/use-request.ts';
+import { TextAreaField, TextField } from '../../ui/controls/field.tsx';
+import { SelectField } from '../../ui/controls/select-field.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { formOfLogs, invalidLogFields, logPatch, type LogFields } from './log-form.ts';
+
+const DRIVERS = ['json-file', 'local', 'journald', 'syslog', 'fluentd', 'gelf', 'none'];
+
+export function LogDialog({
+  cluster,
+  onClose,
+}: {
+  readonly cluster: LogFields;
+  readonly onClose: () => void;
+}) {
+  const t = useTranslations('cluster.logs');
+  const c = useTranslations('cluster');
+  const syncedCall = useSyncedCall();
+  const [base] = useState(() => formOfLogs(cluster));
+  const [form, setForm] = useState(base);
+  const invalid = invalidLogFields(form);
+  const patch = logPatch(base, form);
+  const action = useMutation(async () => {
+    await syncedCall('patchCluster', { body: patch });
+    onClose();
+  });
+  const field = (name: 'options' | 'period' | 'size') => ({
+    label: t(`labels.${name}`),
+    hint: t(`hints.${name}`),
+    error: invalid.includes(name) ? t(`errors.${name}`) : undefined,
+    isDirty: form[name] !== base[name],
+    value: form[name],
+    onChange: (text: string) => setForm({ ...form, [name]: text }),
+  });
+  const unchanged = Object.keys(patch).length === 0 ? c('unchanged') : undefined;
+  return (
+    <ActionDialog
+      isForm
+      title={t('dialog')}
+      confirm={c('save')}
+      blocked={invalid.length > 0 ? c('invalidFields', { count: invalid.length }) : unchanged}
+      action={action}
+      onClose={onClose}
+    >
+      <SelectField
+        label={t('labels.driver')}
+        hint={t('hints.driver')}
+        value={form.driver}
+        values={[...new Set([...DRIVERS, base.driver])]}
+        name={(driver) => driver}
+        onChange={(driver) =>
+          setForm({ ...form, driver, options: driver === base.driver ? base.options : '' })
+        }
+      />
+      <TextAreaField {...field('options')} rows={3} example="max-size=20m" />
+      <TextField {...field('period')} mono className="max-w-32" autoCapitalize="none" />
+      <TextField {...field('size')} mono className="max-w-32" autoCapitalize="none" />
+    </ActionDialog>
+  );
+}
