@@ -91,7 +91,9 @@ export class LeaderInterceptor implements NestInterceptor {
   /** Reports an unknown route as `unimplemented`: during an upgrade, the leader may run an older version. */
   #assertSupported(endpoint: Endpoint, reply: ForwardedResponse): ForwardedResponse {
     const { leader } = this.controlPlane.status();
-    const isUnknown = reply.status === 404 && (endpoint.isAtLeader || isUnknownRoute(reply.body));
+    // With a parameter in the path, a 404 can also mean that the object does not exist.
+    const isAlwaysFound = endpoint.isAtLeader && !endpoint.path.includes(':');
+    const isUnknown = reply.status === 404 && (isAlwaysFound || isUnknownRoute(reply.body));
     if (isUnknown && leader !== undefined) {
       const node = this.controlPlane.view((tx) => tx.get('node', leader.nodeId));
       throw new SwarmError(
