@@ -8,6 +8,7 @@ import { AuthorizationInterceptor } from './auth/authorization.interceptor.ts';
 import { LeaderInterceptor } from './forwarding/leader.interceptor.ts';
 import { HistoryModule } from './history/history.module.ts';
 import { AccountsModule } from './http/accounts/accounts.module.ts';
+import { AutoscaleModule } from './http/autoscale/autoscale.module.ts';
 import { BackupsModule } from './http/backups/backups.module.ts';
 import { BuildsModule } from './http/builds/builds.module.ts';
 import { CertificatesModule } from './http/certificates/certificates.module.ts';
@@ -52,6 +53,7 @@ import { WebSocketModule } from './ws/ws.module.ts';
     NotificationsModule,
     PayloadsModule,
     RedeployModule,
+    AutoscaleModule,
     RegistriesModule,
     ServicesModule,
     StacksModule,

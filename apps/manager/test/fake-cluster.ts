@@ -141,7 +141,12 @@ export class FakeManager implements ControlPlane {
   handler: ForwardedRequestHandler | undefined;
   readonly forwarded: ForwardedRequest[] = [];
   /** Resource usage of nodes and tasks that `usage` returns. */
-  usageView: UsageView = { node: () => undefined, task: () => undefined, route: () => undefined };
+  usageView: UsageView = {
+    node: () => undefined,
+    task: () => undefined,
+    route: () => undefined,
+    requests: () => undefined,
+  };
   /** Images on each node. */
   readonly imageIndex = new ImageIndex();
   readonly images = new ImageResolver({

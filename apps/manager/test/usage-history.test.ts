@@ -98,6 +98,7 @@ function usage(nodeId: string): UsageView {
   });
   return {
     route: () => undefined,
+    requests: () => undefined,
     node: (id) =>
       id === nodeId && cpusUsed !== undefined
         ? measured({ memoryBytes: 1000, memoryFreeBytes: 250 }, 3 * cpusUsed)

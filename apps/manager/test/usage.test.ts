@@ -61,6 +61,7 @@ function usageViewOf(manager: FakeManager, tasks: Readonly<Record<string, TaskSa
     sample && { ...now, ...sample };
   return {
     route: () => undefined,
+    requests: () => undefined,
     node: (nodeId) =>
       nodeId === manager.nodeId ? of({ figures: NODE, perSecond: { cpuSecondsTotal: 1.5 } }) : undefined,
     task: (nodeId, taskId) => (nodeId === manager.nodeId ? of(tasks[taskId]) : undefined),
@@ -139,7 +140,12 @@ test('every manager exports the same Prometheus metrics', async () => {
   expect(await scrape(follower)).toEqual(lines);
   // A second scrape does not count anything twice.
   expect(await scrape(leader)).toEqual(lines);
-  cluster.first.usageView = { node: () => undefined, task: () => undefined, route: () => undefined };
+  cluster.first.usageView = {
+    node: () => undefined,
+    task: () => undefined,
+    route: () => undefined,
+    requests: () => undefined,
+  };
   expect(await scrape(leader)).toEqual([]);
   const external = await leader.request('GET', '/internal/v1/usage-metrics', { headers });
   expect(external.status).toBe(404);

@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 
 import { accessEndpoints } from './endpoints/access.ts';
+import { autoscaleEndpoints } from './endpoints/autoscale.ts';
 import { backupEndpoints } from './endpoints/backups.ts';
 import { buildEndpoints } from './endpoints/builds.ts';
 import { certificateEndpoints } from './endpoints/certificates.ts';
@@ -40,6 +41,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof serviceEndpoints &
   typeof redeployEndpoints &
   typeof scheduleEndpoints &
+  typeof autoscaleEndpoints &
   typeof domainEndpoints &
   typeof certificateEndpoints &
   typeof taskEndpoints &
@@ -73,6 +75,7 @@ export const ENDPOINTS: Endpoints = {
   ...serviceEndpoints,
   ...redeployEndpoints,
   ...scheduleEndpoints,
+  ...autoscaleEndpoints,
   ...domainEndpoints,
   ...certificateEndpoints,
   ...taskEndpoints,

@@ -3,6 +3,7 @@ export type { BackupDestination } from './backups/backup-destination.ts';
 export { BackupLoop } from './backups/backup-loop.ts';
 export { Dispatcher } from './dispatcher/dispatcher.ts';
 export { toWireTask } from './dispatcher/assignments/wire-objects.ts';
+export { UsageCache } from './dispatcher/nodes/usage-cache.ts';
 export { effectiveRole } from './dispatcher/nodes/registration.ts';
 export { membershipAtEnd, soleSurvivorEntries } from './driver/group/sole-survivor.ts';
 export type { CommittedBatch, MembershipRequest, RaftStatus } from './driver/raft-handle.ts';

@@ -1,3 +1,4 @@
+export { isManualScale } from './autoscaled-replicas.ts';
 export {
   API_VERSION_MAX,
   API_VERSION_MIN,

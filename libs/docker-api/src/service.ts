@@ -2,6 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import type { Service, ServiceMode, ServiceSpec } from '@skep/model';
 import { z } from 'zod';
 
+import { withReadReplicas, withoutReadReplicas } from './autoscaled-replicas.ts';
 import { compact, orOmit } from './body.ts';
 import {
   DockerEndpointSpec,
@@ -118,7 +119,7 @@ export function serviceSpecFromDocker(spec: DockerServiceSpec): ServiceSpec {
   const networks = task.networks ?? orOmit(spec.Networks?.map(networkAttachmentFromDocker));
   return compact<ServiceSpec>({
     name: spec.Name ?? '',
-    labels: spec.Labels,
+    labels: withoutReadReplicas(spec.Labels),
     task: networks === undefined ? task : { ...task, networks },
     mode: modeFromDocker(spec.Mode ?? {}),
     update: spec.UpdateConfig && updateConfigFromDocker(spec.UpdateConfig),
@@ -162,7 +163,7 @@ export function serviceToDocker(service: Service, status?: DockerServiceStatus):
   return compact<DockerService>({
     ID: service.id,
     ...metaToDocker(service),
-    Spec: serviceSpecToDocker(withClientDefaults(service.spec)),
+    Spec: serviceSpecToDocker(withClientDefaults(withReadReplicas(service.spec))),
     PreviousSpec: service.previousSpec && serviceSpecToDocker(withClientDefaults(service.previousSpec)),
     Endpoint: endpointToDocker(service.endpoint, service.spec.endpoint),
     UpdateStatus: service.updateStatus && updateStatusToDocker(service.updateStatus),

@@ -1,4 +1,17 @@
 export { Attachment } from './attachment.ts';
+export { AutoscaleDecision, AutoscaleMetricStatus, AutoscaleStatus } from './autoscale.ts';
+export {
+  AUTOSCALE_DEFAULTS,
+  AUTOSCALE_OPTIONS,
+  autoscaleLabelOf,
+  hasAutoscaleLabels,
+  isAutoscaleLabel,
+  parseAutoscale,
+  type AutoscaleMetric,
+  type AutoscalePolicy,
+  type AutoscaleTarget,
+  type ParsedAutoscale,
+} from './autoscale-labels.ts';
 export {
   BackupBucket,
   BackupFolder,

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 
+import { AutoscaleDecision } from './autoscale.ts';
 import { ContainerSpec } from './container-spec.ts';
 import { Counter64 } from './counter.ts';
 import { HostAddress } from './host-address.ts';
@@ -111,7 +112,8 @@ export const EndpointSpec = z.strictObject({
 export type EndpointSpec = z.infer<typeof EndpointSpec>;
 
 /**
- * The desired state of a service. The control plane never changes it; defaults apply when it is read (see defaults.ts).
+ * The desired state of a service. The control plane changes only the replica count of an autoscaled service.
+ * Defaults apply when it is read (see defaults.ts).
  */
 export const ServiceSpec = z.strictObject({
   name: ObjectName,
@@ -186,6 +188,7 @@ export const Service = z.strictObject({
   updateStatus: UpdateStatus.optional(),
   waitingFor: DependencyWait.optional(),
   redeploy: RedeployState.optional(),
+  lastAutoscale: AutoscaleDecision.optional(),
   /** Present while the service has a redeploy webhook. It changes with the secret. */
   webhookId: z.string().optional(),
   /** For jobs: incremented at each run. Tasks record the iteration that they belong to. */

@@ -56,6 +56,7 @@ export const VERSION_GATES = {
   storedPeerDiscovery: { manager: 7 },
   scheduledJobs: { manager: 7 },
   oneOffTasks: { manager: 7 },
+  autoscaling: { manager: 7 },
   volumeRecords: { manager: 7 },
   imageBackups: { manager: 7 },
   storedContainerOptions: { manager: 7 },

@@ -1,6 +1,9 @@
 export { allocateNetwork, allocateService, allocateTask } from './allocator/allocate.ts';
 export { unknownHostAddresses } from './allocator/host-ranges.ts';
 export { AddressAllocator } from './allocator/ipam.ts';
+export { evaluateAutoscale, type AutoscaleEvaluation } from './autoscale/evaluate.ts';
+export type { AutoscaleSamples } from './autoscale/observe.ts';
+export type { AutoscaleHistory } from './autoscale/stabilize.ts';
 export {
   copyHealthOf,
   hookFailure,

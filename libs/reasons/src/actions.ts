@@ -50,6 +50,8 @@ const VERBS: Readonly<Record<string, Localized>> = {
 
 const NOUNS: Readonly<Record<string, Localized>> = {
   audit: text('the audit log', 'le journal d’audit'),
+  autoscaler: text('the autoscaling status of a service', 'l’état de l’autoscaling d’un service'),
+  autoscalers: text('autoscaled services', 'les services avec autoscaling'),
   backup: text('a backup', 'une sauvegarde'),
   backupImages: text('the images of a backup', 'les images d’une sauvegarde'),
   backupJob: text('a backup job', 'une opération de sauvegarde'),
@@ -167,6 +169,7 @@ const PHRASES: Readonly<Record<string, Localized>> = {
   'schedule.run': text('Run a scheduled job', 'Lancer un job planifié'),
   'schedule.suspend': text('Suspend a schedule', 'Suspendre une planification'),
   'service.pull': text('Pull the image of a service', 'Télécharger l’image d’un service'),
+  'service.autoscale': text('Autoscale a service', 'Appliquer l’autoscaling d’un service'),
   'service.redeploy': text('Redeploy a service', 'Redéployer un service'),
   'service.rollback': text('Roll back a service', 'Lancer le rollback d’un service'),
   'session.create': text('Sign in', 'Se connecter'),

@@ -1,5 +1,10 @@
 /** Suggested commands by message key or reason code. The first complete one is shown. The user fills in UPPERCASE. */
 export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
+  'autoscale.atMaximum': ['swarm service autoscale set --max COUNT {service}'],
+  'autoscale.pending': ['swarm service ps {service}'],
+  'autoscale.metricsMissing': ['swarm node ls'],
+  'autoscale.paused': ['swarm service scale {service}={min}'],
+  'autoscale.unsupported': ['swarm upgrade status'],
   'sched.constraint': ['swarm node update --label-add {label} NODE'],
   'sched.constraintNode': ['swarm node update --label-add {label} {node}'],
   'sched.resources': ['swarm top nodes'],

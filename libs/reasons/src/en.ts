@@ -1,3 +1,4 @@
+import { autoscaleEn } from './autoscale-en.ts';
 import { certificatesEn } from './certificates-en.ts';
 import { domainsEn } from './domains-en.ts';
 import { schedulesEn } from './schedules-en.ts';
@@ -9,6 +10,7 @@ import { schedulesEn } from './schedules-en.ts';
  */
 export const en = {
   problems: {
+    ...autoscaleEn.problems,
     ...certificatesEn.problems,
     ...schedulesEn.problems,
     ...domainsEn.problems,
@@ -136,6 +138,7 @@ export const en = {
     'cluster.files': 'Low on inodes on {node}: {free} of {size} free.',
   },
   next: {
+    ...autoscaleEn.next,
     ...certificatesEn.next,
     ...schedulesEn.next,
     ...domainsEn.next,
@@ -279,6 +282,7 @@ export const en = {
   },
   /** Event messages, by action. `{by}` is the actor, and `{place}` is the task's slot name. */
   events: {
+    ...autoscaleEn.events,
     ...certificatesEn.events,
     ...schedulesEn.events,
     'node.ready': 'Node {name} is ready.',

@@ -49,6 +49,9 @@ function variantOf(action: string, { severity, attributes }: EventFacts): string
   if (action === 'rollout.completed' && severity !== 'info') {
     return 'rollout.incomplete';
   }
+  if (action === 'service.autoscaled' && attributes?.['metric'] !== undefined) {
+    return `${action}.${attributes['metric']}`;
+  }
   if (action.startsWith('volume.') && severity === 'info') {
     return action.replace(/-failed$/, '-cancelled');
   }

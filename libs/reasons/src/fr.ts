@@ -1,3 +1,4 @@
+import { autoscaleFr } from './autoscale-fr.ts';
 import { certificatesFr } from './certificates-fr.ts';
 import { domainsFr } from './domains-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
@@ -5,6 +6,7 @@ import type { Texts } from './texts.ts';
 
 export const fr: Texts = {
   problems: {
+    ...autoscaleFr.problems,
     ...certificatesFr.problems,
     ...schedulesFr.problems,
     ...domainsFr.problems,
@@ -141,6 +143,7 @@ export const fr: Texts = {
     'cluster.files': 'Inodes bientôt épuisés sur {node} : {free} libres sur {size}.',
   },
   next: {
+    ...autoscaleFr.next,
     ...certificatesFr.next,
     ...schedulesFr.next,
     ...domainsFr.next,
@@ -289,6 +292,7 @@ export const fr: Texts = {
     'manager.lost': 'Injoignable.',
   },
   events: {
+    ...autoscaleFr.events,
     ...certificatesFr.events,
     ...schedulesFr.events,
     'node.ready': 'Le nœud {name} est prêt.',

@@ -55,5 +55,12 @@ export {
 export { groupByLacks, lacksOf, smallestChange, type RejectedNodes, type NodeFit } from './fit.ts';
 export { dataPathFindings, isDataPathFinding, overlayNodeIds, unprobedNodes } from './data-path.ts';
 export { proxyFinding } from './proxy-findings.ts';
+export {
+  autoscaleEventOf,
+  autoscaleFinding,
+  autoscaleUnitOf,
+  formatAutoscaleValue,
+  isAutoscaleProblem,
+} from './autoscale.ts';
 export { imageWatchFindings } from './image-watch.ts';
 export { portConflictFindings } from './port-conflicts.ts';

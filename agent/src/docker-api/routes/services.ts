@@ -5,6 +5,7 @@ import {
   matchesLabels,
   matchesPrefix,
   parseBody,
+  isManualScale,
   serviceSpecFromDocker,
   serviceToDocker,
   withServiceDefaults,
@@ -224,8 +225,9 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
     const stored = await swarm.call('getService', { params: { service: ref } });
     const sent = await withNetworkIds(context, swarm, serviceSpecFromDocker(body));
     const spec = carryOverNativeFields(sent, stored.spec);
+    const query = isManualScale(body.Labels, sent) ? { version, scale: true } : { version };
     return withCredentials(exchange, (auth) =>
-      swarm.call('putService', { ...service, body: { ...spec, ...auth } }),
+      swarm.call('putService', { ...service, query, body: { ...spec, ...auth } }),
     );
   });
   const { warnings = [] } = response;

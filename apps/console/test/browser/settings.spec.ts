@@ -147,6 +147,7 @@ test('shows measured usage, and only reservations without measurements', async (
     node: () => undefined,
     task: () => undefined,
     route: () => undefined,
+    requests: () => undefined,
   };
   await openLive(page, '/node?name=manager-1');
   await expect(page.getByText('CPU reserved')).toBeVisible();

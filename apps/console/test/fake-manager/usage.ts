@@ -29,6 +29,7 @@ export function fakeUsage(world: World, moment: () => UsageMoment | undefined = 
   const times = () => ({ atMs: world.nowMs - (world.nowMs % INTERVAL_MS), everyMs: INTERVAL_MS });
   return {
     route: () => undefined,
+    requests: () => undefined,
     node: (nodeId) => {
       const node = world.view.get('node', nodeId);
       if (node?.status.state !== 'ready') {

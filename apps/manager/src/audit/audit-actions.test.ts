@@ -19,6 +19,7 @@ const RECORDED = [
   'joinToken.read',
   'node.join',
   'notificationChannel.set',
+  'service.autoscale',
   'service.pause',
   'service.redeploy',
   'service.resume',

@@ -4,7 +4,17 @@ import { ServiceSpec } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { Plan } from '../schemas/plan.ts';
-import { QueryList, Ref, Removed, Version, changed, listShape, page, queryInt } from '../schemas/query.ts';
+import {
+  QueryFlag,
+  QueryList,
+  Ref,
+  Removed,
+  Version,
+  changed,
+  listShape,
+  page,
+  queryInt,
+} from '../schemas/query.ts';
 import { ServiceRevisionView, ServiceView } from '../schemas/views.ts';
 import { ExplainView } from '../schemas/why.ts';
 import { MergePatch } from './cluster.ts';
@@ -12,6 +22,11 @@ import { ServiceRequest } from './registries.ts';
 
 const ServiceParams = z.strictObject({ service: Ref });
 const VersionQuery = z.strictObject({ version: Version.optional() });
+const UpdateQuery = z.strictObject({
+  ...VersionQuery.shape,
+  /** Apply the replica count of the request to an autoscaled service. By default, it keeps its current count. */
+  scale: QueryFlag.optional(),
+});
 
 const ServicePlan = z.strictObject({
   ...Plan.shape,
@@ -107,7 +122,7 @@ export const serviceEndpoints = {
     summary: 'Replace the spec of a service. Tasks are updated according to the update policy',
     access: 'service.write',
     params: ServiceParams,
-    query: VersionQuery,
+    query: UpdateQuery,
     body: ServiceRequest,
     response: changed(ServiceView),
     example: exampleSpec,
@@ -119,7 +134,7 @@ export const serviceEndpoints = {
     summary: 'Update a service with a merge patch of its spec',
     access: 'service.write',
     params: ServiceParams,
-    query: VersionQuery,
+    query: UpdateQuery,
     body: MergePatch,
     response: changed(ServiceView),
     example: { task: { container: { image: 'nginx:1.28' } } },

@@ -47,7 +47,12 @@ function setUp(update: () => Promise<unknown>) {
     view: (fn) => fn(tx),
     update: update as NotificationPorts['update'],
     watch: vi.fn(),
-    usage: () => ({ node: () => undefined, task: () => undefined, route: () => undefined }),
+    usage: () => ({
+      node: () => undefined,
+      task: () => undefined,
+      route: () => undefined,
+      requests: () => undefined,
+    }),
     send: () => new Promise((resolve) => requests.push(resolve)),
     auditCredentialUse: vi.fn(),
   };

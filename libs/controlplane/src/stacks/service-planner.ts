@@ -1,5 +1,6 @@
 import type { FieldProblem, Plan, PlanAction, PlanRequest } from '@skep/contract';
 import type { Service } from '@skep/model';
+import { ignoredReplicasWarnings } from '@skep/orchestrator/control/autoscale';
 import { resolveService } from '@skep/orchestrator/control/resolve';
 import { createService, scaleService, updateService } from '@skep/orchestrator/control/service';
 import type { WriteTx } from '@skep/store';
@@ -49,7 +50,8 @@ export class ServicePlanner<C extends Requester> {
         );
         const action = toAction(tx, change);
         const isForecastWaiting = action.waiting !== undefined;
-        return { action, ...this.#ports.images.volumes.problems(tx, [{ ...change, isForecastWaiting }]) };
+        const problems = this.#ports.images.volumes.problems(tx, [{ ...change, isForecastWaiting }]);
+        return { action, ...problems, warnings: [...problems.warnings, ...replicaWarnings(request, change)] };
       });
       return toPlan({
         baseRev,
@@ -77,6 +79,14 @@ export class ServicePlanner<C extends Requester> {
     const spec = this.#ports.images.pinned(tx, request.spec, before.spec);
     return { before, after: updateService(tx, { service: before.id, spec }) };
   }
+}
+
+function replicaWarnings(request: ServiceRequest, { before, after }: Change): FieldProblem[] {
+  const messages =
+    request.kind === 'service' && before !== undefined
+      ? ignoredReplicasWarnings(request.spec, before.spec, after.spec)
+      : [];
+  return messages.map((message) => ({ path: 'mode.replicas', code: 'autoscaled', message }));
 }
 
 /** Discards the sensitive values of a request by a caller who may not read them. */

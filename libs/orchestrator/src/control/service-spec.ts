@@ -17,6 +17,7 @@ import type { ReadTx } from '@skep/store';
 import { hasStaticPort, needsIngress } from '../allocator/ports.ts';
 import { ingressNetwork } from '../allocator/vip.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { assertAutoscale } from './autoscale.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
 import { assertImageWatch } from './image-watch-label.ts';
@@ -67,6 +68,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   const resolved = { ...spec, task: resolvePayloads(tx, task) };
   assertSecretVariables(tx, resolved.task.container);
   assertRoutes(tx, resolved, ownId);
+  assertAutoscale(tx, resolved, ownId === undefined ? undefined : tx.get('service', ownId)?.spec);
   return resolved;
 }
 

@@ -2,9 +2,11 @@ import { SwarmError } from '@skep/kernel';
 import { FILE_DIGEST_LABEL, nextCount, type Service, type ServiceSpec, type UpdateStatus } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
+import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
 import { specChange } from '../tasks/spec-change.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
+import { withManualReplicas } from './autoscale.ts';
 import { pruneServiceCredentials } from './credentials.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
 import { resolveService } from './resolve.ts';
@@ -27,7 +29,7 @@ export function createService(
   assertDomainsFree(tx, spec, { isStackDeploy });
   return tx.create('service', {
     id: env.newId(),
-    spec: resolveServiceSpec(tx, spec),
+    spec: withAutoscaledReplicas(resolveServiceSpec(tx, spec), undefined),
     changedFrom: tx.logIndex,
     specVersion: nextSpecVersion(tx),
     ...(isJob(spec) ? { jobIteration: 0 } : {}),
@@ -48,6 +50,8 @@ export interface UpdateServiceInput {
   readonly isStackDeploy?: boolean;
   /** `spec` is an earlier revision, so the current image counts as rolled back. */
   readonly isRollback?: boolean | undefined;
+  /** The replica count of `spec` is a manual scale. Otherwise an autoscaled service keeps its count. */
+  readonly isScale?: boolean | undefined;
 }
 
 /**
@@ -67,7 +71,8 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
     throw new SwarmError('unimplemented', 'renaming services is not supported');
   }
   assertDomainsFree(tx, input.spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
-  const spec = resolveServiceSpec(tx, input.spec, service.id);
+  const withCount = input.isScale === true ? withManualReplicas : withAutoscaledReplicas;
+  const spec = withCount(resolveServiceSpec(tx, input.spec, service.id), service.spec);
   const record = input.isRollback === true ? rollbackRecord(tx, service, spec) : {};
   return replaceSpec(tx, { ...service, ...record }, spec);
 }
@@ -144,7 +149,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
   if (previousSpec === undefined) {
     throw new SwarmError('failed_precondition', `service ${input.service} does not have a previous spec`);
   }
-  const before = withPinnedImage(previousSpec, input.image);
+  const before = withAutoscaledReplicas(withPinnedImage(previousSpec, input.image), service.spec);
   const spec = resolveServiceSpec(tx, withFileDigestOf(service.spec, before), service.id);
   assertDomainsFree(tx, spec, { ownId: service.id });
   const { updateStatus: _status, waitingFor: _stale, ...rest } = service;
@@ -189,7 +194,7 @@ function withFileDigestOf({ labels }: ServiceSpec, spec: ServiceSpec): ServiceSp
 
 /**
  * Sets the number of replicas of a replicated service (of completions, for a replicated job).
- * @throws SwarmError `invalid_argument` for global services.
+ * @throws SwarmError `invalid_argument` for global services, and for a count outside the autoscaling range.
  */
 export function scaleService(tx: WriteTx, input: ServiceTarget & { readonly replicas: number }): Service {
   const service = resolveService(tx, input.service);
@@ -201,7 +206,7 @@ export function scaleService(tx: WriteTx, input: ServiceTarget & { readonly repl
     mode.type === 'replicated'
       ? { ...mode, replicas: input.replicas }
       : { ...mode, totalCompletions: input.replicas };
-  return updateService(tx, { ...input, spec: { ...service.spec, mode: next } });
+  return updateService(tx, { ...input, spec: { ...service.spec, mode: next }, isScale: true });
 }
 
 /** Replaces every task according to the update policy, like `docker service update --force`. */

@@ -13,6 +13,9 @@ export const canStoreCertificates = (tx: ReadTx): boolean => managersWithout(tx,
 /** Whether all managers support redeploy webhooks and image watches. */
 export const canRedeploy = (tx: ReadTx): boolean => managersWithout(tx, 'redeploys').length === 0;
 
+/** Whether all managers keep the replica count of an autoscaled service. */
+export const canAutoscale = (tx: ReadTx): boolean => managersWithout(tx, 'autoscaling').length === 0;
+
 function managersWithout(tx: ReadTx, feature: ManagerFeature): string[] {
   return tx
     .list('node')

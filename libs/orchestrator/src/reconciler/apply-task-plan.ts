@@ -9,6 +9,7 @@ import {
 } from '@skep/model';
 import type { NewObject, WriteTx } from '@skep/store';
 
+import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
 import type { NewTask, PlannedEvent, TaskPlan } from './task-plan.ts';
@@ -92,7 +93,11 @@ function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
   if (plan.isRollingBack !== true || service.previousSpec === undefined) {
     return tx.patch('service', service.id, { updateStatus: plan.updateStatus }, { when });
   }
-  const previousSpec = withFreeAddresses(tx, service.previousSpec, service.id);
+  const previousSpec = withFreeAddresses(
+    tx,
+    withAutoscaledReplicas(service.previousSpec, service.spec),
+    service.id,
+  );
   const specVersion = nextSpecVersion(tx, service);
   tx.record({
     type: 'serviceRevision',

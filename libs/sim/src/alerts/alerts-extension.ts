@@ -146,6 +146,7 @@ export class AlertsExtension implements ControllersExtension {
   readonly #usage: UsageView = {
     task: () => undefined,
     route: () => undefined,
+    requests: () => undefined,
     node: (nodeId) => {
       const { startMs = Infinity, endMs = Infinity } = this.#incidents.get(nodeId) ?? {};
       const { nowMs } = this.#context.world.queue;

@@ -28,6 +28,7 @@ const USAGE: UsageView = {
   node: () => ({ atMs: 0, everyMs: 10_000, figures: {}, perSecond: { cpuSecondsTotal: 1 } }),
   task: () => undefined,
   route: () => undefined,
+  requests: () => undefined,
 };
 
 /** A history that reports each sample. */

@@ -65,7 +65,12 @@ export class ServicesController {
   ): Promise<ResponseOf<'putService'>> {
     const { registryLogin, ...spec } = body;
     return this.services.replace(
-      { ref: params.service, query, toSpec: () => spec, ...(registryLogin && { registryLogin }) },
+      {
+        ref: params.service,
+        query,
+        toSpec: () => spec,
+        ...(registryLogin && { registryLogin }),
+      },
       caller,
     );
   }

@@ -15,6 +15,7 @@ import {
 import { assertNoBlockers } from '@skep/controlplane/stacks';
 import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
 import { ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
+import { ignoredReplicasWarnings } from '@skep/orchestrator/control/autoscale';
 import { setServiceCredentials } from '@skep/orchestrator/control/credentials';
 import { resolveService } from '@skep/orchestrator/control/resolve';
 import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
@@ -42,15 +43,16 @@ import { snapshotNodes, nodesOf } from '../../views/findings.ts';
 import { toServiceView } from '../../views/views.ts';
 import { ServiceJsonCache, subjectOf, viewOf } from './service-views.ts';
 
-/** A service reference and the expected version. */
+/** A service reference, the expected version, and whether a new replica count is a manual scale. */
 interface Target {
   readonly ref: string;
-  readonly query: { readonly version?: number | undefined };
+  readonly query: { readonly version?: number | undefined; readonly scale?: boolean | undefined };
 }
 
 interface Replaced {
   readonly before: Service | undefined;
   readonly after: Service;
+  readonly warnings?: readonly string[];
 }
 
 interface Command {
@@ -138,9 +140,12 @@ export class ServicesService {
         spec,
         version: change.query.version,
         isRollback: change.isRollback,
+        isScale: change.query.scale,
       });
       this.#setCredentials(tx, after, change.registryLogin);
-      return { before, after };
+      const warnings =
+        change.isRollback === true ? [] : ignoredReplicasWarnings(spec, before.spec, after.spec);
+      return { before, after, warnings };
     });
   }
 
@@ -241,7 +246,8 @@ export class ServicesService {
         const builds = isAboutImage(command, replaced)
           ? this.pins.outdatedBuild(tx, replaced.after.spec)
           : [];
-        return { ...replaced, warnings: [...problems.warnings, ...builds].map(({ message }) => message) };
+        const messages = [...problems.warnings, ...builds].map(({ message }) => message);
+        return { ...replaced, warnings: [...(replaced.warnings ?? []), ...messages] };
       },
     );
     return {

@@ -65,3 +65,12 @@ test('a route counts as refused from an interval in which no request connects, u
   report(cache, 'a', 400, { requestsTotal: 6, connectErrorsTotal: 4, port: 81 });
   expect(cache.route('web', 400_000)?.refusedPort).toBeUndefined();
 });
+
+test("a node's request rate is unknown until it covers a full interval", () => {
+  const cache = new RouteTrafficCache();
+  const rates = [100, 150, 7, 27, undefined, undefined].map((requestsTotal, index) => {
+    report(cache, 'a', 10 * index, requestsTotal === undefined ? undefined : { requestsTotal });
+    return cache.requests('a', ['web', 'idle'])?.rate;
+  });
+  expect(rates).toEqual([undefined, 5, undefined, 2, undefined, 0]);
+});

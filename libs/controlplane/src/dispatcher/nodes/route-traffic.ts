@@ -17,6 +17,13 @@ export interface RouteTraffic {
   readonly refusedPort?: number | undefined;
 }
 
+/** The request rate of some routes on one proxy node. */
+export interface NodeRequests {
+  readonly atMs: number;
+  readonly everyMs: number;
+  readonly rate: number;
+}
+
 export interface RouteSample {
   readonly atMs: number;
   /** The arrival time by the leader's monotonic clock. */
@@ -32,6 +39,8 @@ interface NodeTraffic {
   readonly metrics: ReadonlyMap<string, RouteMetrics>;
   /** The routes with requests since the previous sample. Absent after the first one. */
   readonly rates: ReadonlyMap<string, Counts> | undefined;
+  /** The routes whose counters restarted since the previous sample. Their rates are too low. */
+  readonly restarted: ReadonlySet<string>;
   /** The outcome of each route's last interval with requests. */
   readonly outcomes: ReadonlyMap<string, Outcome>;
 }
@@ -55,6 +64,9 @@ const noCounts = (): Counts => ({
   serverErrorsTotal: 0,
   connectErrorsTotal: 0,
 });
+
+const isReset = (current: RouteMetrics, earlier: RouteMetrics): boolean =>
+  current.port !== earlier.port || COUNTERS.some((name) => (current[name] ?? 0) < (earlier[name] ?? 0));
 
 /** Sums the route metrics of the proxy nodes. The totals keep rising when a proxy resets its counters or goes away. */
 export class RouteTrafficCache {
@@ -81,7 +93,12 @@ export class RouteTrafficCache {
         receivedMs: sample.receivedMs,
       });
     });
-    this.#nodes.set(nodeId, { sample, metrics, rates, outcomes });
+    const restarted = new Set(
+      [...(before?.metrics ?? [])]
+        .filter(([id, earlier]) => isReset(metrics.get(id) ?? {}, earlier))
+        .map(([id]) => id),
+    );
+    this.#nodes.set(nodeId, { sample, metrics, rates, restarted, outcomes });
   }
 
   forget(nodeId: string): void {
@@ -130,6 +147,17 @@ export class RouteTrafficCache {
     );
   }
 
+  /** Returns a node's latest rate, however old. Returns undefined unless it covers a full interval. */
+  requests(nodeId: string, routeIds: readonly string[]): NodeRequests | undefined {
+    const traffic = this.#nodes.get(nodeId);
+    if (traffic?.rates === undefined || routeIds.some((id) => traffic.restarted.has(id))) {
+      return undefined;
+    }
+    const { sample, rates } = traffic;
+    const rate = routeIds.reduce((sum, id) => sum + (rates.get(id)?.requestsTotal ?? 0), 0);
+    return { atMs: sample.atMs, everyMs: sample.everyMs, rate };
+  }
+
   /** The node that had requests last decides, so that one good request clears the problem. */
   #refusedPort(routeId: string, monotonicMs: number): number | undefined {
     let latest: Outcome = { refusedPort: undefined, receivedMs: monotonicMs - REFUSAL_MEMORY_MS };
@@ -149,11 +177,10 @@ export class RouteTrafficCache {
     const rates = new Map<string, Counts>();
     for (const [id, current] of metrics) {
       const earlier = before.get(id) ?? {};
-      const isReset =
-        current.port !== earlier.port || COUNTERS.some((name) => (current[name] ?? 0) < (earlier[name] ?? 0));
+      const base = isReset(current, earlier) ? {} : earlier;
       const [rate, totals] = [noCounts(), this.#totals.get(id) ?? noCounts()];
       for (const name of COUNTERS) {
-        const increase = (current[name] ?? 0) - (isReset ? 0 : (earlier[name] ?? 0));
+        const increase = (current[name] ?? 0) - (base[name] ?? 0);
         totals[name] += increase;
         rate[name] = increase / seconds;
       }

@@ -8,7 +8,12 @@ import {
   type UsageReport,
 } from '@skep/wire';
 
-import { EXPIRY_INTERVALS, RouteTrafficCache, type RouteTraffic } from './route-traffic.ts';
+import {
+  EXPIRY_INTERVALS,
+  RouteTrafficCache,
+  type NodeRequests,
+  type RouteTraffic,
+} from './route-traffic.ts';
 
 const INTERVAL_MIN_MS = 10_000;
 const INTERVAL_MAX_MS = 60_000;
@@ -33,6 +38,7 @@ export interface UsageView {
   node(nodeId: string): Measured<HostMetrics> | undefined;
   task(nodeId: string, taskId: string): Measured<TaskMetrics> | undefined;
   route(routeId: string): RouteTraffic | undefined;
+  requests(nodeId: string, routeIds: readonly string[]): NodeRequests | undefined;
 }
 
 interface Sample {
@@ -111,6 +117,10 @@ export class UsageCache implements UsageView {
 
   route(routeId: string): RouteTraffic | undefined {
     return this.#routes.route(routeId, this.#clock.monotonicMs());
+  }
+
+  requests(nodeId: string, routeIds: readonly string[]): NodeRequests | undefined {
+    return this.#routes.requests(nodeId, routeIds);
   }
 
   #measured<F extends object>(

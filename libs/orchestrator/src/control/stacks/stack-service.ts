@@ -9,6 +9,7 @@ import {
 } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
+import { withAutoscaledReplicas } from '../../tasks/autoscale-policy.ts';
 import type { ControlEnv } from '../env.ts';
 import { resolveServiceSpec } from '../service-spec.ts';
 import { createService, isRetryable, updateService, withImage } from '../service.ts';
@@ -58,7 +59,10 @@ export function deployService(
       name: spec.name,
     };
   }
-  const fromFile = withForceUpdate(withImage(stamped, image), existing);
+  const fromFile = withAutoscaledReplicas(
+    withForceUpdate(withImage(stamped, image), existing),
+    existing.spec,
+  );
   const isUnchanged = isFromFile(existing.spec, spec) && !isReset;
   const target = isUnchanged ? withNewPayloads(withNewBuild(existing.spec, spec, image), replaced) : fromFile;
   return {

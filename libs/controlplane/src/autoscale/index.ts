@@ -1,0 +1,1 @@
+export { AutoscaleController, type AutoscalePorts } from './autoscale-controller.ts';

@@ -1,0 +1,185 @@
+import { defined, isDeepEqual } from '@skep/kernel';
+import type {
+  AutoscaleDecision,
+  AutoscaleMetricStatus,
+  AutoscalePolicy,
+  AutoscaleStatus,
+  AutoscaleTarget,
+  Service,
+} from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { canAutoscale } from '../nodes/manager-level.ts';
+import { nameOfNode } from '../nodes/node-name.ts';
+import { autoscaleSettingOf, clampReplicas, replicasIn } from '../tasks/autoscale-policy.ts';
+import { observe, replicasOf, type AutoscaleSamples, type Observation } from './observe.ts';
+import { continueHistory, stabilize, withRecommendation, type AutoscaleHistory } from './stabilize.ts';
+
+/** Usage within this fraction of the target changes nothing. */
+const TOLERANCE = 0.1;
+/** One decision at most doubles the count, or adds this many replicas if that is more. */
+const STEP_MIN = 4;
+/** Nodes need this long to send two reports to a new leader. */
+const REPORT_GRACE_MS = 30_000;
+const SILENT_NODES_MAX = 10;
+
+export interface AutoscaleInput {
+  readonly tx: ReadTx;
+  readonly service: Service;
+  readonly samples: AutoscaleSamples;
+  /** The history that the previous evaluation returned. */
+  readonly history: AutoscaleHistory | undefined;
+  readonly nowMs: number;
+  readonly monotonicMs: number;
+}
+
+export interface AutoscaleEvaluation {
+  readonly status: AutoscaleStatus;
+  readonly history?: AutoscaleHistory;
+  readonly decision?: Omit<AutoscaleDecision, 'atMs'>;
+}
+
+interface Reading extends AutoscaleTarget, Observation {
+  readonly recommended: number;
+}
+
+/**
+ * Decides on the replica count of a service, with the algorithm of the Kubernetes HorizontalPodAutoscaler. Returns
+ * undefined for a service without autoscaling labels.
+ */
+export function evaluateAutoscale(input: AutoscaleInput): AutoscaleEvaluation | undefined {
+  const { service } = input;
+  const setting = autoscaleSettingOf(service.spec);
+  if (setting.type === 'off' || service.pendingDelete === true) {
+    return undefined;
+  }
+  const base = defined<Omit<AutoscaleStatus, 'state' | 'metrics'>>({
+    id: service.id,
+    name: service.spec.name,
+    replicas: replicasIn(service.spec),
+    lastDecision: service.lastAutoscale,
+  });
+  if (setting.type === 'invalid') {
+    const error = `label ${setting.label}: ${setting.reason}`;
+    return { status: { ...base, state: 'invalid', metrics: [], error } };
+  }
+  // A redeploy parses the labels again, and an equal policy must not restart the windows.
+  const known = input.history?.policy;
+  const policy = known !== undefined && isDeepEqual(known, setting.policy) ? known : setting.policy;
+  const { targets: _targets, ...limits } = policy;
+  const { outcome, ...rest } = evaluatePolicy(input, policy);
+  return { ...rest, status: { ...base, ...limits, ...outcome } };
+}
+
+type Outcome = Pick<AutoscaleStatus, 'state' | 'metrics' | 'recommended' | 'waitMs' | 'silentNodes'>;
+
+function evaluatePolicy(
+  { tx, service, samples, history: previous, nowMs, monotonicMs }: AutoscaleInput,
+  policy: AutoscalePolicy,
+): Omit<AutoscaleEvaluation, 'status'> & { readonly outcome: Outcome } {
+  const from = replicasIn(service.spec);
+  const before = continueHistory(previous, { replicas: from, policy }, monotonicMs);
+  const context = { tx, samples, nowMs, unchangedForMs: monotonicMs - before.sinceMs };
+  const replicas = replicasOf(tx, service);
+  const readings = policy.targets.map((target) =>
+    toReading(target, observe(context, service, replicas, target.metric), from),
+  );
+  const metrics = readings.map(toMetricStatus);
+  const hold = holdOf(tx, service);
+  if (hold !== undefined) {
+    return { outcome: { state: hold, metrics }, history: withRecommendation(before, from, monotonicMs) };
+  }
+  const inRange = clampReplicas(from, policy);
+  if (inRange !== from) {
+    const state = inRange > from ? 'scalingUp' : 'scalingDown';
+    return { outcome: { state, metrics, recommended: inRange, waitMs: 0 }, decision: { from, to: inRange } };
+  }
+  const leading = readings.reduce((a, b) => (isHigher(b, a) ? b : a));
+  const { recommended } = leading;
+  const ceiling = replicas.pending > 0 ? from : Math.max(2 * from, from + STEP_MIN);
+  const wanted = Math.min(ceiling, clampReplicas(recommended, policy));
+  const history = withRecommendation(before, wanted, monotonicMs);
+  if (wanted === from) {
+    const silent = context.unchangedForMs < REPORT_GRACE_MS ? [] : silentNodesOf(tx, readings);
+    const state = restingState({ from, recommended, policy, readings, silent, pending: replicas.pending });
+    const silentNodes = state === 'metricsMissing' ? silent : undefined;
+    return { outcome: defined<Outcome>({ state, metrics, recommended, silentNodes }), history };
+  }
+  const { replicas: to, waitMs } = stabilize(history, monotonicMs);
+  const outcome = { state: wanted > from ? 'scalingUp' : 'scalingDown', metrics, recommended, waitMs };
+  const { metric, average: observed = 0, value: target } = leading;
+  return { outcome, history, ...(to === from ? {} : { decision: { from, to, metric, observed, target } }) };
+}
+
+/** Returns the state of a service whose count must not change, whatever its metrics are. */
+function holdOf(tx: ReadTx, { spec, updateStatus }: Service): string | undefined {
+  if (replicasIn(spec) === 0) {
+    return 'paused';
+  }
+  const state = updateStatus?.state;
+  if (state === 'updating' || state === 'rollback_started') {
+    return 'updating';
+  }
+  if (state === 'paused' || state === 'rollback_paused') {
+    return 'updatePaused';
+  }
+  return canAutoscale(tx) ? undefined : 'unsupported';
+}
+
+/** A replica without a sample counts as idle, so it never causes a scale-up. An incomplete metric never scales down. */
+function toReading(target: AutoscaleTarget, observation: Observation, replicas: number): Reading {
+  // Rounding removes the floating-point error that would add a replica to an exact multiple.
+  const needed = Math.round((observation.total / target.value) * 1e6) / 1e6;
+  const isOnTarget = Math.abs(needed - replicas) <= TOLERANCE * replicas + 1e-9;
+  const count = isOnTarget ? replicas : Math.ceil(needed);
+  return {
+    ...target,
+    ...observation,
+    recommended: observation.isComplete ? count : Math.max(count, replicas),
+  };
+}
+
+function isHigher(a: Reading, b: Reading): boolean {
+  return a.recommended === b.recommended
+    ? a.total / a.value > b.total / b.value
+    : a.recommended > b.recommended;
+}
+
+function toMetricStatus({ metric, value, average, isComplete }: Reading): AutoscaleMetricStatus {
+  return defined({ metric, target: value, observed: average, isComplete });
+}
+
+function silentNodesOf(tx: ReadTx, readings: readonly Reading[]): string[] {
+  const ids = new Set(readings.flatMap(({ silentNodeIds }) => silentNodeIds));
+  const names = [...ids].map((id) => {
+    const node = tx.get('node', id);
+    return node === undefined ? id : nameOfNode(node);
+  });
+  return names.sort().slice(0, SILENT_NODES_MAX);
+}
+
+interface Rest {
+  readonly from: number;
+  readonly recommended: number;
+  readonly policy: AutoscalePolicy;
+  readonly readings: readonly Reading[];
+  readonly silent: readonly string[];
+  readonly pending: number;
+}
+
+/** Returns the reason why the count stays as it is. */
+function restingState({ from, recommended, policy, readings, silent, pending }: Rest): string {
+  if (pending > 0) {
+    return 'pending';
+  }
+  if (recommended > policy.max) {
+    return 'atMaximum';
+  }
+  if (silent.length > 0) {
+    return 'metricsMissing';
+  }
+  if (readings.some(({ isComplete }) => !isComplete)) {
+    return 'measuring';
+  }
+  return recommended < from ? 'atMinimum' : 'stable';
+}
