@@ -138,6 +138,7 @@ const SUITES: readonly Suite[] = [
       'api',
       'planted-secrets',
       'builds',
+      'autoscale',
       'swarm-cli',
       'lost-cluster',
     ),

@@ -36,6 +36,7 @@ const VALUES: Readonly<Record<string, readonly [good: string, bad: string]>> = {
   hostname: ['skep.example.com', 'skep.example.com/a'],
   label: ['edge=true', '=true'],
   networks: ['192.0.2.1,10.5.0.0/24', 'balancer'],
+  usage: ['70%', 'high'],
   'tcp-port': ['8443', '0'],
   image: ['nginx:1.27', 'two words'],
   ip: ['10.0.0.1', '10.0.0'],

@@ -134,6 +134,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   target: matches(/^[\d:]+(\/(tcp|udp|sctp))?$/, 'a port such as 80 or 53/udp'),
   'tcp-port': (text) => integer(text) ?? between(1, 65_535)(text),
   text: nonEmpty,
+  usage: matches(/^(off|[\d.]+\s*[a-z]*|\d+%(limit)?)$/i, 'an amount, a percentage such as 70%, or off'),
   time,
   token: nonEmpty,
   'udp-port': (text) => integer(text) ?? between(1024, 49_151)(text),

@@ -14,6 +14,7 @@ import { usedCertificates } from '../certificate/problems.ts';
 import { rolloutNote } from '../service/rollout-notes.ts';
 import { readPlacements } from '../volume/placements.ts';
 import { checkLoopback, checkMasking } from './access.ts';
+import { checkAutoscalers } from './autoscale.ts';
 import { checkCertificates } from './certificates.ts';
 import { checkConditions, checkHostConditions, failedCheck } from './conditions.ts';
 import { checkDomains } from './domains.ts';
@@ -50,6 +51,12 @@ const CHECKS: Readonly<Record<string, Check>> = {
     ];
   },
   services: checkServices,
+  autoscaling: async ({ client }) => {
+    const autoscalers = (await client.call('getRaft', {})).hasQuorum
+      ? await allPages((query) => client.call('listAutoscalers', { query })).catch(ignoreMissingEndpoint)
+      : undefined;
+    return checkAutoscalers(autoscalers ?? [], terminalReader(Date.now()));
+  },
   domains: async ({ client }) => {
     // The list needs a leader, whose absence the other checks report.
     const domains = (await client.call('getRaft', {})).hasQuorum

@@ -23,6 +23,7 @@ import { imageTitle } from '../task/image-title.ts';
 import { registerLogs } from '../task/logs.ts';
 import { addTaskListOptions, printServiceTasks, type TaskListOptions } from '../task/task.ts';
 import { noteRemainingVolumes } from '../volume/placements.ts';
+import { registerAutoscale } from './autoscale.ts';
 import { registerServiceCreate } from './create.ts';
 import { registerRevisions } from './revisions.ts';
 import { rolloutNote } from './rollout-notes.ts';
@@ -39,6 +40,7 @@ export function registerService(program: Command): void {
   registerLs(service);
   registerInspectAndPs(service);
   registerScale(service);
+  registerAutoscale(service);
   registerRevisions(service);
   registerRollout(service);
   registerWebhook(service);

@@ -1,6 +1,6 @@
 import type { ResponseOf } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
-import { nextCount, type ServiceMode, type ServiceSpec } from '@skep/model';
+import { hasAutoscaleLabels, nextCount, type ServiceMode, type ServiceSpec } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { parseCount, splitWords } from '../../flags/parse.ts';
@@ -65,7 +65,8 @@ async function updateService(
     const network = await client.call('getNetwork', { params: { network: target } });
     ids.set(network.spec.name, network.id);
   }
-  const query = { version: before.version };
+  const isScale = options.replicas !== undefined && hasAutoscaleLabels(before.spec);
+  const query = { version: before.version, ...(isScale ? { scale: true } : {}) };
   return client.call('putService', { params, query, body: applyUpdateFlags(before.spec, options, ids) });
 }
 

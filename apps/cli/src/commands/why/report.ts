@@ -13,6 +13,8 @@ export interface Report {
   readonly state?: string;
   /** Without `why`: what could not be verified. */
   readonly unchecked?: readonly string[];
+  /** The state of a service's autoscaler, if it is not a problem. */
+  readonly autoscaling?: string;
   readonly task?: string;
   readonly exitCode?: number;
   readonly error?: string;
@@ -57,10 +59,14 @@ export function renderReport(report: Report, reader: Reader, nowMs: number): str
   ].join('\n');
 }
 
-function withoutFailure({ name, state, unchecked = [] }: Report, { texts: { labels } }: Reader): string {
+function withoutFailure(
+  { name, state, unchecked = [], autoscaling }: Report,
+  { texts: { labels } }: Reader,
+): string {
   const running = unchecked.length === 0 ? labels.noIssues : labels.noFailure;
   const headline = state === undefined ? running : labels.notRunning.replace('{state}', state);
-  return [`${name}: ${headline}`, ...unchecked.map((line) => `  ${line}`)].join('\n');
+  const notes = autoscaling === undefined ? unchecked : [autoscaling, ...unchecked];
+  return [`${name}: ${headline}`, ...notes.map((line) => `  ${line}`)].join('\n');
 }
 
 function section(title: string, lines: readonly string[]): readonly string[] {

@@ -2,9 +2,11 @@ import type { Client } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 import type { Node, Service, Task } from '@skep/model';
 import {
+  autoscaleFinding,
   conditionFindings,
   dataPathFindings,
   imageWatchFindings,
+  isAutoscaleProblem,
   overlayNodeIds,
   taskState,
   nodeProblem,
@@ -29,6 +31,7 @@ import { domainProblems, serviceCertificateProblems } from '../certificate/probl
 import type { Command } from '../command.ts';
 import { formatNodeNames } from '../doctor/network.ts';
 import { findTask } from '../task/find-task.ts';
+import { autoscaleStatusOf } from './autoscale-status.ts';
 import { renderReport, type Report } from './report.ts';
 import { domainRouteProblems, serviceRouteProblems } from './route-problems.ts';
 
@@ -50,6 +53,8 @@ interface Diagnosis {
   readonly overlayIds: ReadonlySet<string>;
   /** Further conditions of a node. */
   readonly others?: readonly Finding[];
+  /** The state of a service's autoscaler, if it is not a problem. */
+  readonly scaling?: Finding | undefined;
 }
 
 /** Registers `swarm why`, which prints the console's diagnosis with the last log lines. */
@@ -68,7 +73,11 @@ export function registerWhy(program: Command): void {
       const reader = terminalReader(nowMs);
       const nodes = (await connection.client.call('listNodes', {})).items;
       const diagnosis = withDataPath(await diagnose(connection, args[0] ?? '', { nodes, nowMs }), nodes);
-      const report = await buildReport(connection, diagnosis, nodes, reader);
+      const autoscaling = diagnosis.scaling && explainFinding(diagnosis.scaling, reader).headline;
+      const report = defined<Report>({
+        ...(await buildReport(connection, diagnosis, nodes, reader)),
+        autoscaling,
+      });
       if (options.format === 'text') {
         print(renderReport(report, reader, nowMs));
       } else {
@@ -125,14 +134,23 @@ async function diagnoseService(
   const task = items.find(({ id }) => id === summary.culprit?.id);
   const problem = serviceProblem(service, summary, nodeOf);
   const routes = await serviceRouteProblems(client, service);
+  const autoscaler = await autoscaleStatusOf(client, service);
+  const scaling = autoscaler && autoscaleFinding(autoscaler);
+  const isScalingProblem = autoscaler !== undefined && isAutoscaleProblem(autoscaler);
   // The service's own state explains a lack of tasks.
   const further = [
     ...routes.filter(({ code }) => code !== 'domain.noTasks'),
     ...(await serviceCertificateProblems(client, service)),
     ...imageWatchFindings(service),
+    ...(scaling !== undefined && isScalingProblem ? [scaling] : []),
   ];
   const [conflict, ...others] = [...portConflictFindings(service, nodes), ...further];
-  const base = { name: service.spec.name, state: stateOf(summary.state), overlayIds: overlayNodeIds(items) };
+  const base = {
+    name: service.spec.name,
+    state: stateOf(summary.state),
+    overlayIds: overlayNodeIds(items),
+    scaling: isScalingProblem ? undefined : scaling,
+  };
   return problem === undefined && conflict !== undefined
     ? { ...base, finding: conflict, others }
     : { ...base, finding: problem, task, others: further };

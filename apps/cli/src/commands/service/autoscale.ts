@@ -1,0 +1,179 @@
+import { allPages, type Client, type ResponseOf } from '@skep/contract';
+import { SwarmError, formatDurationMs } from '@skep/kernel';
+import {
+  AUTOSCALE_DEFAULTS,
+  AUTOSCALE_OPTIONS,
+  autoscaleLabelOf,
+  isAutoscaleLabel,
+  type AutoscaleDecision,
+  type AutoscaleMetricStatus,
+} from '@skep/model';
+import {
+  autoscaleFinding,
+  autoscaleUnitOf,
+  explainFinding,
+  formatAutoscaleValue,
+  isAutoscaleProblem,
+} from '@skep/reasons';
+
+import { terminalReader } from '../../terminal/locale.ts';
+import { ago, noteWarnings, print, printList, printObject, type ListOptions } from '../../terminal/output.ts';
+import type { Command } from '../command.ts';
+
+type Autoscaler = ResponseOf<'getAutoscaler'>;
+type SetFlags = Partial<
+  Record<'min' | 'max' | 'cpu' | 'memory' | 'requests' | 'upWindow' | 'downWindow', string>
+>;
+
+/** Registers `swarm service autoscale`. */
+export function registerAutoscale(service: Command): void {
+  const autoscale = service.command('autoscale').description('manage the autoscaling of services');
+  registerSet(autoscale);
+  autoscale
+    .command('ls')
+    .description('list autoscaled services with their usage and targets')
+    .examples('swarm service autoscale ls')
+    .listOptions()
+    .handle<ListOptions>(async ({ connection, options }) => {
+      const items = await allPages((query) => connection.client.call('listAutoscalers', { query }));
+      printAutoscalers(items, options);
+    });
+  autoscale
+    .command('status <service>')
+    .description('show the usage, the targets and the last decision of an autoscaled service')
+    .examples('swarm service autoscale status web', 'swarm service autoscale status --format json web')
+    .option('--format <format>', "output format: text, json, or a Go template such as '{{.State}}'", 'text')
+    .handle<{ readonly format: string }>(async ({ connection, options, args }) => {
+      const status = await connection.client.call('getAutoscaler', { params: { service: args[0] ?? '' } });
+      if (options.format === 'text') {
+        print(renderStatus(status, Date.now()));
+      } else {
+        printObject(status, options.format);
+      }
+    });
+  autoscale
+    .command('rm <service...>')
+    .description('disable autoscaling; the services keep their current replica count')
+    .examples('swarm service autoscale rm web')
+    .handle(async ({ connection, args }) => {
+      for (const name of args) {
+        await disable(connection.client, name);
+        print(name);
+      }
+    });
+}
+
+function registerSet(autoscale: Command): void {
+  const { min, 'up-window': up, 'down-window': down } = AUTOSCALE_DEFAULTS;
+  autoscale
+    .command('set <service>')
+    .description('enable or change autoscaling; settings that you do not specify keep their current values')
+    .examples(
+      'swarm service autoscale set --min 2 --max 10 --cpu 70% web',
+      'swarm service autoscale set --requests 50 --cpu off web',
+    )
+    .option('--min <count>', `minimum number of replicas (default ${min})`)
+    .option('--max <count>', 'maximum number of replicas')
+    .option('--cpu <usage>', 'CPU usage per task: CPUs (0.5), a percentage (70%, 70%limit), or off')
+    .option('--memory <usage>', 'memory usage per task: a size (256m), a percentage (70%, 70%limit), or off')
+    .option('--requests <usage>', 'requests per second and task through the ingress proxy, or off')
+    .option('--up-window <duration>', `how long usage must stay high before scaling up (default ${up})`)
+    .option('--down-window <duration>', `how long usage must stay low before scaling down (default ${down})`)
+    .handle<SetFlags>(async ({ connection: { client }, options, args }) => {
+      const params = { service: args[0] ?? '' };
+      const body = { labels: autoscalePatch(options) };
+      // An older manager would store the labels and ignore them.
+      await client.call('listAutoscalers', { query: { limit: 1 } });
+      noteWarnings((await client.call('patchService', { params, body })).warnings);
+      print(renderStatus(await client.call('getAutoscaler', { params }), Date.now()));
+    });
+}
+
+/** Returns the labels of a merge patch. Null removes a label. */
+function autoscalePatch(flags: SetFlags): Record<string, string | null> {
+  const values = { ...flags, 'up-window': flags.upWindow, 'down-window': flags.downWindow };
+  const entries = AUTOSCALE_OPTIONS.flatMap((option) => {
+    const value = values[option];
+    return value === undefined ? [] : [[autoscaleLabelOf(option), value === 'off' ? null : value] as const];
+  });
+  if (entries.length === 0) {
+    throw new SwarmError(
+      'invalid_argument',
+      'no setting given; specify a range and a target, such as --max 10 --cpu 70%',
+    );
+  }
+  return Object.fromEntries(entries);
+}
+
+async function disable(client: Client, service: string): Promise<void> {
+  const { spec, version } = await client.call('getService', { params: { service } });
+  const names = Object.keys(spec.labels ?? {}).filter(isAutoscaleLabel);
+  if (names.length === 0) {
+    throw new SwarmError(
+      'not_found',
+      `service ${service} is not autoscaled; see "swarm service autoscale ls"`,
+    );
+  }
+  const body = { labels: Object.fromEntries(names.map((name) => [name, null])) };
+  noteWarnings(
+    (await client.call('patchService', { params: { service }, query: { version }, body })).warnings,
+  );
+}
+
+const formatWindow = (windowMs: number): string => (windowMs === 0 ? '0s' : formatDurationMs(windowMs));
+
+function formatUsage({ metric, observed, target }: Omit<AutoscaleMetricStatus, 'isComplete'>): string {
+  const value = observed === undefined ? 'unknown' : formatAutoscaleValue(metric, observed);
+  return `${value}/${formatAutoscaleValue(metric, target)} ${autoscaleUnitOf(metric)}`;
+}
+
+function formatDecision(
+  { atMs, from, to, metric, observed, target = 0 }: AutoscaleDecision,
+  nowMs: number,
+): string {
+  const cause = metric === undefined ? 'outside the range' : formatUsage({ metric, observed, target });
+  return `${String(from)} -> ${String(to)} (${cause}), ${ago(atMs, nowMs)}`;
+}
+
+function printAutoscalers(items: readonly Autoscaler[], options: ListOptions): void {
+  const nowMs = Date.now();
+  printList<Autoscaler>(
+    {
+      items,
+      header: ['NAME', 'REPLICAS', 'MIN', 'MAX', 'USAGE/TARGET', 'STATE', 'LAST DECISION'],
+      row: ({ name, replicas, min, max, metrics, state, lastDecision }) => [
+        name,
+        String(replicas),
+        min?.toString() ?? '',
+        max?.toString() ?? '',
+        metrics.map(formatUsage).join(', '),
+        state,
+        lastDecision === undefined ? '' : formatDecision(lastDecision, nowMs),
+      ],
+      id: ({ name }) => name,
+    },
+    options,
+  );
+}
+
+function renderStatus(status: Autoscaler, nowMs: number): string {
+  const { replicas, min, max, upWindowMs = 0, downWindowMs = 0, metrics, lastDecision } = status;
+  const { headline, next } = explainFinding(autoscaleFinding(status), terminalReader(nowMs));
+  const range = min === undefined ? '' : ` (min ${String(min)}, max ${String(max)})`;
+  const windows = `up ${formatWindow(upWindowMs)}, down ${formatWindow(downWindowMs)}`;
+  const rows = [
+    ['replicas', `${String(replicas)}${range}`],
+    ...metrics.map((each) => {
+      const isPartial = each.observed !== undefined && !each.isComplete;
+      return [
+        each.metric,
+        `${formatUsage(each)} per task (usage/target${isPartial ? ', partial data' : ''})`,
+      ];
+    }),
+    ...(min === undefined ? [] : [['windows', windows]]),
+    ['last decision', lastDecision === undefined ? 'none' : formatDecision(lastDecision, nowMs)],
+    ['state', headline],
+    ...(isAutoscaleProblem(status) || status.state === 'paused' ? [['next', next]] : []),
+  ];
+  return rows.map(([label = '', text = '']) => `${`${label}:`.padEnd(15)}${text}`).join('\n');
+}
