@@ -50,15 +50,18 @@ test('zod stays out of the bundle: only types are imported from the contract and
   expect(offenders.map((path) => relative(ROOT, path))).toEqual([]);
 });
 
-test.each(['route-labels', 'domain-name'])('@skep/model/%s does not load zod', async (name) => {
-  const { metafile } = await build({
-    entryPoints: [join(ROOT, `../../libs/model/src/${name}.ts`)],
-    bundle: true,
-    write: false,
-    metafile: true,
-  });
-  expect(Object.keys(metafile.inputs).filter((path) => path.includes('node_modules'))).toEqual([]);
-});
+test.each(['autoscale-labels', 'route-labels', 'domain-name'])(
+  '@skep/model/%s does not load zod',
+  async (name) => {
+    const { metafile } = await build({
+      entryPoints: [join(ROOT, `../../libs/model/src/${name}.ts`)],
+      bundle: true,
+      write: false,
+      metafile: true,
+    });
+    expect(Object.keys(metafile.inputs).filter((path) => path.includes('node_modules'))).toEqual([]);
+  },
+);
 
 type Rgb = readonly [number, number, number];
 

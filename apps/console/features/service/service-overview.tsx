@@ -33,6 +33,9 @@ import { UpdatePolicy } from './rollout/update-policy.tsx';
 
 const ServiceDrift = lazyNamed(async () => (await import('./service-drift.tsx')).ServiceDrift);
 const ServiceDomains = lazyNamed(async () => (await import('../domains/service-domains.tsx')).ServiceDomains);
+const ServiceAutoscale = lazyNamed(
+  async () => (await import('./autoscale/service-autoscale.tsx')).ServiceAutoscale,
+);
 const ServiceRedeploy = lazyNamed(
   async () => (await import('./redeploy/service-redeploy.tsx')).ServiceRedeploy,
 );
@@ -95,6 +98,7 @@ export function ServiceOverview({ service, summary, domains, isRemoved }: Overvi
           </Panel>
           {isRemoved ? null : (
             <Suspense>
+              <ServiceAutoscale key={`autoscale ${service.id}`} service={service} />
               <ServiceRedeploy key={service.id} service={service} />
             </Suspense>
           )}
