@@ -1,6 +1,7 @@
 import { Prng } from '@skep/kernel';
 
 import { AlertsExtension } from '../alerts/alerts-extension.ts';
+import { AutoscaleExtension } from '../autoscale/autoscale-extension.ts';
 import { CertificatesExtension } from '../certificates/certificates-extension.ts';
 import type { ControllersPlant } from '../core/plants.ts';
 import { GitOpsExtension } from '../gitops/gitops-extension.ts';
@@ -19,6 +20,7 @@ const EXTENSIONS: Readonly<Record<string, (context: ExtensionContext) => Control
   upgrade: (context) => new UpgradeExtension(context),
   gitops: (context) => new GitOpsExtension(context),
   imageWatch: (context) => new ImageWatchExtension(context),
+  autoscale: (context) => new AutoscaleExtension(context),
   certificates: (context) => new CertificatesExtension(context),
 };
 

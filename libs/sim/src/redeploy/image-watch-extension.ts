@@ -4,14 +4,14 @@ import { SwarmError, defined, isDeepEqual } from '@skep/kernel';
 import { IMAGE_WATCH_LABEL, pinnedDigestOf, type Service, type ServiceSpec } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import { createService, rollbackService } from '@skep/orchestrator/control/service';
-import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
+import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { FastTime } from '../core/fast-time.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
+import { withDistortedServices } from '../swarm/distorted-services.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
-import { withOverrides } from '../swarm/swarm-plants.ts';
 
 /** The interval of one minute elapses in 3 simulated seconds. */
 const SPEED = 20;
@@ -100,18 +100,7 @@ export class ImageWatchExtension implements ControllersExtension {
             updateStatus,
             redeploy: isDeepEqual(redeploy, inherited) ? undefined : redeploy,
           });
-    const distorted = <T extends ReadTx>(tx: T): T => {
-      const list = (kind: Kind): unknown => (kind === 'service' ? tx.list(kind).map(distort) : tx.list(kind));
-      const get = (kind: Kind, id: string): unknown => {
-        const service = kind === 'service' ? tx.get(kind, id) : undefined;
-        return service === undefined ? tx.get(kind, id) : distort(service);
-      };
-      return withOverrides(tx, { list, get } as Partial<T>);
-    };
-    return {
-      view: (fn) => ports.view((tx) => fn(distorted(tx))),
-      update: (context, fn) => ports.update(context, (tx) => fn(distorted(tx))),
-    };
+    return withDistortedServices(ports, distort);
   }
 
   /** One request to the registry. While faults are injected, it may fail, or return a digest that is outdated by then. */
