@@ -1,6 +1,7 @@
 // Bundles one program: node tools/bundle.mjs <agent|manager|cli>. The packages' build scripts call it, and
 // tools/package.mjs calls it for releases.
 import { chmodSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -27,8 +28,11 @@ const OPTIONAL = [
 ];
 
 const SHEBANG = '#!/usr/bin/env node';
-/** Without `--`, Node also consumes its own flags, such as --env-file, after the script name. */
-const SHEBANG_WITH_SEPARATOR = '#!/bin/sh\n":" //; exec node -- "$0" "$@"';
+/**
+ * Without `--`, Node also consumes its own flags, such as --env-file, after the script name. The larger young generation
+ * avoids garbage collections during the startup.
+ */
+const SHEBANG_WITH_SEPARATOR = '#!/bin/sh\n":" //; exec node --min-semi-space-size=32 -- "$0" "$@"';
 
 const PROGRAMS = {
   agent: {
@@ -55,6 +59,8 @@ const PROGRAMS = {
     folder: 'apps/cli',
     entries: { swarm: 'src/main.ts', 'machine-gate': 'src/machine/guest-main.ts' },
     shebang: SHEBANG_WITH_SEPARATOR,
+    // Startup time counts for every command.
+    plugins: () => [lazyPackages(/^(undici|protobufjs)$/), withoutZodLocales],
   },
 };
 
@@ -72,6 +78,31 @@ const withoutNodeForge = {
   name: 'without-node-forge',
   setup: ({ onLoad }) => onLoad({ filter: /acme-client\/src\/crypto\/forge\.js$/ }, () => ({ contents: '' })),
 };
+
+/** Drops zod's translations. Its English messages are imported separately. */
+const withoutZodLocales = {
+  name: 'without-zod-locales',
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /zod\/v4\/locales\/index\.js$/ }, () => ({ contents: 'export {};' })),
+};
+
+/** Evaluates CommonJS packages on the first use of an export, instead of at startup. */
+const lazyPackages = (filter) => ({
+  name: 'lazy-packages',
+  setup: ({ onResolve, onLoad }) => {
+    onResolve({ filter }, ({ path, importer, kind }) =>
+      kind === 'import-statement' ? { path, namespace: 'lazy', pluginData: importer } : undefined,
+    );
+    onLoad({ filter, namespace: 'lazy' }, ({ path, pluginData: importer }) => {
+      const names = JSON.stringify(Object.keys(createRequire(importer)(path)));
+      const descriptor = `{ enumerable: true, get: () => require(${JSON.stringify(path)})[name] }`;
+      return {
+        contents: `for (const name of ${names}) Object.defineProperty(exports, name, ${descriptor});`,
+        resolveDir: join(importer, '..'),
+      };
+    });
+  },
+});
 
 /**
  * Escapes the non-ASCII characters that esbuild leaves in regular expressions and comments. A single one makes V8 store
@@ -114,7 +145,7 @@ export async function bundle(name, { root = ROOT, version } = {}) {
     format: 'esm',
     logLevel: 'warning',
     metafile: true,
-    plugins: [withoutNodeForge, ...(isRelease ? [cliVersion(version)] : [])],
+    plugins: [withoutNodeForge, ...(program.plugins?.() ?? []), ...(isRelease ? [cliVersion(version)] : [])],
     external: [...NATIVE, ...OPTIONAL],
     // CommonJS dependencies inside an ES module still call require.
     banner: {
@@ -137,7 +168,9 @@ export async function bundle(name, { root = ROOT, version } = {}) {
   for (const entry of isRelease ? [] : Object.keys(program.entries)) {
     chmodSync(join(outdir, `${entry}.mjs`), 0o755);
   }
-  return Object.keys(metafile.inputs).map((path) => resolve(source, path));
+  return Object.keys(metafile.inputs)
+    .filter((path) => !path.startsWith('lazy:'))
+    .map((path) => resolve(source, path));
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {

@@ -43,7 +43,7 @@ async function measure(lab: Lab): Promise<BenchFigure[]> {
   const { apiSocket } = lab.host('h1').paths;
   const { sampleImage } = await lab.status();
   const swarm = (...args: string[]): Promise<unknown> =>
-    must([process.execPath, CLI, '--host', `unix://${apiSocket}`, ...args]);
+    must([CLI, '--host', `unix://${apiSocket}`, ...args]);
   await swarm('network', 'create', 'bench');
   const placement = ['--constraint', 'node.hostname==h2', '--network', 'bench', '--stop-signal', 'KILL'];
   await swarm('service', 'create', '--name', 'app', ...placement, sampleImage, 'sleep', '3600');

@@ -35,4 +35,4 @@ if [ "$program" = swarmd ]; then
   link_libraries
   exec "$node" --max-semi-space-size=8 --expose-gc -- "$root/agent/dist/swarmd.mjs" "$@"
 fi
-exec "$node" -- "$root/apps/cli/dist/swarm.mjs" "$@"
+exec "$node" --min-semi-space-size=32 -- "$root/apps/cli/dist/swarm.mjs" "$@"

@@ -140,10 +140,12 @@ function requireLocalSocket(): never {
 }
 
 /** Returns a function that requests a path of the target. It throws `unavailable` with a remedy if there is no response. */
-function senderFor(target: Target, pool = poolFor(target)) {
+function senderFor(target: Target, given?: HttpPool) {
+  // Created on first use, so that a command that only opens a WebSocket does not load the HTTP client.
+  let pool = given;
   const origin = target.kind === 'socket' ? 'http://localhost' : target.url;
   return (path: string, options: Parameters<HttpPool['request']>[1]) =>
-    pool.request(`${origin}${path}`, options).catch((error: unknown) => {
+    (pool ??= poolFor(target)).request(`${origin}${path}`, options).catch((error: unknown) => {
       // The source of a streamed body has failed.
       throw isSwarmError(error) ? error : unreachable(target, error);
     });
@@ -268,7 +270,7 @@ export function parseHostResponse(status: number, text: string): unknown {
   throw new SwarmError(code, problem.detail ?? problem.message ?? `the host returned HTTP ${String(status)}`);
 }
 
-function unreachable(target: Target, error: unknown): SwarmError {
+export function unreachable(target: Target, error: unknown): SwarmError {
   const address = target.kind === 'socket' ? target.socketPath : target.url;
   const remedy =
     target.kind === 'socket'

@@ -6,15 +6,20 @@ export interface Codec<T> {
   decode(bytes: Uint8Array): T;
 }
 
-/** Parses a protobuf schema and returns a function that looks up codecs by message name. */
+/** Returns a function that looks up codecs by message name. The schema is parsed on first use, not at startup. */
 export function codecsOf(schema: string): <T>(name: string) => Codec<T> {
-  const { root } = protobuf.parse(schema, { keepCase: true });
+  let root: protobuf.Root | undefined;
   return <T>(name: string): Codec<T> => {
-    const type = root.lookupType(name);
+    let found: protobuf.Type | undefined;
+    const type = (): protobuf.Type => {
+      root ??= protobuf.parse(schema, { keepCase: true }).root;
+      found ??= root.lookupType(name);
+      return found;
+    };
     return {
-      encode: (message) => type.encode(type.fromObject(message)).finish(),
+      encode: (message) => type().encode(type().fromObject(message)).finish(),
       decode: (bytes) =>
-        type.toObject(type.decode(bytes), {
+        type().toObject(type().decode(bytes), {
           longs: String,
           defaults: true,
           arrays: true,

@@ -18,6 +18,7 @@ export function registerExec(program: Command): void {
     const isShell = cmd.length === 0;
     const task = await findTask(connection, name, { isRunning: true });
     process.exitCode = await relayProcess(connection.openSocket(execPath(task.id)), {
+      target: connection.target,
       start: defined({
         t: 'start' as const,
         cmd,

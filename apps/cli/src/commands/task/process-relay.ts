@@ -3,8 +3,10 @@ import type { WebSocket } from 'ws';
 import type { ExecClientFrame, ExecServerFrame, RunStartFrame } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
+import { unreachable } from '../../connection/connection.ts';
 import { controlOutputFlow } from '../../connection/output-flow.ts';
 import { socketRejection } from '../../connection/socket-rejection.ts';
+import type { Target } from '../../connection/target.ts';
 import { collect, type Command } from '../command.ts';
 
 /** The flags that `swarm exec` and `swarm run` share. */
@@ -26,6 +28,7 @@ export function addProcessOptions(command: Command): Command {
 }
 
 interface Relay {
+  readonly target: Target;
   /** The first frame. The terminal size is added to it. */
   readonly start: Extract<ExecClientFrame, { t: 'start' }> | RunStartFrame;
   readonly isInteractive: boolean;
@@ -56,7 +59,9 @@ export function relayProcess(socket: WebSocket, relay: Relay): Promise<number> {
   return new Promise<number>((resolve, reject) => {
     const lost = (reason: string): void =>
       reject(new SwarmError('unavailable', `lost the connection to the task: ${reason}`));
+    let isOpen = false;
     socket.on('open', () => {
+      isOpen = true;
       send({ ...relay.start, ...(isTty ? terminalSize() : {}) });
       if (isTty) {
         process.stdout.on('resize', onResize);
@@ -88,7 +93,7 @@ export function relayProcess(socket: WebSocket, relay: Relay): Promise<number> {
       }
     });
     socket.on('unexpected-response', (_request, response) => void socketRejection(response).then(reject));
-    socket.on('error', (error) => lost(error.message));
+    socket.on('error', (error) => (isOpen ? lost(error.message) : reject(unreachable(relay.target, error))));
     socket.on('close', (_code, reason) => lost(reason.toString() || 'the manager closed it'));
     onSilence(socket, () => lost(`the manager sent nothing for ${String(SILENCE_MS_MAX / 1000)}s`));
   }).finally(() => {

@@ -95,6 +95,7 @@ async function run(
   try {
     return await relayProcess(socket, {
       ...relay,
+      target: connection.target,
       inputWindowBytes: RUN_UNACKED_INPUT_BYTES_MAX,
       onStarted: ({ taskId = '', node }) => {
         restoreSignals = stopOnSignal(socket);
