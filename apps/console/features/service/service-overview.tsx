@@ -40,6 +40,10 @@ const ServiceRedeploy = lazyNamed(
   async () => (await import('./redeploy/service-redeploy.tsx')).ServiceRedeploy,
 );
 
+const ServiceSchedule = lazyNamed(
+  async () => (await import('./schedule/service-schedule.tsx')).ServiceSchedule,
+);
+
 const HISTORY_DOTS = 5;
 const SLOTS_MAX = 120;
 
@@ -73,6 +77,11 @@ export function ServiceOverview({ service, summary, domains, isRemoved }: Overvi
       {isRemoved || routeLabelsOf(service).length === 0 ? null : (
         <Suspense>
           <ServiceDomains serviceId={service.id} query={domains} />
+        </Suspense>
+      )}
+      {isRemoved || !summary.isJob ? null : (
+        <Suspense>
+          <ServiceSchedule key={service.id} service={service} summary={summary} />
         </Suspense>
       )}
       <div className="grid items-start gap-4 lg:grid-cols-[minmax(0,3fr)_minmax(0,2fr)]">

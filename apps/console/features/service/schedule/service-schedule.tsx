@@ -1,0 +1,140 @@
+'use client';
+
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import type { ResponseOf } from '@skep/contract';
+import type { ServiceSummary } from '@skep/reasons';
+
+import { call, useSyncedCall } from '../../../api/call.ts';
+import { useMutation, useQuery } from '../../../api/use-request.ts';
+import { principalName } from '../../../live/principal-name.ts';
+import type { ServiceRow } from '../../../live/rows.ts';
+import { lazyDialog } from '../../../ui/browser/lazy.tsx';
+import { Button } from '../../../ui/controls/button.tsx';
+import { useConfirmation } from '../../../ui/dialogs/use-confirmation.tsx';
+import { DateTime, RelTime, useDuration } from '../../../ui/format/quantity.tsx';
+import { Fact, Facts, Panel } from '../../../ui/layout/panel.tsx';
+import { Pending } from '../../../ui/layout/states.tsx';
+import { InlineProblem } from '../../../ui/status/problem.tsx';
+import { useBlocked } from '../../session/blocked.ts';
+import { RunHistory } from './run-history.tsx';
+
+const ScheduleDialog = lazyDialog(async () => (await import('./schedule-dialog.tsx')).ScheduleDialog);
+
+interface ScheduleProps {
+  readonly service: ServiceRow;
+  readonly summary: ServiceSummary;
+}
+
+/** Panel with the schedule of a job, its next runs and its history. */
+export function ServiceSchedule({ service, summary }: ScheduleProps) {
+  const t = useTranslations('jobSchedule');
+  const blocked = useBlocked('service.write');
+  const [isEditing, setEditing] = useState(false);
+  const hasSchedule = service.schedule !== undefined;
+  return (
+    <Panel title={t('title')} isFlush>
+      <div className="flex flex-wrap items-center gap-2 px-4 py-3">
+        {hasSchedule ? (
+          <Operations service={service} summary={summary} />
+        ) : (
+          <p className="flex-1 text-muted">{t('none')}</p>
+        )}
+        <Button blocked={blocked} onClick={() => setEditing(true)}>
+          {t(hasSchedule ? 'edit' : 'add')}
+        </Button>
+      </div>
+      {hasSchedule ? <Details service={service} summary={summary} /> : null}
+      {isEditing ? <ScheduleDialog service={service} onClose={() => setEditing(false)} /> : null}
+    </Panel>
+  );
+}
+
+function Operations({ service: { id, spec, schedule }, summary }: ScheduleProps) {
+  const t = useTranslations('jobSchedule');
+  const syncedCall = useSyncedCall();
+  const blocked = useBlocked('service.operate');
+  const params = { service: id };
+  const isStopped = schedule?.suspended !== undefined || summary.state.label === 'service.clockBehind';
+  const toggle = useMutation(() => syncedCall(isStopped ? 'resumeSchedule' : 'suspendSchedule', { params }));
+  const run = useConfirmation(() => ({
+    title: t('runTitle', { name: spec.name }),
+    text: t('runText'),
+    confirm: t('runNow'),
+    command: `swarm schedule run ${spec.name}`,
+    act: async () => {
+      await syncedCall('runSchedule', { params });
+    },
+  }));
+  return (
+    <>
+      <Button blocked={blocked} onClick={() => run.open()}>
+        {t('runNow')}
+      </Button>
+      <Button busy={toggle.isBusy} blocked={blocked} onClick={() => void toggle.run()}>
+        {t(isStopped ? 'resume' : 'suspend')}
+      </Button>
+      <InlineProblem error={toggle.error} />
+      {run.dialog}
+    </>
+  );
+}
+
+function Details({ service: { id, version, spec }, summary }: ScheduleProps) {
+  const t = useTranslations('jobSchedule');
+  // A new task does not change the service.
+  const key = [version, ...summary.slots.map(({ current }) => current?.id)].join();
+  const query = useQuery(key, (signal) => call('getSchedule', { params: { service: id }, signal }));
+  if (query.data === undefined || query.error !== undefined) {
+    return <Pending query={query} errorTitle={t('failed')} rows={3} />;
+  }
+  const { runs } = query.data;
+  return (
+    <>
+      <Settings schedule={query.data} />
+      <div className="border-t border-line/60">
+        {runs.length === 0 ? (
+          <p className="px-4 py-3 text-muted">{t('noRuns')}</p>
+        ) : (
+          <RunHistory name={spec.name} runs={runs} />
+        )}
+      </div>
+    </>
+  );
+}
+
+function Settings({ schedule }: { readonly schedule: ResponseOf<'getSchedule'> }) {
+  const t = useTranslations('jobSchedule');
+  const duration = useDuration();
+  const { cron, timeZone, concurrency, deadlineMs, timeoutMs, suspended, nextTicksMs } = schedule;
+  return (
+    <div className="grid items-start gap-4 px-4 pb-3 lg:grid-cols-2">
+      <Facts>
+        <Fact name={t('cron')}>
+          <code className="font-mono">{cron}</code>
+        </Fact>
+        <Fact name={t('timeZone')}>{timeZone}</Fact>
+        <Fact name={t('concurrency')}>{t(`policies.${concurrency}`)}</Fact>
+        <Fact name={t('deadline')}>{duration(deadlineMs)}</Fact>
+        <Fact name={t('timeout')}>{timeoutMs === undefined ? t('noTimeout') : duration(timeoutMs)}</Fact>
+      </Facts>
+      <Facts>
+        <Fact name={t('next')}>
+          {suspended === undefined
+            ? null
+            : t.rich('suspendedBy', {
+                name: principalName(suspended.by),
+                time: () => <RelTime atMs={suspended.sinceMs} />,
+              })}
+          {suspended === undefined && nextTicksMs.length === 0 ? t('onRequest') : null}
+          {nextTicksMs.map((atMs) => (
+            <p key={atMs}>
+              <DateTime atMs={atMs} />
+            </p>
+          ))}
+        </Fact>
+      </Facts>
+    </div>
+  );
+}
