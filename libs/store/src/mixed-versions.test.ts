@@ -97,6 +97,7 @@ test('marks the kinds that older managers do not know as ignorable', () => {
     'certificate',
     'certificateConfig',
     'serviceWebhook',
+    'jobRun',
   ]);
 });
 
