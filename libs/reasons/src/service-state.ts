@@ -55,7 +55,8 @@ function eligibleSlots(slots: readonly Slot[]): readonly Slot[] {
 export function desiredCount(service: ServiceFacts, slots: readonly Slot[]): number {
   const { mode } = service.spec;
   if (service.schedule !== undefined && runsInProgress(service.schedule).length === 0) {
-    return 0;
+    // Between runs, the slots show the result of the last one.
+    return shownSlots(service, slots).length;
   }
   switch (mode.type) {
     case 'replicated':

@@ -280,7 +280,9 @@ function RunFacts({ service, summary }: ServiceOverviewProps) {
         <Amounts {...resources?.limits} none={t('noLimit')} />
       </Fact>
       <Fact name={t('restart')}>
-        {t(`restartOn.${restart?.condition ?? 'any'}`, { delay: duration((restart?.delayNs ?? 5e9) / 1e6) })}
+        {t(`restartOn.${restart?.condition ?? (summary.isJob ? 'on-failure' : 'any')}`, {
+          delay: duration((restart?.delayNs ?? 5e9) / 1e6),
+        })}
       </Fact>
       {(placement?.constraints ?? []).length === 0 ? null : (
         <Fact name={t('constraints')}>

@@ -62,7 +62,9 @@ export function InlineProblem({ error, padding, messages = {} }: InlineProblemPr
   const problem = toProblem(error);
   const summary = messages[problem.code] ?? text(problem);
   // The summary of a single field error is that error.
-  const fields = (problem.errors ?? []).filter(({ path, message }) => summary !== `${path}: ${message}`);
+  const fields = (problem.errors ?? []).filter(
+    ({ path, message }) => summary !== message && summary !== `${path}: ${message}`,
+  );
   const alert = (
     <div role="alert" className="tinted tone-bad flex gap-2 rounded-sm border px-3 py-2">
       <StateGlyph glyph="failed" family="bad" className="mt-1" />

@@ -57,6 +57,7 @@ function setUpJob(spec: ServiceSpec) {
     service,
     runs,
     states: () => runs().map(({ state }) => state),
+    summary,
     label: () => summary().state.label,
     tasks: () => view().tasksByService(id),
     operate: (change: (tx: WriteTx, job: Service, by: string) => unknown) =>
@@ -102,6 +103,7 @@ describe('ticks', () => {
     expect([job.cluster.store.view().list('jobRun').length, job.service().schedule?.runs.length]).toEqual([
       20, 1,
     ]);
+    expect(job.summary()).toMatchObject({ healthy: 1, desired: 1 });
     job.cluster.run((tx) => removeService(tx, job.id));
     job.cluster.pass(5000);
     expect([job.cluster.store.view().list('jobRun'), job.service()]).toEqual([[], undefined]);
