@@ -45,6 +45,9 @@ const TESTS = {
   knsupdate: 'knot-dnsutils',
   // The paths of its programs contain the version.
   '/var/lib/dpkg/info/postgresql.list': 'postgresql',
+  rsyslogd: 'rsyslog',
+  '/var/lib/dpkg/info/rsyslog-gnutls.list': 'rsyslog-gnutls',
+  '/usr/lib/python3/dist-packages/msgpack/__init__.py': 'python3-msgpack',
   promtool: 'prometheus',
   'docker-compose': 'docker-compose',
   '/usr/lib/python3/dist-packages/docker/__init__.py': 'python3-docker',

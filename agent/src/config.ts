@@ -6,7 +6,7 @@ import { SwarmError, VERSION, defined } from '@skep/kernel';
 import { DEFAULT_DOMAIN } from '@skep/oci';
 
 import { readFlags } from './config/flags.ts';
-import { MIRROR, bytesOf, parseWatermarks } from './config/options.ts';
+import { MIRROR, bytesOf, parsePairs, parseWatermarks } from './config/options.ts';
 import type { RawSettings } from './config/raw-settings.ts';
 import { describeSettings, mergeSettings, type FlagValues } from './config/settings.ts';
 
@@ -27,15 +27,6 @@ export type CommandLine =
       readonly settings: string;
       readonly config: AgentConfig | undefined;
     };
-
-function parseLabels(pairs: readonly string[]): Record<string, string> {
-  return Object.fromEntries(
-    pairs.map((pair) => {
-      const equals = pair.indexOf('=');
-      return [pair.slice(0, equals), pair.slice(equals + 1)];
-    }),
-  );
-}
 
 function parseMirrors(texts: readonly string[]): Record<string, string[]> {
   const mirrors: Record<string, string[]> = {};
@@ -113,7 +104,7 @@ function configOf(flags: FlagValues, environment: Readonly<Record<string, string
       defined({ http: flags['http-proxy'], https: flags['https-proxy'], none: flags['no-proxy'] }),
     ),
     dns: flags.dns,
-    labels: parseLabels(flags.label),
+    labels: parsePairs(flags.label),
     parallelStarts: flags['parallel-starts'],
     /** Disk usage of the data root, in percent, at which image garbage collection starts and stops. 0 disables it. */
     imageGc: parseWatermarks(flags['image-gc']),
@@ -125,7 +116,30 @@ function configOf(flags: FlagValues, environment: Readonly<Record<string, string
     usernsRemap: flags['userns-remap'],
     /** Program that installs packages during a cluster upgrade, instead of apt or install.sh. */
     upgradeCommand: flags['upgrade-command'],
+    /** The default log driver of containers, and its default options. Undefined if the settings change neither. */
+    logging:
+      flags['log-driver'] === 'json-file' && flags['log-opt'].length === 0
+        ? undefined
+        : { driver: flags['log-driver'], options: parsePairs(flags['log-opt']) },
     logLevel: flags['log-level'],
+  };
+}
+
+/** The options of the engine that come from the settings. */
+export function engineSettings(config: AgentConfig) {
+  return {
+    dataRoot: config.dataRoot,
+    runRoot: config.runRoot,
+    cgroupParent: config.cgroupParent,
+    apiSocket: agentPaths(config).dockerSocket,
+    registries: {
+      insecureRegistries: config.insecureRegistries,
+      mirrors: config.registryMirrors,
+      certificateDirectory: config.registryCertificates,
+      proxies: config.proxies,
+    },
+    imageWatermarks: config.imageGc,
+    logging: config.logging,
   };
 }
 

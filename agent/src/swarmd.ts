@@ -12,7 +12,7 @@ import { UPGRADE_LABEL } from '@skep/model';
 import { newAgentWatchdog } from './agent-watchdog.ts';
 import { IdentityStore } from './cluster/identity-store.ts';
 import { managerClient } from './cluster/manager-client.ts';
-import { PRODUCT_VERSION, agentPaths, type AgentConfig } from './config.ts';
+import { PRODUCT_VERSION, agentPaths, engineSettings, type AgentConfig } from './config.ts';
 import { hasDocker } from './config/installed.ts';
 import { DockerApiServer } from './docker-api/server.ts';
 import { connectSwarm } from './docker-api/swarm/swarm-api.ts';
@@ -45,7 +45,7 @@ import type { Watchdog } from './supervise/systemd/watchdog.ts';
 import { detectInstallMethod } from './upgrade/install-method.ts';
 import { Installer } from './upgrade/installer.ts';
 import { UpgradeFollower } from './upgrade/upgrade-follower.ts';
-import { NodeConditions } from './worker/report/node-conditions.ts';
+import { NodeConditions, logConditions } from './worker/report/node-conditions.ts';
 import { describeNode } from './worker/report/node-description.ts';
 import { WorkerStore } from './worker/state/worker-store.ts';
 import { Worker } from './worker/worker.ts';
@@ -168,22 +168,12 @@ export class Swarmd {
     attachments: ClusterAttachments,
     idMap: ReturnType<typeof readUserRemapping> | undefined,
   ): Promise<Engine> {
-    const { dataRoot, runRoot } = this.#config;
     return Engine.open(
       defined({
-        dataRoot,
-        runRoot,
-        cgroupParent: this.#config.cgroupParent,
-        apiSocket: agentPaths(this.#config).dockerSocket,
+        ...engineSettings(this.#config),
         networks: attachments,
         idMap,
-        registries: {
-          insecureRegistries: this.#config.insecureRegistries,
-          mirrors: this.#config.registryMirrors,
-          certificateDirectory: this.#config.registryCertificates,
-          proxies: this.#config.proxies,
-        },
-        imageWatermarks: this.#config.imageGc,
+        onLogProblems: logConditions(this.#conditions),
         log: this.#log.child({ component: 'engine' }),
       }),
     );

@@ -59,5 +59,10 @@ docker-socket: auto
 # Default: apt, or the tarball's install.sh.
 #upgrade-command:
 
+# Log driver of new containers that do not specify one, and its default options.
+#log-driver: json-file
+#log-opt: []
+#  - max-size=10m
+
 # One of debug, info, warn and error.
 #log-level: info

@@ -39,6 +39,7 @@ const VALUES: readonly (readonly [RegExp, unknown])[] = [
   [/\.runtime$/, 'container'],
   [/\.isolation$/, 'process'],
   [/(driver|logDriver)\.name$/, 'local'],
+  [/logDriver\.options$/, { 'max-size': '1m' }],
 ];
 
 /** Sibling values without which a field has no meaning, by the end of the field's path. */

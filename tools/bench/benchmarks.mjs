@@ -21,6 +21,19 @@ const SINGLE = {
       folder,
     },
   },
+  logs: {
+    entry: 'agent/src/engine/bench/logs-bench.ts',
+    summary: "Compare the log drivers with Docker's: lines per second",
+    needsRoot: true,
+    options: {
+      json,
+      'no-peer': noPeer,
+      only: only('json-file', 'local', 'syslog', 'fluentd', 'gelf'),
+      lines: integer('lines that the container writes', 1_000_000),
+      rounds: integer('rounds of each measurement', 3),
+      folder,
+    },
+  },
   build: {
     entry: 'agent/src/engine/bench/build-bench.ts',
     summary: 'Compare builds with BuildKit: cold, fully cached, after one changed file',

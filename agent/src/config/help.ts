@@ -128,6 +128,11 @@ export const OPTION_HELP: Readonly<Record<OptionName, OptionHelp>> = {
       'Program that installs a package for `swarm upgrade`. It receives the path of the package and must restart `swarmd`',
     fallback: "apt, or the tarball's `install.sh`",
   },
+  'log-driver': { value: 'NAME', description: 'Log driver of new containers that do not specify one' },
+  'log-opt': {
+    value: 'KEY=VALUE',
+    description: 'Default option of that log driver, such as `max-size=10m`',
+  },
   'log-level': { value: 'LEVEL', description: 'Log level: `debug`, `info`, `warn` or `error`' },
   help: { description: 'Print this help and exit' },
   version: { description: 'Print the version and exit' },

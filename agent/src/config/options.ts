@@ -4,6 +4,7 @@ import { z } from 'zod';
 
 import { parseProxy } from '@skep/io/proxy';
 import { parseBytes, parseListenAddress } from '@skep/kernel';
+import { LOG_DRIVER_NAMES } from '@skep/model';
 import { IMAGE_PORT_DEFAULT } from '@skep/wire';
 
 const ListenAddress = z
@@ -85,6 +86,11 @@ export const Flags = z.strictObject({
     .regex(/^[^:\s]+(:[^:\s]+)?$/, 'must be default, user[:group] or uid[:gid]')
     .optional(),
   'upgrade-command': AbsolutePath.optional(),
+  'log-driver': z
+    .string()
+    .refine((name) => LOG_DRIVER_NAMES.includes(name), `must be one of ${LOG_DRIVER_NAMES.join(', ')}`)
+    .default('json-file'),
+  'log-opt': z.array(z.string().regex(/^[^=]+=/, 'must be KEY=VALUE')).default([]),
   'log-level': z.enum(['debug', 'info', 'warn', 'error']).default('info'),
   help: z.boolean().optional(),
   version: z.boolean().optional(),
@@ -116,4 +122,14 @@ export function parseWatermarks(text: string): { readonly highPercent: number; r
 export function bytesOf(text: string): number {
   const parsed = parseBytes(text);
   return parsed.ok ? parsed.value : 0;
+}
+
+/** Parses `KEY=VALUE` pairs. */
+export function parsePairs(pairs: readonly string[]): Record<string, string> {
+  return Object.fromEntries(
+    pairs.map((pair) => {
+      const equals = pair.indexOf('=');
+      return [pair.slice(0, equals), pair.slice(equals + 1)];
+    }),
+  );
 }

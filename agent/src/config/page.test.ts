@@ -75,6 +75,7 @@ const LINKS: Readonly<Partial<Record<OptionName, string>>> = {
   'insecure-registry': '[Insecure registries](../registries.md#private-cas-and-insecure-registries)',
   'registry-mirror': '[Mirrors](../registries.md#mirrors)',
   'https-proxy': '[HTTP proxies](../containers.md#http-proxies)',
+  'log-driver': '[Log drivers](../operations/log-drivers.md#node-defaults)',
   'image-gc': '[Garbage collection](../images.md#garbage-collection)',
   'image-port': '[Image port and bandwidth](../images.md#image-port-and-bandwidth)',
   'userns-remap': '[User namespaces](../containers.md#user-namespaces---userns-remap)',

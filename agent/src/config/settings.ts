@@ -1,8 +1,9 @@
 import type { z } from 'zod';
 
 import { withoutCredentials } from '@skep/io/proxy';
+import { describeLogDriverProblem, logDriverProblem } from '@skep/model';
 
-import { Flags, OPTIONS } from './options.ts';
+import { Flags, OPTIONS, parsePairs } from './options.ts';
 import { isSetting, type RawSetting, type RawSettings, type OptionName } from './raw-settings.ts';
 
 export type FlagValues = z.infer<typeof Flags>;
@@ -43,6 +44,7 @@ export function mergeSettings(flags: RawSettings, file: RawSettings): Settings {
     }
     reported.add(`${name} ${String(index)}`);
   }
+  problems.push(...(checked.data === undefined ? [] : loggingProblems(checked.data, byName)));
   return {
     values: problems.length === 0 ? checked.data : undefined,
     problems,
@@ -50,6 +52,17 @@ export function mergeSettings(flags: RawSettings, file: RawSettings): Settings {
       merged.map(({ name, locations }) => [name, (locations[0] ?? name).replace(/: [\w-]+$/, '')]),
     ),
   };
+}
+
+/** The options of a log driver can be checked only together with the driver. */
+function loggingProblems(values: FlagValues, byName: ReadonlyMap<string, RawSetting>): string[] {
+  const problem = logDriverProblem({ name: values['log-driver'], options: parsePairs(values['log-opt']) });
+  if (problem === undefined) {
+    return [];
+  }
+  const index = values['log-opt'].findLastIndex((pair) => pair.startsWith(`${problem.option ?? ''}=`));
+  const location = byName.get('log-opt')?.locations[index] ?? byName.get('log-driver')?.locations[0];
+  return [`${location ?? 'log-opt'}: ${describeLogDriverProblem(problem)}`];
 }
 
 /** Formats the effective settings as a configuration file, with the source of each and without passwords. */

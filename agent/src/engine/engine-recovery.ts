@@ -44,6 +44,7 @@ export async function recover(context: EngineContext, lifecycle: ContainerLifecy
   // The disk may be full. The next task with driver options records the origin again.
   await context.volumes.recoverOrigins(entries.map(({ record }) => record.config)).catch(() => undefined);
   await removeOrphans(context);
+  lifecycle.logs.open();
   // This starts health checks and restarts, whose files would look like orphans.
   for (const entry of live) {
     lifecycle.adopted(entry);

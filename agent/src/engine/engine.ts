@@ -21,7 +21,14 @@ import { pino, type Logger } from 'pino';
 import { readFileOrEmpty } from '../process/optional-files.ts';
 import { LocalVolumes, directoryBytes } from '../volume/local/local-volumes.ts';
 import type { ContainerApi } from './api/container-api.ts';
-import type { DiskUsage, EngineApi, EngineInfo, EventApi } from './api/engine-api.ts';
+import type {
+  DiskUsage,
+  EngineApi,
+  EngineInfo,
+  EventApi,
+  LogProblems,
+  NodeLogging,
+} from './api/engine-api.ts';
 import type { ExecApi } from './api/exec-api.ts';
 import type { ImageApi } from './api/image-api.ts';
 import type { NetworkProvider } from './api/network-provider.ts';
@@ -90,6 +97,10 @@ export interface EngineOptions {
   readonly buildCacheBytesMax?: number;
   /** Disk usage thresholds for image garbage collection. Default: 90 and 80 percent. */
   readonly imageWatermarks?: Partial<Watermarks>;
+  /** Default: `json-file` without options. */
+  readonly logging?: NodeLogging;
+  /** Receives the current problems of log drivers every two seconds. */
+  readonly onLogProblems?: (problems: LogProblems) => void;
   /** Returns the disk usage in percent. Used by tests. */
   readonly measureDisk?: () => Promise<number>;
 }
@@ -162,6 +173,8 @@ export class Engine implements EngineApi {
     });
     this.#checkTimer = setInterval(() => {
       void this.#checkContainers();
+      const problems = this.#lifecycle.logs.check();
+      options.onLogProblems?.(problems);
     }, CHECK_INTERVAL_MS);
     this.#checkTimer.unref();
     const watermarks = { ...WATERMARKS_DEFAULT, ...options.imageWatermarks };
@@ -250,6 +263,7 @@ export class Engine implements EngineApi {
       seccompIsAvailable: detectSeccomp(log),
       seccomp: new SeccompCompiler(paths.runRoot),
       appArmor: openAppArmor(log),
+      logging: options.logging,
     };
     const engine = new Engine(context, options, await ensureEngineId(db));
     await engine.builds.open();
@@ -290,6 +304,7 @@ export class Engine implements EngineApi {
       cgroupDriver: 'cgroupfs',
       runtimes: Object.fromEntries(versions),
       defaultRuntime: this.#context.defaultRuntime,
+      defaultLogDriver: this.#context.logging?.driver ?? 'json-file',
       conmonVersion: conmon === undefined ? '' : versionText(conmon),
       containers: statuses.length,
       containersRunning: count('running', 'restarting'),
@@ -349,6 +364,7 @@ export class Engine implements EngineApi {
     this.#health.close();
     this.#oom.close();
     this.#lifecycle.close();
+    await this.#lifecycle.logs.close();
     await this.builds.close();
     await Promise.all([this.#context.images.close(), this.#context.volumes.close()]);
     this.#context.db.close();
@@ -406,10 +422,10 @@ export class Engine implements EngineApi {
         if (!isRunning && !existsSync(`${this.#context.paths.exits}/${record.id}`)) {
           await this.#checkLost(record.id);
         }
-        const limits = logLimits(record.config.logging);
+        const limits = record.hasSpool === true ? undefined : logLimits(record.config.logging);
         if (limits !== undefined) {
-          const { log, bundle } = this.#context.paths.container(record.id);
-          await this.#logs.check(record.id, { path: log, controlPath: `${bundle}/ctl` }, limits);
+          const { legacyLog, bundle } = this.#context.paths.container(record.id);
+          await this.#logs.check(record.id, { path: legacyLog, controlPath: `${bundle}/ctl` }, limits);
         }
       } catch (err: unknown) {
         this.#context.log.warn({ err, containerId: record.id }, 'periodic container check failed');

@@ -121,8 +121,7 @@ test('keeps runtime warnings out of the container log and reports runtime errors
   for (const tty of [false, true]) {
     const id = await fixture.start({ ...byRunc, tty, cmd: ['echo', 'said'] });
     await fixture.engine.containers.wait(id);
-    const log = readFileSync(join(fixture.root, 'data/engine/containers', id, 'container.log'), 'utf8');
-    expect(log).toMatch(/^\S+ stdout F said\r?\n$/);
+    expect(await fixture.logText(id)).toMatch(/^said\r?\n$/);
   }
   await expect(fixture.start({ ...byRunc, cmd: ['nosuch'] })).rejects.toThrow(
     'exec: "nosuch": executable file not found in $PATH',

@@ -54,7 +54,7 @@ describe('settings that behave differently in a cluster are reported at their li
     ['a namespace of another service', 'pid: "service:db"', ['4:10 pid: service:db has no effect']],
     ['per-device weights', 'blkio_config: {weight_device: []}', ['4:20 weight_device: has no effect']],
     ['the wildcard address', 'ports: ["0.0.0.0:5432:5432"]', []],
-    ['a log driver that no node has', 'logging: {driver: gelf}', ['4:23 log driver "gelf" is not supported']],
+    ['a remote log driver', 'logging: {driver: syslog}', []],
     ['an invalid environment entry', 'environment:\n  - DB_HOST:db', ['5:9 this entry is ignored']],
     ['an unset variable', 'environment: [TOKEN]', ['4:19 variable TOKEN is not set']],
     ['keys left empty', 'ports:\nvolumes:\nenvironment:\ndeploy:', []],
@@ -91,6 +91,17 @@ describe('settings that behave differently in a cluster are reported at their li
     const use = lines.startsWith('volumes') ? 'volumes: [a:/a]' : 'networks: [a]';
     const { messages } = read(`services:\n  web:\n    {image: nginx, ${use}}\n${lines}`);
     expect(messages).toEqual([expect.stringMatching(`error ${error}`)]);
+  });
+
+  test.each([
+    ['logging: {driver: splunk}', "4:23 logger: no log driver named 'splunk' is registered; use one of"],
+    ['logging: {driver: gelf}', '4:23 gelf-address is a required parameter; use udp://HOST:PORT'],
+    [
+      'logging:\n  options:\n    max-size: big',
+      "6:19 invalid value 'big' for log opt 'max-size'; use a size",
+    ],
+  ])('rejects %j', (lines, error) => {
+    expect(read(web(lines)).messages).toEqual([expect.stringContaining(`error ${error}`)]);
   });
 
   test.each<[string, string, string, string[]]>([

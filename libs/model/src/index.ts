@@ -188,7 +188,6 @@ export {
   compileLogPattern,
   compileLogTag,
   describeLogDriverProblem,
-  isLogOptionSet,
   logDriverProblem,
   syslogFacilityOf,
 } from './log-drivers.ts';

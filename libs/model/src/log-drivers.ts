@@ -49,11 +49,6 @@ export function compileLogPattern(text: string): RegExp {
   return text.startsWith('(?i)') ? new RegExp(text.slice(4), 'i') : new RegExp(text);
 }
 
-/** Whether a boolean option is set, in any spelling that Docker accepts. */
-export function isLogOptionSet(value: string | undefined): boolean {
-  return /^(?:1|t|true)$/i.test(value ?? '');
-}
-
 const matching =
   (pattern: RegExp, remedy: string): Check =>
   (value) =>

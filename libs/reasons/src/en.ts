@@ -114,6 +114,8 @@ export const en = {
     'node.drain': 'Stopped because {node} was drained.',
     'node.drained': '{node} is drained: its tasks are rescheduled, and it accepts no new ones.',
     'node.paused': '{node} is paused: existing tasks keep running, but it accepts no new ones.',
+    'node.logsFailing': '{node} cannot deliver the logs of {names} ({causes}).',
+    'node.logsDropped': '{node} has dropped log lines of {names} in the last 10 minutes.',
     'node.addressLost':
       '{node} lost its {setting} {address} on {iface} and found no unambiguous replacement.',
     'node.dataPathBlocked': '{node} ({address}) receives no overlay traffic from {peers} on UDP port {port}.',
@@ -240,6 +242,9 @@ export const en = {
     'node.drain': 'No action is needed. A new task replaces this one.',
     'node.drained': 'Activate the node when maintenance is finished.',
     'node.paused': 'Activate the node when maintenance is finished.',
+    'node.logsFailing':
+      'Check the log receiver, its address and the free disk space. The node buffers the logs and retries. With mode=blocking, a container blocks when its buffer is full.',
+    'node.logsDropped': 'Check the log receiver, or raise max-buffer-size. The log of swarmd has the counts.',
     'node.addressLost':
       'Restore the address on the host, or set {setting} in the swarmd configuration and restart swarmd.',
     'node.dataPathBlocked':

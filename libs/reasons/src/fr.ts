@@ -114,6 +114,8 @@ export const fr: Texts = {
     'node.drain': 'Arrêtée à la suite du drain de {node}.',
     'node.drained': '{node} est drainé : ses tâches sont replacées ailleurs et il n’en accepte plus.',
     'node.paused': '{node} est en pause : ses tâches continuent, mais il n’en accepte plus de nouvelles.',
+    'node.logsFailing': '{node} ne peut pas transmettre les logs de {names} ({causes}).',
+    'node.logsDropped': '{node} a abandonné des lignes de logs de {names} au cours des 10 dernières minutes.',
     'node.addressLost':
       '{node} a perdu son {setting} {address} sur {iface} et n’a pas trouvé d’adresse de remplacement unique.',
     'node.dataPathBlocked':
@@ -251,6 +253,10 @@ export const fr: Texts = {
     'node.drain': 'Aucune action n’est requise. Une nouvelle tâche remplace celle-ci.',
     'node.drained': 'Réactivez le nœud à la fin de la maintenance.',
     'node.paused': 'Réactivez le nœud à la fin de la maintenance.',
+    'node.logsFailing':
+      'Vérifiez le collecteur de logs, son adresse et l’espace disque libre. Le nœud garde les logs en tampon et réessaie. Avec mode=blocking, un conteneur se bloque quand son tampon est plein.',
+    'node.logsDropped':
+      'Vérifiez le collecteur de logs, ou augmentez max-buffer-size. Le log de swarmd indique les quantités.',
     'node.addressLost':
       'Rétablissez l’adresse sur l’hôte, ou définissez {setting} dans la configuration de swarmd et redémarrez-le.',
     'node.dataPathBlocked':

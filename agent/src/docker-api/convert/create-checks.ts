@@ -83,34 +83,21 @@ function conflictError({ Hostname, HostConfig: host = {} }: DockerContainerCreat
   return found && host.NetworkMode?.startsWith('container:') ? `conflicting options: ${found[1]}` : undefined;
 }
 
-function optionError({
-  Annotations = {},
-  VolumeDriver = 'local',
-  LogConfig,
-}: DockerHostConfig): string | undefined {
+function optionError({ Annotations = {}, VolumeDriver = 'local' }: DockerHostConfig): string | undefined {
   if ('' in Annotations) {
     return 'invalid Annotations: the empty string is not permitted as an annotation key';
   }
   if (VolumeDriver !== 'local') {
     return `HostConfig.VolumeDriver: plugin "${VolumeDriver}" not found; use local`;
   }
-  const { mode = '', 'max-buffer-size': buffer } = LogConfig?.Config ?? {};
-  if (!['', 'blocking', 'non-blocking'].includes(mode)) {
-    return `logger: logging mode not supported: ${mode}`;
-  }
-  return buffer !== undefined && mode !== 'non-blocking'
-    ? "logger: max-buffer-size option is only supported with 'mode=non-blocking'"
-    : undefined;
+  return undefined;
 }
 
 /** Returns a warning for each setting that is discarded because the container works without it. */
 export function discardWarnings({ KernelMemoryTCP, LogConfig }: DockerHostConfig = {}): string[] {
-  const { mode, compress } = LogConfig?.Config ?? {};
+  const { compress } = LogConfig?.Config ?? {};
   return [
     ...(KernelMemoryTCP === undefined ? [] : ['KernelMemoryTCP is not supported. Limitation discarded.']),
-    ...(mode === 'non-blocking'
-      ? ['Log options mode and max-buffer-size are discarded: logs are written directly to disk.']
-      : []),
     ...(parseBooleanOption(compress) === true
       ? ['Log option compress is discarded: rotated logs are not compressed.']
       : []),

@@ -1,5 +1,6 @@
 import { formatTimeMs } from '@skep/docker-api';
 import { withoutCredentials, type ProxySettings } from '@skep/io/proxy';
+import { LOG_DRIVER_NAMES } from '@skep/model';
 
 import type { EngineInfo } from '../../engine/api/engine-api.ts';
 
@@ -35,7 +36,7 @@ export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>
       Volume: ['local'],
       Network: ['bridge', 'host', 'macvlan', 'null', 'overlay'],
       Authorization: null,
-      Log: ['json-file', 'local', 'none'],
+      Log: LOG_DRIVER_NAMES,
     },
     // Both cgroup v1 and v2 support these limits.
     MemoryLimit: true,
@@ -51,7 +52,7 @@ export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>
     OomKillDisable: host.cgroupVersion === 1,
     NGoroutines: 0,
     SystemTime: formatTimeMs(parts.nowMs),
-    LoggingDriver: 'json-file',
+    LoggingDriver: host.defaultLogDriver,
     CgroupDriver: host.cgroupDriver,
     CgroupVersion: String(host.cgroupVersion),
     NEventsListener: 0,

@@ -57,10 +57,10 @@ describe('container behaviour without a dockerd recording', () => {
   it('warns about discarded settings', async () => {
     const HostConfig = {
       KernelMemoryTCP: 1e7,
-      LogConfig: { Config: { mode: 'non-blocking', compress: 'true' } },
+      LogConfig: { Config: { compress: 'true' } },
     };
     expect(JSON.stringify(await session.must('POST /containers/create', createBody({ HostConfig })))).toMatch(
-      /KernelMemoryTCP.*mode.*compress/,
+      /KernelMemoryTCP.*compress/,
     );
   });
 

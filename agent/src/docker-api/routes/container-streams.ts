@@ -12,6 +12,7 @@ import type {
   LogOptions,
   PathStat,
 } from '../../engine/api/container-api.ts';
+import { isLogReadable } from '../../engine/api/log-attributes.ts';
 import type { DockerApiContext } from '../context.ts';
 import { logDetails } from '../convert/log-details.ts';
 import { emptyStatsToDocker, statsToDocker, type DockerStats } from '../convert/stats-json.ts';
@@ -85,7 +86,7 @@ async function logs({ engine }: DockerApiContext, exchange: Exchange): Promise<v
   const options = logOptions(exchange);
   const container = await engine.containers.inspect(exchange.param('name'));
   const { id, config } = container;
-  if (config.logging?.driver === 'none') {
+  if (!isLogReadable(config.logging)) {
     throw new SwarmError('unimplemented', 'configured logging driver does not support reading');
   }
   const hasTerminal = config.tty === true;

@@ -2,9 +2,12 @@ import { unwrap } from '@skep/kernel';
 import { isEncryptedNetwork, overlayOptionProblem } from '@skep/model';
 import { expect, test } from 'vitest';
 
-import { checkLogging } from '../../engine/container/config/limit-checks.ts';
+import { isLogReadable } from '../../engine/api/log-attributes.ts';
+import { resolveLogging } from '../../engine/container/config/log-config.ts';
 import { logLimits } from '../../engine/container/logs/log-rotation.ts';
+import { bufferBytesOf, storedLogOf } from '../../engine/container/logs/log-settings.ts';
 import { parseSecurityOptions } from '../../engine/spec/oci-spec.ts';
+import { EnginePaths } from '../../engine/state/engine-paths.ts';
 import { parseEndpointOptions } from '../../network/container/endpoint-options.ts';
 import { newLocalNetwork } from '../../network/host/new-local-network.ts';
 import { DEFAULT_NAMING } from '../../network/state/naming.ts';
@@ -60,12 +63,22 @@ const PARSERS: Readonly<Record<Kind, Parser>> = {
     checkVolumeSpec('data', { options });
     return planMount(options);
   },
-  'Log driver': (options) => unwrap(checkLogging({ driver: Object.keys(options).join() })),
+  'Log driver': (options) => {
+    const driver = Object.keys(options).join();
+    resolveLogging({
+      driver,
+      options: driver === 'gelf' ? { 'gelf-address': 'udp://logs.test:1' } : {},
+    });
+  },
   'Log option': (overrides) => {
-    const logging = { options: { 'max-size': '1m', ...overrides } };
-    unwrap(checkLogging(logging));
+    const mode = 'max-buffer-size' in overrides ? { mode: 'non-blocking' } : {};
+    const logging = resolveLogging({ options: { 'max-size': '1m', ...mode, ...overrides } });
+    const record = { hasSpool: true, config: { image: '', logging: { ...logging, driver: 'syslog' } } };
     return [
       logLimits(logging),
+      bufferBytesOf(logging),
+      isLogReadable(record.config.logging),
+      storedLogOf(record, new EnginePaths('/data', '/run').container('id')),
       logDetails({ ...container, config: { ...container.config, logging } }),
       discardWarnings({ LogConfig: { Config: overrides } }),
     ];

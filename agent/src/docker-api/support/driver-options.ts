@@ -42,16 +42,15 @@ export const DRIVER_OPTIONS = {
   ),
   'Log driver': fields(
     'json-file local none',
-    rejectedLater('awslogs fluentd gcplogs gelf journald splunk syslog *', ''),
+    differs('fluentd gelf journald syslog', 'a container also starts while the receiver is unreachable'),
+    rejectedLater('awslogs gcplogs splunk *', ''),
   ),
   'Log option': fields(
-    'max-size max-file',
-    honoured('labels labels-regex env env-regex tag', 'shown by `docker logs --details`'),
-    differs(
-      'compress=true mode=non-blocking',
-      'discarded, as is `max-buffer-size`; container create returns a warning',
-    ),
-    rejectedLater('*', 'as in Docker'),
+    'max-size max-file mode=non-blocking max-buffer-size cache-disabled cache-max-size cache-max-file',
+    honoured('labels labels-regex env env-regex tag', 'also shown by `docker logs --details`'),
+    differs('compress=true', 'discarded; container create returns a warning'),
+    noEffect('cache-compress', 'rotated logs are not compressed'),
+    rejectedLater('*', 'except the options of the [remote drivers](../operations/log-drivers.md)'),
   ),
   'Security option': fields(
     'apparmor no-new-privileges seccomp systempaths writable-cgroups',

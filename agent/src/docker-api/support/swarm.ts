@@ -116,7 +116,7 @@ const TASK_SPEC = fields(
     under('Preferences[].Spread', 'SpreadDescriptor'),
     under('Platforms[]', 'Architecture OS'),
   ),
-  under('LogDriver', honoured('Name Options', 'with an unsupported driver, the tasks do not start')),
+  under('LogDriver', honoured('Name Options', 'an unknown driver or an invalid option is rejected')),
   NETWORKS,
 );
 

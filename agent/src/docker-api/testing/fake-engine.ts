@@ -420,6 +420,7 @@ export class FakeEngine implements EngineApi {
       cgroupDriver: 'cgroupfs',
       runtimes: { crun: { path: '/usr/bin/crun', version: '1.8' } },
       defaultRuntime: 'crun',
+      defaultLogDriver: 'json-file',
       conmonVersion: '2.1',
       containers: this.containers.entries.size,
       containersRunning: 0,

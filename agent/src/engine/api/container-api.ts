@@ -123,6 +123,7 @@ export interface ContainerDetails extends ContainerSummary {
   readonly runtime: string;
   /** Files on the host. */
   readonly paths: {
+    /** Empty unless the driver is `json-file`. */
     readonly log: string;
     readonly hosts: string;
     readonly hostname: string;

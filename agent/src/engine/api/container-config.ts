@@ -256,9 +256,9 @@ export interface NamespaceConfig {
 }
 
 export interface LoggingConfig {
-  /** `json-file` and `local` write a file that `logs` reads. `none` discards the output. */
+  /** One of `LOG_DRIVER_NAMES`. The default is the node's. */
   readonly driver?: string;
-  /** `max-size` (`10m`), `max-file`, `tag`, `labels`, `env`. */
+  /** Docker's log options, such as `max-size`. */
   readonly options?: Readonly<Record<string, string>>;
 }
 

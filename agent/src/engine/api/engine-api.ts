@@ -26,6 +26,24 @@ export interface EngineApi {
   close(): Promise<void>;
 }
 
+/** The default log driver of a node, and its default options. */
+export interface NodeLogging {
+  readonly driver: string;
+  readonly options: Readonly<Record<string, string>>;
+  /** Replaces the socket of journald. Used by tests. */
+  readonly journalSocket?: string;
+}
+
+/** The current problems of log drivers. Each list is sorted and has a few entries at most. */
+export interface LogProblems {
+  /** The services and containers whose logs cannot be written. */
+  readonly failing: readonly string[];
+  /** Their drivers and error codes, such as `syslog: ECONNREFUSED`. */
+  readonly causes: readonly string[];
+  /** The services and containers that have lost output recently. */
+  readonly dropping: readonly string[];
+}
+
 export interface EngineInfo {
   /** Generated once and stored under the data root. */
   readonly engineId: string;
@@ -35,6 +53,7 @@ export interface EngineInfo {
   readonly cgroupDriver: 'cgroupfs';
   readonly runtimes: Readonly<Record<string, { readonly path: string; readonly version: string }>>;
   readonly defaultRuntime: string;
+  readonly defaultLogDriver: string;
   readonly conmonVersion: string;
   readonly containers: number;
   readonly containersRunning: number;

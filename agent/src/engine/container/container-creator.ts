@@ -33,11 +33,11 @@ import type { EngineContext } from '../state/engine-context.ts';
 import { parsePublications } from '../state/port-checks.ts';
 import { hostRoot } from '../state/user-namespaces.ts';
 import { profileRequest } from './config/apparmor-options.ts';
-import { withClusterLogging } from './config/cluster-logging.ts';
 import { bindSourceOf } from './config/docker-socket.ts';
 import { observeHostLimits } from './config/host-limits.ts';
 import { findInitProgram } from './config/init-program.ts';
-import { checkLimits, checkLogging } from './config/limit-checks.ts';
+import { checkLimits } from './config/limit-checks.ts';
+import { checkLogAttributes, withDefaultLogging } from './config/log-config.ts';
 import { checkUserMode } from './config/userns-mode.ts';
 import { resolveImageMount } from './mounts/image-mounts.ts';
 import { storeFiles } from './mounts/managed-files.ts';
@@ -56,11 +56,13 @@ export async function createContainer(
   void context.cgroupLock.warmUp();
   const image = context.images.get(requested.image);
   checkPlatform(image, requested);
-  const complete = withClusterLogging(withStableReferences(context, requested), context.clusterLogDriver);
+  const complete = withDefaultLogging(withStableReferences(context, requested), context);
   const { config: given, warnings } = checkConfig(context, complete);
   const id = newHexId(randomBytes);
   const name = chooseName(context, given.name);
   const effective = unwrap(mergeConfig(given, image.config, { containerId: id, hostname: hostname() }));
+  const createdAtMs = Date.now();
+  checkLogAttributes({ id, name, imageId: image.id, createdAtMs, config: given, effective });
   const mounted = (given.mounts ?? []).flatMap((mount) =>
     mount.type === 'image' ? [context.images.get(mount.source)] : [],
   );
@@ -84,7 +86,7 @@ export async function createContainer(
     const record: ContainerRecord = {
       id,
       name,
-      createdAtMs: Date.now(),
+      createdAtMs,
       imageId: image.id,
       config: { ...config, name },
       effective,
@@ -93,6 +95,7 @@ export async function createContainer(
       mounts,
       files,
       runtime: chooseRuntime(context, given.runtime),
+      hasSpool: true,
       state: INITIAL_STATE,
       network: undefined,
       ...(idMap === undefined ? {} : { idMap }),
@@ -150,7 +153,6 @@ function checkConfig(
   unwrap(parsePublications(network.publications ?? []));
   chooseRuntime(context, config.runtime);
   checkLinks(context.containers, network.attachments ?? []);
-  unwrap(checkLogging(config.logging));
   checkOptionConflicts(config);
   if (config.init === true) {
     findInitProgram();

@@ -46,7 +46,7 @@ import { acceptUpdate, liftPidsLimit } from './container-update.ts';
 import { toDetails, toSummary } from './container-views.ts';
 import { FileAccessor } from './file-accessor.ts';
 import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
-import { readLogs, writeControl } from './logs/log-reader.ts';
+import { writeControl } from './logs/log-reader.ts';
 import { cgroupPids, readProcessTable } from './monitor/process-table.ts';
 import { readStats } from './monitor/stats.ts';
 import { writeNetworkFiles } from './mounts/managed-files.ts';
@@ -183,6 +183,7 @@ export class ContainerManager implements ContainerApi {
         );
     // Clients such as dockerode stop reading their attach stream as soon as they have the exit status.
     await this.attachments.drained(id);
+    await this.#lifecycle.logs.sync(id);
     return exit;
   }
 
@@ -221,27 +222,8 @@ export class ContainerManager implements ContainerApi {
 
   async *logs(ref: string, options: LogOptions = {}): AsyncGenerator<LogRecord> {
     const entry = this.#resolve(ref);
-    if (entry.record.config.logging?.driver === 'none') {
-      throw new SwarmError('unimplemented', 'configured logging driver does not support reading');
-    }
-    const { id } = entry.record;
-    yield* readLogs(
-      {
-        path: this.#context.paths.container(id).log,
-        startedAtMs: () => entry.record.state.startedAtMs,
-        closesLinesAtExit: closesLinesAtExit(this.#context.programs.conmon),
-        isLive: () => isAlive(entry.record.state.status) || entry.record.state.status === 'restarting',
-        onEnd: (callback) => {
-          const abort = new AbortController();
-          this.#lifecycle.waiters
-            .wait(id, ['stopped', 'removed'], abort.signal)
-            .then(callback, () => undefined);
-          return () => {
-            abort.abort();
-          };
-        },
-      },
-      options,
+    yield* this.#lifecycle.logs.read(entry, options, (signal) =>
+      this.#lifecycle.waiters.wait(entry.record.id, ['stopped', 'removed'], signal),
     );
   }
 
@@ -252,7 +234,8 @@ export class ContainerManager implements ContainerApi {
       if (isAlive(state.status)) {
         throw conflict(`container ${id} is running`);
       }
-      return moveLogFiles(this.#context.paths.container(id).log, directory);
+      await this.#lifecycle.logs.sync(id);
+      return moveLogFiles(this.#lifecycle.logs.pathOf(entry.record), directory);
     });
   }
 

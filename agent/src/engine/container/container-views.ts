@@ -9,6 +9,7 @@ import type {
 } from '../api/container-api.ts';
 import type { ContainerEntry, ContainerRecord, ResolvedMount } from '../state/container-record.ts';
 import type { EnginePaths } from '../state/engine-paths.ts';
+import { logPathOf } from './logs/log-settings.ts';
 import { rootOfProcess } from './rootfs/root-references.ts';
 
 export function toState(entry: ContainerEntry): ContainerState {
@@ -93,7 +94,7 @@ export function toDetails(
     restartCount: record.state.restartCount,
     runtime: record.runtime,
     paths: {
-      log: containerPaths.log,
+      log: logPathOf(record, containerPaths),
       hosts: containerPaths.hosts,
       hostname: containerPaths.hostname,
       resolvConf: containerPaths.resolvConf,

@@ -88,6 +88,8 @@ export interface ContainerRecord {
    * the mapped owners.
    */
   readonly idMap?: IdMap;
+  /** conmon writes the output to a spool. Absent in containers of versions before 0.3.0, where it writes the log. */
+  readonly hasSpool?: boolean;
   readonly state: RunState;
   /** The provider network of the last start, if any. */
   readonly network: { readonly request: NetworkRequest; readonly prepared: PreparedNetwork } | undefined;

@@ -6,6 +6,7 @@ import type { ArchivePool, ImageStore } from '@skep/oci';
 import type { Logger } from 'pino';
 
 import type { LocalVolumes } from '../../volume/local/local-volumes.ts';
+import type { NodeLogging } from '../api/engine-api.ts';
 import type { NetworkProvider } from '../api/network-provider.ts';
 import type { AppArmor } from '../runtime/apparmor.ts';
 import type { CgroupHost } from '../runtime/cgroup-host.ts';
@@ -53,6 +54,8 @@ export interface EngineContext {
   readonly appArmor: AppArmor;
   /** The cluster's default for new containers. Undefined outside a cluster, and in one that has no default. */
   clusterLogDriver?: LogSettings['driver'];
+  /** The node's own default, if its settings have one. */
+  readonly logging: NodeLogging | undefined;
 }
 
 /** Returns a container's OCI runtime with the state directory that it uses, or undefined if it is not installed. */

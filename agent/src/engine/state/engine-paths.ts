@@ -40,6 +40,11 @@ export class EnginePaths {
     return `${this.dataRoot}/builds`;
   }
 
+  /** The undelivered logs of removed containers. */
+  get logQueue(): string {
+    return `${this.dataRoot}/log-queue`;
+  }
+
   get exits(): string {
     return `${this.runRoot}/exits`;
   }
@@ -84,7 +89,11 @@ export class EnginePaths {
       upper: `${root}/upper`,
       work: `${root}/work`,
       merged: `${root}/merged`,
-      log: `${root}/container.log`,
+      jsonLog: `${root}/${id}-json.log`,
+      // The globs of log shippers, such as `*.log` and `*log`, must not match these two.
+      localLog: `${root}/output.local`,
+      spool: `${root}/output.spool`,
+      legacyLog: `${root}/container.log`,
       hosts: `${root}/hosts`,
       hostname: `${root}/hostname`,
       resolvConf: `${root}/resolv.conf`,
@@ -103,7 +112,14 @@ export interface ContainerPaths {
   readonly upper: string;
   readonly work: string;
   readonly merged: string;
-  readonly log: string;
+  /** The log of the driver `json-file`. */
+  readonly jsonLog: string;
+  /** The log of the driver `local`, and the cache of the remote drivers. */
+  readonly localLog: string;
+  /** The file that conmon writes the output to. */
+  readonly spool: string;
+  /** The log of a container without a spool. */
+  readonly legacyLog: string;
   readonly hosts: string;
   readonly hostname: string;
   readonly resolvConf: string;

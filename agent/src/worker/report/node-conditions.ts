@@ -3,8 +3,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { sessionSupports, type ObservedCondition } from '@skep/model';
 import { type ConditionReport } from '@skep/wire';
 
+import type { LogProblems } from '../../engine/api/engine-api.ts';
+
 /** Keeps the list within the size limit of a condition's parameter. */
 const PORTS_MAX = 80;
+const PARAM_LENGTH_MAX = 1024;
 
 /**
  * Returns the parameters of the `portConflict` condition for ports such as `tcp/8080`, or undefined if there are none.
@@ -12,6 +15,16 @@ const PORTS_MAX = 80;
 export function portConflictParams(held: ReadonlySet<string>): Record<string, string> | undefined {
   const ports = [...held].map((key) => key.split('/').reverse().join('/')).sort();
   return ports.length === 0 ? undefined : { ports: ports.slice(0, PORTS_MAX).join(', ') };
+}
+
+/** Returns a function that keeps the conditions `logsFailing` and `logsDropped` up to date. */
+export function logConditions(conditions: NodeConditions): (problems: LogProblems) => void {
+  const list = (names: readonly string[]): string => names.join(', ').slice(0, PARAM_LENGTH_MAX);
+  return ({ failing, causes, dropping }) => {
+    const params = { names: list(failing), causes: list(causes) };
+    conditions.set('logsFailing', failing.length === 0 ? undefined : params);
+    conditions.set('logsDropped', dropping.length === 0 ? undefined : { names: list(dropping) });
+  };
 }
 
 /** The conditions that this host observes. Reports them to the leader while there is a session. */

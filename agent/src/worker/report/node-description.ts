@@ -1,13 +1,19 @@
 import { machine } from 'node:os';
 
-import { HOST_NETWORKS_LABEL, SESSION_LEVEL_LABEL, SESSION_LEVEL, type NodeDescription } from '@skep/model';
+import {
+  HOST_NETWORKS_LABEL,
+  LOG_DRIVER_NAMES,
+  SESSION_LEVEL_LABEL,
+  SESSION_LEVEL,
+  type NodeDescription,
+} from '@skep/model';
 
 import type { EngineApi } from '../../engine/api/engine-api.ts';
 
 const NANO = 1_000_000_000;
 
 const PLUGINS = [
-  ...['json-file', 'local', 'none'].map((name) => ({ type: 'Log', name })),
+  ...LOG_DRIVER_NAMES.map((name) => ({ type: 'Log', name })),
   ...['bridge', 'host', 'null', 'overlay'].map((name) => ({ type: 'Network', name })),
   { type: 'Volume', name: 'local' },
 ];

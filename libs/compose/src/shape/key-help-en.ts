@@ -160,7 +160,7 @@ export const keyHelp: KeyHelp = {
     'Commands to run after the container starts; the task counts as running once they succeed',
   'services.pre_stop': 'Commands to run before the container stops',
   'services.logging': 'Log driver and log rotation',
-  'services.logging.driver': '`json-file`, `local` or `none`',
+  'services.logging.driver': '`json-file`, `local`, `journald`, `syslog`, `fluentd`, `gelf` or `none`',
   'services.logging.options': 'Log driver options, such as `max-size: 10m`',
   'services.restart': 'Restart policy; `deploy.restart_policy` takes precedence',
   'services.deploy': 'Cluster settings: replicas, placement, resources and updates',

@@ -171,7 +171,7 @@ export const keyHelp: KeyHelp = {
     'Commandes exécutées après le démarrage du conteneur ; la tâche est considérée comme démarrée une fois qu’elles ont réussi',
   'services.pre_stop': 'Commandes exécutées avant l’arrêt du conteneur',
   'services.logging': 'Pilote de logs et rotation des logs',
-  'services.logging.driver': '`json-file`, `local` ou `none`',
+  'services.logging.driver': '`json-file`, `local`, `journald`, `syslog`, `fluentd`, `gelf` ou `none`',
   'services.logging.options': 'Options du pilote de logs, par exemple `max-size: 10m`',
   'services.restart': 'Politique de redémarrage ; `deploy.restart_policy` est prioritaire',
   'services.deploy': 'Paramètres de déploiement : réplicas, placement, ressources et mises à jour',

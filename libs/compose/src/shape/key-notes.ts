@@ -169,7 +169,10 @@ export const BIND_NOTES: Notes = {
 
 export const LOGGING_NOTES: Notes = {
   driver: valueDependent(
-    changed('partial', 'json-file, local and none are supported; other drivers are ignored with a warning'),
+    changed(
+      'partial',
+      'json-file, local, journald, syslog, fluentd, gelf and none are supported; other drivers are rejected',
+    ),
   ),
 };
 

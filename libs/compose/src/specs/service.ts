@@ -1,5 +1,7 @@
 import { defined } from '@skep/kernel';
 import {
+  describeLogDriverProblem,
+  logDriverProblem,
   DATA_DIRECTORIES_LABEL,
   STACK_LABEL,
   START_AFTER_LABEL,
@@ -120,19 +122,23 @@ function toTaskSpec(key: string, service: ComposeService, context: StackContext)
   });
 }
 
-const LOG_DRIVERS: ReadonlySet<string> = new Set(['json-file', 'local', 'none']);
-
 function toLogDriver(key: string, { logging }: ComposeService, context: StackContext): TaskSpec['logDriver'] {
   if (logging === undefined) {
     return undefined;
   }
   const { driver = 'json-file', options } = logging;
-  if (!LOG_DRIVERS.has(driver)) {
-    const message = `log driver "${driver}" is not supported; logs are stored on the nodes, where "swarm logs" reads them`;
-    context.report({ severity: 'warning', path: ['services', key, 'logging', 'driver'], message });
-    return undefined;
+  const logDriver = defined<NonNullable<TaskSpec['logDriver']>>({
+    name: driver,
+    options: options === undefined ? undefined : toRecord(options),
+  });
+  const problem = logDriverProblem(logDriver);
+  if (problem !== undefined) {
+    const { option } = problem;
+    const field = option !== undefined && options?.has(option) === true ? ['options', option] : ['driver'];
+    const message = describeLogDriverProblem(problem);
+    context.report({ severity: 'error', path: ['services', key, 'logging', ...field], message });
   }
-  return defined({ name: driver, options: options === undefined ? undefined : toRecord(options) });
+  return logDriver;
 }
 
 function toMode(service: ComposeService, path: DocumentPath, { report }: StackContext): ServiceMode {

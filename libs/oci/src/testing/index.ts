@@ -6,5 +6,11 @@ export {
   type ImageFile,
   type ImageRecipe,
 } from './image-builder.ts';
-export { startRegistry, type RegistryProcess, type RegistryProcessOptions } from './registry-process.ts';
+export {
+  freePort,
+  startRegistry,
+  type RegistryProcess,
+  type RegistryProcessOptions,
+} from './registry-process.ts';
 export { buildBusyboxImage, type BusyboxRecipe } from './busybox-image.ts';
+export { makeCertificates, type TestCertificates } from './certificates.ts';

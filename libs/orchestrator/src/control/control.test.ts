@@ -11,6 +11,7 @@ import { createNetwork, removeNetwork } from './network.ts';
 import { removeNode, updateNode } from './node.ts';
 import { createPayload, removePayload, updatePayload } from './payload.ts';
 import { resolveNode, resolveService } from './resolve.ts';
+import { resolveServiceSpec } from './service-spec.ts';
 import {
   createService,
   removeService,
@@ -142,6 +143,14 @@ describe('services', () => {
       'invalid_argument: config not found: c',
     ],
     [
+      'an invalid log option',
+      () =>
+        aSpec('b', {
+          task: { container: { image: 'x' }, logDriver: { name: 'local', options: { 'max-file': '0' } } },
+        }),
+      "invalid_argument: invalid value '0' for log opt 'max-file'; use an integer of 1 or more",
+    ],
+    [
       'a duplicate mount point',
       () =>
         aSpec('b', {
@@ -170,6 +179,15 @@ describe('services', () => {
       createService(tx, withPorts('taken', port(8080), port(9090, { publishMode: 'host' }), local), store),
     );
     expect(store.errorOf((tx) => createService(tx, spec(store), store))).toBe(refusal);
+  });
+
+  test('updates a service whose log driver an earlier version has accepted', () => {
+    const store = new TestStore();
+    const { id } = store.run((tx) => createService(tx, aSpec('a'), store));
+    const spec = aSpec('a', { task: { container: { image: 'x' }, logDriver: { name: 'splunk' } } });
+    expect(() => resolveServiceSpec(store.view, spec, id)).toThrow("no log driver named 'splunk'");
+    store.run((tx) => tx.patch('service', id, { spec }));
+    expect(resolveServiceSpec(store.view, { ...spec, labels: { a: 'b' } }, id).labels).toEqual({ a: 'b' });
   });
 
   test('allows the same port on two host addresses', () => {

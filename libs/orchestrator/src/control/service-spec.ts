@@ -1,9 +1,11 @@
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, isDeepEqual } from '@skep/kernel';
 import {
   hasCustomConfinement,
   hasTmpfsOptions,
   addressesOverlap,
+  describeLogDriverProblem,
   isPredefinedNetwork,
+  logDriverProblem,
   meshLabelProblem,
   parseConstraints,
   type NetworkAttachmentConfig,
@@ -39,6 +41,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   assertContainer(spec.task);
   assertPlacement(spec.task);
   assertMode(spec);
+  assertLogDriver(spec.task, ownId === undefined ? undefined : tx.get('service', ownId)?.spec.task);
   assertImageWatch(tx, spec, ownId === undefined ? undefined : tx.get('service', ownId)?.spec);
   assertSchedule(tx, spec, ownId === undefined ? undefined : tx.get('service', ownId));
   assertPorts(spec);
@@ -92,6 +95,15 @@ function assertPlacement(task: TaskSpec): void {
   const parsed = parseConstraints(task.placement?.constraints ?? []);
   if (!parsed.ok) {
     throw invalidField('task.placement.constraints', parsed.error.message);
+  }
+}
+
+/** Earlier versions stored any log driver. A service that keeps its driver can still be scaled and updated. */
+function assertLogDriver({ logDriver }: TaskSpec, before: TaskSpec | undefined): void {
+  const problem = logDriver && !isDeepEqual(logDriver, before?.logDriver) && logDriverProblem(logDriver);
+  if (problem) {
+    const field = problem.option === undefined ? 'name' : `options.${problem.option}`;
+    throw invalidField(`task.logDriver.${field}`, describeLogDriverProblem(problem));
   }
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import type { ResourceConfig } from '../../api/container-config.ts';
-import { checkLimits, checkLogging, checkUpdate, parseNumberList, type HostLimits } from './limit-checks.ts';
+import { checkLimits, checkUpdate, parseNumberList, type HostLimits } from './limit-checks.ts';
 
 const MIB = 1024 * 1024;
 const HOST: HostLimits = {
@@ -81,33 +81,6 @@ describe('resource limit validation', () => {
     expect([...(parseNumberList('0-2,5') ?? [])]).toEqual([0, 1, 2, 5]);
     for (const text of ['', '2-1', '1-', 'x', '1,,2', '99999']) {
       expect(parseNumberList(text), text).toBeUndefined();
-    }
-  });
-});
-
-describe('logging validation', () => {
-  test.each([
-    [{ driver: 'foo' }, "logger: no log driver named 'foo' is registered"],
-    [{ options: { foo: 'bar' } }, "unknown log opt 'foo' for json-file log driver"],
-    [{ driver: 'local', options: { tag: 'x' } }, "unknown log opt 'tag' for local log driver"],
-    [{ options: { 'max-size': 'foo' } }, "failed to initialize logging driver: invalid size: 'foo'"],
-    [
-      { options: { 'max-size': '1m', 'max-file': '0' } },
-      'failed to initialize logging driver: max-file cannot be less than 1',
-    ],
-  ])('rejects %o', (logging, reason) => {
-    const checked = checkLogging(logging);
-    expect(checked.ok ? '' : checked.error.message).toBe(reason);
-  });
-
-  test('accepts the options that Docker accepts', () => {
-    for (const logging of [
-      undefined,
-      {},
-      { driver: 'none', options: { anything: '1' } },
-      { driver: 'json-file', options: { 'max-size': '10m', 'max-file': '3', labels: 'a,b', env: 'X' } },
-    ]) {
-      expect(checkLogging(logging).ok).toBe(true);
     }
   });
 });

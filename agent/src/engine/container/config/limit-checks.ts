@@ -1,6 +1,6 @@
-import { fail, ok, parseBytes, type Result } from '@skep/kernel';
+import { fail, ok, type Result } from '@skep/kernel';
 
-import type { LoggingConfig, ResourceConfig } from '../../api/container-config.ts';
+import type { ResourceConfig } from '../../api/container-config.ts';
 
 const MIB = 1024 * 1024;
 const MEMORY_BYTES_MIN = 6 * MIB;
@@ -204,54 +204,4 @@ export function parseNumberList(text: string): ReadonlySet<number> | undefined {
     }
   }
   return numbers;
-}
-
-const LOG_OPTIONS: Readonly<Record<string, readonly string[]>> = {
-  'json-file': [
-    'max-file',
-    'max-size',
-    'compress',
-    'labels',
-    'labels-regex',
-    'env',
-    'env-regex',
-    'tag',
-    'mode',
-    'max-buffer-size',
-  ],
-  local: ['max-file', 'max-size', 'compress', 'mode', 'max-buffer-size'],
-  none: [],
-};
-
-/** Rejects the drivers and options that Docker rejects. As in Docker, `none` ignores its options. */
-export function checkLogging(logging: LoggingConfig | undefined): Result<undefined> {
-  const driver = logging?.driver === undefined || logging.driver === '' ? 'json-file' : logging.driver;
-  const supported = Object.hasOwn(LOG_OPTIONS, driver) ? LOG_OPTIONS[driver] : undefined;
-  if (supported === undefined) {
-    return fail('invalid_argument', `logger: no log driver named '${driver.slice(0, 60)}' is registered`);
-  }
-  const options = driver === 'none' ? {} : (logging?.options ?? {});
-  for (const name of Object.keys(options)) {
-    if (!supported.includes(name)) {
-      return fail('invalid_argument', `unknown log opt '${name.slice(0, 60)}' for ${driver} log driver`);
-    }
-  }
-  const message = logOptionError(options);
-  return message === undefined
-    ? ok(undefined)
-    : fail('invalid_argument', `failed to initialize logging driver: ${message}`);
-}
-
-function logOptionError(options: Readonly<Record<string, string>>): string | undefined {
-  const { 'max-size': size, 'max-file': files } = options;
-  if (size !== undefined && size !== '-1' && !parseBytes(size).ok) {
-    return `invalid size: '${size.slice(0, 40)}'`;
-  }
-  if (files !== undefined && !/^\d{1,6}$/.test(files)) {
-    return `invalid max-file: '${files.slice(0, 40)}' is not an integer`;
-  }
-  if (files !== undefined && Number(files) < 1) {
-    return 'max-file cannot be less than 1';
-  }
-  return undefined;
 }

@@ -8,6 +8,7 @@ import { publishAllNetworkEvents, publishContainerEvent } from '../../state/cont
 import { isAlive, volumeNamesOf, type ContainerEntry } from '../../state/container-record.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
 import { parseSignal } from '../../state/signals.ts';
+import { LogCollector } from '../logs/log-collector.ts';
 import { oomStateAtExit, unreportedOomMs } from '../monitor/oom-monitor.ts';
 import { storeFiles } from '../mounts/managed-files.ts';
 import {
@@ -39,7 +40,7 @@ const EXIT_GRACE_MS = 500;
 /** Observes container starts and exits. */
 export interface LifecycleListener {
   /** The process is created but not started. This is the last moment to attach without missing output. */
-  created?(entry: ContainerEntry): Promise<void>;
+  created?(entry: ContainerEntry): Promise<void> | void;
   started?(entry: ContainerEntry): void;
   ended(entry: ContainerEntry): void;
 }
@@ -50,6 +51,7 @@ export interface LifecycleListener {
  */
 export class ContainerLifecycle {
   readonly waiters = new ExitWaiters();
+  readonly logs: LogCollector;
   readonly #context: EngineContext;
   readonly #listeners: LifecycleListener[] = [];
   readonly #mutex = new KeyedMutex();
@@ -63,7 +65,9 @@ export class ContainerLifecycle {
 
   constructor(context: EngineContext) {
     this.#context = context;
-    this.#removal = new ContainerRemoval(context, this.waiters);
+    this.logs = new LogCollector(context);
+    this.#listeners.push(this.logs);
+    this.#removal = new ContainerRemoval(context, this.waiters, this.logs);
   }
 
   listen(listener: LifecycleListener): void {

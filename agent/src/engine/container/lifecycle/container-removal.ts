@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { publishAllNetworkEvents, publishContainerEvent } from '../../state/container-events.ts';
 import type { ContainerEntry } from '../../state/container-record.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
+import type { LogCollector } from '../logs/log-collector.ts';
 import { removeAnonymousVolumes } from '../mounts/volumes.ts';
 import { exitStatusOf } from '../process/control.ts';
 import { killProcesses, releaseResources, removeBundle, teardown } from '../process/teardown.ts';
@@ -14,10 +15,12 @@ import type { ExitWaiters } from './exit-waiters.ts';
 export class ContainerRemoval {
   readonly #context: EngineContext;
   readonly #waiters: ExitWaiters;
+  readonly #logs: LogCollector;
   readonly #pins = new Map<string, () => void>();
   readonly #trash: ContainerTrash;
 
-  constructor(context: EngineContext, waiters: ExitWaiters) {
+  constructor(context: EngineContext, waiters: ExitWaiters, logs: LogCollector) {
+    this.#logs = logs;
     this.#context = context;
     this.#waiters = waiters;
     this.#trash = new ContainerTrash(context.paths.scratch, context.log);
@@ -33,6 +36,7 @@ export class ContainerRemoval {
   /** Removes a stopped container. Resolves once the removal is durable. */
   async remove(entry: ContainerEntry, removeVolumes: boolean): Promise<void> {
     await teardown(this.#context, entry);
+    await this.#logs.release(entry.record.id);
     await this.#context.containers.remove(entry);
     this.#publishRemoval(entry);
     await this.#discard(entry, removeVolumes);
@@ -52,6 +56,7 @@ export class ContainerRemoval {
     publishAllNetworkEvents(this.#context.events, entry.record, 'disconnect');
     const containerId = entry.record.id;
     this.#waiters.remember(entry.record, exitStatusOf(entry));
+    const logged = this.#logs.release(containerId);
     const written = this.#context.containers.remove(entry).catch((err: unknown) => {
       this.#context.log.warn(
         { err, containerId },
@@ -65,6 +70,7 @@ export class ContainerRemoval {
       await killProcesses(this.#context, entry, { hasEnded: true });
     }
     await removeBundle(this.#context, entry);
+    await logged;
     await this.#discard(entry, true);
     await written;
   }

@@ -3,7 +3,7 @@ import { open, stat, type FileHandle } from 'node:fs/promises';
 import { isErrno } from '@skep/io/fs';
 
 const READ_BYTES = 64 * 1024;
-const ROTATED_MAX = 1000;
+export const ROTATED_MAX = 1000;
 const NEWLINE = 0x0a;
 
 /** One open file of a container's log, with a read position. It stays readable when rotation renames or removes it. */

@@ -118,7 +118,7 @@ function partOf(line: OpenLine, data: Buffer): LogRecord[] {
 }
 
 /** Returns `end`, or the start of the character that `end` would split. */
-function characterBoundary(text: Buffer, end: number): number {
+export function characterBoundary(text: Buffer, end: number): number {
   for (let back = 1; back <= Math.min(3, end); back += 1) {
     const byte = text[end - back] ?? 0;
     // The number of leading one bits: 0 for ASCII, 1 inside a character, otherwise the character's length.

@@ -1,6 +1,8 @@
 import { watch, type FSWatcher } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
+
+import { isRecord, tryParseJson } from '@skep/kernel';
 
 import type { LogOptions, LogRecord } from '../../api/container-api.ts';
 import { closeLogFiles, openLogFiles, type LogFile } from './log-file.ts';
@@ -11,8 +13,25 @@ const POLL_MS = 1000;
 /** Enough for the timestamp, the stream and the flag of a line. */
 const LINE_PREFIX_BYTES = 64;
 
-/** Parses one line of conmon's log: `<time> <stream> <F or P> <text>`; P means that no newline followed the text. */
+const OPEN_BRACE = 0x7b;
+
+/** Parses one line of a stored log, in Docker's JSON format or in conmon's. */
 export function parseLogLine(line: Buffer): LogRecord | undefined {
+  return line[0] === OPEN_BRACE ? parseJsonLine(line) : parseConmonLine(line);
+}
+
+function parseJsonLine(line: Buffer): LogRecord | undefined {
+  const entry = tryParseJson(line.toString());
+  const { log, stream, time } = isRecord(entry) ? entry : {};
+  if (typeof log !== 'string' || typeof time !== 'string' || (stream !== 'stdout' && stream !== 'stderr')) {
+    return undefined;
+  }
+  const timeMs = parseTimestampMs(time);
+  return Number.isNaN(timeMs) ? undefined : { stream, timestamp: time, timeMs, data: Buffer.from(log) };
+}
+
+/** Parses `<time> <stream> <F or P> <text>`. P means that no newline followed the text. */
+function parseConmonLine(line: Buffer): LogRecord | undefined {
   const first = line.indexOf(0x20);
   const second = line.indexOf(0x20, first + 1);
   const third = line.indexOf(0x20, second + 1);
@@ -41,12 +60,16 @@ export function parseTimestampMs(timestamp: string): number {
 }
 
 /** conmon writes local time with an offset; Docker's clients expect `Z`. */
-function toUtc(timestamp: string): string {
+export function toUtc(timestamp: string): string {
   if (timestamp.endsWith('Z')) {
     return timestamp;
   }
-  const fraction = /\.\d+/.exec(timestamp)?.[0] ?? '';
-  const seconds = new Date(Math.floor(parseTimestampMs(timestamp) / 1000) * 1000).toISOString().slice(0, 19);
+  if (timestamp.endsWith('+00:00')) {
+    return `${timestamp.slice(0, -'+00:00'.length)}Z`;
+  }
+  const fraction = /\.\d+/.exec(timestamp)?.[0] ?? '.';
+  const date = new Date(timestamp.replace(/\.\d+/, ''));
+  const seconds = (Number.isNaN(date.getTime()) ? new Date(0) : date).toISOString().slice(0, 19);
   return `${seconds}${fraction.padEnd(10, '0')}Z`;
 }
 
@@ -60,6 +83,8 @@ export interface LogSource {
   readonly startedAtMs?: () => number;
   /** False if conmon adds no newline to an unfinished line at exit. */
   readonly closesLinesAtExit?: boolean;
+  /** Rotation only renames and deletes files, and never replaces one with a shorter copy. */
+  readonly isNeverTrimmed?: boolean;
 }
 
 /** Reads the lines of a container's log, rotated files first, in the order in which they were completed. */
@@ -169,7 +194,7 @@ async function* followLines(
         yield line;
       }
       if (isComplete && queue.length <= 1) {
-        queue.push(...(await openSuccessors(source.path, file, lastLine)));
+        queue.push(...(await openSuccessors(source, file, lastLine)));
       }
       const next = queue.findIndex((other) => other !== file);
       if (next !== -1) {
@@ -188,14 +213,15 @@ async function* followLines(
 
 /** Opens the files that were started after `file`, oldest first. */
 async function openSuccessors(
-  path: string,
+  { path, isNeverTrimmed = false }: LogSource,
   file: LogFile | undefined,
   lastLine: Buffer | undefined,
 ): Promise<LogFile[]> {
   const files = await openLogFiles(path);
   try {
     const index = files.findIndex(({ inode }) => inode === file?.inode);
-    const older = file === undefined || index !== -1 ? index + 1 : await countRead(files, lastLine);
+    const older =
+      file === undefined || index !== -1 || isNeverTrimmed ? index + 1 : await countRead(files, lastLine);
     await closeLogFiles(files.splice(0, older));
     return files;
   } catch (error: unknown) {
@@ -232,7 +258,12 @@ class ChangeWaiter {
 
   constructor(source: LogSource, signal: AbortSignal | undefined) {
     try {
-      this.#watcher = watch(dirname(source.path), this.#onChange).on('error', this.#onChange);
+      this.#watcher = watch(dirname(source.path), (_event, name) => {
+        // The spool is in the same directory, and changes far more often.
+        if (name?.startsWith(basename(source.path)) !== false) {
+          this.#onChange();
+        }
+      }).on('error', this.#onChange);
     } catch {
       // The container was removed, or the host has no inotify watch left. `wait` also polls.
     }

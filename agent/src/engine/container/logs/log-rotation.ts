@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { parseBytes } from '@skep/kernel';
 
 import type { LoggingConfig } from '../../api/container-config.ts';
+import { ROTATED_MAX } from './log-file.ts';
 import { writeControl } from './log-reader.ts';
 
 export interface LogLimits {
@@ -49,7 +50,10 @@ interface ContainerLog {
   readonly controlPath: string;
 }
 
-/** Rotates container logs. The engine checks each log periodically, and a fast-growing log is rechecked sooner. */
+/**
+ * Rotates the logs that conmon writes itself, for containers of versions before 0.3.0. The engine checks each log
+ * periodically, and a fast-growing log is rechecked sooner.
+ */
 export class LogRotation {
   /** Containers whose next check is scheduled or, without a timer, in progress. Checks of one log never overlap. */
   readonly #timers = new Map<string, NodeJS.Timeout | undefined>();
@@ -116,20 +120,26 @@ async function rotateLog(log: ContainerLog, limits: LogLimits): Promise<boolean>
   if ((await sizeOf(log.path)) < bytesMax) {
     return false;
   }
-  if (filesMax <= 1) {
-    await rm(log.path, { force: true });
-  } else {
-    await rm(rotated(log, filesMax - 1), { force: true });
-    for (let number = filesMax - 2; number >= 1; number -= 1) {
-      await rename(rotated(log, number), rotated(log, number + 1)).catch(() => undefined);
-    }
-    await rename(log.path, rotated(log, 1));
-  }
+  await shiftLogFiles(log.path, filesMax);
   await writeControl(log.controlPath, '2 0 0\n');
   return true;
 }
 
-const rotated = ({ path }: ContainerLog, number: number): string => `${path}.${String(number)}`;
+/** Frees the name `path`: it becomes `path.1` and so on, and the file beyond `filesMax` is deleted. */
+export async function shiftLogFiles(path: string, filesMax: number): Promise<void> {
+  const oldest = Math.min(filesMax - 1, ROTATED_MAX);
+  if (oldest < 1) {
+    await rm(path, { force: true });
+    return;
+  }
+  await rm(rotated({ path }, oldest), { force: true });
+  for (let number = oldest - 1; number >= 1; number -= 1) {
+    await rename(rotated({ path }, number), rotated({ path }, number + 1)).catch(() => undefined);
+  }
+  await rename(path, rotated({ path }, 1));
+}
+
+const rotated = ({ path }: Pick<ContainerLog, 'path'>, number: number): string => `${path}.${String(number)}`;
 
 async function sizeOf(path: string): Promise<number> {
   return stat(path).then(
