@@ -28,17 +28,16 @@ export async function findTask(
 }
 
 /** Explains a slot number beyond the replica count, or a task ID that no longer exists. */
-async function scaleDownHint(client: Connection['client'], name: string): Promise<string | undefined> {
-  const logs = `"swarm logs ${name}" shows its logs until they expire`;
+export async function scaleDownHint(client: Connection['client'], name: string): Promise<string | undefined> {
   const [, service, slot] = /^(.+)\.(\d+)$/.exec(name) ?? [];
   if (service === undefined) {
     return /^[a-z\d]{12,}$/.test(name)
-      ? `scaling down and the task history limit remove tasks; ${logs}`
+      ? `scaling down and the task history limit remove tasks; "swarm logs ${name}" shows its logs until they expire`
       : undefined;
   }
   const { items } = await client.call('listServices', { query: { name: [service] } });
   const mode = items.find(({ spec }) => spec.name === service)?.spec.mode;
   return mode?.type === 'replicated' && Number(slot) > mode.replicas
-    ? `${service} is scaled to ${String(mode.replicas)}; ${logs}`
+    ? `${service} is scaled to ${String(mode.replicas)}`
     : undefined;
 }

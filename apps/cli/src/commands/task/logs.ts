@@ -15,7 +15,7 @@ import { note, type ListOptions } from '../../terminal/output.ts';
 import { sanitizeLine } from '../../terminal/sanitize.ts';
 import type { Command } from '../command.ts';
 import { ENDED_TASKS_MAX, printEndedTasks } from './ended-tasks.ts';
-import { findTask } from './find-task.ts';
+import { findTask, scaleDownHint } from './find-task.ts';
 
 export interface LogsOptions extends ListOptions {
   readonly list?: boolean;
@@ -105,12 +105,22 @@ async function selectAny(connection: Connection, name: string): Promise<StartFra
   const [, service = name, slot] = /^(.+)\.(\d+)$/.exec(name) ?? [];
   const query = { service: [service], limit: slot === undefined ? 1 : ENDED_TASKS_MAX };
   // An older manager has no retained logs.
-  const { items = [] } = (await client.call('listEndedTasks', { query }).catch(ignoreNotFound)) ?? {};
+  const { items = [], missing = [] } =
+    (await client.call('listEndedTasks', { query }).catch(ignoreNotFound)) ?? {};
   if (slot === undefined) {
     return items.length === 0 && TASK_ID.test(name) ? { tasks: [name] } : { services: [name] };
   }
-  // Without a match, the manager explains why the slot has no logs.
-  return { tasks: [items.find((each) => each.slot === Number(slot))?.id ?? name] };
+  const ended = items.find((each) => each.slot === Number(slot));
+  if (ended !== undefined) {
+    return { tasks: [ended.id] };
+  }
+  const hint = (await scaleDownHint(client, name)) ?? '"swarm logs --list" lists the ended tasks';
+  const nodes = missing.map(({ node }) => node).join(', ');
+  const reason =
+    nodes === ''
+      ? 'its logs, if any, have expired'
+      : `its logs may be on a node that does not respond (${nodes})`;
+  throw new SwarmError('not_found', `no task "${name}", and ${reason}; ${hint}`);
 }
 
 type StartFrame = Extract<LogsClientFrame, { t: 'start' }>;
