@@ -53,10 +53,10 @@ describe('retained logs', () => {
   );
 
   test('are limited to the newest tasks, with notices for the rest and for a node that is down', async () => {
-    retain(60, [{ nodeId: 'gone', code: 'down', reason: 'the node is down', isIndexed: true }]);
+    retain(110, [{ nodeId: 'gone', code: 'down', reason: 'the node is down', isIndexed: true }]);
     const { lines, notices } = await server.local().call('getLogs', { query: { service: ['web'] } });
-    expect(lines).toHaveLength(50);
-    expect(notices).toEqual([expect.stringContaining('on gone'), expect.stringContaining('50 of 60')]);
+    expect(lines).toHaveLength(100);
+    expect(notices).toEqual([expect.stringContaining('on gone'), expect.stringContaining('100 of 110')]);
     const older = await server.local().call('getLogs', { query: { service: ['web'], untilMs: 0 } });
     expect(older.lines).toMatchObject([{ text: 'task0x' }]);
 

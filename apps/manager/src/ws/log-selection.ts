@@ -10,7 +10,7 @@ import { servicesOfStack } from '../views/views.ts';
 import { nodeNameOf, sourcesOf, type LogSource, type LogTask } from './log-sources.ts';
 
 /** The number of most recently ended tasks whose retained logs one request reads. Each needs a stream. */
-const RETAINED_READ_MAX = 50;
+const RETAINED_READ_MAX = 100;
 /** Limit on the nodes that a message or a list of notices names. */
 const NODES_NAMED_MAX = 10;
 

@@ -45,7 +45,7 @@ function cluster() {
       },
       { filter, nodeIds: [] },
     );
-  return { find, queried };
+  return { find, queried, retainedLogs };
 }
 
 test.each([{ services: ['web'] }, { services: ['web-id'] }, { stacks: ['shop'] }])(
@@ -64,6 +64,14 @@ test.each([{ services: ['web'] }, { services: ['web-id'] }, { stacks: ['shop'] }
 test('a search for a full task ID does not wait for a node that hangs', async () => {
   const { tasks } = await cluster().find({ select: { ...NOTHING, tasks: ['task-n2'] }, limit: 1 });
   expect(tasks).toMatchObject([{ taskId: 'task-n2' }]);
+});
+
+test('a node that has left is not named as a holder of logs', async () => {
+  const { find, retainedLogs } = cluster();
+  retainedLogs.left('n3');
+  for (const select of [{ services: ['web'] }, { tasks: ['task-n2'] }]) {
+    expect((await find({ select: { ...NOTHING, ...select }, limit: 1 })).missing).toEqual([]);
+  }
 });
 
 test('a stream whose only node is down delivers the notice before it ends', () => {

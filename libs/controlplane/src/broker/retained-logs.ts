@@ -65,7 +65,9 @@ async function search(
     }
     const isIndexed = mayHave === true;
     if (status.state !== 'ready') {
-      result.missing.push({ nodeId, code: 'down', reason: `the node is ${status.state}`, isIndexed });
+      if (ports.retainedLogs.mayHave(nodeId, undefined) !== false) {
+        result.missing.push({ nodeId, code: 'down', reason: `the node is ${status.state}`, isIndexed });
+      }
       return;
     }
     try {

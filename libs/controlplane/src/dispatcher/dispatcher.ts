@@ -423,6 +423,7 @@ export class Dispatcher {
   }
 
   #leave(session: AgentSession): void {
+    this.retainedLogs.left(session.nodeId);
     this.#liveness.forget(session.nodeId);
     void markDown(this.#ports, session, 'left the swarm').finally(() => {
       session.post({ t: 'removed' });

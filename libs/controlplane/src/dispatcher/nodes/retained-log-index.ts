@@ -16,9 +16,16 @@ import {
 export class RetainedLogIndex {
   /** By node ID and service ID. */
   readonly #byNode = new Map<string, Map<string, RetainedService>>();
+  readonly #left = new Set<string>();
 
   record(nodeId: string, { services }: RetainedLogsReport): void {
     this.#byNode.set(nodeId, new Map(services.map((service) => [service.serviceId, service])));
+  }
+
+  /** A node that leaves the cluster deletes its logs. Its object stays until a user removes it. */
+  left(nodeId: string): void {
+    this.#byNode.delete(nodeId);
+    this.#left.add(nodeId);
   }
 
   /** Adds the service of a removed task at once, so that a reader does not depend on the node's next report. */
@@ -28,6 +35,7 @@ export class RetainedLogIndex {
     }
     if (event.kind === 'node') {
       this.#byNode.delete(event.id);
+      this.#left.delete(event.id);
     } else if (event.kind === 'task' && event.old?.status.container !== undefined) {
       const { nodeId = '', serviceId, serviceName: service, spec } = event.old;
       const services = this.#byNode.get(nodeId);
@@ -40,10 +48,14 @@ export class RetainedLogIndex {
   /** Whether a node may have logs of a selected service. Undefined if the node has not reported to this leader. */
   mayHave(nodeId: string, select: RetainedLogsFilter['select']): boolean | undefined {
     const services = this.#byNode.get(nodeId);
-    return services && [...services.values()].some((service) => selectsService(select, service));
+    if (services === undefined) {
+      return this.#left.has(nodeId) ? false : undefined;
+    }
+    return [...services.values()].some((service) => selectsService(select, service));
   }
 
   clear(): void {
     this.#byNode.clear();
+    this.#left.clear();
   }
 }
