@@ -1,10 +1,11 @@
 import { z } from 'zod';
 
 import { HostPermission } from './host-requirement.ts';
-import { LogRetention, LogSettings } from './log-settings.ts';
+import { LogRetention } from './log-retention.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
 import { NotificationChannel, NotificationState } from './notification.ts';
 import { ProxySettings } from './proxy-settings.ts';
+import { LogDriver } from './service.ts';
 
 export const ClusterSpec = z.strictObject({
   name: z.string().min(1).max(255),
@@ -62,7 +63,7 @@ export const Cluster = z.strictObject({
    * The log driver of containers that name none: Docker's `TaskDefaults.LogDriver`. Absent in clusters created by 0.1.0
    * and 0.2.0, where it means `json-file` without a size limit.
    */
-  logDriver: LogSettings.shape.driver,
+  logDriver: LogDriver.optional(),
   /** Absent until it is changed; see `logSettingsOf`. */
   logRetention: LogRetention.optional(),
   /** Docker's `CAConfig.ForceRotate` counter, as given at init. Clients compare it with the value that they sent. */

@@ -319,7 +319,6 @@ export {
 } from './version-gates.ts';
 export {
   DEFAULT_LOG_DRIVER,
-  LogRetention,
   LogSettings,
   describeLogRetention,
   effectiveLogDriver,
