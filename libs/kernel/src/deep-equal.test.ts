@@ -18,3 +18,8 @@ test.each([
 ])('%s', (_name, a, b, expected) => {
   expect(isDeepEqual(a, b)).toBe(expected);
 });
+
+test.each(['constructor', 'toString'])('detects an added key with the name %s', (key) => {
+  expect(isDeepEqual({}, { [key]: 'x' })).toBe(false);
+  expect(isDeepEqual({ [key]: 'x' }, {})).toBe(false);
+});

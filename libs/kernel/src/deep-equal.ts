@@ -37,7 +37,8 @@ function areRecordsEqual(
     }
   }
   for (const key of Object.keys(b)) {
-    if (b[key] !== undefined && a[key] === undefined) {
+    // A key such as `constructor` is also defined on the prototype of `a`.
+    if (b[key] !== undefined && !Object.hasOwn(a, key)) {
       return false;
     }
   }
