@@ -45,7 +45,7 @@ test('an invalid schedule is rejected with its field, and a job without one name
     api.call('createService', { body: jobSpec('once', { 'skep.schedule.timeout': '1h' }) }),
   ).rejects.toMatchObject({
     code: 'invalid_argument',
-    fields: [{ path: 'labels' }],
+    fields: [{ path: 'labels.skep.schedule.timeout' }],
   });
   await api.call('createService', { body: jobSpec('once', {}) });
   await expect(api.call('runSchedule', { params: { service: 'once' } })).rejects.toThrow(

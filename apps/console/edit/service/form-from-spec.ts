@@ -2,10 +2,25 @@ import { isDeepEqual } from '@skep/kernel/deep-equal';
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import type { FileTarget, ServiceSpec } from '@skep/model';
 import { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from '@skep/model/peer-discovery';
+import { SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 
 import { bytesText, cpusText, durationText } from '../changes/value-text.ts';
 import { splitLabels } from './route-rows.ts';
 import { UPDATE_PRESETS, type PayloadRow, type ServiceForm } from './service-form.ts';
+
+const FORM_MODES = {
+  replicated: 'replicated',
+  global: 'global',
+  'replicated-job': 'job',
+  'global-job': 'job',
+} as const;
+
+/** The labels that have their own field, apart from routes. */
+const FIELD_LABELS: readonly string[] = [
+  PEER_DISCOVERY_LABEL,
+  SCHEDULE_LABELS.cron,
+  SCHEDULE_LABELS.timeZone,
+];
 
 function updateOf(update: ServiceSpec['update']): ServiceForm['update'] {
   if (update === undefined) {
@@ -53,7 +68,9 @@ export function fromSpec(spec: ServiceSpec, networkName: (target: string) => str
   return {
     ...containerForm(spec.task.container),
     name: spec.name,
-    mode: spec.mode.type === 'global' ? 'global' : 'replicated',
+    mode: FORM_MODES[spec.mode.type],
+    schedule: others[SCHEDULE_LABELS.cron] ?? '',
+    timeZone: others[SCHEDULE_LABELS.timeZone] ?? '',
     replicas: spec.mode.type === 'replicated' ? spec.mode.replicas : 1,
     routes,
     ports: (spec.endpoint?.ports ?? []).map((port) => ({
@@ -74,7 +91,7 @@ export function fromSpec(spec: ServiceSpec, networkName: (target: string) => str
     update: updateOf(spec.update),
     restart: restart?.condition ?? 'any',
     labels: Object.entries(others)
-      .filter(([key]) => key !== PEER_DISCOVERY_LABEL)
+      .filter(([key]) => !FIELD_LABELS.includes(key))
       .map(([key, value]) => (value === '' ? key : `${key}=${value}`))
       .join('\n'),
   };

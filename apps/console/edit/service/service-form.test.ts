@@ -117,3 +117,14 @@ test.each([
 ])('the path %s belongs to %s', (path, field) => {
   expect(fieldOfPath(path)).toBe(field);
 });
+
+test('a job has a schedule and no update policy, and other modes drop the schedule', () => {
+  const job = form({ name: 'report', mode: 'job', schedule: '30 3 * * *', timeZone: 'Europe/Paris' });
+  const { spec } = toSpec({ ...job, update: 'careful' });
+  expect(spec.mode.type).toBe('replicated-job');
+  expect(spec.labels).toEqual({ 'skep.schedule': '30 3 * * *', 'skep.schedule.timezone': 'Europe/Paris' });
+  expect(spec.update).toBeUndefined();
+  expect(fromSpec(spec, String)).toEqual(job);
+  expect(toSpec({ ...job, mode: 'global' }).spec.labels).toBeUndefined();
+  expect(fieldOfPath('labels.skep.schedule.timezone')).toBe('timeZone');
+});

@@ -1,6 +1,7 @@
 import type { ServiceSpec } from '@skep/model';
 import { PEER_DISCOVERY_LABEL } from '@skep/model/peer-discovery';
 import { isRouteLabel } from '@skep/model/route-labels';
+import { SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 
 import { parseDurationField, parseSizeField, splitWords } from './command-line.ts';
 import { labelsOfRoutes, routeErrorOf, type RouteError, type RouteRow } from './route-rows.ts';
@@ -33,8 +34,11 @@ export interface PayloadRow {
 export interface ServiceForm {
   readonly image: string;
   readonly name: string;
-  readonly mode: 'replicated' | 'global';
+  readonly mode: 'replicated' | 'global' | 'job';
   readonly replicas: number;
+  /** The cron expression and time zone of a job, which `labels` does not list. */
+  readonly schedule: string;
+  readonly timeZone: string;
   /** The route labels, which `labels` does not list. */
   readonly routes: readonly RouteRow[];
   readonly ports: readonly PortRow[];
@@ -67,6 +71,8 @@ export const EMPTY_FORM: ServiceForm = {
   name: '',
   mode: 'replicated',
   replicas: 1,
+  schedule: '',
+  timeZone: '',
   routes: [],
   ports: [],
   env: '',
@@ -364,6 +370,18 @@ function containerOf(
   };
 }
 
+function modeOf({ mode, replicas }: ServiceForm): ServiceSpec['mode'] {
+  if (mode === 'job') {
+    return { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 };
+  }
+  return mode === 'global' ? { type: 'global' } : { type: 'replicated', replicas };
+}
+
+function scheduleLabelsOf({ mode, schedule, timeZone }: ServiceForm): Record<string, string> {
+  const labels = { [SCHEDULE_LABELS.cron]: schedule.trim(), [SCHEDULE_LABELS.timeZone]: timeZone.trim() };
+  return Object.fromEntries(Object.entries(labels).filter(([, value]) => mode === 'job' && value !== ''));
+}
+
 /** Converts a form to a spec and validates it. Empty fields are omitted, so that their defaults apply. */
 export function toSpec(form: ServiceForm): {
   readonly spec: ServiceSpec;
@@ -375,6 +393,7 @@ export function toSpec(form: ServiceForm): {
   const allLabels = {
     ...labels.value,
     ...labelsOfRoutes(form.routes),
+    ...scheduleLabelsOf(form),
     ...(form.peerDiscovery ? { [PEER_DISCOVERY_LABEL]: 'true' } : {}),
   };
   const routeError = routeErrorOf(form.routes);
@@ -401,8 +420,8 @@ export function toSpec(form: ServiceForm): {
       ...(constraints.length === 0 ? {} : { placement: { constraints: [...constraints] } }),
       ...(form.networks.length === 0 ? {} : { networks: form.networks.map((target) => ({ target })) }),
     },
-    mode: form.mode === 'global' ? { type: 'global' } : { type: 'replicated', replicas: form.replicas },
-    ...(form.update === 'balanced' || form.update === 'custom'
+    mode: modeOf(form),
+    ...(form.mode === 'job' || form.update === 'balanced' || form.update === 'custom'
       ? {}
       : { update: UPDATE_PRESETS[form.update] }),
     ...(ports.value.length === 0 ? {} : { endpoint: { ports: ports.value } }),
@@ -431,6 +450,8 @@ const FIELD_PATHS: readonly (readonly [prefix: string, field: FormField])[] = [
   ['task.container.user', 'user'],
   ['update', 'update'],
   ['task.restart', 'restart'],
+  [`labels.${SCHEDULE_LABELS.timeZone}`, 'timeZone'],
+  [`labels.${SCHEDULE_LABELS.cron}`, 'schedule'],
   ['labels', 'labels'],
 ];
 

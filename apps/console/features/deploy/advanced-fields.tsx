@@ -187,6 +187,8 @@ function useSummary(): (...parts: readonly string[]) => string {
 
 const PRESETS: readonly ServiceForm['update'][] = ['careful', 'balanced', 'fast', 'custom'];
 
+const RESTARTS: readonly ServiceForm['restart'][] = ['any', 'on-failure', 'none'];
+
 type PartProps = Pick<AdvancedFieldsProps, 'form' | 'change' | 'errors'>;
 
 function NetworksSection({ form, change, errors }: PartProps) {
@@ -271,27 +273,32 @@ function PayloadsSection({ form, change, errors }: PartProps) {
 function UpdateSection({ form, change, errors }: PartProps) {
   const t = useTranslations('deploy');
   const join = useSummary();
+  const isJob = form.mode === 'job';
+  // In the form, `any` stands for the default, which is `on-failure` for a job.
+  const restart = isJob && form.restart === 'any' ? 'on-failure' : form.restart;
   return (
     <Section
       title={t('sections.update')}
-      summary={join(t(`presets.${form.update}`), t(`restarts.${form.restart}`))}
+      summary={join(isJob ? '' : t(`presets.${form.update}`), t(`restarts.${restart}`))}
       isInvalid={(errors.update ?? errors.restart) !== undefined}
     >
       <div className="grid gap-4 sm:grid-cols-2">
-        <SelectField
-          label={t('fields.update')}
-          hint={t(`presetText.${form.update}`)}
-          error={errors.update}
-          value={form.update}
-          values={PRESETS.filter((key) => key !== 'custom' || form.update === 'custom')}
-          name={(key) => t(`presets.${key}`)}
-          onChange={(update) => change({ update })}
-        />
+        {isJob ? null : (
+          <SelectField
+            label={t('fields.update')}
+            hint={t(`presetText.${form.update}`)}
+            error={errors.update}
+            value={form.update}
+            values={PRESETS.filter((key) => key !== 'custom' || form.update === 'custom')}
+            name={(key) => t(`presets.${key}`)}
+            onChange={(update) => change({ update })}
+          />
+        )}
         <SelectField
           label={t('fields.restart')}
           error={errors.restart}
-          value={form.restart}
-          values={['any', 'on-failure', 'none'] as const}
+          value={restart}
+          values={RESTARTS.filter((key) => key !== 'any' || !isJob)}
           name={(key) => t(`restarts.${key}`)}
           onChange={(restart) => change({ restart })}
         />

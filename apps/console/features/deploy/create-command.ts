@@ -34,10 +34,10 @@ function secretOption(name: string, target: string): string {
 }
 
 function modeOptions(mode: ServiceSpec['mode']): readonly string[] {
-  if (mode.type === 'global') {
-    return ['--mode global'];
+  if (mode.type !== 'replicated') {
+    return [`--mode ${mode.type}`];
   }
-  return mode.type === 'replicated' && mode.replicas !== 1 ? [`--replicas ${String(mode.replicas)}`] : [];
+  return mode.replicas !== 1 ? [`--replicas ${String(mode.replicas)}`] : [];
 }
 
 function resourceOptions(resources: ServiceSpec['task']['resources']): readonly string[] {

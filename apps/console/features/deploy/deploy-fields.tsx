@@ -74,12 +74,13 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
             <fieldset>
               <legend className="mb-1 font-medium">{t('fields.mode')}</legend>
               <div className="flex h-8 items-center gap-4">
-                {(['replicated', 'global'] as const).map((mode) => (
+                {(['replicated', 'global', 'job'] as const).map((mode) => (
                   <label key={mode} className="flex items-center gap-2">
                     <input
                       type="radio"
                       name="mode"
                       checked={form.mode === mode}
+                      disabled={base !== undefined && base.mode !== mode}
                       onChange={() => {
                         change({ mode });
                       }}
@@ -106,6 +107,12 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
             ) : null}
             <p className="-mt-3 basis-full text-xs text-muted">{t('hints.mode')}</p>
           </div>
+          {form.mode === 'job' ? (
+            <div className="grid gap-4 sm:grid-cols-2">
+              {text('schedule', { mono: true, example: '30 3 * * *' })}
+              {text('timeZone', { mono: true, example: 'Europe/Paris' })}
+            </div>
+          ) : null}
           <RouteRows
             form={form}
             errors={errors}

@@ -172,7 +172,9 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
               blocked={blocked}
               className="h-9! w-full"
             >
-              {form.mode === 'global' ? t('applyGlobal') : t('apply', { count: form.replicas })}
+              {form.mode === 'replicated'
+                ? t('apply', { count: form.replicas })
+                : t(form.mode === 'job' ? 'applyJob' : 'applyGlobal')}
             </Button>
             <CliEquivalent command={serviceCreateCommand(spec)} />
           </Panel>

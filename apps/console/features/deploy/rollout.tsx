@@ -34,9 +34,15 @@ export function Rollout({ name, onAnother }: { readonly name: string; readonly o
         <span className="text-md font-semibold">{name}</span>
         <StateBadge state={summary.state} />
       </div>
-      <SlotBar slots={summary.bar} label={progress} size="large" />
-      <p className="figures">{progress}</p>
-      <LiveRegion text={t('running', { healthy: summary.healthy, desired: summary.desired })} />
+      {service.schedule === undefined ? (
+        <>
+          <SlotBar slots={summary.bar} label={progress} size="large" />
+          <p className="figures">{progress}</p>
+          <LiveRegion text={t('running', { healthy: summary.healthy, desired: summary.desired })} />
+        </>
+      ) : (
+        <p role="status">{t('scheduled')}</p>
+      )}
       {summary.culprit === undefined ? null : (
         <Banner tone="bad" role="status">
           {cause(summary)}

@@ -293,9 +293,11 @@ function RunFacts({ service, summary }: ServiceOverviewProps) {
           ))}
         </Fact>
       )}
-      <Fact name={t('update')}>
-        <UpdatePolicy spec={spec} policy={spec.update} />
-      </Fact>
+      {summary.isJob ? null : (
+        <Fact name={t('update')}>
+          <UpdatePolicy spec={spec} policy={spec.update} />
+        </Fact>
+      )}
       <Fact name={t('created')}>
         <RelTime atMs={service.createdAtMs} />
       </Fact>

@@ -3,17 +3,19 @@ import { expect, openLive, signIn, test } from './fixture.ts';
 
 test.use({ scenario: 'empty' });
 
-test('edits, runs and suspends a scheduled job', async ({ page, context, manager }) => {
+test('creates, edits, runs and suspends a scheduled job', async ({ page, context, manager }) => {
   await signIn(context, manager);
-  await manager.admin.call('createService', {
-    body: {
-      name: 'report',
-      labels: { 'skep.schedule': 'manual' },
-      task: { container: { image: 'nginx:1.30' } },
-      mode: { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 },
-    },
-  });
-  await openLive(page, '/service?name=report');
+  await openLive(page, '/deploy');
+  await page.getByLabel('Image').fill('nginx:1.30');
+  await page.getByLabel('Name', { exact: true }).fill('report');
+  await page.getByRole('radio', { name: 'Job' }).check();
+  await page.getByLabel('Schedule').fill('nightly');
+  await expect(page.getByLabel('Schedule')).toHaveAttribute('aria-invalid', 'true');
+  await page.getByLabel('Schedule').fill('manual');
+  await expect(page.getByLabel('Schedule')).not.toHaveAttribute('aria-invalid', 'true');
+  await page.getByRole('button', { name: 'Create job' }).click();
+  await expect(page.getByText('The job runs on its schedule.')).toBeVisible();
+  await page.getByRole('link', { name: 'Open service' }).click();
   await expect(page.getByText('No runs yet.')).toBeVisible();
   await page.getByRole('button', { name: 'Edit schedule' }).click();
   const dialog = page.getByRole('dialog');

@@ -44,7 +44,7 @@ export function assertSchedule(tx: ReadTx, spec: ServiceSpec, before: Service | 
   }
   const problem = scheduleLabelProblem(spec.labels);
   if (problem !== undefined) {
-    throw invalidField('labels', problem);
+    throw invalidField(`labels.${problem.label}`, problem.message);
   }
   if (hasSchedule && !spec.mode.type.endsWith('-job')) {
     throw invalidField(

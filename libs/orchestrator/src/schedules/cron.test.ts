@@ -124,7 +124,7 @@ test.each([
   ['.timeout', 'long', 'is not a duration'],
   ['.timeZone', 'UTC', 'is unknown'],
 ])('rejects skep.schedule%s=%s', (suffix, value, message) => {
-  expect(scheduleLabelProblem({ 'skep.schedule': '@daily', [`skep.schedule${suffix}`]: value })).toContain(
-    message,
-  );
+  expect(
+    scheduleLabelProblem({ 'skep.schedule': '@daily', [`skep.schedule${suffix}`]: value })?.message,
+  ).toContain(message);
 });

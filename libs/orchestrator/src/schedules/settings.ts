@@ -92,18 +92,26 @@ export function scheduleLabelsOf(labels: Labels = {}): Record<string, string> {
 }
 
 /** Describes the first invalid schedule label, with a remedy. */
-export function scheduleLabelProblem(labels: Labels): string | undefined {
+export function scheduleLabelProblem(
+  labels: Labels,
+): { readonly label: string; readonly message: string } | undefined {
   for (const [key, text] of Object.entries(scheduleLabelsOf(labels))) {
     const setting = (Object.keys(CHECKS) as Setting[]).find((name) => SCHEDULE_LABELS[name] === key);
     if (setting === undefined) {
-      return `label ${key} is unknown; use ${Object.values(SCHEDULE_LABELS).join(', ')}`;
+      return {
+        label: key,
+        message: `label ${key} is unknown; use ${Object.values(SCHEDULE_LABELS).join(', ')}`,
+      };
     }
     if (labels?.[SCHEDULE_LABELS.cron] === undefined) {
-      return `label ${key} has no effect without a schedule; add the label ${SCHEDULE_LABELS.cron} (--schedule)`;
+      return {
+        label: key,
+        message: `label ${key} has no effect without a schedule; add the label ${SCHEDULE_LABELS.cron} (--schedule)`,
+      };
     }
     const problem = CHECKS[setting](text);
     if (problem !== undefined) {
-      return `label ${key}: "${text.slice(0, 64)}" ${problem}`;
+      return { label: key, message: `label ${key}: "${text.slice(0, 64)}" ${problem}` };
     }
   }
   return undefined;
