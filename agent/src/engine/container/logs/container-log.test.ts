@@ -93,6 +93,16 @@ test("writes Docker's JSON lines", async () => {
   );
 });
 
+test('large attributes get smaller batches, because each line repeats them', () => {
+  const batchOf = (value: string): number =>
+    new LogStore(
+      { path: at('log'), format: 'json', limits: undefined },
+      { ...origin, attributes: { value } },
+      undefined,
+    ).batchBytes;
+  expect(batchOf('x'.repeat(30_000))).toBeLessThan(batchOf('x'));
+});
+
 test('the raw format keeps bytes that are not UTF-8', async () => {
   output(Buffer.from([0xff, 0x0a]));
   await open({ format: 'raw' }).sync();

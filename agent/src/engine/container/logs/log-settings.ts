@@ -11,6 +11,9 @@ import { logLimits, type LogLimits } from './log-rotation.ts';
 
 /** Docker's default for `max-buffer-size`. */
 const BUFFER_BYTES_DEFAULT = 1024 ** 2;
+/** Each GELF message carries the command, which can be a long script. */
+const COMMAND_LENGTH_MAX = 4096;
+const LARGE_ATTRIBUTES_BYTES = 1024;
 
 /** What a log driver needs to know about a container. It is stored for logs that outlive their container. */
 export const LogOrigin = z.object({
@@ -47,7 +50,7 @@ export function originOf(record: ContainerRecord, onError: (error: unknown) => v
     hostname: hostname(),
     imageId,
     imageName: config.image,
-    command: [...effective.entrypoint, ...effective.cmd].join(' '),
+    command: [...effective.entrypoint, ...effective.cmd].join(' ').slice(0, COMMAND_LENGTH_MAX),
     createdAtMs,
     driver: config.logging?.driver ?? 'json-file',
     options: config.logging?.options ?? {},
@@ -84,6 +87,11 @@ export function storedLogOf(
 export function logPathOf(record: ContainerRecord, paths: ContainerPaths): string {
   const { path, format } = storedLogOf(record, paths);
   return format === 'json' || record.hasSpool !== true ? path : '';
+}
+
+/** Whether the fields that each message repeats would multiply the memory of a batch. Batches are then smaller. */
+export function hasLargeAttributes({ driver, tag, attributes, command }: LogOrigin): boolean {
+  return JSON.stringify([tag, attributes, driver === 'gelf' ? command : '']).length > LARGE_ATTRIBUTES_BYTES;
 }
 
 /** Returns the size of the buffer with `mode=non-blocking`, and undefined in blocking mode. */

@@ -2,7 +2,7 @@ import { closeSync, fstatSync, openSync, statSync, truncateSync, write } from 'n
 import { promisify } from 'node:util';
 
 import { shiftLogFiles } from './log-rotation.ts';
-import type { LogOrigin, StoredLog } from './log-settings.ts';
+import { hasLargeAttributes, type LogOrigin, type StoredLog } from './log-settings.ts';
 import type { Position } from './log-spool.ts';
 import { decodeBytes, type LogMessage } from './message-splitter.ts';
 import type { LogSink } from './spool-consumer.ts';
@@ -15,7 +15,7 @@ const append = promisify(write);
 
 /** Writes the files that `docker logs` and log shippers read, and rotates them by renaming. */
 export class LogStore implements LogSink {
-  readonly batchBytes = 256 * 1024;
+  readonly batchBytes: number;
   readonly backoff = { baseMs: 250, maxMs: 2000 };
   file: Position['file'];
   readonly #log: StoredLog;
@@ -25,8 +25,10 @@ export class LogStore implements LogSink {
   /** A short write has left the file in the middle of a line. */
   #isInLine = false;
 
-  constructor(log: StoredLog, { options, attributes, tag }: LogOrigin, file: Position['file']) {
+  constructor(log: StoredLog, origin: LogOrigin, file: Position['file']) {
+    const { options, attributes, tag } = origin;
     const attrs = { ...attributes, ...(options['tag'] ? { tag } : {}) };
+    this.batchBytes = (hasLargeAttributes(origin) ? 32 : 256) * 1024;
     this.#log = log;
     this.#attrs = Object.keys(attrs).length === 0 ? '' : `,"attrs":${JSON.stringify(attrs)}`;
     this.file = file;

@@ -7,7 +7,7 @@ import { parseDurationMs, present, type BackoffPolicy } from '@skep/kernel';
 import { logAddressOf, parseBooleanOption, type LogAddress, type RemoteLogDriver } from '@skep/model';
 
 import type { NodeLogging } from '../../../api/engine-api.ts';
-import type { LogOrigin } from '../log-settings.ts';
+import { hasLargeAttributes, type LogOrigin } from '../log-settings.ts';
 import type { LogMessage } from '../message-splitter.ts';
 import type { LogSink } from '../spool-consumer.ts';
 import { UdpConnection, UnixDatagramConnection } from './datagram-connections.ts';
@@ -24,8 +24,6 @@ const RETRY_MS_MAX = 5000;
 const TLS_FILE_BYTES_MAX = 1024 ** 2;
 /** Each datagram costs a system call, so a smaller batch keeps the event loop responsive. */
 const BATCH_BYTES = { datagram: 32 * 1024, stream: 256 * 1024 };
-/** Large attributes multiply the size of a batch, so they get a small one too. */
-const LARGE_ATTRIBUTES_BYTES = 1024;
 
 type RemoteOrigin = LogOrigin & { readonly driver: RemoteLogDriver };
 
@@ -58,8 +56,7 @@ class LogForwarder implements LogSink {
   /** @param isRestricted the address comes from a service, and not from the node's own settings. */
   constructor(origin: RemoteOrigin, address: LogAddress, isRestricted: boolean) {
     const isStream = address.protocol === 'tcp' || address.protocol === 'tls' || origin.driver === 'fluentd';
-    const isLarge = JSON.stringify([origin.tag, origin.attributes]).length > LARGE_ATTRIBUTES_BYTES;
-    this.batchBytes = BATCH_BYTES[isStream && !isLarge ? 'stream' : 'datagram'];
+    this.batchBytes = BATCH_BYTES[isStream && !hasLargeAttributes(origin) ? 'stream' : 'datagram'];
     this.backoff = backoffOf(origin.options);
     this.#origin = origin;
     this.#address = address;
