@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { until } from '@skep/kernel/testing';
 import { freePort } from '@skep/oci/testing';
 import { pino } from 'pino';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
 import type { ContainerConfig } from './api/container-config.ts';
 import type { LogProblems } from './api/engine-api.ts';
@@ -274,7 +274,8 @@ describe('fluentd', () => {
   let port = 0;
   let address: Options = {};
 
-  beforeAll(async () => {
+  // A container of an earlier test may repeat its last batch, so each test has its own port.
+  beforeEach(async () => {
     port = await freePort('127.0.0.1');
     address = { 'fluentd-address': `localhost:${String(port)}` };
   });
@@ -351,7 +352,8 @@ describe('fluentd', () => {
     await fixture.close();
     await fixture.open();
     const counts = warnings.filter(({ containerId, lines }) => containerId === id && lines !== undefined);
-    expect(receiver.messages().length).toBeLessThan(100);
-    expect(counts.reduce((sum, { lines }) => sum + Number(lines), receiver.messages().length)).toBe(10_000);
+    const delivered = new Set(logsOf(receiver.messages())).size;
+    expect(delivered).toBeLessThan(100);
+    expect(counts.reduce((sum, { lines }) => sum + Number(lines), delivered)).toBe(10_000);
   });
 });
