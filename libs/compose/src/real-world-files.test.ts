@@ -54,6 +54,7 @@ describe('settings that behave differently in a cluster are reported at their li
     ['a namespace of another service', 'pid: "service:db"', ['4:10 pid: service:db has no effect']],
     ['per-device weights', 'blkio_config: {weight_device: []}', ['4:20 weight_device: has no effect']],
     ['the wildcard address', 'ports: ["0.0.0.0:5432:5432"]', []],
+    ['a log driver that no node has', 'logging: {driver: loki}', ['4:23 log driver "loki" is not supported']],
     ['a remote log driver', 'logging: {driver: syslog}', []],
     ['an invalid environment entry', 'environment:\n  - DB_HOST:db', ['5:9 this entry is ignored']],
     ['an unset variable', 'environment: [TOKEN]', ['4:19 variable TOKEN is not set']],
@@ -94,7 +95,6 @@ describe('settings that behave differently in a cluster are reported at their li
   });
 
   test.each([
-    ['logging: {driver: splunk}', "4:23 logger: no log driver named 'splunk' is registered; use one of"],
     ['logging: {driver: gelf}', '4:23 gelf-address is a required parameter; use udp://HOST:PORT'],
     [
       'logging:\n  options:\n    max-size: big',

@@ -171,7 +171,7 @@ export const LOGGING_NOTES: Notes = {
   driver: valueDependent(
     changed(
       'partial',
-      'json-file, local, journald, syslog, fluentd, gelf and none are supported; other drivers are rejected',
+      'json-file, local, journald, syslog, fluentd, gelf and none are supported; other drivers are ignored with a warning',
     ),
   ),
 };

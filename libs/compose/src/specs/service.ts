@@ -1,8 +1,9 @@
 import { defined } from '@skep/kernel';
 import {
+  DATA_DIRECTORIES_LABEL,
+  LOG_DRIVER_NAMES,
   describeLogDriverProblem,
   logDriverProblem,
-  DATA_DIRECTORIES_LABEL,
   STACK_LABEL,
   START_AFTER_LABEL,
   formatStartAfter,
@@ -127,6 +128,12 @@ function toLogDriver(key: string, { logging }: ComposeService, context: StackCon
     return undefined;
   }
   const { driver = 'json-file', options } = logging;
+  // Not an error, because released versions deploy such files.
+  if (!LOG_DRIVER_NAMES.includes(driver)) {
+    const message = `log driver "${driver}" is not supported, so the cluster's default applies; use one of ${LOG_DRIVER_NAMES.join(', ')}`;
+    context.report({ severity: 'warning', path: ['services', key, 'logging', 'driver'], message });
+    return undefined;
+  }
   const logDriver = defined<NonNullable<TaskSpec['logDriver']>>({
     name: driver,
     options: options === undefined ? undefined : toRecord(options),
