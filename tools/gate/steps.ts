@@ -83,6 +83,7 @@ const SEEDS = {
   storage: { from: 5, test: 12, soak: 1000 },
   controllers: { from: 9, test: 8, soak: 1000 },
   schedules: { from: 5, test: 4, soak: 500 },
+  stacks: { from: 5, test: 4, soak: 500 },
   oneoff: { from: 3, test: 2, soak: 500 },
 };
 
@@ -139,6 +140,7 @@ const SUITES: readonly Suite[] = [
       'planted-secrets',
       'builds',
       'autoscale',
+      'housekeeping',
       'swarm-cli',
       'lost-cluster',
     ),

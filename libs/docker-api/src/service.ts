@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import type { Service, ServiceMode, ServiceSpec } from '@skep/model';
+import { STACK_LABEL, type Service, type ServiceMode, type ServiceSpec } from '@skep/model';
 import { z } from 'zod';
 
 import { withReadReplicas, withoutReadReplicas } from './autoscaled-replicas.ts';
@@ -166,10 +166,20 @@ export function serviceToDocker(service: Service, status?: DockerServiceStatus):
     Spec: serviceSpecToDocker(withClientDefaults(withReadReplicas(service.spec))),
     PreviousSpec: service.previousSpec && serviceSpecToDocker(withClientDefaults(service.previousSpec)),
     Endpoint: endpointToDocker(service.endpoint, service.spec.endpoint),
-    UpdateStatus: service.updateStatus && updateStatusToDocker(service.updateStatus),
+    UpdateStatus: updateStatusOf(service),
     ServiceStatus: status,
     JobStatus: isJob ? { JobIteration: versionToDocker(service.jobIteration ?? 0) } : undefined,
   });
+}
+
+/** Docker has no stopped services. Its CLI stops waiting at a paused update, and prints the message. */
+function updateStatusOf({ spec, stopped, updateStatus }: Service): DockerUpdateStatus | undefined {
+  if (stopped === undefined) {
+    return updateStatus && updateStatusToDocker(updateStatus);
+  }
+  const stack = spec.labels?.[STACK_LABEL] ?? '';
+  const message = `stack ${stack} is stopped; changes apply after "swarm stack start ${stack}"`;
+  return updateStatusToDocker({ state: 'paused', startedAtMs: stopped.sinceMs, message });
 }
 
 function versionToDocker(index: number): { readonly Index?: number } {

@@ -33,7 +33,16 @@ export const JobRun = z.strictObject({
   trigger: z.enum(['schedule', 'manual']),
   /** The actor who started a manual run. */
   by: z.string().optional(),
-  state: z.enum(['running', 'succeeded', 'failed', 'timed-out', 'replaced', 'skipped', 'missed']),
+  state: z.enum([
+    'running',
+    'succeeded',
+    'failed',
+    'timed-out',
+    'replaced',
+    'cancelled',
+    'skipped',
+    'missed',
+  ]),
   /** The scheduled time. Absent for a manual run. */
   tickMs: z.int().optional(),
   /** The last scheduled time, if several were skipped or missed. */

@@ -176,6 +176,9 @@ export const DependencyWait = z.strictObject({
 });
 export type DependencyWait = z.infer<typeof DependencyWait>;
 
+/** Who stopped a stack, and when. Each of its services stores this, outside the spec. */
+const StopRecord = z.strictObject({ by: z.string(), sinceMs: z.int() });
+
 export const Service = z.strictObject({
   ...objectMetaShape,
   ...changedFromShape,
@@ -195,6 +198,10 @@ export const Service = z.strictObject({
   jobIteration: z.int().nonnegative().optional(),
   /** Present for a scheduled job. It has tasks only for the runs that are in progress. */
   schedule: ScheduleState.optional(),
+  /** Present while the service's stack is stopped. The service then gets no tasks. */
+  stopped: StopRecord.optional(),
+  /** When the stack was last started after a stop. The start order applies again from then. */
+  resumedAtMs: z.int().optional(),
   /** True from the request to remove the service until its last task is gone. */
   pendingDelete: z.boolean().optional(),
 });

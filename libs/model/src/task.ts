@@ -89,6 +89,8 @@ export const Task = z.strictObject({
   loop: CrashLoop.optional(),
   /** Distinguishes tasks with the same slot and spec version: a draining task and its replacement, or concurrent runs. */
   generation: z.int().positive().optional(),
+  /** The task was shut down because its stack was stopped, so its slot is refilled whatever the restart policy is. */
+  isInterrupted: z.boolean().optional(),
   /** Set for a task of `swarm run`. */
   oneOff: OneOff.optional(),
   /** The request that caused the task, for correlation in logs. */

@@ -57,6 +57,8 @@ export const VERSION_GATES = {
   scheduledJobs: { manager: 7 },
   oneOffTasks: { manager: 7 },
   autoscaling: { manager: 7 },
+  /** `Service.stopped` and `Task.isInterrupted`. */
+  stoppedStacks: { manager: 7 },
   volumeRecords: { manager: 7 },
   imageBackups: { manager: 7 },
   storedContainerOptions: { manager: 7 },

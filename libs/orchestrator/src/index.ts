@@ -63,6 +63,7 @@ export {
   type RolloutProgress,
 } from './reconciler/reconcile-incremental.ts';
 export { reconcileService } from './reconciler/reconcile-service.ts';
+export { hasRunningDependents } from './reconciler/reconcile-stopped.ts';
 export { recordWait, blockingDependency } from './reconciler/start-order.ts';
 export type { PendingScaleUp, TaskPlan } from './reconciler/task-plan.ts';
 export { runSchedule } from './schedules/run-schedule.ts';

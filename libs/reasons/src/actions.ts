@@ -168,6 +168,8 @@ const PHRASES: Readonly<Record<string, Localized>> = {
   'schedule.resume': text('Resume a schedule', 'Reprendre une planification'),
   'schedule.run': text('Run a scheduled job', 'Lancer un job planifié'),
   'schedule.suspend': text('Suspend a schedule', 'Suspendre une planification'),
+  'stack.start': text('Start a stack', 'Démarrer une stack'),
+  'stack.stop': text('Stop a stack', 'Arrêter une stack'),
   'service.pull': text('Pull the image of a service', 'Télécharger l’image d’un service'),
   'service.autoscale': text('Autoscale a service', 'Appliquer l’autoscaling d’un service'),
   'service.redeploy': text('Redeploy a service', 'Redéployer un service'),

@@ -13,7 +13,8 @@ export const autoscaleEn = {
     'autoscale.metricsMissing': '{service} does not scale down, because metrics are missing from {nodes}.',
     'autoscale.updating': 'Autoscaling of {service} waits for the update or rollback to end.',
     'autoscale.updatePaused': '{service} is not autoscaled while its update or rollback is paused.',
-    'autoscale.paused': 'Autoscaling of {service} is paused, because the service has 0 replicas.',
+    'autoscale.paused':
+      'Autoscaling of {service} is paused, because the service has 0 replicas or is stopped.',
     'autoscale.invalid': '{service} is not autoscaled: {error}',
     'autoscale.unsupported': '{service} is not autoscaled, because a manager has an older version of Skep.',
   },
@@ -30,7 +31,7 @@ export const autoscaleEn = {
       'Check these nodes and their proxies. Drain or remove a node that stays down.',
     'autoscale.updating': 'Scale the service manually if it cannot wait.',
     'autoscale.updatePaused': 'Resume the update, or roll it back.',
-    'autoscale.paused': 'Scale the service to a count within its range to resume.',
+    'autoscale.paused': 'Scale the service to a count within its range, or start its stack.',
     'autoscale.invalid': 'Correct or remove the autoscaling labels.',
     'autoscale.unsupported': 'Upgrade all managers.',
   },

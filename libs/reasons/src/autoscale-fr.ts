@@ -18,7 +18,7 @@ export const autoscaleFr = {
     'autoscale.updating': 'L’autoscaling de {service} attend la fin de la mise à jour ou du rollback.',
     'autoscale.updatePaused':
       'L’autoscaling de {service} est suspendu tant que sa mise à jour ou son rollback est en pause.',
-    'autoscale.paused': 'L’autoscaling de {service} est en pause, car le service a 0 réplica.',
+    'autoscale.paused': 'L’autoscaling de {service} est en pause, car le service a 0 réplica ou est arrêté.',
     'autoscale.invalid': 'L’autoscaling de {service} est inactif : {error}',
     'autoscale.unsupported':
       'L’autoscaling de {service} est inactif, car un manager a une version plus ancienne de Skep.',
@@ -37,7 +37,7 @@ export const autoscaleFr = {
       'Vérifiez ces nœuds et leurs proxys. Drainez ou retirez un nœud qui reste hors ligne.',
     'autoscale.updating': 'Modifiez le nombre de réplicas manuellement si le service ne peut pas attendre.',
     'autoscale.updatePaused': 'Reprenez la mise à jour, ou lancez un rollback.',
-    'autoscale.paused': 'Choisissez un nombre de réplicas dans sa plage pour reprendre.',
+    'autoscale.paused': 'Choisissez un nombre de réplicas dans sa plage, ou démarrez sa stack.',
     'autoscale.invalid': 'Corrigez ou retirez les labels d’autoscaling.',
     'autoscale.unsupported': 'Mettez tous les managers à niveau.',
   },

@@ -387,6 +387,26 @@ function familyOf(slot: Slot, nodeOf: NodeLookup): Family {
     : taskState(task, task.nodeId === undefined ? undefined : nodeOf(task.nodeId)).family;
 }
 
+/** A service of a stopped stack has no problems. It is stopping until its last task has ended. */
+function stoppedSummary({ spec }: ServiceFacts, tasks: readonly TaskFacts[]): ServiceSummary {
+  return {
+    state: view(
+      'off',
+      'stopped',
+      tasks.every((task) => isEnded(task)) ? 'service.stopped' : 'service.stopping',
+    ),
+    desired: 0,
+    healthy: 0,
+    slots: [],
+    bar: [],
+    culprit: undefined,
+    loop: undefined,
+    unplaced: 0,
+    isJob: spec.mode.type.endsWith('-job'),
+    stack: stackOf(spec.labels),
+  };
+}
+
 /** Computes a service's state from its tasks. */
 export function summarise(
   service: ServiceFacts,
@@ -394,6 +414,9 @@ export function summarise(
   nodeOf: NodeLookup,
   nowMs: number,
 ): ServiceSummary {
+  if (service.stopped !== undefined && service.pendingDelete !== true) {
+    return stoppedSummary(service, tasks);
+  }
   const all = slotsOf(tasks.filter((task) => isOfCurrentRun(service, task)));
   const slots = all.filter((slot) => slot.current !== undefined);
   const isJob = service.spec.mode.type.endsWith('-job');

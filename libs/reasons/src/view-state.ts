@@ -154,11 +154,16 @@ const STACK_STATES: Readonly<Record<Family, { readonly glyph: Glyph; readonly la
   off: { glyph: 'stopped', label: 'stack.off' },
 };
 
+const STOPPED_LABELS: readonly string[] = ['service.stopped', 'service.stopping'];
+
 /** Returns a stack's state: that of its worst service, with the number of services in it. */
 export function stackState(services: readonly ViewState[]): ViewState {
   const worst = services.toSorted((a, b) => compareSeverity(a.family, b.family))[0];
   if (worst === undefined) {
     return view('off', 'stopped', 'stack.empty');
+  }
+  if (worst.family === 'off' && services.some(({ label }) => STOPPED_LABELS.includes(label))) {
+    return view('off', 'stopped', 'stack.stopped');
   }
   const { glyph, label } = STACK_STATES[worst.family];
   const count = services.filter(({ family }) => family === worst.family).length;

@@ -12,7 +12,9 @@ import {
   isSwarmPlant,
   RAFT_PLANTS,
   isSchedulesPlant,
+  isStacksPlant,
   SCHEDULES_PLANTS,
+  STACKS_PLANTS,
   STORAGE_PLANTS,
   SWARM_PLANTS,
 } from './core/plants.ts';
@@ -27,6 +29,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 storage: a cluster with volumes and backups;
                 controllers: a cluster with the background controllers;
                 schedules: a cluster with scheduled jobs;
+                stacks: a cluster with a stack that is stopped and started;
                 oneoff: a cluster with one-off tasks (default: all)
   --seed N      run one seed, and print its scenario and result
   --seeds N     run N seeds of each world, and print a summary (default 100)
@@ -39,6 +42,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 ${STORAGE_PLANTS.join(', ')},
                 ${CONTROLLERS_PLANTS.join(', ')},
                 ${SCHEDULES_PLANTS.join(', ')},
+                ${STACKS_PLANTS.join(', ')},
                 ${ONE_OFF_PLANTS.join(', ')}
   --verbose     print a line for each run`;
 
@@ -99,6 +103,7 @@ function worldsOf(world: string | undefined, plant: string | undefined): readonl
     storage: isStoragePlant(plant),
     controllers: isControllersPlant(plant),
     schedules: isSchedulesPlant(plant),
+    stacks: isStacksPlant(plant),
     oneoff: isOneOffPlant(plant),
   };
   const found = named.find((each) => hasPlant[each]);

@@ -5,18 +5,27 @@ import {
   ONE_OFF_PLANTS,
   RAFT_PLANTS,
   SCHEDULES_PLANTS,
+  STACKS_PLANTS,
   STORAGE_PLANTS,
   SWARM_PLANTS,
   type ControllersPlant,
   type OneOffPlant,
   type RaftPlant,
   type SchedulesPlant,
+  type StacksPlant,
   type StoragePlant,
   type SwarmPlant,
 } from './core/plants.ts';
 import { runWorld, type World } from './run-world.ts';
 
-type Plant = RaftPlant | SwarmPlant | StoragePlant | ControllersPlant | SchedulesPlant | OneOffPlant;
+type Plant =
+  | RaftPlant
+  | SwarmPlant
+  | StoragePlant
+  | ControllersPlant
+  | SchedulesPlant
+  | StacksPlant
+  | OneOffPlant;
 
 /** Number of seeds to try if the recorded one no longer detects the bug. Any code change alters what a seed does. */
 const SEEDS_MAX: Readonly<Record<World, number>> = {
@@ -25,6 +34,7 @@ const SEEDS_MAX: Readonly<Record<World, number>> = {
   storage: 12,
   controllers: 12,
   schedules: 8,
+  stacks: 8,
   oneoff: 8,
 };
 
@@ -98,6 +108,8 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   forgetTick: ['schedules', 1, 'anytime_oneRunPerTick'],
   startUnrecordedRun: ['schedules', 1, 'anytime_runIsRecordedFirst'],
   dropNextTick: ['schedules', 1, 'eventually_schedulesContinue'],
+  ignoreStop: ['stacks', 1, 'anytime_stoppedStackStartsNothing'],
+  ignoreDependents: ['stacks', 1, 'anytime_dependentsStopFirst'],
 };
 
 describe('detects the planted bug', () => {
@@ -107,6 +119,7 @@ describe('detects the planted bug', () => {
     ...STORAGE_PLANTS,
     ...CONTROLLERS_PLANTS,
     ...SCHEDULES_PLANTS,
+    ...STACKS_PLANTS,
     ...ONE_OFF_PLANTS,
   ])(
     '%s',

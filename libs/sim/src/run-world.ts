@@ -7,6 +7,7 @@ import {
   isOneOffPlant,
   isRaftPlant,
   isSchedulesPlant,
+  isStacksPlant,
   isStoragePlant,
   isSwarmPlant,
 } from './core/plants.ts';
@@ -14,12 +15,13 @@ import { drawOneOffScenario, runOneOffWorld } from './one-off/one-off-world.ts';
 import { RaftWorld, type RaftRun } from './raft/raft-world.ts';
 import { drawScenario } from './raft/scenario.ts';
 import { drawSchedulesScenario, runSchedulesWorld } from './schedules/schedules-world.ts';
+import { drawStacksScenario, runStacksWorld } from './stacks/stacks-world.ts';
 import { drawStorageScenario } from './storage/storage-scenario.ts';
 import { StorageWorld } from './storage/storage-world.ts';
 import { drawSwarmScenario } from './swarm/swarm-scenario.ts';
 import { SwarmWorld, type SwarmRun } from './swarm/swarm-world.ts';
 
-export const WORLDS = ['raft', 'swarm', 'storage', 'controllers', 'schedules', 'oneoff'] as const;
+export const WORLDS = ['raft', 'swarm', 'storage', 'controllers', 'schedules', 'stacks', 'oneoff'] as const;
 export type World = (typeof WORLDS)[number];
 
 /** A crash of the code under test, a violated safety invariant, or a failure to converge. */
@@ -72,6 +74,9 @@ async function simulate(world: World, seed: number, plant: string): Promise<Raft
   if (world === 'schedules') {
     return runSchedulesWorld(seed, isSchedulesPlant(plant) ? plant : undefined);
   }
+  if (world === 'stacks') {
+    return runStacksWorld(seed, isStacksPlant(plant) ? plant : undefined);
+  }
   if (world === 'oneoff') {
     return runOneOffWorld(seed, isOneOffPlant(plant) ? plant : undefined);
   }
@@ -100,6 +105,9 @@ export function scenarioOf(world: World, seed: number): object {
   }
   if (world === 'schedules') {
     return drawSchedulesScenario(root.fork('schedules scenario'));
+  }
+  if (world === 'stacks') {
+    return drawStacksScenario(root.fork('stacks scenario'));
   }
   if (world === 'oneoff') {
     return drawOneOffScenario(root.fork('one-off scenario'));

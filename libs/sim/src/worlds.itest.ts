@@ -11,6 +11,7 @@ const SEEDS: Readonly<Record<World, number>> = {
   swarm: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
   storage: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
   schedules: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
+  stacks: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
   // Its many controllers share the events of a seed, so each needs more seeds to be exercised.
   controllers: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
   oneoff: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
@@ -31,6 +32,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   swarm: { committed: 40 },
   storage: { committed: 40, writes: 100, moves: 0, backups: 1, expired: 1 },
   schedules: { committed: 40, leaders: 1, scheduledRuns: 5, missedRuns: 0, skippedRuns: 0 },
+  stacks: { committed: 20, leaders: 1, interruptedTasks: 1 },
   oneoff: { oneOffTasks: 5, oneOffStarts: 2, oneOffFailovers: 0 },
   controllers: {
     committed: 20,
@@ -96,7 +98,7 @@ function regressions(): (readonly [World, number])[] {
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => {
-      const match = /^(raft|swarm|storage|controllers|schedules|oneoff) (\d+) \S/.exec(line);
+      const match = /^(raft|swarm|storage|controllers|schedules|stacks|oneoff) (\d+) \S/.exec(line);
       if (match === null) {
         throw new Error(`regressions.txt: "${line}" does not begin with world, seed and property`);
       }

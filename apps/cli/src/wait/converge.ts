@@ -9,6 +9,7 @@ import { terminalReader } from '../terminal/locale.ts';
 import { note } from '../terminal/output.ts';
 import { ProgressLine } from '../terminal/progress-line.ts';
 import { formatSchedule } from '../terminal/schedule-text.ts';
+import { formatStopped } from '../terminal/stopped-text.ts';
 import {
   evaluateConvergence,
   type ServiceTarget,
@@ -43,7 +44,7 @@ interface Failure {
 }
 
 /**
- * Shows the progress of services until all have converged and are stable. A scheduled job has nothing to wait for.
+ * Shows the progress of services until all have converged and are stable. Scheduled jobs and stopped services have nothing to wait for.
  * @throws SwarmError with a one-line reason per service: a paused or rolled back update, an exhausted restart policy, a
  * crash loop, a failed dependency, or a timeout (`deadline_exceeded`).
  */
@@ -53,13 +54,15 @@ export async function converge(
   { isQuiet, limitMs }: ConvergeOptions,
 ): Promise<void> {
   const line = new ProgressLine(!isQuiet);
-  for (const { spec, schedule } of services) {
-    if (schedule !== undefined) {
+  for (const { spec, schedule, stopped } of services) {
+    if (stopped !== undefined) {
+      note(`${spec.name}: saved but not started: ${formatStopped({ spec })}`);
+    } else if (schedule !== undefined) {
       line.end(`${spec.name}: scheduled, ${formatSchedule(schedule, Date.now())}`);
     }
   }
   const waiters = services
-    .filter(({ schedule }) => schedule === undefined)
+    .filter(({ schedule, stopped }) => schedule === undefined && stopped === undefined)
     .map((target) => new ServiceWaiter(connection, target, { line, limitMs }));
   const failures = new Map<string, Failure>();
   const isBlocked = (): boolean => [...failures.values()].some((failure) => failure.isBlocked === true);

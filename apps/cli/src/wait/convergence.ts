@@ -4,6 +4,7 @@ import type { ErrorCode } from '@skep/kernel';
 import { CRASH_LOOP_COUNT_FAILED, type Task } from '@skep/model';
 import { dependencyFinding, isOfCurrentRun, mayComplete, pausedBy, explainFinding } from '@skep/reasons';
 
+import { formatStopped } from '../terminal/stopped-text.ts';
 import {
   findUpdateFailure,
   findExhaustedSlots,
@@ -16,7 +17,10 @@ import {
 } from './slot-problems.ts';
 
 /** The service as the change returned it, which is the state to wait for. */
-export type ServiceTarget = Pick<ServiceView, 'id' | 'spec' | 'specVersion' | 'updateStatus' | 'schedule'>;
+export type ServiceTarget = Pick<
+  ServiceView,
+  'id' | 'spec' | 'specVersion' | 'updateStatus' | 'schedule' | 'stopped'
+>;
 
 export interface ServiceSnapshot {
   readonly view: ServiceView;
@@ -64,6 +68,9 @@ export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnap
     });
   if (view.pendingDelete === true) {
     return fail('not_found', 'removed while waiting');
+  }
+  if (view.stopped !== undefined) {
+    return fail('failed_precondition', formatStopped(view));
   }
   const problem = findCrashLoops(tasks, nowMs)[0] ?? findFirstProblem(tasks);
   const cause = findUpdateFailure(tasks, target.specVersion) ?? problem;

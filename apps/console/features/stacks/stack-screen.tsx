@@ -26,6 +26,7 @@ import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { OpenLink } from '../domains/open-link.tsx';
 import { useBlocked } from '../session/blocked.ts';
+import { StackStopButton } from './stack-stop-button.tsx';
 import { useStacks, type StackSummary } from './stacks-screen.tsx';
 
 const StackGit = lazyNamed(async () => (await import('./git/stack-git.tsx')).StackGit);
@@ -98,6 +99,7 @@ function StackPage({ summary, tab }: { readonly summary: StackSummary; readonly 
           <LinkButton href={routes.newStack({ from: name })} icon={<FilePen size={14} strokeWidth={1.75} />}>
             {t('edit')}
           </LinkButton>
+          <StackStopButton summary={summary} />
           <Button
             tone="danger"
             icon={<Trash2 size={14} strokeWidth={1.75} />}

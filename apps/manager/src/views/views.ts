@@ -110,6 +110,9 @@ export function countIn(service: Service, tasks: readonly Task[], nodeOf: NodeLo
     const node = status.state === 'running' ? nodeOf(nodeId) : undefined;
     return node !== undefined && node.status.state !== 'down';
   }).length;
+  if (service.stopped !== undefined) {
+    return { running, desired: 0 };
+  }
   const desired = tasks.filter(({ desiredState }) => desiredState === 'running').length;
   if (service.schedule !== undefined) {
     return { running, desired, completed: completed(service, tasks) };
@@ -174,10 +177,12 @@ export function toStackView(tx: ReadTx, stack: Stack, services: readonly Service
     const tasks = countTasks(tx, service);
     return { running: tasks.running, desired: expectedTasks(service, tasks) };
   });
+  const stoppedServices = services.filter(({ stopped }) => stopped !== undefined).length;
   return {
     ...toStackRow(stack),
     hasSource: stack.source !== undefined,
     services: services.length,
+    ...(stoppedServices === 0 ? {} : { stoppedServices }),
     tasks: {
       running: counts.reduce((sum, { running }) => sum + running, 0),
       desired: counts.reduce((sum, { desired }) => sum + desired, 0),

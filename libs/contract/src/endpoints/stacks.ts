@@ -11,6 +11,9 @@ const StackParams = z.strictObject({ stack: ObjectName });
 
 const StackExport = z.strictObject({ name: z.string(), source: z.string() });
 
+/** `changed` names the services that were not in the requested state yet. */
+const StackSwitched = z.object({ rev: z.int(), changed: z.array(z.string()) });
+
 const exampleSource = 'services:\n  web:\n    image: nginx:1.27\n    ports: ["8080:80"]\n';
 
 export const StackDeployed = z.object({ ...changed(StackView).shape, plan: Plan });
@@ -94,6 +97,24 @@ export const stackEndpoints = {
     params: StackParams,
     query: z.strictObject({ limit: queryInt(1, 1000).optional(), cursor: z.string().max(64).optional() }),
     response: page(StackRevisionView),
+  }),
+  stopStack: endpoint({
+    method: 'POST',
+    path: '/stacks/:stack/stop',
+    tag: 'stacks',
+    summary: 'Stop all tasks of a stack, dependents first, and keep its services and data',
+    access: 'stack.write',
+    params: StackParams,
+    response: StackSwitched,
+  }),
+  startStack: endpoint({
+    method: 'POST',
+    path: '/stacks/:stack/start',
+    tag: 'stacks',
+    summary: 'Start a stopped stack in dependency order',
+    access: 'stack.write',
+    params: StackParams,
+    response: StackSwitched,
   }),
   removeStack: endpoint({
     method: 'DELETE',

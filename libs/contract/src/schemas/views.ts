@@ -189,6 +189,8 @@ export const StackView = z.strictObject({
   git: StackGitSummary.optional(),
   hasSource: z.boolean(),
   services: z.int().nonnegative(),
+  /** Present while the stack is stopped. It is below `services` if a stop or start was interrupted. */
+  stoppedServices: z.int().positive().optional(),
   tasks: TaskCounts,
 });
 export type StackView = z.infer<typeof StackView>;

@@ -4,6 +4,7 @@ import {
   applyTaskPlan,
   canStoreRolloutState,
   evictionOf,
+  hasRunningDependents,
   continueScaleUp,
   isSettled,
   reapService,
@@ -49,6 +50,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
     service,
     tasks,
     blockedBy: wait?.service,
+    hasRunningDependents: () => hasRunningDependents(tx, service, tx.nowMs),
     eviction: (task) => evictionOf(context.volumes, service, task),
     canOverlap: () => canStoreRolloutState(tx),
     node: (id) => tx.get('node', id),
@@ -81,7 +83,7 @@ export function continueScaleUps(tx: WriteTx, context: ServiceContext): void {
     if (createMax <= 0) {
       return;
     }
-    if (service === undefined) {
+    if (service === undefined || service.stopped !== undefined) {
       work.setGrowth(serviceId, undefined);
       continue;
     }
@@ -110,7 +112,7 @@ export function runSlotPass(
   context: ServiceContext,
 ): boolean {
   const service = tx.get('service', serviceId);
-  if (service === undefined) {
+  if (service === undefined || service.stopped !== undefined) {
     return false;
   }
   const progress = context.work.rollouts.get(serviceId);

@@ -106,6 +106,7 @@ export class StackDeployer<C extends Requester> {
           ...clusterWarnings,
           ...volumes.warnings,
           ...review.warnings,
+          ...this.#stopWarnings(name),
           ...this.#gitWarnings(name),
         ]),
         blockers: [...volumes.blockers, ...review.blockers],
@@ -127,7 +128,10 @@ export class StackDeployer<C extends Requester> {
     const baseRev = this.#ports.appliedRev();
     const packed = await this.sources.pack(stack);
     await this.#ports.images.settle(stack.services, caller);
-    const allWarnings = follow === undefined ? [...warnings, ...this.#gitWarnings(name)] : warnings;
+    const allWarnings =
+      follow === undefined
+        ? [...warnings, ...this.#stopWarnings(name), ...this.#gitWarnings(name)]
+        : warnings;
     const options = defined<DeployOptions>({ prune: prune !== false, isReset: reset === true, message });
     const request = { stack, options, packed, planId: body.planId, follow, caller };
     this.#batches.assertUnlocked(name);
@@ -257,6 +261,14 @@ export class StackDeployer<C extends Requester> {
       });
     });
     return { rev };
+  }
+
+  #stopWarnings(name: string): FieldProblem[] {
+    const { services } = this.#ports.view((tx) => objectsOfStack(tx, name));
+    const message = `stack ${name} is stopped, and a deploy does not start it; run "swarm stack start ${name}"`;
+    return services.some(({ stopped }) => stopped !== undefined)
+      ? [{ path: '', code: 'stack_stopped', message }]
+      : [];
   }
 
   /** Warns about a manual deploy of a stack that syncs from Git. */

@@ -112,8 +112,8 @@ function evaluatePolicy(
 }
 
 /** Returns the state of a service whose count must not change, whatever its metrics are. */
-function holdOf(tx: ReadTx, { spec, updateStatus }: Service): string | undefined {
-  if (replicasIn(spec) === 0) {
+function holdOf(tx: ReadTx, { spec, updateStatus, stopped }: Service): string | undefined {
+  if (replicasIn(spec) === 0 || stopped !== undefined) {
     return 'paused';
   }
   const state = updateStatus?.state;

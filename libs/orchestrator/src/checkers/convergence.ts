@@ -1,6 +1,7 @@
 import { TASK_STATE_ORDER, matchesConstraint, parseConstraints, type Node, type Service } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { isActive as isTaskActive } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 
 /** Liveness: once the faults stop, every service reaches its desired state. Describes the first violation, if any. */
@@ -28,9 +29,13 @@ export function convergenceProblem(tx: ReadTx): string | undefined {
 }
 
 function problemOf(tx: ReadTx, service: Service): string | undefined {
-  if (service.schedule !== undefined) {
-    return undefined;
+  if (service.stopped !== undefined) {
+    return tx.tasksByService(service.id).some(isTaskActive) ? 'is stopped but has active tasks' : undefined;
   }
+  return service.schedule === undefined ? replicaProblem(tx, service) : undefined;
+}
+
+function replicaProblem(tx: ReadTx, service: Service): string | undefined {
   const tasks = tx.tasksByService(service.id);
   const active = tasks.filter((task) => TASK_STATE_ORDER[task.desiredState] <= TASK_STATE_ORDER.running);
   const running = active.filter((task) => task.desiredState === 'running' && task.status.state === 'running');

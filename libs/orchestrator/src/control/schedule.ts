@@ -14,6 +14,7 @@ import { runHistoryOf } from '../schedules/run-history.ts';
 import { scheduleFacts, writeSchedule } from '../schedules/run-schedule.ts';
 import { scheduleSettingsOf } from '../schedules/settings.ts';
 import { withNextTick } from './schedule-labels.ts';
+import { assertNotStopped } from './stopped-service.ts';
 
 const NEXT_TICKS_SHOWN = 5;
 
@@ -40,7 +41,7 @@ export function describeSchedule(tx: ReadTx, service: Service): ScheduleDescript
   return {
     ...settings,
     ...(suspended === undefined ? {} : { suspended }),
-    nextTicksMs: ticksFrom(settings, nextTickMs, NEXT_TICKS_SHOWN),
+    nextTicksMs: service.stopped === undefined ? ticksFrom(settings, nextTickMs, NEXT_TICKS_SHOWN) : [],
     runs: runHistoryOf(tx, service),
   };
 }
@@ -51,6 +52,7 @@ export function describeSchedule(tx: ReadTx, service: Service): ScheduleDescript
  */
 export function runNow(tx: WriteTx, service: Service, by: string): Service {
   const state = requireSchedule(service);
+  assertNotStopped(service, `run ${service.spec.name}`);
   const facts = scheduleFacts(tx, service, tx.nowMs);
   const obstacle = obstacleOf(state, facts.settings);
   if (obstacle !== undefined) {

@@ -13,6 +13,7 @@ import { resolveService } from './resolve.ts';
 import { scheduleField } from './schedule-labels.ts';
 import { assertDomainsFree } from './service-routes.ts';
 import { resolveServiceSpec } from './service-spec.ts';
+import { assertStaysInStack, stoppedField } from './stopped-service.ts';
 
 /**
  * Creates a service. Networks, secrets and configs may be referenced by name. The control loops then allocate its
@@ -34,6 +35,7 @@ export function createService(
     specVersion: nextSpecVersion(tx),
     ...(isJob(spec) ? { jobIteration: 0 } : {}),
     ...scheduleField(tx, spec),
+    ...stoppedField(tx, spec),
   });
 }
 
@@ -78,6 +80,7 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
 }
 
 function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec): Service {
+  assertStaysInStack(service, spec);
   const change = specChange(service.spec, spec);
   const { updateStatus: _status, waitingFor: _stale, ...rest } = service;
   const isNewRun = isJob(spec) && change !== 'in-place';
@@ -152,6 +155,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
   const before = withAutoscaledReplicas(withPinnedImage(previousSpec, input.image), service.spec);
   const spec = resolveServiceSpec(tx, withFileDigestOf(service.spec, before), service.id);
   assertDomainsFree(tx, spec, { ownId: service.id });
+  assertStaysInStack(service, spec);
   const { updateStatus: _status, waitingFor: _stale, ...rest } = service;
   const updateStatus = {
     state: 'rollback_started',

@@ -50,12 +50,12 @@ export function newTask(
 
 /** Writes a plan to the transaction. Returns the new tasks, which still need addresses and a node. */
 export function applyTaskPlan(tx: WriteTx, service: Service, plan: TaskPlan, newId: () => string): Task[] {
-  for (const { taskId, desiredState, reason } of plan.stop) {
+  for (const { taskId, desiredState, reason, isInterrupted } of plan.stop) {
     const task = tx.get('task', taskId);
     if (task === undefined || compareTaskStates(desiredState, task.desiredState) <= 0) {
       continue;
     }
-    tx.patch('task', taskId, { desiredState });
+    tx.patch('task', taskId, isInterrupted === true ? { desiredState, isInterrupted } : { desiredState });
     if (compareTaskStates(task.status.state, 'assigned') < 0) {
       // The task was never assigned, so no agent will report its shutdown.
       tx.setTaskStatus(taskId, { ...task.status, state: 'shutdown', atMs: tx.nowMs, message: 'shutdown' });

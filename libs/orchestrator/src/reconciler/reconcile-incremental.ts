@@ -16,6 +16,7 @@ export function isSettled(service: Service, plan: TaskPlan): boolean {
   const canGrow = plan.growth !== undefined && plan.progress === undefined;
   return (
     mode.type === 'replicated' &&
+    service.stopped === undefined &&
     (plan.hasMore !== true || canGrow) &&
     plan.updateStatus === undefined &&
     (task.placement?.maxReplicasPerNode ?? 0) === 0 &&

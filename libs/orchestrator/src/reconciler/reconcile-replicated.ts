@@ -1,6 +1,7 @@
 import { isNodeLocal, type Service, type Task } from '@skep/model';
 
 import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
+import { wasInterrupted } from '../tasks/restart-policy.ts';
 import { isRunning, slotsByNumber, stoppingTasks, type Slot } from '../tasks/slot.ts';
 import { serviceClaims } from '../volumes/claims.ts';
 import { reconcileSlot, type SlotResult } from './reconcile-slot.ts';
@@ -54,15 +55,26 @@ interface ScaleUp {
   readonly count: number;
 }
 
-/** Plans tasks in the lowest free slots. A new task waits if an old one is still stopping in its slot. */
+/**
+ * Plans tasks in the slots that a stack stop has emptied, then in the lowest free ones. A new task waits if an old one is
+ * still stopping in its slot.
+ */
 function scaleUp({ input, plan, staying, vacant, count }: ScaleUp): void {
   const taken = new Set(staying.map(({ facts }) => facts.slot.slot));
   const stopping = new Set(
     vacant.filter((slot) => stoppingTasks(slot, input.node).some(isShutDown)).map(({ slot }) => slot),
   );
   const batchSize = Math.min(count, input.createMax);
+  const interrupted = vacant.filter(
+    ({ tasks: [latest] }) =>
+      latest !== undefined && isShutDown(latest) && wasInterrupted(input.service, latest),
+  );
+  for (const { slot } of interrupted.slice(0, batchSize)) {
+    taken.add(slot);
+    plan.create.push({ slot, desiredState: stopping.has(slot) ? 'ready' : 'running' });
+  }
   let slot = 0;
-  for (let created = 0; created < batchSize; created += 1) {
+  for (let created = interrupted.length; created < batchSize; created += 1) {
     do {
       slot += 1;
     } while (taken.has(slot));
@@ -71,7 +83,9 @@ function scaleUp({ input, plan, staying, vacant, count }: ScaleUp): void {
   }
   if (batchSize < count) {
     plan.hasMore = true;
-    plan.growth = { afterSlot: slot, count: count - batchSize };
+    if (interrupted.length <= batchSize) {
+      plan.growth = { afterSlot: slot, count: count - batchSize };
+    }
   }
 }
 

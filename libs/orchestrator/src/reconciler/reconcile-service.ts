@@ -5,6 +5,7 @@ import { isGone } from '../tasks/slot.ts';
 import { reconcileGlobal } from './reconcile-global.ts';
 import { reconcileGlobalJob, reconcileReplicatedJob, reconcileScheduledJob } from './reconcile-job.ts';
 import { reconcileReplicated } from './reconcile-replicated.ts';
+import { reconcileStopped } from './reconcile-stopped.ts';
 import { holdBack } from './start-order.ts';
 import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
@@ -20,6 +21,9 @@ export function reconcileService(base: ReconcileInput & { readonly nodes: () => 
       plan.hasMore = true;
     }
     return plan;
+  }
+  if (service.stopped !== undefined) {
+    return reconcileStopped(input);
   }
   const plan = service.schedule === undefined ? reconcileMode(input) : reconcileScheduledJob(input);
   if (input.blockedBy !== undefined) {

@@ -10,7 +10,7 @@ import {
 
 import { isOnFullDisk, releasedTask } from '../nodes/disk-pressure.ts';
 import { unfitCauseOf, unfitReason, type UnfitCause } from '../nodes/node-fitness.ts';
-import { decideRestart, isReplaceable } from '../tasks/restart-policy.ts';
+import { decideRestart, isReplaceable, wasInterrupted } from '../tasks/restart-policy.ts';
 import {
   byNewest,
   isAlive,
@@ -329,7 +329,7 @@ function replaceEvicted(
 /** Whether the newest task has stopped and the restart policy does not replace it. */
 function isSlotFinished(slot: Slot, { service, nowMs }: ReconcileInput): boolean {
   const [latest] = slot.tasks;
-  if (latest === undefined || latest.desiredState === 'remove') {
+  if (latest === undefined || latest.desiredState === 'remove' || wasInterrupted(service, latest)) {
     return false;
   }
   if (isAlive(latest)) {

@@ -13,7 +13,7 @@ import {
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { canStoreRolloutState } from '../nodes/manager-level.ts';
-import { isReplaceable } from '../tasks/restart-policy.ts';
+import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
 import { isAlive, isRunning, isActive, slotsByNode, slotsByNumber } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { isGlobal } from '../volumes/claims.ts';
@@ -47,21 +47,11 @@ export function blockingDependency(tx: ReadTx, service: Service, nowMs: number):
 
 function findWait(service: Service, search: Search): DependencyWait | undefined {
   const { tx } = search;
-  if (
-    isScaledToZero(service) ||
-    isBetweenRuns(service) ||
-    service.updateStatus?.state.startsWith('rollback') === true
-  ) {
-    return undefined;
-  }
-  if (tx.tasksByService(service.id).some((task) => hasStarted(service, task))) {
-    return undefined;
-  }
   let first: DependencyWait | undefined;
-  for (const { service: name, condition } of startAfterOf(service.spec.labels)) {
+  for (const { service: name, condition } of pendingConditions(tx, service)) {
     const dependency = tx.byName('service', name);
-    // A service that does not exist, has no replicas or runs on a schedule is not waited for.
-    if (dependency === undefined || isScaledToZero(dependency) || dependency.schedule !== undefined) {
+    // A service that does not exist, is stopped, has no replicas or runs on a schedule is not waited for.
+    if (dependency === undefined || isOff(dependency) || dependency.schedule !== undefined) {
       continue;
     }
     // A scheduled job has no rollout to hold back, and a rollback must not block all of its later runs.
@@ -81,8 +71,45 @@ function findWait(service: Service, search: Search): DependencyWait | undefined 
   return first;
 }
 
-const isScaledToZero = ({ spec: { mode } }: Service): boolean =>
-  mode.type === 'replicated' && mode.replicas === 0;
+/** Returns the conditions that a service has to wait for now. */
+function pendingConditions(tx: ReadTx, service: Service): StartAfter[] {
+  if (isOff(service) || isBetweenRuns(service) || hasRollbackSince(service, service.resumedAtMs)) {
+    return [];
+  }
+  const tasks = tx.tasksByService(service.id);
+  const started = tasks.filter((task) => hasStarted(service, task));
+  const isResuming =
+    started.length > 0 &&
+    started.every((task) => predatesStop(service, task)) &&
+    tasks.some((task) => isActive(task) || task.isInterrupted === true);
+  if (started.length > 0 && !isResuming) {
+    return [];
+  }
+  return isResuming ? conditionsAfterStop(tx, service) : startAfterOf(service.spec.labels);
+}
+
+/** A completed job does not run again when its stack starts, so its dependents take over its conditions. */
+function conditionsAfterStop(tx: ReadTx, service: Service): StartAfter[] {
+  const conditions = startAfterOf(service.spec.labels);
+  const visited = new Set([service.spec.name]);
+  for (const { service: name, condition } of conditions) {
+    if (condition === 'completed' && !visited.has(name)) {
+      visited.add(name);
+      conditions.push(...startAfterOf(tx.byName('service', name)?.spec.labels));
+    }
+  }
+  return conditions;
+}
+
+const isOff = ({ spec: { mode }, stopped }: Service): boolean =>
+  stopped !== undefined || (mode.type === 'replicated' && mode.replicas === 0);
+
+/** Whether a task is history from before the last start of its stack. */
+const predatesStop = ({ resumedAtMs = 0 }: Service, task: Task): boolean =>
+  task.isInterrupted === true || (!isActive(task) && task.createdAtMs < resumedAtMs);
+
+const hasRollbackSince = ({ updateStatus }: Service, sinceMs = 0): boolean =>
+  updateStatus?.state.startsWith('rollback') === true && updateStatus.startedAtMs >= sinceMs;
 
 const isBetweenRuns = ({ schedule }: Service): boolean =>
   schedule !== undefined && runsInProgress(schedule).length === 0;
@@ -105,7 +132,7 @@ function hasStarted(service: Service, task: Task): boolean {
 /** Only an automatic rollback drops the previous spec. Spec versions follow the log, so they order changes of different services. */
 function wasRolledBackSince(dependency: Service, dependent: Service): boolean {
   return (
-    dependency.updateStatus?.state.startsWith('rollback') === true &&
+    hasRollbackSince(dependency, dependent.resumedAtMs) &&
     dependency.previousSpec === undefined &&
     dependency.specVersion > dependent.specVersion
   );
@@ -120,7 +147,8 @@ function currentSlots(tx: ReadTx, service: Service): Attempts[] {
     .tasksByService(service.id)
     .filter(
       (task) => task.desiredState !== 'remove' && (task.jobIteration ?? 0) === (service.jobIteration ?? 0),
-    );
+    )
+    .filter((task) => !predatesStop(service, task) || hasSucceeded(service, task));
   const counts = (task: Task, index: number): boolean =>
     task.specVersion === service.specVersion ||
     ((index === 0 || isActive(task)) && isTaskCurrent(service, task));

@@ -24,6 +24,8 @@ export interface StopTask {
   readonly taskId: string;
   /** `shutdown` keeps the task as history; `remove` deletes it. */
   readonly desiredState: 'shutdown' | 'remove';
+  /** See `Task.isInterrupted`. */
+  readonly isInterrupted?: boolean;
   /** Added to the status that the agent last reported. */
   readonly reason?: TaskReason;
 }
@@ -97,6 +99,8 @@ export interface ReconcileInput {
   readonly nowMs: number;
   /** The dependency that blocks the service. While it is set, no task is started or replaced. */
   readonly blockedBy?: string | undefined;
+  /** For a stopped service: whether it must keep its tasks, because services that depend on it still run. */
+  readonly hasRunningDependents?: () => boolean;
   /** Whether a draining task may overlap with its replacement, which older managers cannot store. */
   readonly canOverlap?: () => boolean;
   readonly createMax: number;

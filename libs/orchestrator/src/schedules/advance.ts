@@ -21,6 +21,15 @@ export function advanceSchedule(state: ScheduleState, facts: ScheduleFacts): Sch
   return handleTicks(next, facts);
 }
 
+/** Ends the runs in progress and drops the next tick, for a stack that is stopped. */
+export function cancelRuns(state: ScheduleState, facts: RunFacts): ScheduleState {
+  const { nextTickMs: _dropped, ...rest } = runsInProgress(state).reduceRight(
+    (next, run) => endRun(next, { ...run, ...(outcomeOf(run, facts) ?? { state: 'cancelled' }) }, facts),
+    state,
+  );
+  return rest;
+}
+
 /** Returns when the next tick or timeout is due. */
 export function nextScheduleTime(
   state: ScheduleState,

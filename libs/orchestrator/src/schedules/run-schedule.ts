@@ -45,6 +45,10 @@ export function runSchedule(tx: WriteTx, service: Service): ScheduleStep {
   if (service.pendingDelete === true) {
     return { mustCommit: removeRecords(tx, id, schedule.runCount) };
   }
+  if (service.stopped !== undefined) {
+    recordRuns(tx, id, schedule);
+    return { mustCommit: false };
+  }
   const facts = scheduleFacts(tx, service, tx.nowMs);
   const next = advanceSchedule(schedule, facts);
   if (next !== schedule) {

@@ -78,6 +78,11 @@ export function hasSucceeded(service: Service, task: Task): boolean {
   );
 }
 
+/** Whether a task was shut down with its stack before it could finish. */
+export function wasInterrupted(service: Service, task: Task): boolean {
+  return task.isInterrupted === true && !hasSucceeded(service, task);
+}
+
 function restartsInWindow(policy: Policy, task: Task, nowMs: number): NonNullable<Task['restarts']> {
   const { restarts } = task;
   const isExpired =

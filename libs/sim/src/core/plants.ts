@@ -76,6 +76,11 @@ export const CONTROLLERS_PLANTS = [
 export const SCHEDULES_PLANTS = ['forgetTick', 'startUnrecordedRun', 'dropNextTick'] as const;
 
 export type SchedulesPlant = (typeof SCHEDULES_PLANTS)[number];
+
+/** Bugs in the reconciliation of stopped stacks. */
+export const STACKS_PLANTS = ['ignoreStop', 'ignoreDependents'] as const;
+
+export type StacksPlant = (typeof STACKS_PLANTS)[number];
 export const ONE_OFF_PLANTS = ['forgetOneOffTasks', 'missDisconnect', 'loopsSeeOneOffTasks'] as const;
 
 export type OneOffPlant = (typeof ONE_OFF_PLANTS)[number];
@@ -102,6 +107,10 @@ export function isOneOffPlant(text: string): text is OneOffPlant {
 
 export function isStoragePlant(text: string): text is StoragePlant {
   return STORAGE_PLANTS.some((plant) => plant === text);
+}
+
+export function isStacksPlant(text: string): text is StacksPlant {
+  return STACKS_PLANTS.some((plant) => plant === text);
 }
 
 export function isSchedulesPlant(text: string): text is SchedulesPlant {

@@ -8,6 +8,7 @@ import { ignoreMissingEndpoint, ignoreNotFound } from '../../connection/errors.t
 import { hostInfo } from '../../connection/host-info.ts';
 import { terminalReader } from '../../terminal/locale.ts';
 import { ago, print } from '../../terminal/output.ts';
+import { formatStopped } from '../../terminal/stopped-text.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
 import { findCrashLoops, formatProblem } from '../../wait/slot-problems.ts';
 import { usedCertificates } from '../certificate/problems.ts';
@@ -161,11 +162,13 @@ async function checkServices(connection: Connection): Promise<readonly Finding[]
   if (!(await connection.client.call('getRaft', {})).hasQuorum) {
     return [{ isOk: false, text: 'services: state unknown, because the managers have no leader' }];
   }
-  const [{ items }, tasks] = await Promise.all([
+  const [{ items: all }, tasks] = await Promise.all([
     connection.client.call('listServices', {}),
     // Includes terminated tasks, which have the last log lines of a crash loop.
     connection.client.call('listTasks', { query: { limit: 10_000 } }),
   ]);
+  const items = all.filter(({ stopped }) => stopped === undefined);
+  const stoppedStacks = new Set(all.filter(({ stopped }) => stopped !== undefined).map(formatStopped));
   const bad = items.filter(
     (service) =>
       rolloutNote(service) !== undefined ||
@@ -187,6 +190,7 @@ async function checkServices(connection: Connection): Promise<readonly Finding[]
       const text = rolloutNote(service);
       return text === undefined ? [] : [{ isOk: false, text: `services: ${service.spec.name}: ${text}` }];
     }),
+    ...[...stoppedStacks].map((text) => ({ isOk: true, isHint: true, text: `services: ${text}` })),
     ...items.flatMap(imageWatchFindings).map((reason) => failedCheck('services', reason, reader)),
     {
       isOk: bad.length === 0,

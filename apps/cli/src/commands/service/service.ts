@@ -106,13 +106,13 @@ export function printServices(
     {
       items,
       header: ['ID', 'NAME', 'MODE', 'REPLICAS', 'IMAGE', 'PORTS', ...(hasNotes ? ['NOTE'] : [])],
-      row: ({ id, spec, tasks, endpoint, schedule }) => [
+      row: ({ id, spec, tasks, endpoint, schedule, stopped }) => [
         shortId(id),
         spec.name,
         spec.mode.type,
-        schedule === undefined
-          ? replicasOf(spec.mode, tasks)
-          : `${String(tasks.running)}/${String(tasks.desired)} (${formatSchedule(schedule, Date.now())})`,
+        stopped === undefined
+          ? activeReplicas({ spec, tasks, schedule })
+          : `${String(tasks.running)}/0 (stopped)`,
         isTable ? imageTitle(spec.task.container.image) : spec.task.container.image,
         (endpoint?.ports ?? []).map(formatPort).join(', '),
         ...(hasNotes ? [notes.get(id) ?? ''] : []),
@@ -122,6 +122,12 @@ export function printServices(
     },
     options,
   );
+}
+
+function activeReplicas({ spec, tasks, schedule }: Pick<ServiceView, 'spec' | 'tasks' | 'schedule'>): string {
+  return schedule === undefined
+    ? replicasOf(spec.mode, tasks)
+    : `${String(tasks.running)}/${String(tasks.desired)} (${formatSchedule(schedule, Date.now())})`;
 }
 
 function replicasOf(mode: ServiceMode, { running, desired, completed }: ServiceView['tasks']): string {

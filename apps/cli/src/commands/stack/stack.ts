@@ -23,6 +23,7 @@ import {
 } from './git.ts';
 import { readInput, type FileOptions, type StackInput } from './input.ts';
 import { printDeferred, renderPlan } from './plan.ts';
+import { registerStopAndStart } from './stop.ts';
 import { readTemplate, type TemplateInput, type TemplateOptions } from './template.ts';
 
 interface PlanOptions extends FileOptions, GitOptions, TemplateOptions {
@@ -42,6 +43,7 @@ export function registerStack(program: Command): void {
   const stack = program.command('stack').description('manage stacks');
   registerDeployAndPlan(stack);
   registerRollback(stack);
+  registerStopAndStart(stack);
   registerLists(stack);
   registerRevisions(stack);
   registerGit(stack);
@@ -268,6 +270,13 @@ function printPlan(plan: Plan, { warnings = [], texts }: Partial<StackInput> = {
   process.exitCode = plan.blockers.length === 0 ? 0 : 2;
 }
 
+function stoppedSuffix({ services, stoppedServices }: StackView): string {
+  if (stoppedServices === undefined) {
+    return '';
+  }
+  return stoppedServices < services ? ' (partly stopped)' : ' (stopped)';
+}
+
 function registerLists(stack: Command): void {
   stack
     .command('ls')
@@ -284,7 +293,7 @@ function registerLists(stack: Command): void {
           row: (item) => [
             item.name,
             String(item.services),
-            `${String(item.tasks.running)}/${String(item.tasks.desired)}`,
+            `${String(item.tasks.running)}/${String(item.tasks.desired)}${stoppedSuffix(item)}`,
             String(item.revision),
             ago(item.updatedAtMs, nowMs),
             item.deployedBy,

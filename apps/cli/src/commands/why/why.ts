@@ -25,6 +25,7 @@ import type { Connection } from '../../connection/connection.ts';
 import { ignoreNotFound } from '../../connection/errors.ts';
 import { terminalLanguage, terminalReader } from '../../terminal/locale.ts';
 import { print, printObject } from '../../terminal/output.ts';
+import { formatStopped } from '../../terminal/stopped-text.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
 import { slotName } from '../../wait/slot-problems.ts';
 import { domainProblems, serviceCertificateProblems } from '../certificate/problems.ts';
@@ -128,6 +129,10 @@ async function diagnoseService(
   service: Service,
   { nodes, nowMs }: { readonly nodes: readonly Node[]; readonly nowMs: number },
 ): Promise<Diagnosis> {
+  if (service.stopped !== undefined) {
+    const state = formatStopped(service);
+    return { name: service.spec.name, finding: undefined, state, overlayIds: new Set() };
+  }
   const { items } = await client.call('listTasks', { query: { service: [service.id], limit: 10_000 } });
   const nodeOf = (id: string): Node | undefined => nodes.find((node) => node.id === id);
   const summary = summarise(service, items.map(taskFacts), nodeOf, nowMs);

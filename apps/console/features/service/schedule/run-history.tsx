@@ -20,6 +20,7 @@ const STYLES: Readonly<Record<JobRun['state'], Pick<ViewState, 'family' | 'glyph
   failed: { family: 'bad', glyph: 'failed' },
   'timed-out': { family: 'bad', glyph: 'failed' },
   replaced: { family: 'off', glyph: 'stopped' },
+  cancelled: { family: 'off', glyph: 'stopped' },
   skipped: { family: 'off', glyph: 'stopped' },
   missed: { family: 'warn', glyph: 'attention' },
 };

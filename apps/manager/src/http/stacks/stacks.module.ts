@@ -6,12 +6,13 @@ import { HistoryModule } from '../../history/history.module.ts';
 import { PlanningModule } from '../../planning/planning.module.ts';
 import { gitSyncProvider } from './git-sync.provider.ts';
 import { StackGitController } from './stack-git.controller.ts';
+import { StackStopController } from './stack-stop.controller.ts';
 import { StacksController } from './stacks.controller.ts';
 import { WebhookController } from './webhook.controller.ts';
 
 @Module({
   imports: [AgentsModule, HistoryModule, PlanningModule],
-  controllers: [StackGitController, StacksController, WebhookController],
+  controllers: [StackGitController, StackStopController, StacksController, WebhookController],
   providers: [WebhookReceiver, gitSyncProvider],
 })
 export class StacksModule {}

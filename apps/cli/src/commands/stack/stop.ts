@@ -1,0 +1,60 @@
+import { LINEARIZABLE, allPages, type ServiceView } from '@skep/contract';
+import type { Task } from '@skep/model';
+
+import type { Connection } from '../../connection/connection.ts';
+import { note, noteWarnings, print } from '../../terminal/output.ts';
+import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { waitForTasksToStop } from '../../wait/task-stop.ts';
+import type { Command } from '../command.ts';
+
+/** Registers `swarm stack stop` and `swarm stack start`. */
+export function registerStopAndStart(parent: Command): void {
+  parent
+    .command('stop <stack>')
+    .description('stop all tasks of a stack, and keep its services and data')
+    .examples('swarm stack stop shop')
+    .waitOptions('for the tasks to stop')
+    .handle<WaitFlags>(async ({ connection, options, args: [stack = ''] }) => {
+      const { client } = connection;
+      const { changed } = await client.call('stopStack', { params: { stack } });
+      if (changed.length === 0) {
+        note(`stack ${stack} is already stopped`);
+      }
+      noteWarnings((await servicesOf(connection, stack)).flatMap(unfinishedUpdateWarning));
+      const tasks = (): Promise<readonly Task[]> =>
+        allPages((page) => client.call('listTasks', { query: { stack, ...page }, headers: LINEARIZABLE }));
+      await waitForTasksToStop(
+        connection,
+        { subject: stack, tasks: async () => (await tasks()).filter(({ oneOff }) => oneOff === undefined) },
+        options,
+      );
+      print(stack);
+    });
+  parent
+    .command('start <stack>')
+    .description('start a stopped stack')
+    .examples('swarm stack start shop')
+    .waitOptions('for the services to converge')
+    .handle<WaitFlags>(async ({ connection, options, args: [stack = ''] }) => {
+      const { changed } = await connection.client.call('startStack', { params: { stack } });
+      if (changed.length === 0) {
+        note(`stack ${stack} is not stopped`);
+      }
+      await waitForConvergence(connection, await servicesOf(connection, stack), options);
+      print(stack);
+    });
+}
+
+function servicesOf({ client }: Connection, stack: string): Promise<readonly ServiceView[]> {
+  return allPages((page) =>
+    client.call('listServices', { query: { stack, ...page }, headers: LINEARIZABLE }),
+  );
+}
+
+function unfinishedUpdateWarning({ spec: { name }, updateStatus }: ServiceView): string[] {
+  return updateStatus?.state === 'updating' || updateStatus?.state === 'paused'
+    ? [
+        `the update of ${name} is unfinished, and all its tasks will start with the new version; to start the previous one, run "swarm service rollback ${name}"`,
+      ]
+    : [];
+}

@@ -1,0 +1,49 @@
+import { Controller, Inject } from '@nestjs/common';
+
+import type { RequestOf, ResponseOf } from '@skep/contract';
+import { startStack, stopStack, type StackBatch } from '@skep/orchestrator/control/stacks/stack-stop';
+import type { WriteTx } from '@skep/store';
+
+import { Writer } from '../../audit/writer.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
+
+/** Stops and starts stacks. Both requests are idempotent, so a retry completes one that was interrupted. */
+@Controller()
+export class StackStopController {
+  constructor(@Inject(Writer) private readonly writer: Writer) {}
+
+  @Handles('stopStack')
+  stop(
+    @Input() { params: { stack: name } }: RequestOf<'stopStack'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'stopStack'>> {
+    return this.#write(caller, { action: 'stack.stop', name }, (tx) =>
+      stopStack(tx, name, caller.actor.name),
+    );
+  }
+
+  @Handles('startStack')
+  start(
+    @Input() { params: { stack: name } }: RequestOf<'startStack'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'startStack'>> {
+    return this.#write(caller, { action: 'stack.start', name }, (tx) => startStack(tx, name));
+  }
+
+  async #write(
+    caller: Caller,
+    { action, name }: { readonly action: string; readonly name: string },
+    change: (tx: WriteTx) => StackBatch,
+  ): Promise<ResponseOf<'stopStack'>> {
+    const changed: string[] = [];
+    for (;;) {
+      const note = { action, target: { kind: 'stack', name } };
+      const { rev, value } = await this.writer.write<StackBatch>(caller, note, change);
+      changed.push(...value.changed);
+      if (!value.hasMore) {
+        return { rev, changed };
+      }
+    }
+  }
+}

@@ -1,0 +1,66 @@
+import { effectiveStopGraceNs, startAfterOf, type Service, type Task } from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { isActive, isAlive, isNodeReachable } from '../tasks/slot.ts';
+import { STOP_WAIT_EXTRA_MS } from './reconcile-slot.ts';
+import { STOP_MAX, emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
+
+/** How often a stopped service polls its dependents. */
+const POLL_MS = 250;
+
+/** Reconciles a service of a stopped stack: shuts down its tasks after those of its dependents, and creates none. */
+export function reconcileStopped({ tasks, hasRunningDependents, nowMs }: ReconcileInput): TaskPlan {
+  const plan = emptyPlan();
+  const active = tasks.filter(isActive);
+  if (active.length > 0 && hasRunningDependents?.() === true) {
+    wakeAt(plan, nowMs + POLL_MS);
+    return plan;
+  }
+  for (const task of active.slice(0, STOP_MAX)) {
+    plan.stop.push({ taskId: task.id, desiredState: 'shutdown', isInterrupted: isAlive(task) });
+  }
+  if (active.length > STOP_MAX) {
+    plan.hasMore = true;
+  }
+  return plan;
+}
+
+/** Returns the IDs of the services that a service depends on, directly or indirectly. */
+export function dependencyIdsOf(tx: ReadTx, service: Service): Set<string> {
+  const found = new Map<string, Service>([[service.id, service]]);
+  for (const { spec } of found.values()) {
+    for (const { service: name } of startAfterOf(spec.labels)) {
+      const dependency = tx.byName('service', name);
+      if (dependency !== undefined) {
+        found.set(dependency.id, dependency);
+      }
+    }
+  }
+  found.delete(service.id);
+  return new Set(found.keys());
+}
+
+/**
+ * Whether a stopped service that depends on this one still has a task. Services in a cycle do not wait for each other.
+ * The wait for a task ends when its node is down, or {@link STOP_WAIT_EXTRA_MS} after its grace period.
+ */
+export function hasRunningDependents(tx: ReadTx, service: Service, nowMs: number): boolean {
+  const isPending = (task: Task): boolean => {
+    const graceMs = effectiveStopGraceNs(task.spec.container) / 1e6;
+    return (
+      isAlive(task) &&
+      isNodeReachable(tx.get('node', task.nodeId ?? '')) &&
+      (isActive(task) || nowMs < task.updatedAtMs + graceMs + STOP_WAIT_EXTRA_MS)
+    );
+  };
+  const dependencyIds = dependencyIdsOf(tx, service);
+  return tx
+    .list('service')
+    .some(
+      (other) =>
+        other.stopped !== undefined &&
+        !dependencyIds.has(other.id) &&
+        dependencyIdsOf(tx, other).has(service.id) &&
+        tx.tasksByService(other.id).some(isPending),
+    );
+}

@@ -1,0 +1,148 @@
+import { Prng } from '@skep/kernel';
+import {
+  STACK_LABEL,
+  START_AFTER_LABEL,
+  isTerminalState,
+  type Service,
+  type ServiceSpec,
+  type Task,
+} from '@skep/model';
+import { Violation } from '@skep/orchestrator/checkers';
+import { createService, restartService, scaleService } from '@skep/orchestrator/control/service';
+import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
+import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
+
+import type { StacksPlant } from '../core/plants.ts';
+import type { Duties } from '../swarm/manager-extension.ts';
+import { withOverrides } from '../swarm/swarm-plants.ts';
+import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
+import { SwarmWorld, type SwarmRun } from '../swarm/swarm-world.ts';
+import type { Command } from '../swarm/workload.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
+
+const STACK = 'shop';
+
+function specOf(name: string, mode: ServiceSpec['mode'], labels: ServiceSpec['labels'] = {}): ServiceSpec {
+  const task = { container: { image: 'good:1' }, restart: { delayNs: 1e8 } };
+  return { name, labels: { [STACK_LABEL]: STACK, ...labels }, mode, task, update: { monitorNs: 1e9 } };
+}
+
+const SERVICES = [
+  specOf('db', { type: 'replicated', replicas: 1 }),
+  specOf('web', { type: 'replicated', replicas: 2 }, { [START_AFTER_LABEL]: 'db:started' }),
+  specOf('exporter', { type: 'global' }),
+];
+
+/** A swarm scenario with frequent commands and failovers. */
+export function drawStacksScenario(random: Prng): SwarmScenario {
+  return {
+    ...drawSwarmScenario(random.fork('swarm')),
+    managers: random.pick([1, 3, 3]),
+    hosts: 3,
+    commandsPerMinute: 20 + random.nextInt(30),
+    transferPerMinute: 2 + random.nextInt(8),
+    roleChangesPerMinute: 0,
+  };
+}
+
+/**
+ * Runs the swarm world with a stack that users stop, change and start.
+ * @throws Violation when a property does not hold.
+ */
+export async function runStacksWorld(seed: number, plant?: StacksPlant): Promise<SwarmRun> {
+  const extension = new StacksExtension(new Prng(seed), plant);
+  const run = await new SwarmWorld(seed, undefined, extension).run();
+  return { ...extension.figures, ...run };
+}
+
+class StacksExtension implements WorldExtension {
+  readonly scenario: SwarmScenario;
+  readonly figures = { interruptedTasks: 0 };
+  readonly #random: Prng;
+  readonly #plant: StacksPlant | undefined;
+  #logIndex = 0;
+
+  constructor(root: Prng, plant: StacksPlant | undefined) {
+    this.scenario = drawStacksScenario(root.fork('stacks scenario'));
+    this.#random = root.fork('stacks workload');
+    this.#plant = plant;
+  }
+
+  duties(): Duties {
+    return {};
+  }
+
+  nextCommand(): Command {
+    const { name: service } = this.#random.pick(SERVICES);
+    const replicas = 1 + this.#random.nextInt(3);
+    const change = this.#random.pick<(tx: WriteTx) => unknown>([
+      (tx) => stopStack(tx, STACK, 'user'),
+      (tx) => startStack(tx, STACK),
+      (tx) => startStack(tx, STACK),
+      (tx) => restartService(tx, { service }),
+      (tx) => scaleService(tx, { service: 'web', replicas }),
+    ]);
+    return (tx) => {
+      if (tx.get('service', service) === undefined) {
+        SERVICES.forEach((each) => createService(tx, each, { newId: () => each.name }));
+      } else {
+        change(tx);
+      }
+    };
+  }
+
+  /** Planted bugs: the loops do not see that a service is stopped, or that its dependents are. */
+  loopTx(tx: WriteTx): WriteTx {
+    const running = ({ stopped: _hidden, ...service }: Service): Service => service;
+    const get = (kind: Kind, id: string): unknown => {
+      const service = kind === 'service' ? tx.get(kind, id) : undefined;
+      return service === undefined ? tx.get(kind, id) : running(service);
+    };
+    const list = (kind: Kind): unknown => (kind === 'service' ? tx.list(kind).map(running) : tx.list(kind));
+    return this.#plant === undefined
+      ? tx
+      : withOverrides(tx, (this.#plant === 'ignoreStop' ? { get } : { list }) as Partial<WriteTx>);
+  }
+
+  onApplied(tx: ReadTx, { logIndex, events }: AppliedEntry): void {
+    if (logIndex <= this.#logIndex) {
+      return;
+    }
+    this.#logIndex = logIndex;
+    for (const event of events) {
+      if (event.kind === 'task' && event.new !== undefined) {
+        this.#onTask(tx, event.old, event.new);
+      }
+    }
+  }
+
+  #onTask(tx: ReadTx, before: Task | undefined, task: Task): void {
+    const isStopped = tx.get('service', task.serviceId)?.stopped !== undefined;
+    if (isStopped && task.desiredState === 'running' && before?.desiredState !== 'running') {
+      throw new Violation(
+        'anytime_stoppedStackStartsNothing',
+        `task ${task.id} of ${task.serviceName} started`,
+      );
+    }
+    if (task.isInterrupted !== true || before?.isInterrupted === true) {
+      return;
+    }
+    this.figures.interruptedTasks += 1;
+    // A task that is stuck in its shutdown delays its dependencies for more than a minute.
+    const isServing = ({ status, nodeId = '', updatedAtMs }: Task): boolean =>
+      !isTerminalState(status.state) &&
+      tx.get('node', nodeId)?.status.state === 'ready' &&
+      task.updatedAtMs - updatedAtMs < 60_000;
+    if (isStopped && task.serviceName === 'db' && tx.tasksByService('web').some(isServing)) {
+      throw new Violation(
+        'anytime_dependentsStopFirst',
+        `task ${task.id} of db stopped while web was running`,
+      );
+    }
+  }
+
+  /** `eventually_servicesConverge` covers stopped and restarted services. */
+  problem(): undefined {
+    return undefined;
+  }
+}

@@ -1,0 +1,43 @@
+import { writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+import { expect, test } from 'vitest';
+
+import { LabFixture } from './lab-fixture.ts';
+
+const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
+
+function writeStack(): string {
+  const path = join(dirname(fixture.lab.host('h1').paths.apiSocket), 'housekeeping.yaml');
+  const base = { image: fixture.image, command: ['sh', '-c', 'trap "exit 0" TERM; sleep 1000 & wait'] };
+  const services = {
+    db: { ...base, volumes: ['data:/data'], deploy: { restart_policy: { condition: 'none' } } },
+    web: { ...base, depends_on: ['db'], deploy: { mode: 'global' } },
+  };
+  writeFileSync(path, JSON.stringify({ services, volumes: { data: {} } }));
+  return path;
+}
+
+test(
+  'a stopped stack stays stopped and keeps its data until it is started',
+  { timeout: 240_000 },
+  async () => {
+    const swarm = (...args: string[]): Promise<string> => fixture.swarmOk('h1', ...args);
+    const deploy = ['stack', 'deploy', '--compose-file', writeStack(), 'house'];
+    await swarm(...deploy);
+    await swarm('run', 'house_db', 'sh', '-c', 'echo kept >/data/file');
+
+    await swarm('stack', 'stop', 'house');
+    expect((await fixture.swarm('h1', ...deploy)).stderr).toContain('house_db: saved but not started');
+    expect((await fixture.docker('h1', 'service', 'scale', 'house_db=1')).stderr).toContain(
+      'house is stopped',
+    );
+    expect(await swarm('stack', 'ls')).toMatch(/house +2 +0\/0 \(stopped\)/);
+    expect(await swarm('why', 'house_web')).toContain('swarm stack start house');
+
+    await swarm('stack', 'start', 'house');
+    expect(await swarm('stack', 'ls')).toMatch(/house +2 +3\/3 /);
+    expect(await swarm('run', 'house_db', 'cat', '/data/file')).toContain('kept');
+    await swarm('stack', 'rm', 'house');
+  },
+);
