@@ -103,7 +103,7 @@ test('adds services that are created later, and does not request removed ones ag
   await manager.admin.call('removeService', { params: { service: 'late' } });
   await expect(page.getByTitle(/no longer exists/)).toHaveCount(2);
   manager.dropSockets();
-  await expect(page.getByRole('status').filter({ hasText: 'Ended' })).toBeVisible();
+  await expect(page.getByRole('status').filter({ hasText: /^Ended$/ })).toBeVisible();
   await expect(log).toContainText('late.1');
 });
 
