@@ -21,6 +21,7 @@ import { Engine } from './engine/engine.ts';
 import { EnginePaths } from './engine/state/engine-paths.ts';
 import { LocalApiServer, type RunningManager } from './local-api/server.ts';
 import { ClusterAttachments } from './network/attachable/cluster-attachments.ts';
+import { connectInNamespace } from './network/kernel/namespace-connect.ts';
 import { NetworkManager } from './network/network-manager.ts';
 import { NodeProxy } from './proxy/node-proxy.ts';
 import { DiskMonitor } from './supervise/host/disk-monitor.ts';
@@ -442,6 +443,7 @@ export class Swarmd {
         this.#attachments?.forceReport();
       },
       log: this.#log.child({ component: 'worker' }),
+      connectPort: connectInNamespace,
       parallelStarts,
       conditions: this.#conditions,
       describe: () =>

@@ -137,6 +137,12 @@ const SINGLE = {
     needsRoot: true,
     options: { json, rounds: integer('runs of each measurement', 20) },
   },
+  'task-access': {
+    entry: 'docker-dev/bench/task-access-bench.ts',
+    summary: 'Measure the throughput and memory of "swarm cp" and "swarm port-forward"',
+    needsRoot: true,
+    options: { json, megabytes: integer('size of each transfer', 1000) },
+  },
   volumes: {
     entry: 'docker-dev/bench/volumes-bench.ts',
     summary: 'Compare a volume move with tar; measure its downtime, and the freeze and upload of backups',

@@ -123,6 +123,7 @@ const SUITES: readonly Suite[] = [
       'streams',
       'retained-logs',
       'one-off',
+      'task-access',
       'linearizability',
       'failure',
       'recovery',

@@ -21,6 +21,8 @@ export function openManagerSocket(addr: string, endpoint: RpcEndpoint, tls: Conn
     handshakeTimeout: endpoint.connectTimeoutMs,
     maxPayload: FRAME_BYTES_MAX,
     perMessageDeflate: false,
+    // Use a zero mask. Masking protects intermediaries (RFC 6455, section 10.3), and TLS excludes them.
+    generateMask: () => undefined,
   });
 }
 

@@ -219,6 +219,7 @@ export class Engine implements EngineApi {
     const db = StateDb.open(paths.database, undefined, log);
     const events = new EventBus(log);
     const pool = new ArchivePool();
+    const transferPool = new ArchivePool(12);
     const containers = new ContainerStore(db);
     const userNamespaces = await UserNamespaces.open({
       remapping: options.idMap,
@@ -231,8 +232,7 @@ export class Engine implements EngineApi {
       root: `${options.dataRoot}/volumes`,
       db,
       events,
-      // A separate pool, so that slow file transfers by users do not block image unpacking and new volumes.
-      pool: new ArchivePool(12),
+      pool: transferPool,
       usersOf: (name) => volumeUsers(containers, name),
     });
     const cgroups = observeCgroups();
@@ -242,6 +242,7 @@ export class Engine implements EngineApi {
       db,
       events,
       pool,
+      transferPool,
       containers,
       apiSocket: options.apiSocket,
       volumes,

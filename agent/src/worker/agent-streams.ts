@@ -4,7 +4,14 @@ import { sessionSupports } from '@skep/model';
 import type { Logger } from 'pino';
 
 import { SwarmError, toErrorRecord, type Timers } from '@skep/kernel';
-import { type AgentMessage, type StreamOpen, type StreamPart, type VolumeStreamOpen } from '@skep/wire';
+import {
+  isTaskStream,
+  type AgentMessage,
+  type StreamOpen,
+  type StreamPart,
+  type TaskStreamOpen,
+  type VolumeStreamOpen,
+} from '@skep/wire';
 
 import type { NodeBuilds } from '../builds/node-builds.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
@@ -21,7 +28,9 @@ import type { RetainedLogs } from './retained-logs/retained-logs.ts';
 import { buildChannelOf } from './stream/build-stream.ts';
 import { serveLogs, serveTaskLogs } from './stream/log-stream.ts';
 import { OpenStream, inputOf, pump } from './stream/open-stream.ts';
+import type { TaskStreamPorts } from './stream/port-stream.ts';
 import { serveStats } from './stream/stats-stream.ts';
+import { TaskStreams } from './stream/task-streams.ts';
 
 const STREAMS_MAX = 1_000;
 
@@ -39,6 +48,7 @@ export interface AgentStreamPorts {
   readonly obtainImage?: ObtainImage | undefined;
   readonly volumes?: NodeVolumes | undefined;
   readonly builds?: NodeBuilds | undefined;
+  readonly connectPort?: TaskStreamPorts['connect'];
   readonly retainedLogs?: RetainedLogs | undefined;
   readonly oneOffTasks?: Pick<OneOffTasks, 'serve'>;
   readonly isTaskEnded?: (taskId: string) => boolean;
@@ -50,10 +60,12 @@ export class AgentStreams {
   readonly #open = new Map<number, OpenStream>();
   readonly #host: HostQueryHandler;
   readonly #execSessions: ExecSessions;
+  readonly #taskStreams: TaskStreams;
   #managerLevel = 0;
 
   constructor(ports: AgentStreamPorts) {
     this.#ports = ports;
+    this.#taskStreams = new TaskStreams({ containers: ports.engine.containers, connect: ports.connectPort });
     this.#host = new HostQueryHandler(ports.engine, ports.obtainImage, ports);
     this.#execSessions = new ExecSessions({
       execs: ports.engine.execs,
@@ -85,7 +97,7 @@ export class AgentStreams {
       return;
     }
     this.#open.set(streamId, stream);
-    this.#serve(stream, open)
+    (isTaskStream(open) ? this.#serveTask(stream, open) : this.#serve(stream, open))
       .then(() => {
         stream.post({ end: true });
       })
@@ -142,7 +154,11 @@ export class AgentStreams {
     return containerId;
   }
 
-  async #serve(stream: OpenStream, open: StreamOpen): Promise<void> {
+  async #serveTask(stream: OpenStream, open: TaskStreamOpen): Promise<void> {
+    await this.#taskStreams.serve(stream, this.#container(open.taskId), open);
+  }
+
+  async #serve(stream: OpenStream, open: Exclude<StreamOpen, TaskStreamOpen>): Promise<void> {
     const { engine } = this.#ports;
     switch (open.kind) {
       case 'logs':

@@ -10,6 +10,7 @@ import type { DialManager } from '../cluster/manager-client.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { NodeImages } from '../images/node-images.ts';
 import type { NetworkApi } from '../network/api/network-api.ts';
+import type { connectInNamespace } from '../network/kernel/namespace-connect.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { NodeProxy } from '../proxy/node-proxy.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
@@ -70,6 +71,8 @@ export interface WorkerOptions {
   readonly volumes?: NodeVolumes;
   /** Absent in a simulation. */
   readonly builds?: NodeBuilds;
+  /** Absent in a simulation. */
+  readonly connectPort?: typeof connectInNamespace;
   /** Absent in a simulation: logs are deleted with their containers. */
   readonly retainedLogs?: RetainedLogs;
   /** Passes the cluster's default log driver to the engine. Absent in a simulation. */

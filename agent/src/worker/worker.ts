@@ -103,6 +103,7 @@ export class Worker {
       obtainImage: options.images?.obtain,
       volumes: options.volumes,
       builds: options.builds,
+      connectPort: options.connectPort,
       retainedLogs: options.retainedLogs,
       isTaskEnded: (taskId) => isTerminalState(this.#runners.get(taskId)?.status.state ?? 'shutdown'),
     });

@@ -71,6 +71,11 @@ export {
   type ExecKept,
   type ExecServerFrame,
 } from './sockets/exec.ts';
+export {
+  PortForwardStartFrame,
+  portForwardPath,
+  type PortForwardServerFrame,
+} from './sockets/port-forward.ts';
 export { RUN_UNACKED_INPUT_BYTES_MAX, RunStartFrame, runPath } from './sockets/run.ts';
 export { HostUserView, MissingNode, NodeResult } from './schemas/host-lists.ts';
 export { isContinuation, logLevelOf } from './sockets/log-level.ts';

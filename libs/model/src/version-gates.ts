@@ -40,6 +40,8 @@ export const VERSION_GATES = {
   clusterBuilds: { session: 9 },
   /** `Task.oneOff` and the stream `run`. */
   oneOffStreams: { session: 9 },
+  /** Port forwarding and file copies. */
+  taskStreams: { session: 9 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },

@@ -77,6 +77,7 @@ export {
   type TaskMetrics,
   type UsageReport,
 } from './usage.ts';
+export { isTaskStream, type TaskStreamOpen } from './task-streams.ts';
 export { PACKAGE_PART_BYTES } from './upgrade.ts';
 export {
   BackupHooks,

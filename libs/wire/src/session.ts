@@ -10,6 +10,7 @@ import { HostRequest } from './host-request.ts';
 import { ImageReport } from './images.ts';
 import { ExecEnded, ExecOffsets, ResumableExecOptions } from './resumable-exec.ts';
 import { RetainedLogsReport } from './retained-logs.ts';
+import { TASK_STREAMS } from './task-streams.ts';
 import { UsageReport } from './usage.ts';
 import { VOLUME_STREAMS, VolumeReport } from './volumes.ts';
 
@@ -68,6 +69,7 @@ export const HostStreamOpen = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('writeFile'), volume: z.string(), path: z.string().max(4096) }),
   ...VOLUME_STREAMS,
   ...BUILD_STREAMS,
+  ...TASK_STREAMS,
 ]);
 export type HostStreamOpen = z.infer<typeof HostStreamOpen>;
 

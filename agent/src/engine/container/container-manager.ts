@@ -297,14 +297,14 @@ export class ContainerManager implements ContainerApi {
 
   async statPath(ref: string, path: string): Promise<PathStat> {
     return this.#files.use({ entry: this.#resolve(ref), path }, (at) =>
-      statArchivePath(this.#context.pool, at, path),
+      statArchivePath(this.#context.transferPool, at, path),
     );
   }
 
   async getArchive(ref: string, path: string): Promise<{ stat: PathStat; tar: Readable }> {
     const archive = await this.#files.use(
       { entry: this.#resolve(ref), path },
-      (at) => getArchive(this.#context.pool, at, path),
+      (at) => getArchive(this.#context.transferPool, at, path),
       (result) => result.tar,
     );
     publishContainerEvent(this.#context, this.#resolve(ref), 'archive-path', { path });
@@ -322,7 +322,12 @@ export class ContainerManager implements ContainerApi {
     const { user } = entry.record.effective;
     const owner = options.copyUidGid === true && user !== '' ? await this.#files.findUser(entry) : undefined;
     await this.#files.use({ entry, path }, (at) =>
-      putArchive(this.#context.pool, at, { path, tar, noOverwriteDirNonDir, ...(owner && { owner }) }),
+      putArchive(this.#context.transferPool, at, {
+        path,
+        tar,
+        noOverwriteDirNonDir,
+        ...(owner && { owner }),
+      }),
     );
     publishContainerEvent(this.#context, this.#resolve(ref), 'extract-to-dir', { path });
   }
@@ -335,7 +340,7 @@ export class ContainerManager implements ContainerApi {
     const job = { kind: 'pack', root, path: '', name: '', asLayer: false } as const;
     const tar = await this.#files.use(
       { entry },
-      () => Promise.resolve(this.#context.pool.pack(idMap === undefined ? job : { ...job, idMap })),
+      () => Promise.resolve(this.#context.transferPool.pack(idMap === undefined ? job : { ...job, idMap })),
       (stream) => stream,
     );
     publishContainerEvent(this.#context, entry, 'export');

@@ -30,6 +30,8 @@ export interface EngineContext {
   readonly events: EventBus;
   readonly images: ImageStore;
   readonly pool: ArchivePool;
+  /** A separate pool, so that slow file transfers by users do not block image unpacking and new volumes. */
+  readonly transferPool: ArchivePool;
   readonly containers: ContainerStore;
   /** The engine's Docker API socket, which replaces a missing /var/run/docker.sock in bind mounts. */
   readonly apiSocket: string | undefined;

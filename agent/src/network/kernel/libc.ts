@@ -92,6 +92,11 @@ export function openRouteSocket(): number {
   return check('socket', socket(AF_NETLINK, SOCK_RAW_CLOEXEC, NETLINK_ROUTE));
 }
 
+/** Opens an unconnected TCP socket in the calling thread's namespace. */
+export function openTcpSocket(isIpv6: boolean): number {
+  return check('socket', socket(isIpv6 ? AF_INET6 : AF_INET, SOCKET_TYPE.tcp | SOCK_NONBLOCK_CLOEXEC, 0));
+}
+
 /** Opens a netfilter netlink socket in the calling thread's namespace. */
 export function openFilterSocket(): number {
   return check('socket', socket(AF_NETLINK, SOCK_RAW_CLOEXEC, NETLINK_NETFILTER));

@@ -177,17 +177,7 @@ export class NetnsDirectory {
     try {
       return work();
     } finally {
-      this.#returnToHost();
-    }
-  }
-
-  /** Exits on failure, because the process would otherwise keep acting on a container's network. */
-  #returnToHost(): void {
-    try {
-      joinNetwork(this.#hostFd);
-    } catch (error) {
-      process.stderr.write(`failed to return to the host network namespace: ${errorMessage(error)}\n`);
-      process.exit(INVARIANT_EXIT_CODE);
+      returnToHost(this.#hostFd);
     }
   }
 }
@@ -198,5 +188,27 @@ function openNamespace(path: string): number | undefined {
     return openSync(path, 'r');
   } catch {
     return undefined;
+  }
+}
+
+/** Runs `inside` in the network namespace of a descriptor. It must be synchronous. */
+export function enterNamespace<T>(fd: number, inside: () => T): T {
+  const hostFd = openSync('/proc/thread-self/ns/net', 'r');
+  try {
+    joinNetwork(fd);
+    return inside();
+  } finally {
+    returnToHost(hostFd);
+    closeSync(hostFd);
+  }
+}
+
+/** Exits on failure, because the process would otherwise keep acting on a container's network. */
+function returnToHost(hostFd: number): void {
+  try {
+    joinNetwork(hostFd);
+  } catch (error) {
+    process.stderr.write(`failed to return to the host network namespace: ${errorMessage(error)}\n`);
+    process.exit(INVARIANT_EXIT_CODE);
   }
 }

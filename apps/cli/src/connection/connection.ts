@@ -46,6 +46,8 @@ export interface Connection {
   openSocket(path: string): WebSocket;
   /** Calls an operation whose response has one JSON value per line. `body` is streamed. */
   stream(operation: Operation, input: StreamInput): Promise<AsyncIterable<unknown>>;
+  /** Calls an operation, and returns the response body. `body` is streamed. */
+  bytes(operation: Operation, input: StreamInput): Promise<Readable>;
   /** Calls the host API of the local swarmd (`/local/v1`). */
   local(method: string, path: string, body?: unknown): Promise<unknown>;
   /** Posts a file to the host API. */
@@ -112,18 +114,19 @@ export function connect(target: Target): Connection {
     const response = await send(path, { method: 'POST', body: file, headers: requestHeaders });
     return parseHostResponse(response.statusCode, await response.body.text());
   };
-  const stream: Connection['stream'] = async (operation, { body, ...input }) => {
+  const bytes: Connection['bytes'] = async (operation, { body, ...input }) => {
     const { method, path, headers: common } = toHttpRequest(ENDPOINTS[operation], input, headers);
     const content = body && { body, headers: { ...common, 'content-type': 'application/octet-stream' } };
     const response = await send(path, { method, headers: common, ...content });
     if (response.statusCode >= 400) {
       throw fromProblem(response.statusCode, tryParseJson(await response.body.text()));
     }
-    return jsonLines(response.body);
+    return response.body;
   };
   return withTokenCheck<Connection>({
     target,
-    stream,
+    bytes,
+    stream: async (operation, input) => jsonLines(await bytes(operation, input)),
     client: createClient(transport, headers),
     openSocket: (path) => openSocket(target, `${API_PREFIX}${path}`, headers),
     local: target.kind === 'socket' ? jsonClient(send) : requireLocalSocket,

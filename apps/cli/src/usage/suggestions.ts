@@ -14,7 +14,6 @@ const COMMAND_SUGGESTIONS: Readonly<Record<string, Readonly<Record<string, strin
     configs: 'swarm config ls',
     containers: 'swarm container ls',
     cordon: 'swarm node update --availability pause ...',
-    cp: 'docker cp, with DOCKER_HOST=unix:///run/skep/docker.sock',
     create: 'swarm service create ...',
     delete: 'swarm service rm ...',
     demote: 'swarm node demote ...',

@@ -27,9 +27,11 @@ const LogViewer = lazyNamed(async () => (await import('../../components/logs/log
 
 const TaskShell = lazyNamed(async () => (await import('./task-shell.tsx')).TaskShell);
 
+const TaskAccess = lazyNamed(async () => (await import('./task-access.tsx')).TaskAccess);
+
 const UsageCharts = lazyNamed(async () => (await import('../usage/usage-charts.tsx')).UsageCharts);
 
-const TABS = ['overview', 'logs', 'metrics', 'shell'] as const;
+const TABS = ['overview', 'logs', 'metrics', 'shell', 'access'] as const;
 
 export function TaskScreen() {
   const t = useTranslations('task');
@@ -129,6 +131,11 @@ function TaskPage({ task, isGone, tab }: TaskPageProps) {
         </div>
       ) : null}
       {tab === 'shell' ? <ShellTab task={task} name={shellName(task, node)} /> : null}
+      {tab === 'access' ? (
+        <Suspense fallback={<Loading />}>
+          <TaskAccess task={task} />
+        </Suspense>
+      ) : null}
       {tab === 'overview' ? <TaskOverview task={task} /> : null}
     </Page>
   );

@@ -323,3 +323,30 @@ test('runs a command as a one-off task in the dock, and not again after a reload
     ['migrate', 'a b'],
   ]);
 });
+
+test('uploads a file to a task, asks before replacing it, and shows the port-forward command', async ({
+  page,
+  manager,
+}) => {
+  const uploads: (string | null)[] = [];
+  await page.route('**/tasks/*/stat?*', (route) =>
+    route.fulfill({ json: { type: 'file', sizeBytes: 1, mode: 0o644, modifiedAtMs: 0 } }),
+  );
+  await page.route('**/tasks/*/file?*', (route) => {
+    uploads.push(route.request().method());
+    return route.fulfill({
+      json: { path: new URL(route.request().url()).searchParams.get('path'), sizeBytes: 3 },
+    });
+  });
+  await openLive(page, `/task?id=${runningTask(manager, 'shop_web').id}&tab=access`);
+  const chooser = page.waitForEvent('filechooser');
+  await page.getByRole('button', { name: 'Upload a file' }).click();
+  await (await chooser).setFiles({ name: 'app.conf', mimeType: 'text/plain', buffer: Buffer.from('new') });
+  await expect(page.getByText('Replace app.conf?')).toBeVisible();
+  expect(uploads).toEqual([]);
+  await page.getByRole('button', { name: 'Replace', exact: true }).click();
+  await expect(page.getByText('Uploaded /tmp/app.conf')).toBeVisible();
+  await page.getByLabel('TCP port of the task').fill('5432');
+  await expect(page.getByText(/^swarm port-forward shop_web\.\d+ 5432$/)).toBeVisible();
+  expect(await axeViolations(page)).toEqual([]);
+});

@@ -29,6 +29,7 @@ const RECORDED = [
   'setup.token',
   'task.exec',
   'task.execEnd',
+  'task.portForward',
   'unlockKey.read',
   'volume.read',
   'volume.write',

@@ -1,4 +1,4 @@
-import { EXEC_UNACKED_BYTES_MAX, type ExecServerFrame } from '@skep/contract';
+import { EXEC_UNACKED_BYTES_MAX, type ExecServerFrame, type PortForwardServerFrame } from '@skep/contract';
 import type { StreamChannel, StreamItem } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import type { WebSocket } from 'ws';
@@ -21,6 +21,8 @@ export interface OpenedExec {
   readonly started?: Extract<ExecServerFrame, { t: 'started' }>;
   /** For a stream that acknowledges its input: the unacknowledged bytes at which the socket is paused. */
   readonly inputWindowBytes?: number;
+  /** For a forwarded port: returns the frame that replaces an item, if any. */
+  readonly frameOf?: (item: StreamItem) => PortForwardServerFrame | undefined;
 }
 
 /** Relays one exec session between the client's socket and the stream to the agent. */
@@ -140,7 +142,7 @@ export class ExecSession {
     }
   }
 
-  sendFrame(frame: ExecServerFrame): void {
+  sendFrame(frame: ExecServerFrame | PortForwardServerFrame): void {
     if (this.#socket.readyState === this.#socket.OPEN) {
       this.#socket.send(JSON.stringify(frame));
     }
@@ -152,7 +154,10 @@ export class ExecSession {
   }
 
   #output(item: StreamItem): void {
-    if (item.type === 'shell' && this.#opened?.started !== undefined) {
+    const frame = this.#opened?.frameOf?.(item);
+    if (frame !== undefined) {
+      this.sendFrame(frame);
+    } else if (item.type === 'shell' && this.#opened?.started !== undefined) {
       this.sendFrame({ ...this.#opened.started, session: item.place });
     } else if (item.type === 'started') {
       this.sendFrame({ t: 'started', taskId: item.taskId, node: item.node });

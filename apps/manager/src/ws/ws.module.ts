@@ -12,6 +12,7 @@ import { LogCollector } from './log-collector.ts';
 import { LogSources } from './log-sources.ts';
 import { LogsGateway } from './logs.gateway.ts';
 import { OpenSockets } from './open-sockets.ts';
+import { PortForwardGateway } from './port-forward.gateway.ts';
 import { RunGateway } from './run.gateway.ts';
 import { SocketAdapter } from './socket-adapter.ts';
 import { StateFeed } from './state-feed.ts';
@@ -29,6 +30,7 @@ import { StreamGateway } from './stream.gateway.ts';
     LogSources,
     LogsGateway,
     OpenSockets,
+    PortForwardGateway,
     RunGateway,
     SocketAdapter,
     StateFeed,

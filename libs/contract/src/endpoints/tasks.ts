@@ -8,6 +8,7 @@ import { QueryFlag, QueryList, Ref, listShape, page, queryInt } from '../schemas
 import { TaskView } from '../schemas/views.ts';
 import { ExplainView } from '../schemas/why.ts';
 import { LogsPage } from '../sockets/logs.ts';
+import { taskFileEndpoints } from './task-files.ts';
 
 /** One run of a health check. */
 const Probe = z.object({
@@ -94,6 +95,7 @@ export const taskEndpoints = {
       probes: z.array(Probe),
     }),
   }),
+  ...taskFileEndpoints,
   getLogs: endpoint({
     method: 'GET',
     path: '/logs',

@@ -26,4 +26,5 @@ export const SOCKETS = {
   containerExec: { path: '/nodes/:node/containers/:container/exec', access: 'container.exec' },
   /** Uses the frames of `exec`, with its own `start`. */
   run: { path: '/services/:service/run', access: 'service.run' },
+  portForward: { path: '/tasks/:task/port-forward', access: 'task.exec' },
 } as const satisfies Record<string, { readonly path: string; readonly access: Access }>;

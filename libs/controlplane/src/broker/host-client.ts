@@ -5,6 +5,7 @@ import { SwarmError, tryParseJson } from '@skep/kernel';
 import {
   HOST_RESPONSES,
   isFrameRejected,
+  isTaskStream,
   type HostResponse,
   type HostRequest,
   type HostStreamOpen,
@@ -77,7 +78,9 @@ export class HostClient {
       if (isFrameRejected(error)) {
         throw new SwarmError(
           'unimplemented',
-          'the leader is too old to manage the containers, images and volumes of nodes; upgrade it',
+          isTaskStream(open)
+            ? 'the leader is too old for port forwarding and file copies; upgrade it'
+            : 'the leader is too old to manage the containers, images and volumes of nodes; upgrade it',
           { cause: error },
         );
       }

@@ -2,6 +2,7 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 import { supports, type Task } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { StoreEvent } from '@skep/store';
+import { isTaskStream } from '@skep/wire';
 
 import { hasContainer, readLogs, type LogRequest } from './follow-logs.ts';
 import { HostClient } from './host-client.ts';
@@ -58,6 +59,12 @@ export class LeaderStreams {
       throw new SwarmError(
         'unimplemented',
         `Skep on ${title} is too old for remote access to its containers, images and volumes; upgrade that node`,
+      );
+    }
+    if (isTaskStream(open) && !supports(node, 'taskStreams')) {
+      throw new SwarmError(
+        'unimplemented',
+        `Skep on ${title} is too old for port forwarding and file copies; upgrade that node`,
       );
     }
     const merged = new MergedStream({ endsWithSources: true });

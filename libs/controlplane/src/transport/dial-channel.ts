@@ -136,6 +136,8 @@ function openSocket({ addr, endpoint, query, tls, ...expected }: DialOptions): W
     handshakeTimeout: endpoint.connectTimeoutMs,
     maxPayload: CHANNEL_FRAME_BYTES_MAX,
     perMessageDeflate: false,
+    // Use a zero mask. Masking protects intermediaries (RFC 6455, section 10.3), and TLS excludes them.
+    generateMask: () => undefined,
   });
 }
 

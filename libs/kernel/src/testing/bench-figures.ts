@@ -2,7 +2,7 @@
 export interface BenchFigure {
   readonly work: string;
   /** Higher is better for rates (`/s`), lower for all other units. */
-  readonly unit: 's' | 'ms' | 'us' | '%' | 'MB' | 'KB' | '/s' | 'Gbit/s';
+  readonly unit: 's' | 'ms' | 'us' | '%' | 'MB' | 'KB' | '/s' | 'Gbit/s' | 'MB/s';
   readonly value: number;
   /** Measured in the same run. */
   readonly peer?: { readonly name: string; readonly value: number };

@@ -134,7 +134,7 @@ function sendInput(socket: WebSocket, windowBytes: number): (bytes: number) => v
 }
 
 /** Calls `then` when a socket that is being read receives nothing. It counts ticks, so a suspension is no silence. */
-function onSilence(socket: WebSocket, then: () => void): void {
+export function onSilence(socket: WebSocket, then: () => void): void {
   const tickMs = 5000;
   let silentMs = 0;
   const reset = (): void => {

@@ -1,15 +1,14 @@
 import { posix } from 'node:path';
-import type { Readable } from 'node:stream';
 
-import { Controller, Inject, Req, Res, StreamableFile } from '@nestjs/common';
+import { Controller, Inject, Req, Res, type StreamableFile } from '@nestjs/common';
 import { VolumeIndex, assertNotInTransfer, canTransfer } from '@skep/orchestrator';
 import type { Request, Response } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import { SwarmError } from '@skep/kernel';
 
 import { HOST_WORK_MS, HostsService } from '../../agents/hosts.service.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { receiveUpload, sendDownload } from '../../request/file-transfer.ts';
 import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toVolumeView } from './host-views.ts';
@@ -98,21 +97,9 @@ export class VolumesController {
     const { volume } = params;
     const host = this.hosts.resolveNode(query.node);
     const path = normalizePath(query.path);
-    let sizeBytes = 0;
-    const counted = async function* (): AsyncGenerator<Uint8Array> {
-      // If the node rejects the upload, destroying the request would close the connection before the error is sent.
-      const chunks: AsyncIterable<Buffer> = request.iterator({ destroyOnReturn: false });
-      for await (const chunk of chunks) {
-        sizeBytes += chunk.byteLength;
-        yield chunk;
-      }
-    };
-    try {
-      await this.hosts.client.write(host.nodeId, { kind: 'writeFile', volume, path }, counted());
-    } finally {
-      // Drain the body: clients read the response only after they have sent all of it.
-      request.resume();
-    }
+    const sizeBytes = await receiveUpload(request, (body) =>
+      this.hosts.client.write(host.nodeId, { kind: 'writeFile', volume, path }, body),
+    );
     await this.hosts.audit(caller, host, {
       action: 'volume.write',
       target: targetOf(volume),
@@ -132,23 +119,10 @@ export class VolumesController {
     const path = normalizePath(query.path);
     const fileName = asTar ? `${posix.basename(path) || volume}.tar` : posix.basename(path);
     const content = await this.hosts.client.read(host.nodeId, { kind: 'readFile', volume, path, asTar });
-    response.once('close', () => content.destroy());
-    if (response.destroyed) {
-      content.destroy();
-    }
-    await waitForFirstChunk(content);
-    await this.hosts.audit(caller, host, { action: 'volume.read', target: targetOf(volume), detail: path });
-    if (content.errored !== null) {
-      // The node disconnected in the meantime, and nothing has been sent yet.
-      throw content.errored;
-    }
-    const file = new StreamableFile(content, {
-      type: 'application/octet-stream',
-      disposition: `attachment; filename*=UTF-8''${encodeURIComponent(fileName).replace(/['()*]/g, percentEncode)}`,
-    });
-    // Abort the response: with a normal end, a truncated file would look complete.
-    return file.setErrorHandler(() => {
-      response.destroy();
+    return sendDownload(response, content, {
+      fileName,
+      audit: () =>
+        this.hosts.audit(caller, host, { action: 'volume.read', target: targetOf(volume), detail: path }),
     });
   }
 }
@@ -157,28 +131,4 @@ const targetOf = (name: string): { kind: string; name: string } => ({ kind: 'vol
 
 function normalizePath(path = '/'): string {
   return posix.normalize(`/${path}`).replace(/(.)\/$/, '$1');
-}
-
-function percentEncode(character: string): string {
-  return `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
-}
-
-/**
- * Resolves at the first bytes or the end. Rejects on an earlier error, which can still be sent as an error response.
- */
-function waitForFirstChunk(content: Readable): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const settle = (error?: unknown): void => {
-      content.off('readable', settle).off('end', settle).off('error', settle).off('close', onClose);
-      if (error instanceof Error) {
-        reject(error);
-      } else {
-        resolve();
-      }
-    };
-    const onClose = (): void => {
-      settle(new SwarmError('cancelled', 'the client disconnected before the download started'));
-    };
-    content.on('readable', settle).on('end', settle).on('error', settle).on('close', onClose);
-  });
 }

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import {
   chmodSync,
   closeSync,
@@ -10,6 +11,7 @@ import {
   lutimesSync,
   mkdirSync,
   openSync,
+  renameSync,
   rmSync,
   symlinkSync,
   writeSync,
@@ -61,7 +63,7 @@ export class ArchiveExtractor implements TarSink {
   readonly #whiteouts = new Set<string>();
   readonly #lostXattrs = new Set<string>();
   readonly #directoryTimes = new Map<string, number>();
-  #current: { entry: TarEntry; path: string; fd: number } | undefined;
+  #current: { entry: TarEntry; path: string; fd: number; replaces?: string } | undefined;
   #bytes = 0;
   #entries = 0;
 
@@ -132,14 +134,18 @@ export class ArchiveExtractor implements TarSink {
       return;
     }
     this.#current = undefined;
-    const { fd, entry, path } = current;
+    const { fd, entry, path, replaces } = current;
     try {
       const { uid, gid } = this.#owner(entry);
       fchownSync(fd, uid, gid);
       fchmodSync(fd, entry.mode);
       this.#setXattrs(path, entry);
       futimesSync(fd, entry.modifiedAtMs / 1000, entry.modifiedAtMs / 1000);
+      if (replaces !== undefined) {
+        renameSync(rawPath(this.#absolute(path)), rawPath(this.#absolute(replaces)));
+      }
     } catch (error: unknown) {
+      rmSync(rawPath(this.#absolute(path)), { force: true });
       throw toExtractError(error, entry);
     } finally {
       closeSync(fd);
@@ -153,10 +159,11 @@ export class ArchiveExtractor implements TarSink {
     }
   }
 
-  /** Closes the current file after a failure. */
+  /** Removes the incomplete file after a failure. */
   abandon(): void {
     if (this.#current !== undefined) {
       closeSync(this.#current.fd);
+      rmSync(rawPath(this.#absolute(this.#current.path)), { force: true });
       this.#current = undefined;
     }
   }
@@ -208,6 +215,13 @@ export class ArchiveExtractor implements TarSink {
       return;
     }
     this.#ensureParent(path);
+    if (entry.type === 'file' && !this.#options.asLayer && this.#lstat(path)?.isFile() === true) {
+      // The existing file stays intact until its replacement is complete.
+      const temporary = `${path.slice(0, path.lastIndexOf('/') + 1)}.skep-${randomUUID()}`;
+      const fd = openSync(rawPath(this.#absolute(temporary)), 'wx', 0o600);
+      this.#current = { entry, path: temporary, fd, replaces: path };
+      return;
+    }
     const isOverWhiteout = this.#whiteouts.delete(path);
     const isReused = this.#removeConflict(entry, path);
     const absolute = this.#absolute(path);

@@ -1,0 +1,31 @@
+import { SwarmError, isSwarmError } from '@skep/kernel';
+import type { Task } from '@skep/model';
+
+import type { Connection } from '../../connection/connection.ts';
+
+/**
+ * Returns the tasks of a service or slot (`web.1`), newest first in each slot, or the task with an ID or ID prefix. A
+ * service's one-off tasks are not included. @throws SwarmError `not_found` for an unknown name.
+ */
+export async function matchingTasks({ client }: Connection, name: string): Promise<readonly Task[]> {
+  const [, service = name, slot] = /^(.+)\.(\d+)$/.exec(name) ?? [];
+  const { items } = await client.call('listTasks', { query: { service: [name, service], limit: 10_000 } });
+  const tasks = items.filter(
+    (task) =>
+      [task.serviceName, task.serviceId].includes(name) ||
+      (task.serviceName === service && String(task.slot) === slot),
+  );
+  if (tasks.length > 0) {
+    return tasks;
+  }
+  const services = await client.call('listServices', { query: { name: [service] } });
+  if (services.items.some(({ spec }) => spec.name === service)) {
+    return [];
+  }
+  const task = await client.call('getTask', { params: { task: name } }).catch((error: unknown) => {
+    throw isSwarmError(error, 'not_found')
+      ? new SwarmError('not_found', `no service or task "${name}"; "swarm service ls" lists the services`)
+      : error;
+  });
+  return [task];
+}
