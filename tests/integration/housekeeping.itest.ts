@@ -34,6 +34,10 @@ test(
     );
     expect(await swarm('stack', 'ls')).toMatch(/house +2 +0\/0 \(stopped\)/);
     expect(await swarm('why', 'house_web')).toContain('swarm stack start house');
+    expect(await swarm('system', 'df')).toMatch(/h1 +images +[1-9][^]*h2 +logs[^]*Total: /);
+    expect(await swarm('system', 'prune', '--dry-run', '--all', '--named-volumes', '--logs')).not.toContain(
+      'house_',
+    );
 
     await swarm('stack', 'start', 'house');
     expect(await swarm('stack', 'ls')).toMatch(/house +2 +3\/3 /);

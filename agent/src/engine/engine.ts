@@ -37,9 +37,11 @@ import { ImageBuilds } from './build/image-builds.ts';
 import { ContainerManager } from './container/container-manager.ts';
 import { ContainerLifecycle } from './container/lifecycle/container-lifecycle.ts';
 import { LogRotation, logLimits } from './container/logs/log-rotation.ts';
+import { storedLogOf } from './container/logs/log-settings.ts';
 import { HealthMonitor } from './container/monitor/health-monitor.ts';
 import { OomMonitor } from './container/monitor/oom-monitor.ts';
 import { mountSecretsRoot } from './container/mounts/managed-files.ts';
+import { logFileBytes } from './container/moved-logs.ts';
 import { ensureInitLayer } from './container/rootfs/init-layer.ts';
 import { VolumeFreezer } from './container/volume-freezer.ts';
 import { recover } from './engine-recovery.ts';
@@ -325,7 +327,7 @@ export class Engine implements EngineApi {
     });
   }
 
-  async diskUsage(): Promise<DiskUsage> {
+  async diskUsage({ skipVolumes = false } = {}): Promise<DiskUsage> {
     const { images, containers, paths, volumes } = this.#context;
     const layers = images.layers.list();
     const users = new Map<string, number>();
@@ -343,8 +345,9 @@ export class Engine implements EngineApi {
     const containerUsage = containers.list().map(async ({ record }) => ({
       id: record.id,
       writableBytes: await directoryBytes(paths.container(record.id).upper),
+      logBytes: await logFileBytes(storedLogOf(record, paths.container(record.id)).path),
     }));
-    const volumeUsage = (await volumes.list()).map(async ({ name }) => ({
+    const volumeUsage = (skipVolumes ? [] : await volumes.list()).map(async ({ name }) => ({
       name,
       bytes: await volumes.sizeBytes(name),
     }));

@@ -21,17 +21,18 @@ import type { ObtainImage } from '../images/node-images.ts';
 import { isMountNeeded, type VolumeOptions } from '../volume/local/mount-options.ts';
 import type { VolumeDetails } from '../volume/local/volume-api.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
+import { measureDiskUsage } from './disk-usage.ts';
 import { PullTracker, type Tagging } from './pull/pull-tracker.ts';
 import { ensureTaggedImage, listManifestDigests } from './pull/tagged-image.ts';
 import { tryCredentials } from './pull/try-credentials.ts';
 import type { RetainedLogs } from './retained-logs/retained-logs.ts';
 
-type Engine = Pick<EngineApi, 'containers' | 'images' | 'volumes'>;
+type Engine = Pick<EngineApi, 'builds' | 'containers' | 'diskUsage' | 'images' | 'volumes'>;
 
 type RequestOf<Name> = Extract<HostRequest, { readonly ask: Name }>;
 
 type DelegatedRequest =
-  | RequestOf<'retainedLogs'>
+  | RequestOf<'diskUsage' | 'pruneBuildCache' | 'removeRetainedLogs' | 'retainedLogs'>
   | Parameters<NodeBuilds['handle']>[0]
   | Parameters<NodeVolumes['handle']>[0];
 
@@ -46,7 +47,7 @@ interface Measured {
 interface HostQueryOptions {
   readonly volumes?: NodeVolumes | undefined;
   readonly builds?: NodeBuilds | undefined;
-  readonly retainedLogs?: Pick<RetainedLogs, 'list' | 'retain'> | undefined;
+  readonly retainedLogs?: Pick<RetainedLogs, 'list' | 'remove' | 'retain'> | undefined;
   /** Whether a task will not start or run again. */
   readonly isTaskEnded?: (taskId: string) => boolean;
 }
@@ -139,6 +140,17 @@ export class HostQueryHandler {
   async #delegate(query: DelegatedRequest): Promise<HostResponse<HostRequest['ask']>> {
     if (query.ask === 'retainedLogs') {
       return this.#worker.retainedLogs?.list(query.filter) ?? { tasks: [], total: 0 };
+    }
+    if (query.ask === 'diskUsage') {
+      return measureDiskUsage(this.#engine, this.#worker.retainedLogs);
+    }
+    if (query.ask === 'pruneBuildCache') {
+      await this.#engine.builds.pruneCache();
+      return null;
+    }
+    if (query.ask === 'removeRetainedLogs') {
+      await this.#worker.retainedLogs?.remove(query.taskId);
+      return null;
     }
     return isBuildRequest(query)
       ? requireBuilds(this.#worker.builds).handle(query)

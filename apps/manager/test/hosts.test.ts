@@ -430,6 +430,31 @@ test('a prune plan excludes a registry image that a service only mounts', async 
   expect(plan.items.map(({ name }) => name)).toEqual(['unused:1']);
 });
 
+test('a prune rejects a volume that a service without tasks, or its rollback, has mounted since the plan', async () => {
+  const specOf = (source: string) => ({
+    name: 'db',
+    task: { container: { image: 'db:1', mounts: [{ type: 'volume' as const, source, target: '/data' }] } },
+    mode: { type: 'replicated' as const, replicas: 0 },
+  });
+  cluster.commit((tx) =>
+    tx.create('service', { id: 's2', spec: specOf('new'), previousSpec: specOf('old'), specVersion: 1 }),
+  );
+  handlers = { one: () => null };
+  const items = ['new', 'old', 'other'].map((id) => ({ kind: 'volume' as const, nodeId: 'one', id }));
+  const results = await leader.local().call('pruneHosts', { body: { items } });
+  expect(results.items.map(({ error }) => error?.code)).toEqual([
+    'failed_precondition',
+    'failed_precondition',
+    undefined,
+  ]);
+});
+
+test('disk usage names a node that is too old, instead of counting it as empty', async () => {
+  handlers = { one: () => [] };
+  const usage = await leader.local().call('getDiskUsage', { query: { node: ['one'] } });
+  expect(usage).toMatchObject({ items: [], missing: [{ node: 'one', code: 'version' }] });
+});
+
 /** Simulates a node with one file. */
 function stubFileStreams(file: { content: Buffer; loseNode?: () => void }): void {
   cluster.managers[1]!.streams = (request) => {

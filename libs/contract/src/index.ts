@@ -46,7 +46,7 @@ export {
 export { ImageView } from './endpoints/images.ts';
 export { NodePatch } from './endpoints/nodes.ts';
 export { NotificationChannelView } from './endpoints/notifications.ts';
-export { PruneItem } from './endpoints/prune.ts';
+export { DiskUsageRow, PruneItem } from './endpoints/prune.ts';
 export { RegistryLoginView } from './endpoints/registries.ts';
 export { BootstrapView, PASSWORD_LENGTH_MIN, Password, SetupTokenView } from './endpoints/session.ts';
 export { RedeployQuery, RedeployResult } from './endpoints/redeploy.ts';

@@ -38,6 +38,8 @@ export const VERSION_GATES = {
   peerDiscovery: { session: 9 },
   /** Builds and image uploads through a manager. */
   clusterBuilds: { session: 9 },
+  /** The host requests `diskUsage`, `pruneBuildCache` and `removeRetainedLogs`. */
+  diskUsage: { session: 9 },
   /** `Task.oneOff` and the stream `run`. */
   oneOffStreams: { session: 9 },
   /** Port forwarding and file copies. */

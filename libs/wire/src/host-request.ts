@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { RegistryCredentials } from '@skep/model';
 
 import { BUILD_REQUESTS, BUILD_RESPONSES } from './builds.ts';
+import { DISK_REQUESTS, DISK_RESPONSES } from './disk-usage.ts';
 import { RetainedLogsFilter, RetainedLogsPage } from './retained-logs.ts';
 import { VOLUME_REQUESTS, VOLUME_RESPONSES } from './volumes.ts';
 
@@ -66,6 +67,7 @@ export const HostRequest = z.discriminatedUnion('ask', [
   }),
   ...VOLUME_REQUESTS,
   ...BUILD_REQUESTS,
+  ...DISK_REQUESTS,
 ]);
 export type HostRequest = z.infer<typeof HostRequest>;
 
@@ -204,6 +206,7 @@ export const HOST_RESPONSES = {
   removeVolume: z.null(),
   ...VOLUME_RESPONSES,
   ...BUILD_RESPONSES,
+  ...DISK_RESPONSES,
 } as const satisfies Record<HostRequest['ask'], z.ZodType>;
 
 export type HostResponse<A extends HostRequest['ask']> = z.infer<(typeof HOST_RESPONSES)[A]>;

@@ -20,7 +20,7 @@ export interface EngineApi {
   readonly volumes: VolumeApi;
   readonly events: EventApi;
   info(): Promise<EngineInfo>;
-  diskUsage(): Promise<DiskUsage>;
+  diskUsage(options?: { readonly skipVolumes?: boolean }): Promise<DiskUsage>;
   hostUsage(): Promise<HostMetrics>;
   /** Releases the engine's resources. Containers keep running. */
   close(): Promise<void>;
@@ -78,7 +78,11 @@ export interface EngineInfo {
 export interface DiskUsage {
   readonly layersBytes: number;
   readonly images: readonly { readonly id: string; readonly bytes: number; readonly sharedBytes: number }[];
-  readonly containers: readonly { readonly id: string; readonly writableBytes: number }[];
+  readonly containers: readonly {
+    readonly id: string;
+    readonly writableBytes: number;
+    readonly logBytes: number;
+  }[];
   readonly volumes: readonly { readonly name: string; readonly bytes: number }[];
 }
 

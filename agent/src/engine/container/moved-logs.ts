@@ -25,6 +25,14 @@ export async function moveLogFiles(logPath: string, directory: string): Promise<
   return bytes;
 }
 
+/** Returns the size of the log at `logPath` with its rotated files. A file that disappears meanwhile counts as empty. */
+export async function logFileBytes(logPath: string): Promise<number> {
+  const [directory, prefix] = [dirname(logPath), basename(logPath)];
+  const names = (await readdir(directory).catch(() => [])).filter((name) => name.startsWith(prefix));
+  const files = await Promise.all(names.map((name) => stat(join(directory, name)).catch(() => undefined)));
+  return files.reduce((sum, file) => sum + (file?.size ?? 0), 0);
+}
+
 /** Reads the logs that {@link moveLogFiles} has moved into `directory`. */
 export function readMovedLogs(
   directory: string,

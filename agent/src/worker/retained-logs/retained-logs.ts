@@ -156,6 +156,15 @@ export class RetainedLogs {
     }
   }
 
+  /** Deletes the logs of one task at a user's request. The next sweep reports it. */
+  async remove(taskId: string): Promise<void> {
+    if (this.#tasks.has(taskId)) {
+      await this.#locks.run(taskId, () => this.#store.remove(taskId));
+      this.#tasks.delete(taskId);
+      this.#isReportDue = true;
+    }
+  }
+
   /** Deletes the logs that exceed the limits, and reports changes to the leader. */
   sweep(): Promise<void> {
     return this.#sweeps.run(async () => {

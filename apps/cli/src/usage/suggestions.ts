@@ -67,7 +67,6 @@ const COMMAND_SUGGESTIONS: Readonly<Record<string, Readonly<Record<string, strin
     stats: 'swarm top',
     status: 'swarm doctor',
     stop: 'swarm service scale <service>=0',
-    system: 'swarm info, swarm doctor, swarm events or swarm top',
     tasks: 'swarm task ls',
     tokens: 'swarm token ls',
     uncordon: 'swarm node activate ...',

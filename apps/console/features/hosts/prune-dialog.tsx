@@ -46,6 +46,8 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
     container: useBlocked('container.write'),
     image: useBlocked('image.write'),
     volume: useBlocked('volume.write'),
+    buildCache: useBlocked('image.write'),
+    logs: useBlocked('container.write'),
   };
   const blocked = kinds.map((each) => forbidden[each]).find((reason) => reason !== undefined);
   // Named volumes probably hold data, so their removal needs a typed confirmation.

@@ -9,7 +9,7 @@ export interface PruneGroup {
   readonly freesBytes: number;
 }
 
-export const KINDS = ['container', 'image', 'volume'] as const;
+export const KINDS = ['container', 'image', 'volume', 'buildCache', 'logs'] as const;
 
 export function groupPlan(items: readonly PruneItem[]): readonly PruneGroup[] {
   return KINDS.flatMap((kind) => {

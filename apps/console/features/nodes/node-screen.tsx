@@ -23,6 +23,7 @@ import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { certificateStatus } from './certificate-status.ts';
 import { NodeActions, NodeMenu, NodeActionButton, RoleName } from './node-actions.tsx';
+import { NodeDiskUsage } from './node-disk-usage.tsx';
 import { NodeLabels } from './node-labels.tsx';
 import { NodeUsageGauges } from './node-usage-gauges.tsx';
 
@@ -209,6 +210,7 @@ function Overview({ node }: { readonly node: NodeRow }) {
         </FactsPanel>
         <div className="space-y-4">
           <NodeLabels node={node} />
+          <NodeDiskUsage nodeId={node.id} />
           {node.certificate === undefined && node.manager === undefined ? null : (
             <FactsPanel title={t('membership')}>
               {node.manager === undefined ? null : (

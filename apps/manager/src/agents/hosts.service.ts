@@ -75,7 +75,7 @@ export class HostsService {
     const missing: MissingNode[] = [];
     const queryNode = async (node: Node): Promise<void> => {
       const at = toNodeRef(node);
-      const reason = unavailableReason(node);
+      const reason = unavailableReason(node, request.ask === 'diskUsage' ? 'diskUsage' : 'hostStreams');
       if (reason !== undefined) {
         missing.push({ ...at, ...reason });
         return;
@@ -154,17 +154,18 @@ function toNodeRef(node: Node): NodeRef {
 }
 
 /** Returns why a node cannot be queried, or undefined if it can. */
-export function unavailableReason({
-  status,
-  description,
-}: Node): Pick<MissingNode, 'code' | 'reason'> | undefined {
+export function unavailableReason(
+  { status, description }: Node,
+  feature: 'diskUsage' | 'hostStreams' = 'hostStreams',
+): Pick<MissingNode, 'code' | 'reason'> | undefined {
   if (status.state !== 'ready') {
     return { code: 'down', reason: `the node is ${status.state}` };
   }
-  return !supports({ description }, 'hostStreams')
+  const action = feature === 'diskUsage' ? 'report its disk usage' : 'list containers, images and volumes';
+  return !supports({ description }, feature)
     ? {
         code: 'version',
-        reason: 'its Skep version is too old to list containers, images and volumes; upgrade the node',
+        reason: `its Skep version is too old to ${action}; upgrade the node`,
       }
     : undefined;
 }

@@ -4,9 +4,9 @@ import { endpoint } from '../schemas/endpoint.ts';
 import { MissingNode, NodeResult, nodeShape } from '../schemas/host-lists.ts';
 import { QueryFlag, QueryList } from '../schemas/query.ts';
 
-const Kind = z.enum(['container', 'image', 'volume']);
+const Kind = z.enum(['container', 'image', 'volume', 'buildCache', 'logs']);
 
-/** An unused container, image or volume. */
+/** An unused container, image or volume, the unused build cache of a node, or the retained logs of a task. */
 export const PruneItem = z.object({
   kind: Kind,
   ...nodeShape,
@@ -17,7 +17,32 @@ export const PruneItem = z.object({
 });
 export type PruneItem = z.infer<typeof PruneItem>;
 
+/** The disk usage of one kind of object on one node. */
+export const DiskUsageRow = z.object({
+  ...nodeShape,
+  kind: Kind,
+  count: z.int(),
+  sizeBytes: z.number(),
+  /** The space that a prune with all options would free. */
+  reclaimableBytes: z.number(),
+  /** The number of objects whose size is unknown. If it is present, the sizes are lower bounds. */
+  unmeasured: z.int().optional(),
+});
+export type DiskUsageRow = z.infer<typeof DiskUsageRow>;
+
 export const pruneEndpoints = {
+  getDiskUsage: endpoint({
+    method: 'GET',
+    path: '/disk-usage',
+    tag: 'nodes',
+    summary: 'Get the disk usage of containers, images, volumes, build cache and logs on each node',
+    access: 'node.read',
+    query: z.strictObject({
+      /** Node IDs or names. Defaults to all nodes. */
+      node: QueryList.optional(),
+    }),
+    response: z.object({ items: z.array(DiskUsageRow), missing: z.array(MissingNode) }),
+  }),
   planPrune: endpoint({
     method: 'GET',
     path: '/prune',
@@ -28,13 +53,15 @@ export const pruneEndpoints = {
     query: z.strictObject({
       /** Node IDs or names. Defaults to all nodes. */
       node: QueryList.optional(),
-      /** Defaults to all kinds. */
+      /** Defaults to `container`, `image` and `volume`. */
       kind: z
         .union([Kind, z.array(Kind)])
         .transform((value) => (typeof value === 'string' ? [value] : value))
         .optional(),
       /** Includes named volumes. */
       named: QueryFlag.optional(),
+      /** Excludes tagged images that exist in no registry. */
+      keepLocalImages: QueryFlag.optional(),
     }),
     response: z.object({
       items: z.array(PruneItem),
@@ -47,7 +74,8 @@ export const pruneEndpoints = {
     path: '/prune',
     tag: 'nodes',
     summary: 'Remove the listed items of a prune plan, except those that are now in use',
-    // Each item also requires the permission for its kind: `container.write`, `image.write` or `volume.write`.
+    // Each item also requires the permission for its kind: `container.write` (also for logs),
+    // `image.write` (also for the build cache) or `volume.write`.
     access: 'node.read',
     body: z.strictObject({
       items: z

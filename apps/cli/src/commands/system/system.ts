@@ -12,6 +12,7 @@ import { sanitizeLine } from '../../terminal/sanitize.ts';
 import { VERSION } from '../../version.ts';
 import type { Command } from '../command.ts';
 import { runDoctor } from '../doctor/doctor.ts';
+import { registerDisk } from './disk.ts';
 import { registerTop } from './top.ts';
 
 interface EventsOptions {
@@ -20,7 +21,7 @@ interface EventsOptions {
   readonly format?: string;
 }
 
-/** Registers `swarm events`, `top`, `version` and `doctor`. */
+/** Registers `swarm events`, `top`, `system`, `version` and `doctor`. */
 export function registerSystem(program: Command): void {
   program
     .command('events')
@@ -35,6 +36,7 @@ export function registerSystem(program: Command): void {
     )
     .handle<EventsOptions>(({ connection, options }) => printEvents(connection, options));
   registerTop(program);
+  registerDisk(program);
   program
     .command('version')
     .description('show the client and server versions')

@@ -2,6 +2,7 @@ import { neededImages } from '@skep/controlplane';
 import { unpackTexts } from '@skep/controlplane/stacks';
 import { imagesOf, volumeIdOf } from '@skep/model';
 import { VolumeIndex } from '@skep/orchestrator';
+import { describeSchedule } from '@skep/orchestrator/control/schedule';
 import type { ReadTx } from '@skep/store';
 import type { HostImage } from '@skep/wire';
 
@@ -43,6 +44,23 @@ export function servicesBoundTo(tx: ReadTx, nodeId: string, name: string): strin
   const copy = tx.get('volume', volumeIdOf(nodeId, name));
   const services = copy === undefined ? [] : new VolumeIndex(tx).boundServices(copy);
   return services.filter(({ pendingDelete }) => pendingDelete !== true).map(({ spec }) => spec.name);
+}
+
+/** Returns the volume sources that services mount or would mount after a rollback, whether or not they have tasks. */
+export function serviceVolumes(tx: ReadTx): string[] {
+  return tx
+    .list('service')
+    .flatMap(({ spec, previousSpec = spec }) => [spec, previousSpec])
+    .flatMap(({ task }) => task.container.mounts ?? [])
+    .flatMap(({ type, source }) => (type === 'volume' && source !== undefined ? source : []));
+}
+
+/** Returns the IDs of the tasks in the task history and in the run history of scheduled jobs. */
+export function historyTaskIds(tx: ReadTx): Set<string> {
+  const runs = tx
+    .list('service')
+    .flatMap((service) => (service.schedule === undefined ? [] : describeSchedule(tx, service).runs));
+  return new Set([...tx.list('task'), ...runs.flatMap(({ tasks = [] }) => tasks)].map(({ id }) => id));
 }
 
 /** Whether removing a name or id deletes this image, and not only one of its names. */

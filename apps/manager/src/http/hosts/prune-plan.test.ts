@@ -1,6 +1,7 @@
 import type { HostContainer, HostImage, HostVolume } from '@skep/wire';
 import { expect, test } from 'vitest';
 
+import { diskUsageOf } from './disk-usage.ts';
 import { namesOf, displayName } from './image-names.ts';
 import { planPruneOf, type PruneOptions } from './prune-plan.ts';
 
@@ -12,6 +13,7 @@ const ALL: PruneOptions = {
   serviceVolumes: [],
   imageNeed: () => undefined,
   boundServices: () => [],
+  historyTaskIds: new Set(),
 };
 
 const container = (id: string, more: Partial<HostContainer>): HostContainer =>
@@ -94,4 +96,58 @@ test.each([
 ])('the reference %s matches the image: %s', (reference, isMatch) => {
   const tags = ['nginx:latest', 'registry:5000/team/app:latest'];
   expect(namesOf({ tags, digests: ['nginx@sha256:aa'] }).includes(displayName(reference))).toBe(isMatch);
+});
+
+test('keeps an anonymous volume that a service mounts by name', () => {
+  const content = { containers: [], images: [], volumes: [volume('f00', [], true), volume('ba5', [], true)] };
+  expect(names(planPruneOf(at, content, { ...ALL, serviceVolumes: ['f00', '{{.Task.Name}}'] }))).toEqual([
+    'ba5',
+  ]);
+});
+
+test('keeps tagged images that no registry has, on request', () => {
+  const images = [image('built', {}), { ...image('pulled', {}), isInRegistry: true }];
+  const plan = planPruneOf(at, { containers: [], images, volumes: [] }, { ...ALL, keepLocalImages: true });
+  expect(names(plan)).toEqual(['pulled:1']);
+});
+
+test('counts each byte once, marks unknown sizes, and keeps the logs of the task history', () => {
+  const content = {
+    containers: [container('old', {})],
+    images: [image('a', { base: 100, a: 1 }), image('b', { base: 100, b: 2 }, ['up'])],
+    volumes: [volume('x', [])],
+    usage: {
+      containers: [{ id: 'old', writableBytes: 5, logBytes: 7 }],
+      buildCache: { count: 3, sizeBytes: 30, reclaimableBytes: 20 },
+      retainedLogs: ['t1', 't2'].map((taskId) => ({ taskId, service: 'web', sizeBytes: 1000 })),
+    },
+  };
+  const kinds = [...ALL.kinds, 'buildCache', 'logs'] as const;
+  const plan = planPruneOf(at, content, { ...ALL, kinds, historyTaskIds: new Set(['t1']) });
+  expect(names(plan)).toEqual(['old', 'a:1', 'x', 'unused entries', 'web.t2']);
+  expect(diskUsageOf(at, content, plan)).toMatchObject([
+    { kind: 'image', sizeBytes: 103, reclaimableBytes: 1 },
+    { kind: 'container', sizeBytes: 5, reclaimableBytes: 5 },
+    { kind: 'volume', unmeasured: 1 },
+    { kind: 'buildCache', sizeBytes: 30, reclaimableBytes: 20 },
+    { kind: 'logs', sizeBytes: 2007, reclaimableBytes: 1007 },
+  ]);
+});
+
+test('prunes the build cache with an image whose layers it may hold', () => {
+  const usage = {
+    containers: [],
+    buildCache: { count: 1, sizeBytes: 0, reclaimableBytes: 0 },
+    retainedLogs: [],
+  };
+  const plan = (images: HostImage[]) =>
+    names(
+      planPruneOf(
+        at,
+        { containers: [], images, volumes: [], usage },
+        { ...ALL, kinds: ['image', 'buildCache'] },
+      ),
+    );
+  expect(plan([image('a', { a: 1 })])).toEqual(['a:1', 'unused entries']);
+  expect(plan([])).toEqual([]);
 });

@@ -1,5 +1,6 @@
 import type { PruneItem } from '@skep/contract';
-import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@skep/wire';
+import { defined } from '@skep/kernel';
+import type { HostContainer, HostImage, ContainerReference, HostResponse, HostVolume } from '@skep/wire';
 
 import type { NodeRef } from '../../agents/hosts.service.ts';
 import { lookupNames, namesOf } from './image-names.ts';
@@ -7,19 +8,24 @@ import type { ImageNeed } from './prune-needs.ts';
 
 type Kind = PruneItem['kind'];
 
-interface HostContent {
+export interface HostContent {
   readonly containers: readonly HostContainer[];
   readonly images: readonly HostImage[];
   readonly volumes: readonly HostVolume[];
+  /** Present if the request needs the sizes of containers, logs or the build cache. */
+  readonly usage?: HostResponse<'diskUsage'> | undefined;
 }
 
 export interface PruneOptions {
   readonly kinds: readonly Kind[];
   /** Also prune named volumes. */
   readonly withNamed: boolean;
+  readonly keepLocalImages?: boolean;
+  /** The tasks whose logs are kept. */
+  readonly historyTaskIds: ReadonlySet<string>;
   /** Images that services reference. They are kept even on nodes without a task. */
   readonly serviceImages: readonly string[];
-  /** Volume sources in service specs. They are kept, so that a database scaled to zero keeps its data. */
+  /** Volume sources in current and previous service specs. They are kept, so that a database scaled to zero keeps its data. */
   readonly serviceVolumes: readonly string[];
   readonly imageNeed: ImageNeed;
   /** The services that are bound to a volume on a node. */
@@ -39,6 +45,7 @@ export function planPruneOf(at: NodeRef, content: HostContent, options: PruneOpt
   const images = content.images.filter(
     (image) =>
       isFree(image.usedBy) &&
+      !(options.keepLocalImages === true && isLocalOnly(image)) &&
       !namesOf(image).some((name) => referenced.has(name)) &&
       options.imageNeed(image) === undefined,
   );
@@ -46,10 +53,16 @@ export function planPruneOf(at: NodeRef, content: HostContent, options: PruneOpt
     ({ name, usedBy, isAnonymous }) =>
       isFree(usedBy) &&
       options.boundServices(at.nodeId, name).length === 0 &&
-      (isAnonymous || (options.withNamed && !isMounted(name, options.serviceVolumes))),
+      (isAnonymous || options.withNamed) &&
+      !isMounted({ name, isAnonymous }, options.serviceVolumes),
+  );
+  const sizes = new Map(
+    content.usage?.containers.map((each) => [each.id, each.writableBytes + each.logBytes]),
   );
   return [
-    ...stopped.map(({ id, name }) => ({ kind: 'container' as const, ...at, id, name })),
+    ...stopped.map(({ id, name }) =>
+      defined<PruneItem>({ kind: 'container', ...at, id, name, freesBytes: sizes.get(id) }),
+    ),
     ...(options.kinds.includes('image') ? withFreedLayers(at, content.images, images) : []),
     ...(options.kinds.includes('volume')
       ? volumes.map(({ name, sizeBytes }): PruneItem => ({
@@ -60,14 +73,46 @@ export function planPruneOf(at: NodeRef, content: HostContent, options: PruneOpt
           ...(sizeBytes === undefined ? {} : { freesBytes: sizeBytes }),
         }))
       : []),
+    ...cacheAndLogs(at, content, options, images.length > 0).filter(({ kind }) =>
+      options.kinds.includes(kind),
+    ),
   ];
 }
 
-/** A template is expanded per task, so only its prefix and suffix can be matched. */
-function isMounted(name: string, sources: readonly string[]): boolean {
+function cacheAndLogs(
+  at: NodeRef,
+  { usage }: HostContent,
+  { historyTaskIds }: PruneOptions,
+  hasUnusedImages: boolean,
+): PruneItem[] {
+  const freesBytes = usage?.buildCache.reclaimableBytes ?? 0;
+  const cache: PruneItem = { kind: 'buildCache', ...at, id: 'unused', name: 'unused entries', freesBytes };
+  const logs = (usage?.retainedLogs ?? [])
+    .filter(({ taskId }) => !historyTaskIds.has(taskId))
+    .map(({ taskId: id, service, sizeBytes }): PruneItem => ({
+      kind: 'logs',
+      ...at,
+      id,
+      name: `${service}.${id}`,
+      freesBytes: sizeBytes,
+    }));
+  // The layers of a removed image are freed only with the cache entries that share them.
+  const holdsLayers = hasUnusedImages && (usage?.buildCache.count ?? 0) > 0;
+  return freesBytes > 0 || holdsLayers ? [cache, ...logs] : logs;
+}
+
+function isLocalOnly({ tags, digests, isInRegistry = digests.length > 0 }: HostImage): boolean {
+  return tags.length > 0 && !isInRegistry;
+}
+
+/** A template is expanded per task, so only its prefix and suffix can be matched. It never names an anonymous volume. */
+export function isMounted(
+  { name, isAnonymous }: Pick<HostVolume, 'name' | 'isAnonymous'>,
+  sources: readonly string[],
+): boolean {
   return sources.some((source) => {
     const template = source.indexOf('{{');
-    return template < 0
+    return template < 0 || isAnonymous
       ? name === source
       : name.startsWith(source.slice(0, template)) &&
           name.endsWith(source.slice(source.lastIndexOf('}}') + 2));

@@ -1,29 +1,40 @@
 import { Controller, Inject } from '@nestjs/common';
 
-import type { Permission, PruneItem, RequestOf, ResponseOf } from '@skep/contract';
+import type { MissingNode, Permission, PruneItem, RequestOf, ResponseOf } from '@skep/contract';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
-import { imagesOf } from '@skep/model';
+import { imagesOf, supports } from '@skep/model';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
 import { assertAccess, deployerPermissionsIn } from '../../access/authorization.ts';
 import { HOST_WORK_MS, HostsService, type NodeRef } from '../../agents/hosts.service.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { imageNeeds, servicesBoundTo } from './prune-needs.ts';
-import { planPruneOf } from './prune-plan.ts';
+import { diskUsageOf } from './disk-usage.ts';
+import { historyTaskIds, imageNeeds, serviceVolumes, servicesBoundTo } from './prune-needs.ts';
+import { isMounted, planPruneOf, type HostContent, type PruneOptions } from './prune-plan.ts';
 
-const KINDS = ['container', 'image', 'volume'] as const;
+/** Released clients know only these kinds. */
+const DEFAULT_KINDS = ['container', 'image', 'volume'] as const;
+/** In removal order. */
+const KINDS = [...DEFAULT_KINDS, 'buildCache', 'logs'] as const;
 const PERMISSIONS: Readonly<Record<PruneItem['kind'], Permission>> = {
   container: 'container.write',
   image: 'image.write',
   volume: 'volume.write',
+  buildCache: 'image.write',
+  logs: 'container.write',
 };
 /** No removal starts with less time left. The item remains for the next request. */
 const BEGIN_MS_MIN = 10_000;
 
 type Item = RequestOf<'pruneHosts'>['body']['items'][number];
 type Result = ResponseOf<'pruneHosts'>['items'][number];
+
+interface Inventory {
+  readonly nodes: readonly { readonly at: NodeRef; readonly content: HostContent }[];
+  readonly missing: MissingNode[];
+}
 
 /** A node, and the deadline for the removals on it. */
 interface Work {
@@ -32,52 +43,78 @@ interface Work {
 }
 
 /**
- * Finds and removes unused containers, images and volumes. It removes only the items that the client sends from a plan.
+ * Reports disk usage, and finds and removes unused objects. It removes only the items that the client sends from a plan.
  */
 @Controller()
 export class PruneController {
   constructor(@Inject(HostsService) private readonly hosts: HostsService) {}
 
+  @Handles('getDiskUsage')
+  async diskUsage(@Input() { query }: RequestOf<'getDiskUsage'>): Promise<ResponseOf<'getDiskUsage'>> {
+    const { nodes, missing } = await this.#collect(query.node, KINDS);
+    const options = { ...this.#protections(), kinds: KINDS, withNamed: true };
+    const items = nodes.flatMap(({ at, content }) =>
+      diskUsageOf(at, content, planPruneOf(at, content, options)),
+    );
+    return { items, missing };
+  }
+
   @Handles('planPrune')
   async plan(@Input() { query }: RequestOf<'planPrune'>): Promise<ResponseOf<'planPrune'>> {
-    const kinds = query.kind ?? KINDS;
-    const [containers, images, volumes] = await Promise.all([
-      this.hosts.queryAll(query.node, { ask: 'containers' }),
-      this.hosts.queryAll(query.node, { ask: 'images' }),
-      this.hosts.queryAll(query.node, { ask: 'volumes', measure: kinds.includes('volume') }, HOST_WORK_MS),
-    ]);
-    const containerSpecs = this.hosts.view((tx) => tx.list('service').map(({ spec }) => spec.task.container));
+    const kinds = query.kind ?? DEFAULT_KINDS;
+    const { nodes, missing } = await this.#collect(query.node, kinds);
     const options = {
+      ...this.#protections(),
       kinds,
-      imageNeed: this.hosts.view(imageNeeds),
-      boundServices: (nodeId: string, volume: string) =>
-        this.hosts.view((tx) => servicesBoundTo(tx, nodeId, volume)),
       withNamed: query.named === true,
-      serviceImages: containerSpecs.flatMap(imagesOf),
-      serviceVolumes: containerSpecs.flatMap(({ mounts = [] }) =>
-        mounts.flatMap(({ type, source }) => (type === 'volume' && source !== undefined ? source : [])),
-      ),
+      keepLocalImages: query.keepLocalImages === true,
     };
+    const items = nodes.flatMap(({ at, content }) => planPruneOf(at, content, options));
+    return { items, freesBytes: items.reduce((sum, { freesBytes = 0 }) => sum + freesBytes, 0), missing };
+  }
+
+  async #collect(
+    refs: readonly string[] | undefined,
+    kinds: readonly PruneItem['kind'][],
+  ): Promise<Inventory> {
+    const [containers, images, volumes, usage] = await Promise.all([
+      this.hosts.queryAll(refs, { ask: 'containers' }),
+      this.hosts.queryAll(refs, { ask: 'images' }),
+      this.hosts.queryAll(refs, { ask: 'volumes', measure: kinds.includes('volume') }, HOST_WORK_MS),
+      kinds.includes('buildCache') || kinds.includes('logs')
+        ? this.hosts.queryAll(refs, { ask: 'diskUsage' }, HOST_WORK_MS)
+        : { responses: [], missing: [] },
+    ]);
     const missing = new Map(
-      [containers, images, volumes].flatMap((responses) => responses.missing).map((one) => [one.nodeId, one]),
+      [usage, containers, images, volumes]
+        .flatMap((responses) => responses.missing)
+        .map((one) => [one.nodeId, one]),
     );
     // Skip a node with an incomplete response, or the plan could contain objects that are in use.
-    const items = containers.responses.flatMap(({ at, response }) => {
+    const nodes = containers.responses.flatMap(({ at, response }) => {
       const ofNode = <A>(responses: readonly { at: NodeRef; response: A }[]): A | undefined =>
         responses.find((other) => other.at.nodeId === at.nodeId)?.response;
-      const content = { images: ofNode(images.responses), volumes: ofNode(volumes.responses) };
-      return content.images === undefined || content.volumes === undefined
-        ? []
-        : planPruneOf(
-            at,
-            { containers: response, images: content.images, volumes: content.volumes },
-            options,
-          );
+      const content = {
+        containers: response,
+        images: ofNode(images.responses) ?? [],
+        volumes: ofNode(volumes.responses) ?? [],
+        usage: ofNode(usage.responses),
+      };
+      return missing.has(at.nodeId) ? [] : [{ at, content }];
     });
+    return { nodes, missing: [...missing.values()] };
+  }
+
+  /** Returns what the cluster needs, which no prune removes. */
+  #protections(): Omit<PruneOptions, 'kinds' | 'withNamed'> {
     return {
-      items,
-      freesBytes: items.reduce((sum, { freesBytes = 0 }) => sum + freesBytes, 0),
-      missing: [...missing.values()],
+      imageNeed: this.hosts.view(imageNeeds),
+      boundServices: (nodeId, volume) => this.hosts.view((tx) => servicesBoundTo(tx, nodeId, volume)),
+      historyTaskIds: this.hosts.view(historyTaskIds),
+      serviceImages: this.hosts.view((tx) =>
+        tx.list('service').flatMap(({ spec }) => imagesOf(spec.task.container)),
+      ),
+      serviceVolumes: this.hosts.view(serviceVolumes),
     };
   }
 
@@ -134,12 +171,25 @@ export class PruneController {
 
   /** Never forces, so the node rejects an object that has come into use since the plan. */
   async #removeUnused(work: Work, { kind, id }: Pick<Item, 'kind' | 'id'>): Promise<void> {
+    const node = this.hosts.view((tx) => tx.get('node', work.nodeId));
+    if ((kind === 'buildCache' || kind === 'logs') && !supports(node, 'diskUsage')) {
+      throw new SwarmError('failed_precondition', 'the Skep version of the node is too old; upgrade it');
+    }
     switch (kind) {
       case 'container':
         await this.#send(work, { ask: 'removeContainer', container: id, force: false, withVolumes: false });
         return;
       case 'volume':
         await this.#removeVolume(work, id);
+        return;
+      case 'buildCache':
+        await this.#send(work, { ask: 'pruneBuildCache' });
+        return;
+      case 'logs':
+        if (this.hosts.view(historyTaskIds).has(id)) {
+          throw new SwarmError('failed_precondition', 'the task is in the task history');
+        }
+        await this.#send(work, { ask: 'removeRetainedLogs', taskId: id });
         return;
       case 'image':
         await this.#removeImage(work, id);
@@ -150,6 +200,12 @@ export class PruneController {
     const [service] = this.hosts.view((tx) => servicesBoundTo(tx, work.nodeId, volume));
     if (service !== undefined) {
       throw new SwarmError('failed_precondition', `service ${service} is bound to this volume`);
+    }
+    // The engine names anonymous volumes with 64 hexadecimal digits.
+    if (
+      isMounted({ name: volume, isAnonymous: /^[\da-f]{64}$/.test(volume) }, this.hosts.view(serviceVolumes))
+    ) {
+      throw new SwarmError('failed_precondition', 'a service or its rollback mounts this volume');
     }
     await this.#send(work, { ask: 'removeVolume', volume });
   }
