@@ -16,8 +16,8 @@ export function StackStopButton({ summary: { name, services } }: { readonly summ
   const blocked = useBlocked('stack.write');
   const isStopped = services.some(({ service }) => service.stopped !== undefined);
   const confirmation = useConfirmation((verb: 'start' | 'stop') => ({
-    title: t(`${verb}Title`, { name }),
-    text: t(`${verb}Text`),
+    title: t(verb === 'stop' ? 'stopTitle' : 'startTitle', { name }),
+    text: t(verb === 'stop' ? 'stopText' : 'startText'),
     confirm: t(verb),
     command: `swarm stack ${verb} ${name}`,
     act: async () => {

@@ -11,6 +11,8 @@ export interface Report {
   readonly others?: readonly Why[];
   /** Without `why`: the state of an object that has not failed but is not running, such as `starting`. */
   readonly state?: string;
+  /** Without `why`: how to leave that state. */
+  readonly hint?: string;
   /** Without `why`: what could not be verified. */
   readonly unchecked?: readonly string[];
   /** The state of a service's autoscaler, if it is not a problem. */
@@ -60,12 +62,12 @@ export function renderReport(report: Report, reader: Reader, nowMs: number): str
 }
 
 function withoutFailure(
-  { name, state, unchecked = [], autoscaling }: Report,
+  { name, state, unchecked = [], autoscaling, hint }: Report,
   { texts: { labels } }: Reader,
 ): string {
   const running = unchecked.length === 0 ? labels.noIssues : labels.noFailure;
   const headline = state === undefined ? running : labels.notRunning.replace('{state}', state);
-  const notes = autoscaling === undefined ? unchecked : [autoscaling, ...unchecked];
+  const notes = [hint, autoscaling, ...unchecked].filter((line) => line !== undefined);
   return [`${name}: ${headline}`, ...notes.map((line) => `  ${line}`)].join('\n');
 }
 

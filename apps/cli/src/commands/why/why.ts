@@ -50,6 +50,8 @@ interface Diagnosis {
   readonly task?: Task | undefined;
   /** Set if the object is not running normally. */
   readonly state?: string | undefined;
+  /** How to leave that state. */
+  readonly hint?: string;
   /** The nodes whose data path it depends on. */
   readonly overlayIds: ReadonlySet<string>;
   /** Further conditions of a node. */
@@ -78,6 +80,7 @@ export function registerWhy(program: Command): void {
       const report = defined<Report>({
         ...(await buildReport(connection, diagnosis, nodes, reader)),
         autoscaling,
+        hint: diagnosis.hint,
       });
       if (options.format === 'text') {
         print(renderReport(report, reader, nowMs));
@@ -130,8 +133,8 @@ async function diagnoseService(
   { nodes, nowMs }: { readonly nodes: readonly Node[]; readonly nowMs: number },
 ): Promise<Diagnosis> {
   if (service.stopped !== undefined) {
-    const state = formatStopped(service);
-    return { name: service.spec.name, finding: undefined, state, overlayIds: new Set() };
+    const hint = formatStopped(service);
+    return { name: service.spec.name, finding: undefined, state: 'stopped', hint, overlayIds: new Set() };
   }
   const { items } = await client.call('listTasks', { query: { service: [service.id], limit: 10_000 } });
   const nodeOf = (id: string): Node | undefined => nodes.find((node) => node.id === id);
