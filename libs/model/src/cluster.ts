@@ -1,5 +1,6 @@
 import { z } from 'zod';
 
+import { AlertThresholds } from './alert-thresholds.ts';
 import { HostPermission } from './host-requirement.ts';
 import { LogRetention } from './log-retention.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
@@ -66,6 +67,8 @@ export const Cluster = z.strictObject({
   logDriver: LogDriver.optional(),
   /** Absent until it is changed; see `logSettingsOf`. */
   logRetention: LogRetention.optional(),
+  /** Absent until a user changes a default. */
+  alertThresholds: AlertThresholds.optional(),
   /** Docker's `CAConfig.ForceRotate` counter, as given at init. Clients compare it with the value that they sent. */
   caForceRotate: z.int().min(0).optional(),
   /** Set from a restore of the cluster until its volumes are back. Volume failover and scheduled backups are suspended. */

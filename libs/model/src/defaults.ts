@@ -58,3 +58,13 @@ export function defaultClusterSpec(name = 'default'): ClusterSpec {
     autoLockManagers: false,
   };
 }
+
+/** Many services are meant to run at their CPU limit, so that alert is off. */
+export const DEFAULT_ALERT_THRESHOLDS = {
+  cpuPercent: 90,
+  memoryPercent: 90,
+  diskPercent: 90,
+  serviceCpuPercent: 0,
+  serviceMemoryPercent: 90,
+  durationMs: 600_000,
+};

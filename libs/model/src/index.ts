@@ -108,6 +108,7 @@ export { CRASH_LOOP_COUNT_FAILED, CRASH_LOOP_COUNT_MIN, crashLoopOf, recordExit 
 export {
   DEFAULT_ADDRESS_POOLS,
   DEFAULT_DATA_PATH_PORT,
+  DEFAULT_ALERT_THRESHOLDS,
   DEFAULT_LOG_RETENTION,
   DEFAULT_HEARTBEAT_PERIOD_NS,
   DEFAULT_NODE_CERT_EXPIRY_NS,
@@ -324,6 +325,7 @@ export {
   effectiveLogDriver,
   logSettingsOf,
 } from './log-settings.ts';
+export { AlertThresholds } from './alert-thresholds.ts';
 export { STACK_LABEL } from './stack-label.ts';
 export { MASKED_PATHS, READONLY_PATHS } from './protected-paths.ts';
 export { BUILD_TIMEOUT_MS, BuildOptions, BuildRecord, BuildTimeoutMs, type BuiltImage } from './build.ts';

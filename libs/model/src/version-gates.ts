@@ -70,6 +70,7 @@ export const VERSION_GATES = {
   rolloutState: { manager: 7 },
   /** `Cluster.logDriver` and `Cluster.logRetention`. */
   logSettings: { manager: 7 },
+  alertThresholds: { manager: 7 },
   caRotationCounter: { manager: 7 },
   loopbackRestrictions: { manager: 7 },
   /** Masked values and the `metrics` role. */

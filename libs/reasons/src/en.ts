@@ -2,6 +2,7 @@ import { autoscaleEn } from './autoscale-en.ts';
 import { certificatesEn } from './certificates-en.ts';
 import { domainsEn } from './domains-en.ts';
 import { schedulesEn } from './schedules-en.ts';
+import { USAGE_EN } from './usage-en.ts';
 
 /**
  * The English texts, which are the reference: `problems` and their `next` steps. A message can use its
@@ -136,6 +137,7 @@ export const en = {
     'cluster.recovery': 'Scheduled backups are paused until the cluster recovery is finished.',
     'cluster.certificate': 'The certificate of {node} expires in {days} days and has not been renewed.',
     'cluster.root': 'The root CA certificate of the cluster expires in {days} days.',
+    ...USAGE_EN.headlines,
     'cluster.disk': 'Low disk space on {node}: {free} of {size} free.',
     'cluster.files': 'Low on inodes on {node}: {free} of {size} free.',
   },
@@ -264,6 +266,7 @@ export const en = {
     'cluster.certificate':
       'Check that the host can reach the managers. It then renews its certificate automatically.',
     'cluster.root': 'Create a new cluster before the certificate expires, and deploy your stacks there.',
+    ...USAGE_EN.next,
     'cluster.disk': 'Remove unused images and volumes, or enlarge the disk.',
     'cluster.files': 'Remove unused images or small files to free inodes.',
   },
@@ -414,6 +417,7 @@ export const en = {
     'volume.move-failed': '{count} volume moves failed',
     'volume.restore-failed': '{count} volume restores failed',
     nodeConditions: '{count} nodes need attention',
+    ...USAGE_EN.notices,
     'over.service': '{name} is healthy again',
     'over.rollout': 'Update of {name} is no longer stalled',
     'over.node': 'Node {name} has recovered',

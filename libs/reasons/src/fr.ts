@@ -3,6 +3,7 @@ import { certificatesFr } from './certificates-fr.ts';
 import { domainsFr } from './domains-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
 import type { Texts } from './texts.ts';
+import { USAGE_FR } from './usage-fr.ts';
 
 export const fr: Texts = {
   problems: {
@@ -141,6 +142,7 @@ export const fr: Texts = {
       'Les sauvegardes planifiées sont en pause jusqu’à la fin de la reprise après sinistre.',
     'cluster.certificate': 'Le certificat de {node} expire dans {days} jours et n’a pas été renouvelé.',
     'cluster.root': 'Le certificat de la CA racine du cluster expire dans {days} jours.',
+    ...USAGE_FR.headlines,
     'cluster.disk': 'Espace disque faible sur {node} : {free} libres sur {size}.',
     'cluster.files': 'Inodes bientôt épuisés sur {node} : {free} libres sur {size}.',
   },
@@ -277,6 +279,7 @@ export const fr: Texts = {
     'cluster.certificate':
       'Vérifiez que l’hôte peut joindre les managers. Il renouvellera alors son certificat automatiquement.',
     'cluster.root': 'Créez un nouveau cluster avant l’expiration du certificat et déployez-y vos stacks.',
+    ...USAGE_FR.next,
     'cluster.disk': 'Supprimez les images et volumes inutilisés, ou agrandissez le disque.',
     'cluster.files': 'Supprimez des images inutilisées ou de petits fichiers pour libérer des inodes.',
   },
@@ -426,6 +429,7 @@ export const fr: Texts = {
     'volume.move-failed': '{count} déplacements de volume ont échoué',
     'volume.restore-failed': '{count} restaurations de volume ont échoué',
     nodeConditions: '{count} nœuds demandent une intervention',
+    ...USAGE_FR.notices,
     'over.service': '{name} est rétabli',
     'over.rollout': 'La mise à jour de {name} n’est plus bloquée',
     'over.node': 'Le nœud {name} est rétabli',

@@ -61,6 +61,7 @@ const VALUES: Readonly<Record<string, readonly [good: string, bad: string]>> = {
   number: ['4', 'last'],
   option: ['ndots:1', ''],
   path: ['/data', ''],
+  percent: ['90%', '101'],
   platform: ['linux/amd64', 'linux amd64'],
   port: ['8080:80', '80:http:tcp'],
   ratio: ['0.1', '1.5'],

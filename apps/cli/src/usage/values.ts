@@ -121,6 +121,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   option: nonEmpty,
   output: (text) => void parseOutput(text),
   path: nonEmpty,
+  percent: matches(/^(\d{1,2}|100)%?$/, 'a percentage such as 90'),
   permissions: parseHostPermissions,
   platform: matches(/^[a-z\d]+(\/[a-z\d]+){0,2}$/i, 'a platform such as linux/amd64'),
   port: parsePublishFlag,

@@ -17,6 +17,7 @@ import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
+import { AlertPanel } from './alert-panel.tsx';
 import { optionLines, type LogFields } from './log-form.ts';
 import { ValueMasking, VolumeFailover } from './toggle-panels.tsx';
 
@@ -39,6 +40,7 @@ export function ClusterScreen() {
             <Settings spec={cluster.spec} />
             <VolumeFailover cluster={cluster} />
             <ValueMasking cluster={cluster} />
+            <AlertPanel cluster={cluster} />
           </div>
           <div className="min-w-0 space-y-4">
             <AutolockPanel isOn={cluster.spec.autoLockManagers} />

@@ -51,6 +51,7 @@ export const ClusterView = z.strictObject({
   maskSensitiveValues: clusterShape.maskSensitiveValues,
   logDriver: clusterShape.logDriver,
   logRetention: clusterShape.logRetention,
+  alertThresholds: clusterShape.alertThresholds,
   caForceRotate: clusterShape.caForceRotate,
   recovery: clusterShape.recovery,
 });

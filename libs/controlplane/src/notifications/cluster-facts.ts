@@ -5,6 +5,7 @@ import { certificateExpiryMs } from '../ca/certificate-expiry.ts';
 import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
 import { serviceSummary } from '../state/service-summary.ts';
 import type { ClusterFacts } from './conditions.ts';
+import { usageReadings } from './usage-conditions.ts';
 import { incidentOf, type VolumeEvent } from './volume-events.ts';
 
 /** Collects the inputs of the alert conditions from the store and the node reports. */
@@ -21,6 +22,12 @@ export function clusterFacts(
     nodes: tx.list('node'),
     services: tx.list('service').map((service) => ({ service, summary: serviceSummary(tx, service, nowMs) })),
     diskOf: (nodeId) => usage.node(nodeId)?.figures,
+    readings: usageReadings(tx, usage),
+    thresholds: cluster?.alertThresholds,
+    isOpen: (key) => {
+      const sent = cluster?.notified?.things[key];
+      return sent !== undefined && sent.overMs === undefined;
+    },
     caExpiryMs: cluster === undefined ? undefined : certificateExpiryMs(cluster.ca.certificatePem),
     domainCertificates: usedCertificates(tx, nowMs),
     backup:

@@ -1,6 +1,8 @@
 import { formatBytes } from '@skep/kernel';
 import {
+  DEFAULT_ALERT_THRESHOLDS,
   conditionOf,
+  type AlertThresholds,
   type BackupRecord,
   type NotificationKind,
   type NotificationSeverity,
@@ -23,11 +25,15 @@ import {
   type SummarisedService,
 } from '@skep/reasons';
 
+import { exceeds, usageExcess, type UsageMetric, type UsageReading } from './usage-conditions.ts';
+
 /** The object that an alert is about. */
 export interface Subject {
   readonly kind: NotificationKind;
   readonly name: string;
   readonly stack?: string | undefined;
+  /** Set for an alert about CPU or memory usage. */
+  readonly metric?: UsageMetric | undefined;
 }
 
 /** An alert condition that currently holds. */
@@ -38,6 +44,8 @@ export interface Condition extends Subject {
   readonly finding: Finding;
   /** How long the condition must hold before the alert fires. */
   readonly holdMs: number;
+  /** Any evaluation at which the condition is clear or unknown restarts the hold time, so that short peaks do not add up. */
+  readonly isContinuous?: boolean;
 }
 
 export interface Evaluation {
@@ -60,6 +68,10 @@ export interface ClusterFacts {
   readonly nodes: readonly NodeFacts[];
   readonly services: readonly SummarisedService[];
   readonly diskOf: (nodeId: string) => DiskFacts | undefined;
+  readonly readings?: readonly UsageReading[];
+  readonly thresholds?: AlertThresholds | undefined;
+  /** Whether an alert was sent and is not resolved. */
+  readonly isOpen?: (key: string) => boolean;
   readonly caExpiryMs: number | undefined;
   /** The TLS certificates that domains use. */
   readonly domainCertificates: readonly (CertificateFacts & { readonly id: string })[];
@@ -92,7 +104,8 @@ const MINUTE_MS = 60_000;
 const CA_EXPIRY_DAYS = 30;
 /** Nodes renew their certificate at half of its lifetime. With less than this fraction left, renewal is failing. */
 const CERTIFICATE_LEFT_MIN = 0.25;
-const DISK_FREE_MIN = 0.1;
+/** With less than this fraction free, a disk alert is an error. */
+const DISK_FREE_CRITICAL = 0.025;
 
 /** The orchestrator restarts and reschedules tasks. An alert fires only if that does not fix the service in time. */
 const SERVICE_HOLD_MS: Readonly<Record<string, number>> = {
@@ -114,7 +127,10 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
   const summaries = new Map(services.map((each) => [each.service.id, each]));
   // Only a leader evaluates, so there is a quorum.
   const problems = problemsOf({ nodes, services, quorum: true });
-  const disks = nodes.map((node) => diskCondition(node, facts.diskOf(node.id)));
+  const disks = nodes.map((node) => diskCondition(node, facts));
+  const { thresholds = DEFAULT_ALERT_THRESHOLDS } = facts;
+  const readings = (facts.readings ?? []).filter(({ subject }) => thresholds[`${subject.metric}Percent`] > 0);
+  const usageSubjects = new Map(readings.map(({ key, subject }) => [key, subject]));
   return {
     conditions: [
       ...problems.flatMap((problem) => problemCondition(problem, summaries, (id) => byId.get(id)) ?? []),
@@ -126,8 +142,10 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
       ...facts.domainCertificates.flatMap((each) => domainCertificateCondition(each) ?? []),
       ...disks.flatMap((found) => (typeof found === 'object' ? found : [])),
       ...backupConditions(facts),
+      ...readings.flatMap((reading) => usageCondition(reading, facts) ?? []),
     ],
     indeterminate: new Set([
+      ...readings.filter(({ isComplete }) => !isComplete).map(({ key }) => key),
       ...nodes.filter((_, at) => disks[at] === 'unknown').map(({ id }) => `disk:${id}`),
       ...nodes.filter(({ status }) => status.state !== 'ready').flatMap(conditionKeys),
       // One alert per host: an unreachable manager implies its node.
@@ -155,7 +173,7 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
         case 'backup':
           return backupSubject(facts);
         default:
-          return undefined;
+          return usageSubjects.get(key);
       }
     },
   };
@@ -339,11 +357,30 @@ function domainCertificateCondition(
   };
 }
 
-function diskCondition(node: NodeFacts, disk: DiskFacts | undefined): Condition | 'unknown' | undefined {
+function usageCondition(
+  reading: UsageReading,
+  { thresholds = DEFAULT_ALERT_THRESHOLDS, isOpen }: ClusterFacts,
+): Condition | undefined {
+  const { key, subject } = reading;
+  const params = usageExcess(reading, thresholds, isOpen?.(key) === true);
+  const common = {
+    ...subject,
+    key,
+    severity: 'warning',
+    holdMs: thresholds.durationMs,
+    isContinuous: true,
+  } as const;
+  return params && { ...common, finding: { code: `usage.${subject.metric}`, params } };
+}
+
+function diskCondition(
+  node: NodeFacts,
+  { diskOf, thresholds = DEFAULT_ALERT_THRESHOLDS, isOpen }: ClusterFacts,
+): Condition | 'unknown' | undefined {
   if (conditionOf(node, 'diskPressure') !== undefined) {
     return undefined;
   }
-  const { diskBytes, diskFreeBytes, files, filesFree } = disk ?? {};
+  const { diskBytes, diskFreeBytes, files, filesFree } = diskOf(node.id) ?? {};
   if (diskBytes === undefined || diskFreeBytes === undefined) {
     return 'unknown';
   }
@@ -352,19 +389,21 @@ function diskCondition(node: NodeFacts, disk: DiskFacts | undefined): Condition 
     key: `disk:${node.id}`,
     kind: 'disk',
     name,
-    holdMs: 10 * MINUTE_MS,
+    holdMs: thresholds.durationMs,
   } as const;
+  const isFull = (free: number, size: number): boolean =>
+    size > 0 && exceeds((100 * (size - free)) / size, thresholds.diskPercent, isOpen?.(common.key) === true);
   const diskFinding = (code: string, free: string, size: string): Finding => ({
     code,
     params: { self: name, node: name, free, size },
   });
   const severityOf = (fraction: number): NotificationSeverity =>
-    fraction < DISK_FREE_MIN / 4 ? 'error' : 'warning';
-  if (diskFreeBytes < diskBytes * DISK_FREE_MIN) {
+    fraction < DISK_FREE_CRITICAL ? 'error' : 'warning';
+  if (isFull(diskFreeBytes, diskBytes)) {
     const finding = diskFinding('cluster.disk', formatBytes(diskFreeBytes), formatBytes(diskBytes));
     return { ...common, severity: severityOf(diskFreeBytes / diskBytes), finding };
   }
-  if (files !== undefined && filesFree !== undefined && filesFree < files * DISK_FREE_MIN) {
+  if (files !== undefined && filesFree !== undefined && isFull(filesFree, files)) {
     const finding = diskFinding('cluster.files', String(filesFree), String(files));
     return { ...common, severity: severityOf(filesFree / files), finding };
   }

@@ -56,6 +56,7 @@ export interface Observation {
   readonly gravelyMs: number;
   /** Since when the condition has been clear. */
   readonly goneMs?: number;
+  readonly isContinuous?: boolean;
 }
 export type Observations = ReadonlyMap<string, Observation>;
 
@@ -182,20 +183,27 @@ function dampenedMs(baseMs: number, { times = 0 }: Pick<SentAlert, 'times'> = {}
 
 type AlertRecords = ReadonlyMap<string, SentAlert>;
 
+function continued(
+  { severity, isContinuous }: Condition,
+  previous: Observation | undefined,
+  nowMs: number,
+): Observation {
+  const gravelyMs = previous?.severity === severity ? previous.gravelyMs : nowMs;
+  return defined({ severity, sinceMs: previous?.sinceMs ?? nowMs, gravelyMs, isContinuous });
+}
+
 function observe(
   { conditions, indeterminate }: Evaluation,
   { records, before }: { readonly records: AlertRecords; readonly before: Observations },
   nowMs: number,
 ): Observations {
-  const observations = new Map<string, Observation>();
-  for (const { key, severity } of conditions) {
-    const previous = before.get(key);
-    const severitySinceMs = previous?.severity === severity ? previous.gravelyMs : nowMs;
-    observations.set(key, { severity, sinceMs: previous?.sinceMs ?? nowMs, gravelyMs: severitySinceMs });
-  }
+  const observations = new Map(
+    conditions.map((each) => [each.key, continued(each, before.get(each.key), nowMs)]),
+  );
   const open = [...records].filter(([key, { overMs }]) => overMs === undefined && !isOneTimeEvent(key));
   const openKeys = new Set(open.map(([key]) => key));
-  for (const key of new Set([...before.keys(), ...openKeys])) {
+  const tolerant = [...before].filter(([, { isContinuous }]) => isContinuous !== true).map(([key]) => key);
+  for (const key of new Set([...tolerant, ...openKeys])) {
     if (observations.has(key) || isOneTimeEvent(key)) {
       continue;
     }
@@ -250,7 +258,9 @@ function firingDrafts(
     // Alerts with the same cause that are almost due join the message.
     const sent = group.filter(({ ripe: progress }) => progress >= 0.5).map(({ condition }) => condition);
     const [{ key, kind, severity }] = sent as [Condition];
-    const items = sent.map(({ name, stack, finding }): NoticeItem => defined({ name, stack, finding }));
+    const items = sent.map(({ name, stack, metric, finding }): NoticeItem =>
+      defined({ name, stack, metric, finding }),
+    );
     const state = isOneTimeEvent(key) ? 'news' : 'problem';
     return [{ notice: { state, kind, severity, items }, keys: sent.map((each) => each.key) }];
   });
@@ -279,10 +289,14 @@ function resolvedDrafts(
       nowMs - clearSinceMs >= dampenedMs(RESOLVE_DELAY_MS, record);
     return isResolved && subject !== undefined ? [{ key, record, subject }] : [];
   });
-  const groups = Map.groupBy(resolved, ({ subject, record }) => `${subject.kind} ${record.severity}`);
+  const groups = Map.groupBy(resolved, ({ subject, record }) =>
+    [subject.kind, subject.metric, record.severity].join(),
+  );
   return [...groups.values()].map((group): Draft => {
     const [{ record, subject }] = group as [(typeof group)[number]];
-    const items = group.map(({ subject: { name, stack } }): NoticeItem => defined({ name, stack }));
+    const items = group.map(({ subject: { name, stack, metric } }): NoticeItem =>
+      defined({ name, stack, metric }),
+    );
     return {
       notice: { state: 'over', kind: subject.kind, severity: record.severity, items },
       keys: group.map(({ key }) => key),

@@ -76,10 +76,15 @@ function renderUnescaped(notice: Notice, envelope: Envelope, reader: Reader): Me
   const [only] = items;
   const common = { ...header, kind, objects };
   if (only === undefined || items.length > 1) {
-    return { ...common, title: groupTitle(notice, notices), lines: detailLines(items, reader) };
+    const titleOf = only?.metric === undefined ? groupTitle : usageTitle;
+    return { ...common, title: titleOf(notice, notices), lines: detailLines(items, reader) };
   }
   if (only.finding === undefined) {
-    return { ...common, title: formatText(notices, `over.${kind}`, { name: only.name }), lines: [] };
+    return {
+      ...common,
+      title: formatText(notices, `over.${only.metric ?? kind}`, { name: only.name }),
+      lines: [],
+    };
   }
   const { headline, next, command } = explainFinding(only.finding, reader);
   return {
@@ -110,6 +115,11 @@ function formatText(notices: NoticeTexts, key: string, params: Readonly<Record<s
 }
 
 const UNREACHABLE_NODE_CODES: ReadonlySet<string> = new Set(['node.down', 'node.unknown']);
+
+function usageTitle({ state, kind = 'service', items }: Notice, notices: NoticeTexts): string {
+  const key = state === 'over' ? `overAll.usage.${kind}` : `usage.${kind}`;
+  return formatText(notices, key, { count: String(items.length) });
+}
 
 function groupTitle({ state, kind = 'service', items }: Notice, notices: NoticeTexts): string {
   // All items of a one-time event have the same code.

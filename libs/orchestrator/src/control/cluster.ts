@@ -68,6 +68,7 @@ export interface UpdateClusterInput extends LogFields {
   readonly maskSensitiveValues?: boolean | undefined;
   readonly restrictLoopback?: boolean | undefined;
   readonly caForceRotate?: number | undefined;
+  readonly alertThresholds?: Cluster['alertThresholds'];
   readonly version?: number | undefined;
 }
 
@@ -99,6 +100,7 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
     spec: input.spec,
     ...loopbackSetting(tx, input.restrictLoopback),
     ...logSettings(tx, input),
+    ...alertSettings(tx, input),
     ...(input.caForceRotate === undefined ? {} : { caForceRotate: input.caForceRotate }),
     ...(volumeFailover === undefined ? {} : { volumeFailover }),
     ...(maskSensitiveValues === undefined ? {} : { maskSensitiveValues }),
@@ -118,6 +120,16 @@ function loopbackSetting(tx: ReadTx, restrictLoopback?: boolean): Pick<Cluster, 
     assertManagersSupport(tx, 'loopbackRestrictions', 'loopback restrictions');
   }
   return restrictLoopback === undefined ? {} : { restrictLoopback };
+}
+
+function alertSettings(
+  tx: ReadTx,
+  { alertThresholds }: UpdateClusterInput,
+): Pick<Cluster, 'alertThresholds'> {
+  if (alertThresholds !== undefined) {
+    assertManagersSupport(tx, 'alertThresholds', 'alert thresholds');
+  }
+  return defined({ alertThresholds });
 }
 
 function logSettings(tx: ReadTx, { logDriver, logRetention }: LogFields): LogFields {

@@ -8,6 +8,12 @@ import { collect, type Command } from '../command.ts';
 import { printUnlockKey } from './recovery.ts';
 
 interface SettingsOptions {
+  readonly alertCpu?: string;
+  readonly alertDisk?: string;
+  readonly alertMemory?: string;
+  readonly alertServiceCpu?: string;
+  readonly alertServiceMemory?: string;
+  readonly alertDuration?: string;
   readonly autolock?: string;
   readonly certExpiry?: string;
   readonly deployerPermissions?: string;
@@ -26,12 +32,12 @@ const NS_PER_MS = 1_000_000;
 
 /** Registers `swarm update`. */
 export function registerSettings(program: Command): void {
-  program
-    .command('update')
+  addAlertOptions(program.command('update'))
     .description('update the cluster settings')
     .examples(
       'swarm update --dispatcher-heartbeat 5s',
       'swarm update --autolock true',
+      'swarm update --alert-memory 85 --alert-duration 5m',
       'swarm update --volume-failover false',
       'swarm update --log-opt max-size=50m --log-opt max-file=3',
       'swarm update --log-retention 30d --log-retention-size 5g',
@@ -94,6 +100,34 @@ export function registerSettings(program: Command): void {
     });
 }
 
+function addAlertOptions(command: Command): Command {
+  return command
+    .option(
+      '--alert-cpu <percent>',
+      'CPU usage of a node that raises an alert; 0 turns it off (initially 90)',
+    )
+    .option('--alert-disk <percent>', 'disk usage of a node that raises an alert (initially 90)')
+    .option(
+      '--alert-memory <percent>',
+      'memory usage of a node that raises an alert; 0 turns it off (initially 90)',
+    )
+    .option(
+      '--alert-service-cpu <percent>',
+      "share of a task's CPU limit that raises an alert; 0 turns it off (initially 0)",
+    )
+    .option(
+      '--alert-service-memory <percent>',
+      "share of a task's memory limit that raises an alert; 0 turns it off (initially 90)",
+    )
+    .option(
+      '--alert-duration <duration>',
+      'how long the usage must stay high before an alert (initially 10m)',
+    );
+}
+
+const parsePercent = (text?: string): number | undefined =>
+  text === undefined ? undefined : Number.parseInt(text, 10);
+
 /** Converts flags to a merge patch of the cluster spec. */
 export function settingsPatch(
   options: SettingsOptions,
@@ -101,6 +135,14 @@ export function settingsPatch(
 ): Result<Record<string, unknown>> {
   const { certExpiry, deployerPermissions, dispatcherHeartbeat, taskHistoryLimit } = options;
   const patch: Record<string, unknown> = defined({
+    alertThresholds: compact({
+      cpuPercent: parsePercent(options.alertCpu),
+      diskPercent: parsePercent(options.alertDisk),
+      memoryPercent: parsePercent(options.alertMemory),
+      serviceCpuPercent: parsePercent(options.alertServiceCpu),
+      serviceMemoryPercent: parsePercent(options.alertServiceMemory),
+      durationMs: parseMilliseconds('--alert-duration', options.alertDuration),
+    }),
     autoLockManagers: parseBoolean(options.autolock),
     ca: certExpiry === undefined ? undefined : { nodeCertExpiryNs: nanoseconds(certExpiry) },
     deployerPermissions:

@@ -4,7 +4,13 @@ import type { ClusterView, JoinTokensView, RaftView, RequestOf, ResponseOf } fro
 import { syncUnlockKey, type ControlPlane } from '@skep/controlplane';
 import { fieldChanges, summarize } from '@skep/controlplane/audit';
 import { type RandomBytes, isRecord, mergePatch } from '@skep/kernel';
-import { Cluster, ClusterSpec, DEFAULT_LOG_DRIVER, logSettingsOf } from '@skep/model';
+import {
+  Cluster,
+  ClusterSpec,
+  DEFAULT_ALERT_THRESHOLDS,
+  DEFAULT_LOG_DRIVER,
+  logSettingsOf,
+} from '@skep/model';
 import { requireCluster, updateCluster } from '@skep/orchestrator/control/cluster';
 
 import { AuditLog } from '../../audit/audit-log.ts';
@@ -29,6 +35,8 @@ const ExtraSettings = Cluster.pick({
 
 const LogFields = Cluster.pick({ logDriver: true, logRetention: true });
 
+const AlertFields = Cluster.pick({ alertThresholds: true });
+
 function settingsOf(cluster: ClusterView): unknown {
   const { spec, deployerPermissions, volumeFailover, restrictLoopback, maskSensitiveValues } = cluster;
   // An empty object makes the audit entry name each field that is set for the first time.
@@ -42,6 +50,7 @@ function settingsOf(cluster: ClusterView): unknown {
     maskSensitiveValues,
     logDriver,
     logRetention,
+    alertThresholds: cluster.alertThresholds ?? DEFAULT_ALERT_THRESHOLDS,
   };
 }
 
@@ -59,6 +68,16 @@ function patchedLogFields(
     logDriver: merge(isOtherDriver ? {} : driver, logDriver, DEFAULT_LOG_DRIVER),
     logRetention: merge(retention, logRetention, logSettingsOf(undefined).retention),
   });
+}
+
+/** Returns the alert thresholds if a patch changes them. `null` restores the default of one or of all. */
+function patchedAlertFields(
+  { alertThresholds: current = DEFAULT_ALERT_THRESHOLDS }: Cluster,
+  { alertThresholds: patch }: Record<string, unknown>,
+): Pick<Cluster, 'alertThresholds'> {
+  const merged = patch === null ? {} : mergePatch(current, patch);
+  const alertThresholds = isRecord(merged) ? { ...DEFAULT_ALERT_THRESHOLDS, ...merged } : merged;
+  return patch === undefined ? {} : validateValue(AlertFields, { alertThresholds });
 }
 
 @Controller()
@@ -84,7 +103,7 @@ export class ClusterController {
     const { deployerPermissions: deployerRights, ...extra } = validateValue(ExtraSettings, body);
     const patch = Object.fromEntries(
       Object.entries(body).filter(
-        ([key]) => ![ExtraSettings, LogFields].some(({ shape }) => Object.hasOwn(shape, key)),
+        ([key]) => ![ExtraSettings, LogFields, AlertFields].some(({ shape }) => Object.hasOwn(shape, key)),
       ),
     );
     const before = settingsOf(this.get());
@@ -103,6 +122,7 @@ export class ClusterController {
           deployerRights,
           ...extra,
           ...logs,
+          ...patchedAlertFields(requireCluster(tx), body),
           version: query.version,
         });
         return syncUnlockKey(tx, cluster, this.randomBytes);
