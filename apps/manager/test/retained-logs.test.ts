@@ -1,5 +1,6 @@
 import type { RetainedLogsResult } from '@skep/controlplane';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { SwarmError } from '@skep/kernel';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';
@@ -124,4 +125,13 @@ describe('log settings', () => {
     const { status, json } = await server.request('PATCH', '/api/v1/cluster', { headers, body });
     expect([status, JSON.stringify(json)]).toEqual([400, expect.stringMatching(reason)]);
   });
+});
+
+test('without a leader, the logs of a service report a problem instead of failing', async () => {
+  const task = { container: { image: 'nginx' } };
+  await server.local().call('createService', { body: { name: 'web', task, mode: { type: 'global' } } });
+  cluster.elect(undefined);
+  vi.spyOn(cluster.first, 'openStream').mockRejectedValue(new SwarmError('unavailable', 'no leader'));
+  const { tasks } = await server.local().call('getLogs', { query: { service: ['web'] } });
+  expect(tasks).toMatchObject([{ problem: 'no leader' }]);
 });

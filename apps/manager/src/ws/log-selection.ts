@@ -16,7 +16,7 @@ const NODES_NAMED_MAX = 10;
 
 type Kind = 'services' | 'stacks' | 'tasks';
 type Select = NonNullable<RetainedLogsFilter['select']>;
-type Ports = Pick<ControlPlane, 'view' | 'openStream' | 'nodeId'>;
+type Ports = Pick<ControlPlane, 'view' | 'openStream' | 'nodeId' | 'status'>;
 
 const NOTHING: Select = { services: [], stacks: [], tasks: [] };
 
@@ -63,8 +63,14 @@ export async function selectLogs(ports: Ports, select: LogsSelect, range: LogRan
     untilMs,
     limit: RETAINED_READ_MAX,
   });
-  const earlier =
-    hasEarlierTasks && tail !== 0 ? await findRetainedLogs(ports, { filter, nodeIds }) : undefined;
+  const search = hasEarlierTasks && tail !== 0 ? findRetainedLogs(ports, { filter, nodeIds }) : undefined;
+  const earlier = await search?.catch((error: unknown) => {
+    // Without a leader the live sources fail too, and each reports that as its problem.
+    if (live.length > 0 && ports.status().leader === undefined) {
+      return undefined;
+    }
+    throw error;
+  });
   if (live.length + removed.length + (earlier?.tasks.length ?? 0) === 0) {
     throw new SwarmError('invalid_argument', 'select a service, stack, task or node that has tasks');
   }
