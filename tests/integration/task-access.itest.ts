@@ -152,3 +152,17 @@ test('transfers single files over REST, and audits all access', async () => {
       .toContain(action);
   }
 });
+
+test('copies to and from the volume of an ended task, and keeps owners with --archive', async () => {
+  await fixture.dockerOk(
+    'h1',
+    'service create --detach --name ended --restart-condition none --mount target=/data',
+    ...[fixture.image, 'sh', '-c', 'echo result >/data/out; chown 5:6 /data/out'],
+  );
+  await until(async () => (await fixture.dockerOk('h1', 'service ps ended')).includes('Complete'), WAIT_MS);
+  await cp('-a', 'ended:/data/out', at('result'));
+  await cp('-a', at('result'), 'ended:/data/copy');
+  await cp('-a', 'ended:/data/copy', at('copy'));
+  expect(readFileSync(at('copy'), 'utf8')).toBe('result\n');
+  expect(statSync(at('copy'))).toMatchObject({ uid: 5, gid: 6 });
+});

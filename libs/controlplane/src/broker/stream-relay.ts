@@ -1,3 +1,4 @@
+import { trackRelayedBytes } from '@skep/io/buffer-gc';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { decodeFrame, encodeFrame, fromWireError, toWireError } from '@skep/wire';
 
@@ -129,6 +130,7 @@ class RemoteStream implements StreamChannel {
   }
 
   deliver(item: StreamItem): void {
+    trackRelayedBytes(item.type === 'output' ? item.data.byteLength : 0);
     if (!this.#isClosed) {
       this.#onItem?.(item);
     }
@@ -155,6 +157,7 @@ class RemoteStream implements StreamChannel {
 
   send(input: StreamInput): boolean {
     const { type, ...content } = input;
+    trackRelayedBytes(input.type === 'stdin' ? input.data.byteLength : 0);
     return this.#channel.send(encodeFrame({ t: type, ...content }));
   }
 

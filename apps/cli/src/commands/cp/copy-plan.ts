@@ -2,7 +2,7 @@ import type { PlatformPath } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
 
-export interface Location {
+interface Location {
   /** Absent for a local path. */
   readonly task?: string;
   readonly path: string;
@@ -22,7 +22,7 @@ export function parseLocation(text: string, paths: PlatformPath): Location {
 /** Whether a path names a directory by its form: it ends with a separator or with `/.`. */
 export const namesDirectory = (path: string): boolean => /(?:^|\/)\.{1,2}$|\/$/.test(path);
 
-export interface CopyEnd {
+interface CopyEnd {
   readonly path: string;
   readonly paths: PlatformPath;
   /** Undefined if the path does not exist. */

@@ -1,3 +1,4 @@
+import { trackRelayedBytes } from '@skep/io/buffer-gc';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { ManagerMessage, StreamOpen, StreamPart } from '@skep/wire';
 
@@ -69,6 +70,7 @@ export class AgentStream {
     }
     const message: StreamPart = { ...part, t: 'stream', streamId: this.streamId };
     this.#unacknowledgedBytes += partBytes(message);
+    trackRelayedBytes(part.data?.byteLength ?? 0);
     this.#post(message);
     return this.#unacknowledgedBytes < STREAM_WINDOW_BYTES;
   }
@@ -95,6 +97,7 @@ export class AgentStream {
         this.#onDrain?.();
       }
     }
+    trackRelayedBytes(part.data?.byteLength ?? 0);
     this.#buffered.push(part);
     if (part.end === true || part.error !== undefined) {
       const { error } = part;

@@ -12,6 +12,7 @@ import {
   statSync,
 } from 'node:fs';
 import { Transform, type Readable } from 'node:stream';
+import { trackStreamedBytes } from '@skep/io/buffer-gc';
 import { errnoOf } from '@skep/io/fs';
 import { chrootThread } from '@skep/io/syscalls';
 import { SwarmError, defined, isSwarmError, unwrap } from '@skep/kernel';
@@ -29,7 +30,6 @@ import type {
   UnpackJob,
   UnpackResult,
 } from './archive-job.ts';
-import { trackStreamedBytes } from './buffer-gc.ts';
 import { decompress } from './decompress.ts';
 import { ArchiveExtractor } from './extract-archive.ts';
 import { packArchive } from './pack-archive.ts';

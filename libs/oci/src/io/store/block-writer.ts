@@ -1,7 +1,7 @@
 import type { Hash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 
-import { trackStreamedBytes } from '../archive/buffer-gc.ts';
+import { trackStreamedBytes } from '@skep/io/buffer-gc';
 
 /** The chunk size of a Node.js file write. */
 const BLOCK_BYTES = 512 * 1024;

@@ -1,0 +1,32 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+/** Below V8's external memory threshold for a full GC. */
+const STEP_BYTES = 16 * 1024 * 1024;
+
+let streamedBytes = 0;
+let collect: NodeJS.GCFunction | undefined;
+
+/**
+ * Counts streamed bytes and periodically triggers a minor GC to free their buffers. Streaming allocates few JS objects,
+ * so buffers would otherwise accumulate until they force a full GC, which takes longer than the rest of a pull.
+ */
+export function trackStreamedBytes(bytes: number): void {
+  streamedBytes += bytes;
+  if (streamedBytes >= STEP_BYTES) {
+    streamedBytes = 0;
+    collect ??= globalThis.gc ?? exposeGc();
+    collect({ type: 'minor' });
+  }
+}
+
+/** Like {@link trackStreamedBytes}, for a relay: TLS, WebSocket framing and CBOR each make a copy of the data. */
+export function trackRelayedBytes(bytes: number): void {
+  trackStreamedBytes(4 * bytes);
+}
+
+/** The manager and the CLI start without `--expose-gc`. The flag applies to new contexts. */
+function exposeGc(): NodeJS.GCFunction {
+  setFlagsFromString('--expose-gc');
+  return runInNewContext('gc') as NodeJS.GCFunction;
+}
