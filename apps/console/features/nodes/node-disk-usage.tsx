@@ -34,7 +34,7 @@ export function NodeDiskUsage({ nodeId }: { readonly nodeId: string }) {
           <MissingBanner missing={data.missing} />
           <Facts>
             {data.items.map(({ kind, sizeBytes, reclaimableBytes, unmeasured }) => (
-              <Fact key={kind} name={t(`kind.${kind}`)}>
+              <Fact key={kind} name={kind === 'container' ? t('diskContainers') : t(`kind.${kind}`)}>
                 {t(unmeasured === undefined ? 'diskUsed' : 'diskUsedAtLeast', {
                   size: bytes(sizeBytes),
                   reclaimable: bytes(reclaimableBytes),

@@ -19,6 +19,7 @@ export function StackStopButton({ summary: { name, services } }: { readonly summ
     title: t(verb === 'stop' ? 'stopTitle' : 'startTitle', { name }),
     text: t(verb === 'stop' ? 'stopText' : 'startText'),
     confirm: t(verb),
+    tone: verb === 'stop' ? 'danger' : 'primary',
     command: `swarm stack ${verb} ${name}`,
     act: async () => {
       await syncedCall(`${verb}Stack`, { params: { stack: name } });

@@ -15,6 +15,7 @@ export interface ConfirmRemovalProps {
   /** Button labels for actions other than "Remove". */
   readonly confirm?: string;
   readonly cancel?: string;
+  readonly tone?: 'primary' | 'danger';
   readonly act: () => Promise<void>;
   readonly onClose: () => void;
   /** Warnings and options. */
@@ -22,7 +23,7 @@ export interface ConfirmRemovalProps {
 }
 
 /** Confirms a destructive action, runs it, and closes when it succeeds. */
-export function ConfirmRemoval({ text, confirm, act, ...dialog }: ConfirmRemovalProps) {
+export function ConfirmRemoval({ text, confirm, tone = 'danger', act, ...dialog }: ConfirmRemovalProps) {
   const t = useTranslations('common');
   const action = useMutation(async () => {
     await act();
@@ -33,7 +34,7 @@ export function ConfirmRemoval({ text, confirm, act, ...dialog }: ConfirmRemoval
       {...dialog}
       description={text}
       confirm={confirm ?? t('remove')}
-      tone="danger"
+      tone={tone}
       action={action}
     />
   );

@@ -1,0 +1,30 @@
+import { axeViolations } from './axe.ts';
+import { expect, openLive, signIn, test } from './fixture.ts';
+
+test('stops and starts a stack, and changes an alert threshold', async ({
+  context,
+  page,
+  manager,
+  faults,
+}) => {
+  await signIn(context, manager);
+  await openLive(page, '/stack?name=shop');
+  for (const verb of ['Stop', 'Start']) {
+    await page.getByRole('button', { name: verb, exact: true }).click();
+    await page.getByRole('dialog').getByRole('button', { name: verb, exact: true }).click();
+    await expect(page.getByRole('dialog')).toBeHidden();
+    await expect(page.getByText('Stopped', { exact: true }).first()).toBeVisible({
+      visible: verb === 'Stop',
+    });
+  }
+
+  await openLive(page, '/settings/cluster');
+  await page.getByRole('button', { name: 'Edit thresholds' }).click();
+  await page.getByLabel('Node memory').fill('5');
+  await expect(page.getByLabel('Node memory')).toHaveAttribute('aria-invalid', 'true');
+  await page.getByLabel('Node memory').fill('85');
+  expect(await axeViolations(page)).toEqual([]);
+  await page.keyboard.press('Enter');
+  await expect(page.getByText('85%')).toBeVisible();
+  expect(faults).toEqual([]);
+});
