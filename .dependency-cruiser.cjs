@@ -164,6 +164,7 @@ const folderLayers = {
     'stacks',
     'redeploy',
     'autoscale',
+    'rebalance',
     'tasks',
     'upgrade',
     'usage',

@@ -138,6 +138,17 @@ describe('traffic continues', () => {
     expectNoFailure(traffic);
   });
 
+  test('while the service is rebalanced onto the host that has returned', async () => {
+    const hostsOf = async (): Promise<string[]> => (await runningTasks()).map(({ host }) => host);
+    expect(await hostsOf()).not.toContain('h4');
+    const traffic = await trafficDuring(fixture.lab, HOSTS, async () => {
+      expect(await fixture.swarmOk(manager, 'rebalance', '--yes')).toMatch(/web\.\d +h\d +h4/);
+    });
+    expectNoFailure(traffic);
+    expect(new Set(await hostsOf())).toEqual(new Set(HOSTS));
+    expect(await fixture.swarmOk(manager, 'rebalance', '--dry-run')).toContain('No tasks to move.');
+  });
+
   test('while every host is replaced, one after the other', async () => {
     for (const name of HOSTS) {
       const others = HOSTS.filter((other) => other !== name);

@@ -46,6 +46,11 @@ const SINGLE = {
       folder,
     },
   },
+  rebalance: {
+    entry: 'libs/orchestrator/src/testing/bench/rebalance-bench.ts',
+    summary: 'Measure the time to plan a rebalance of 500 nodes and 10,000 tasks',
+    options: { json },
+  },
   raft: {
     entry: 'libs/controlplane/src/bench/raft/raft-bench.ts',
     summary: 'Compare three Raft members with etcd: writes, linearizable reads, election time',

@@ -14,6 +14,7 @@ import { registerEngine } from './commands/engine/engine.ts';
 import { registerMachine } from './commands/machine/machine.ts';
 import { registerNetwork } from './commands/network.ts';
 import { registerNode } from './commands/node/node.ts';
+import { registerRebalance } from './commands/node/rebalance.ts';
 import { registerNotification } from './commands/notification.ts';
 import { registerPayload } from './commands/payload/payload.ts';
 import { registerPortForward } from './commands/port-forward/port-forward.ts';
@@ -59,6 +60,7 @@ export function createProgram(): Command {
   registerSettings(program);
   registerRecovery(program);
   registerNode(program);
+  registerRebalance(program);
   registerService(program);
   registerSchedule(program);
   registerStack(program);

@@ -19,6 +19,7 @@ import { NetworksModule } from './http/networks/networks.module.ts';
 import { NodesModule } from './http/nodes/nodes.module.ts';
 import { NotificationsModule } from './http/notifications/notifications.module.ts';
 import { PayloadsModule } from './http/payloads/payloads.module.ts';
+import { RebalanceModule } from './http/rebalance/rebalance.module.ts';
 import { RedeployModule } from './http/redeploy/redeploy.module.ts';
 import { RegistriesModule } from './http/registries/registries.module.ts';
 import { ServicesModule } from './http/services/services.module.ts';
@@ -54,6 +55,7 @@ import { WebSocketModule } from './ws/ws.module.ts';
     PayloadsModule,
     RedeployModule,
     AutoscaleModule,
+    RebalanceModule,
     RegistriesModule,
     ServicesModule,
     StacksModule,

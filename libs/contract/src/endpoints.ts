@@ -12,6 +12,7 @@ import { imageEndpoints } from './endpoints/images.ts';
 import { nodeEndpoints } from './endpoints/nodes.ts';
 import { notificationEndpoints } from './endpoints/notifications.ts';
 import { pruneEndpoints } from './endpoints/prune.ts';
+import { rebalanceEndpoints } from './endpoints/rebalance.ts';
 import { redeployEndpoints } from './endpoints/redeploy.ts';
 import { registryEndpoints } from './endpoints/registries.ts';
 import { configEndpoints, networkEndpoints, secretEndpoints } from './endpoints/resources.ts';
@@ -42,6 +43,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof redeployEndpoints &
   typeof scheduleEndpoints &
   typeof autoscaleEndpoints &
+  typeof rebalanceEndpoints &
   typeof domainEndpoints &
   typeof certificateEndpoints &
   typeof taskEndpoints &
@@ -76,6 +78,7 @@ export const ENDPOINTS: Endpoints = {
   ...redeployEndpoints,
   ...scheduleEndpoints,
   ...autoscaleEndpoints,
+  ...rebalanceEndpoints,
   ...domainEndpoints,
   ...certificateEndpoints,
   ...taskEndpoints,

@@ -6,6 +6,7 @@ import { LogRetention } from './log-retention.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
 import { NotificationChannel, NotificationState } from './notification.ts';
 import { ProxySettings } from './proxy-settings.ts';
+import { RebalanceState } from './rebalance.ts';
 import { LogDriver } from './service.ts';
 
 export const ClusterSpec = z.strictObject({
@@ -83,6 +84,8 @@ export const Cluster = z.strictObject({
   notified: NotificationState.optional(),
   /** Absent until a setting is changed; see `proxySettingsOf`. */
   proxy: ProxySettings.optional(),
+  /** Absent until the first rebalance or change of its settings. */
+  rebalance: RebalanceState.optional(),
   /** The JWK thumbprint of the ACME account key, from which each proxy computes its HTTP-01 responses. It is public. */
   acmeThumbprint: z.string().optional(),
 });

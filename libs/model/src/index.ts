@@ -338,3 +338,15 @@ export {
   variableValueOf,
   variableValueProblem,
 } from './secret-variables.ts';
+export {
+  PlannedMove,
+  REBALANCE_DEFAULTS,
+  REBALANCE_LABEL,
+  REBALANCE_MOVES_MAX,
+  RebalancePlan,
+  RebalanceRun,
+  RebalanceSettings,
+  RebalanceState,
+  TaskMove,
+} from './rebalance.ts';
+export { STARTED_WITH_ANONYMOUS_VOLUMES, hasAnonymousVolumes } from './legacy-status.ts';

@@ -91,6 +91,8 @@ export const Task = z.strictObject({
   generation: z.int().positive().optional(),
   /** The task was shut down because its stack was stopped, so its slot is refilled whatever the restart policy is. */
   isInterrupted: z.boolean().optional(),
+  /** The ID of the task that a rebalance replaces with this one. */
+  replaces: z.string().optional(),
   /** Set for a task of `swarm run`. */
   oneOff: OneOff.optional(),
   /** The request that caused the task, for correlation in logs. */

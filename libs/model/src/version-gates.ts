@@ -44,6 +44,8 @@ export const VERSION_GATES = {
   oneOffStreams: { session: 9 },
   /** Port forwarding and file copies. */
   taskStreams: { session: 9 },
+  /** `STARTED_WITH_ANONYMOUS_VOLUMES`. */
+  anonymousVolumeStatus: { session: 9 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -63,6 +65,7 @@ export const VERSION_GATES = {
   autoscaling: { manager: 7 },
   /** `Service.stopped` and `Task.isInterrupted`. */
   stoppedStacks: { manager: 7 },
+  rebalancing: { manager: 7 },
   volumeRecords: { manager: 7 },
   imageBackups: { manager: 7 },
   storedContainerOptions: { manager: 7 },

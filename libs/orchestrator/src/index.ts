@@ -55,6 +55,14 @@ export { basicAuthUsersOf } from './routes/basic-auth-users.ts';
 export { routeOwnersOf, type StoredRouteOwner } from './routes/route-owners.ts';
 export { ORPHAN_AFTER_MS } from './reaper/plan-reap.ts';
 export { reapService, reapTasks, removeServiceIfEmpty } from './reaper/reap-service.ts';
+export { advanceMoves } from './rebalance/advance.ts';
+export {
+  automaticInputKey,
+  blockingFailures,
+  planAutomatic,
+  rebalanceStateOf,
+  recentStarts,
+} from './rebalance/automatic.ts';
 export { applyTaskPlan } from './reconciler/apply-task-plan.ts';
 export {
   continueScaleUp,

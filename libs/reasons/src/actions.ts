@@ -52,6 +52,8 @@ const NOUNS: Readonly<Record<string, Localized>> = {
   audit: text('the audit log', 'le journal d’audit'),
   autoscaler: text('the autoscaling status of a service', 'l’état de l’autoscaling d’un service'),
   autoscalers: text('autoscaled services', 'les services avec autoscaling'),
+  rebalance: text('a rebalance', 'un rééquilibrage'),
+  rebalanceSettings: text('the rebalance settings', 'les paramètres de rééquilibrage'),
   backup: text('a backup', 'une sauvegarde'),
   backupImages: text('the images of a backup', 'les images d’une sauvegarde'),
   backupJob: text('a backup job', 'une opération de sauvegarde'),

@@ -321,6 +321,8 @@ export const en = {
     'stack.deployed': '{by} deployed revision {revision} of stack {name}.',
     'stack.removed': '{by} removed stack {name}.',
     'stack.gitFailed': 'Git sync of stack {name} failed: {why}',
+    'task.moved': '{place} moved from {from} to {to}.',
+    'task.move-failed': '{place} could not move from {from} to {to}: {error}',
     'task.gave-up': '{name}: gave up after {n} attempts.',
     'task.looping': '{place}: exited {count} times in {within}; restarting.',
     'task.oom': '{place} ran out of memory.',

@@ -336,6 +336,8 @@ export const fr: Texts = {
     'stack.deployed': '{by} a déployé la révision {revision} de la stack {name}.',
     'stack.removed': '{by} a supprimé la stack {name}.',
     'stack.gitFailed': 'La synchronisation Git de la stack {name} a échoué : {why}',
+    'task.moved': '{place} a été déplacée de {from} vers {to}.',
+    'task.move-failed': '{place} n’a pas pu être déplacée de {from} vers {to} : {error}',
     'task.gave-up': '{name} : abandon après {n} tentatives.',
     'task.looping': '{place} : {count} arrêts en {within} ; les redémarrages continuent.',
     'task.oom': '{place} a manqué de mémoire (OOM).',

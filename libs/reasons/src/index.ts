@@ -64,3 +64,4 @@ export {
 } from './autoscale.ts';
 export { imageWatchFindings } from './image-watch.ts';
 export { portConflictFindings } from './port-conflicts.ts';
+export { describeStayReason } from './rebalance.ts';

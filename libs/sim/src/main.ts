@@ -8,6 +8,8 @@ import {
   isOneOffPlant,
   ONE_OFF_PLANTS,
   isRaftPlant,
+  isRebalancePlant,
+  REBALANCE_PLANTS,
   isStoragePlant,
   isSwarmPlant,
   RAFT_PLANTS,
@@ -30,6 +32,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 controllers: a cluster with the background controllers;
                 schedules: a cluster with scheduled jobs;
                 stacks: a cluster with a stack that is stopped and started;
+                rebalance: a cluster that moves tasks;
                 oneoff: a cluster with one-off tasks (default: all)
   --seed N      run one seed, and print its scenario and result
   --seeds N     run N seeds of each world, and print a summary (default 100)
@@ -43,6 +46,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 ${CONTROLLERS_PLANTS.join(', ')},
                 ${SCHEDULES_PLANTS.join(', ')},
                 ${STACKS_PLANTS.join(', ')},
+                ${REBALANCE_PLANTS.join(', ')},
                 ${ONE_OFF_PLANTS.join(', ')}
   --verbose     print a line for each run`;
 
@@ -105,6 +109,7 @@ function worldsOf(world: string | undefined, plant: string | undefined): readonl
     schedules: isSchedulesPlant(plant),
     stacks: isStacksPlant(plant),
     oneoff: isOneOffPlant(plant),
+    rebalance: isRebalancePlant(plant),
   };
   const found = named.find((each) => hasPlant[each]);
   return found === undefined ? undefined : [found];

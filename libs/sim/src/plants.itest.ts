@@ -4,6 +4,7 @@ import {
   CONTROLLERS_PLANTS,
   ONE_OFF_PLANTS,
   RAFT_PLANTS,
+  REBALANCE_PLANTS,
   SCHEDULES_PLANTS,
   STACKS_PLANTS,
   STORAGE_PLANTS,
@@ -11,6 +12,7 @@ import {
   type ControllersPlant,
   type OneOffPlant,
   type RaftPlant,
+  type RebalancePlant,
   type SchedulesPlant,
   type StacksPlant,
   type StoragePlant,
@@ -24,6 +26,7 @@ type Plant =
   | StoragePlant
   | ControllersPlant
   | SchedulesPlant
+  | RebalancePlant
   | StacksPlant
   | OneOffPlant;
 
@@ -36,6 +39,7 @@ const SEEDS_MAX: Readonly<Record<World, number>> = {
   schedules: 8,
   stacks: 8,
   oneoff: 8,
+  rebalance: 8,
 };
 
 /**
@@ -105,6 +109,9 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   forgetOneOffTasks: ['oneoff', 2, 'eventually_oneOffTasksAreRemoved'],
   missDisconnect: ['oneoff', 1, 'eventually_oneOffTasksAreRemoved'],
   loopsSeeOneOffTasks: ['oneoff', 1, 'anytime_oneOffIsNoReplica'],
+  moveIgnoresMounts: ['rebalance', 1, 'anytime_dataBoundTaskStays'],
+  forgetMoveBudget: ['rebalance', 1, 'anytime_moveBudgetHolds'],
+  moveStopsFirst: ['rebalance', 1, 'anytime_movingSlotHasRunningTask'],
   forgetTick: ['schedules', 1, 'anytime_oneRunPerTick'],
   startUnrecordedRun: ['schedules', 1, 'anytime_runIsRecordedFirst'],
   dropNextTick: ['schedules', 1, 'eventually_schedulesContinue'],
@@ -121,6 +128,7 @@ describe('detects the planted bug', () => {
     ...SCHEDULES_PLANTS,
     ...STACKS_PLANTS,
     ...ONE_OFF_PLANTS,
+    ...REBALANCE_PLANTS,
   ])(
     '%s',
     async (plant) => {

@@ -6,6 +6,7 @@ import {
   isControllersPlant,
   isOneOffPlant,
   isRaftPlant,
+  isRebalancePlant,
   isSchedulesPlant,
   isStacksPlant,
   isStoragePlant,
@@ -14,6 +15,7 @@ import {
 import { drawOneOffScenario, runOneOffWorld } from './one-off/one-off-world.ts';
 import { RaftWorld, type RaftRun } from './raft/raft-world.ts';
 import { drawScenario } from './raft/scenario.ts';
+import { drawRebalanceScenario, runRebalanceWorld } from './rebalance/rebalance-world.ts';
 import { drawSchedulesScenario, runSchedulesWorld } from './schedules/schedules-world.ts';
 import { drawStacksScenario, runStacksWorld } from './stacks/stacks-world.ts';
 import { drawStorageScenario } from './storage/storage-scenario.ts';
@@ -21,7 +23,16 @@ import { StorageWorld } from './storage/storage-world.ts';
 import { drawSwarmScenario } from './swarm/swarm-scenario.ts';
 import { SwarmWorld, type SwarmRun } from './swarm/swarm-world.ts';
 
-export const WORLDS = ['raft', 'swarm', 'storage', 'controllers', 'schedules', 'stacks', 'oneoff'] as const;
+export const WORLDS = [
+  'raft',
+  'swarm',
+  'storage',
+  'controllers',
+  'schedules',
+  'stacks',
+  'oneoff',
+  'rebalance',
+] as const;
 export type World = (typeof WORLDS)[number];
 
 /** A crash of the code under test, a violated safety invariant, or a failure to converge. */
@@ -61,26 +72,18 @@ export async function runWorld(world: World, seed: number, plant?: string): Prom
   }
 }
 
-async function simulate(world: World, seed: number, plant: string): Promise<RaftRun | SwarmRun> {
-  if (world === 'raft') {
-    return new RaftWorld(seed, isRaftPlant(plant) ? plant : undefined).run();
-  }
-  if (world === 'storage') {
-    return new StorageWorld(seed, isStoragePlant(plant) ? plant : undefined).run();
-  }
-  if (world === 'controllers') {
-    return runControllersWorld(seed, isControllersPlant(plant) ? plant : undefined);
-  }
-  if (world === 'schedules') {
-    return runSchedulesWorld(seed, isSchedulesPlant(plant) ? plant : undefined);
-  }
-  if (world === 'stacks') {
-    return runStacksWorld(seed, isStacksPlant(plant) ? plant : undefined);
-  }
-  if (world === 'oneoff') {
-    return runOneOffWorld(seed, isOneOffPlant(plant) ? plant : undefined);
-  }
-  return new SwarmWorld(seed, isRaftPlant(plant) || isSwarmPlant(plant) ? plant : undefined).run();
+function simulate(world: World, seed: number, plant: string): Promise<RaftRun | SwarmRun> {
+  const runners: Readonly<Record<World, () => Promise<RaftRun | SwarmRun>>> = {
+    raft: () => Promise.resolve(new RaftWorld(seed, isRaftPlant(plant) ? plant : undefined).run()),
+    swarm: () => new SwarmWorld(seed, isRaftPlant(plant) || isSwarmPlant(plant) ? plant : undefined).run(),
+    storage: () => new StorageWorld(seed, isStoragePlant(plant) ? plant : undefined).run(),
+    controllers: () => runControllersWorld(seed, isControllersPlant(plant) ? plant : undefined),
+    schedules: () => runSchedulesWorld(seed, isSchedulesPlant(plant) ? plant : undefined),
+    stacks: () => runStacksWorld(seed, isStacksPlant(plant) ? plant : undefined),
+    oneoff: () => runOneOffWorld(seed, isOneOffPlant(plant) ? plant : undefined),
+    rebalance: () => runRebalanceWorld(seed, isRebalancePlant(plant) ? plant : undefined),
+  };
+  return runners[world]();
 }
 
 function failureOf(error: unknown): Failure {
@@ -111,6 +114,9 @@ export function scenarioOf(world: World, seed: number): object {
   }
   if (world === 'oneoff') {
     return drawOneOffScenario(root.fork('one-off scenario'));
+  }
+  if (world === 'rebalance') {
+    return drawRebalanceScenario(root.fork('rebalance scenario'));
   }
   return world === 'raft'
     ? drawScenario(root.fork('scenario'))

@@ -14,6 +14,7 @@ const SEEDS: Readonly<Record<World, number>> = {
   stacks: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
   // Its many controllers share the events of a seed, so each needs more seeds to be exercised.
   controllers: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
+  rebalance: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   oneoff: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
 };
 const TIMEOUT_MS = 600_000;
@@ -33,6 +34,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   storage: { committed: 40, writes: 100, moves: 0, backups: 1, expired: 1 },
   schedules: { committed: 40, leaders: 1, scheduledRuns: 5, missedRuns: 0, skippedRuns: 0 },
   stacks: { committed: 20, leaders: 1, interruptedTasks: 1 },
+  rebalance: { movesStarted: 1, automaticMoves: 0, movesCompleted: 0 },
   oneoff: { oneOffTasks: 5, oneOffStarts: 2, oneOffFailovers: 0 },
   controllers: {
     committed: 20,
@@ -98,7 +100,7 @@ function regressions(): (readonly [World, number])[] {
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => {
-      const match = /^(raft|swarm|storage|controllers|schedules|stacks|oneoff) (\d+) \S/.exec(line);
+      const match = /^(raft|swarm|storage|controllers|schedules|stacks|oneoff|rebalance) (\d+) \S/.exec(line);
       if (match === null) {
         throw new Error(`regressions.txt: "${line}" does not begin with world, seed and property`);
       }

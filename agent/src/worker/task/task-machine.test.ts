@@ -179,3 +179,10 @@ test('failedStatus rejects a task during preparation, and fails it during the st
     failedStatus(situation('starting', 'running', created), 'start', new SwarmError('internal', 'x')),
   ).toMatchObject({ state: 'failed', reason: { code: 'start.runtime' } });
 });
+
+test.each(['starting', 'running'] as const)('a %s task reports its anonymous volumes once', (state) => {
+  const snapshot = situation(state, 'running', { ...running, hasAnonymousVolumes: true });
+  const status = { state: 'running', atMs: NOW, message: 'started with anonymous volumes' } as const;
+  expect(nextStep(snapshot)).toMatchObject({ kind: 'report', status });
+  expect(nextStep({ ...snapshot, status })).toEqual({ kind: 'wait' });
+});

@@ -1,7 +1,9 @@
 import { defined } from '@skep/kernel';
 import type { SwarmError } from '@skep/kernel';
 import {
+  STARTED_WITH_ANONYMOUS_VOLUMES,
   compareTaskStates,
+  hasAnonymousVolumes,
   isTerminalState,
   type ContainerStatus,
   type Task,
@@ -31,6 +33,7 @@ export type ObservedContainer =
       readonly id: string;
       readonly pid: number;
       readonly health: Health;
+      readonly hasAnonymousVolumes?: boolean;
     }
   | {
       readonly kind: 'exited';
@@ -192,10 +195,16 @@ function runningStep(snapshot: TaskSnapshot, health: Health): TaskStep {
   if (health === 'unhealthy') {
     return snapshot.isStopping ? WAIT : { kind: 'stop' };
   }
-  if (snapshot.status.state === 'starting' && health !== 'starting') {
-    return report(snapshot, { state: 'running', message: 'started' });
-  }
   const { state, message, container } = snapshot.status;
+  const hasVolumes = snapshot.container.kind === 'running' && snapshot.container.hasAnonymousVolumes === true;
+  // A task that an older version started is reported again, so that no rebalance moves it.
+  const isOutdated = state === 'running' && hasVolumes && !hasAnonymousVolumes(snapshot.status);
+  if ((state === 'starting' && health !== 'starting') || isOutdated) {
+    return report(snapshot, {
+      state: 'running',
+      message: hasVolumes ? STARTED_WITH_ANONYMOUS_VOLUMES : 'started',
+    });
+  }
   // Reported once, so that clients can show that the task is waiting for its health check.
   if (state === 'starting' && container?.health !== 'starting') {
     return report(snapshot, { state, message });

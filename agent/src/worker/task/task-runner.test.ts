@@ -84,6 +84,7 @@ class FakeHost {
             finishedAtMs: 0,
             health: undefined,
           },
+          mounts: [],
         } as unknown as ContainerDetails),
     };
     const images: Partial<ImageApi> = {

@@ -59,6 +59,9 @@ export interface RunnerPorts extends HookPorts {
   onRemoved(taskId: string): void;
 }
 
+const isAnonymousVolume = ({ type, name = '' }: ContainerSummary['mounts'][number]): boolean =>
+  type === 'volume' && /^[\da-f]{64}$/.test(name);
+
 /** Converts an engine listing to the input of the state machine. */
 export function observe(summary: ContainerSummary): ObservedContainer {
   const { id, state } = summary;
@@ -69,7 +72,13 @@ export function observe(summary: ContainerSummary): ObservedContainer {
     case 'running':
     case 'paused':
     case 'restarting':
-      return { kind: 'running', id, pid: state.pid, health: state.health?.status ?? 'none' };
+      return {
+        kind: 'running',
+        id,
+        pid: state.pid,
+        health: state.health?.status ?? 'none',
+        ...(summary.mounts.some(isAnonymousVolume) ? { hasAnonymousVolumes: true } : {}),
+      };
     case 'removing':
     case 'exited':
     case 'dead':

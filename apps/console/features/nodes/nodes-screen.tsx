@@ -30,6 +30,7 @@ import { stateOrder } from '../../ui/status/state-order.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useCan } from '../session/session.tsx';
 import { NodeActions, NodeMenu, RoleName } from './node-actions.tsx';
+import { RebalancePanel } from './rebalance/rebalance-panel.tsx';
 
 export function NodesScreen() {
   return (
@@ -256,6 +257,11 @@ function Nodes() {
           )}
         />
       </ListScreen>
+      {nodes.length > 1 ? (
+        <div className="p-4 sm:px-6">
+          <RebalancePanel />
+        </div>
+      ) : null}
     </Page>
   );
 }

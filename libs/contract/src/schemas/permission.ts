@@ -19,6 +19,8 @@ export const PERMISSIONS = [
   'service.write',
   /** Run one-off tasks, which can read the secrets and volumes of their service. */
   'service.run',
+  /** Start and cancel a rebalance. */
+  'service.rebalance',
   'task.read',
   'task.logs',
   'task.exec',
@@ -120,7 +122,7 @@ const VIEWER: readonly Permission[] = [
   'token.own',
 ];
 
-const OPERATOR: readonly Permission[] = [...VIEWER, 'service.operate', 'node.operate'];
+const OPERATOR: readonly Permission[] = [...VIEWER, 'service.operate', 'service.rebalance', 'node.operate'];
 
 const DEPLOYER: readonly Permission[] = [
   ...OPERATOR,

@@ -2,6 +2,7 @@ import { isDeepEqual } from '@skep/kernel';
 import {
   conditionOf,
   isTerminalState,
+  type Cluster,
   type Node,
   type Service,
   type Task,
@@ -59,6 +60,15 @@ function unblocksReplacement(before: Task | undefined, after: Task | undefined):
     after?.status.state === 'running' &&
     before?.status.state !== 'running' &&
     (after.spec.placement?.maxReplicasPerNode ?? 0) > 0
+  );
+}
+
+/** Whether only the state of rebalancing has changed, which happens at each step of a move and affects no service. */
+function isRebalanceProgress(before: Cluster | undefined, after: Cluster | undefined): boolean {
+  const ignored = { rebalance: 0, version: 0, updatedAtMs: 0, changedFrom: 0 };
+  return (
+    !isDeepEqual(before?.rebalance, after?.rebalance) &&
+    isDeepEqual({ ...before, ...ignored }, { ...after, ...ignored })
   );
 }
 
@@ -144,8 +154,10 @@ export class WorkQueue {
           this.#onNetwork(tx, event.id);
           break;
         case 'cluster':
-          tx.list('service').forEach(({ id }) => this.services.add(id));
-          this.isRetryDue = true;
+          if (!isRebalanceProgress(event.old, event.new)) {
+            tx.list('service').forEach(({ id }) => this.services.add(id));
+            this.isRetryDue = true;
+          }
           break;
         case 'volume':
           this.#onVolume(tx, event.old, event.new);
@@ -233,6 +245,8 @@ export class WorkQueue {
     const hasFreedResources = this.nodes.syncTask(id, after);
     if (isWaiting(after)) {
       this.waiting.add(id);
+      // A rebalance creates its tasks outside a pass, so no pass has tried to place them.
+      this.isRetryDue ||= before === undefined && after?.replaces !== undefined;
     } else {
       this.waiting.delete(id);
     }

@@ -3,7 +3,7 @@ import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { Violation } from './violation.ts';
 
-/** Invariant, checked on the engines of reachable nodes: a slot runs at most one container, or two with start-first. */
+/** Invariant, checked on the engines of reachable nodes: a slot runs at most one container, or two with start-first or during a move. */
 export class SlotExclusivityChecker {
   /** Tasks that were on a node when it stopped being ready. They may still be running. */
   readonly #lost = new Set<string>();
@@ -34,7 +34,7 @@ export class SlotExclusivityChecker {
     const key = keyOf(task);
     const running = this.#running.get(key) ?? new Set();
     this.#running.set(key, running);
-    const others = [...running].filter((id) => !this.#isExempt(id));
+    const others = [...running].filter((id) => !this.#isExempt(id) && id !== task.replaces);
     const othersMax = this.#startFirst.has(task.serviceId) ? 1 : 0;
     if (others.length > othersMax && !this.#isExempt(taskId)) {
       throw new Violation(

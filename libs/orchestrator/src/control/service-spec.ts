@@ -25,6 +25,7 @@ import { invalidField } from './env.ts';
 import { assertImageWatch } from './image-watch-label.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { assertPeerDiscovery } from './peer-discovery-label.ts';
+import { assertRebalanceLabel } from './rebalance.ts';
 import { resolveNetwork } from './resolve.ts';
 import { assertSchedule } from './schedule-labels.ts';
 import { assertSecretVariables } from './secret-variables.ts';
@@ -59,6 +60,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   }
   assertMeshLabels(spec);
   assertPeerDiscovery(tx, spec);
+  assertRebalanceLabel(tx, spec, ownId);
   assertPortsFree(tx, spec, ownId);
   if (needsIngress(spec) && ingressNetwork(tx) === undefined) {
     throw new SwarmError(

@@ -80,10 +80,11 @@ export function scheduleTasks(
       ...colocateWithReplaced(tx, nodes, { demand, result: scheduleGroup(nodes, demand, ids, tx.nowMs) }),
     );
   }
-  for (const { id, nodeId } of group.tasks) {
+  for (const { id, nodeId, replaces } of group.tasks) {
     if (nodeId !== undefined) {
       // A global service has one task per node, so the per-node limit does not apply.
-      results.push(schedulePreassigned(nodes, { ...demand, maxReplicasPerNode: 0 }, { id, nodeId }));
+      const maxReplicasPerNode = replaces === undefined ? 0 : demand.maxReplicasPerNode;
+      results.push(schedulePreassigned(nodes, { ...demand, maxReplicasPerNode }, { id, nodeId }));
     }
   }
   let unplacedCount = 0;

@@ -44,6 +44,7 @@ export function newTask(
     ...(planned.startAfterMs === undefined ? {} : { startAfterMs: planned.startAfterMs }),
     ...(planned.restarts === undefined ? {} : { restarts: planned.restarts }),
     ...(planned.generation === undefined ? {} : { generation: planned.generation }),
+    ...(planned.replaces === undefined ? {} : { replaces: planned.replaces }),
     ...(planned.loop === undefined ? {} : { loop: planned.loop }),
   };
 }

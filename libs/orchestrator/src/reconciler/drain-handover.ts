@@ -6,7 +6,7 @@ import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
 import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
-/** How long a drain waits for a replacement to run, in addition to the start period of its health check. */
+/** How long a drain or a move waits for a replacement to run, in addition to the start period of its health check. */
 const HANDOVER_TIMEOUT_MS = 300_000;
 
 /** The scheduler's decision on a pending task does not trigger a reconcile pass, so it is polled. */
@@ -32,6 +32,21 @@ export function handoverTask(slot: Slot, input: ReconcileInput, plan: TaskPlan):
   return isAwaited && isProgressing(replacement, input, plan) ? serving : undefined;
 }
 
+/**
+ * Returns the task that keeps serving while a rebalance starts its replacement. Unlike a drain, a move may fail, so the
+ * rebalance decides which of the two tasks stops; see `advanceMoves`.
+ */
+export function movingTask(slot: Slot, { service }: ReconcileInput): Task | undefined {
+  const active = slot.tasks.filter(isActive);
+  const old = active.find(({ id }) => active.some(({ replaces }) => replaces === id));
+  const isPair = active.length === 2 && active.every((task) => isTaskCurrent(service, task));
+  return isPair && old !== undefined && isRunning(old) ? old : undefined;
+}
+
+/** Returns the time by which a replacement must be running. */
+export const handoverDeadlineMs = ({ createdAtMs, spec }: Task): number =>
+  createdAtMs + HANDOVER_TIMEOUT_MS + (spec.container.healthcheck?.startPeriodNs ?? 0) / 1e6;
+
 function isOnDrainedNode({ nodeId = '' }: Task, input: ReconcileInput): boolean {
   const node = input.node(nodeId);
   return node?.spec.availability === 'drain' && node.status.state !== 'down';
@@ -49,10 +64,9 @@ function startsFirst(task: Task, { service, eviction, canOverlap }: ReconcileInp
 }
 
 function isProgressing(task: Task, { nowMs }: ReconcileInput, plan: TaskPlan): boolean {
-  const { status, nodeId, loop, spec, createdAtMs } = task;
+  const { status, nodeId, loop } = task;
   const hasNoNode = status.state === 'pending' && status.err !== undefined;
-  const deadlineMs =
-    createdAtMs + HANDOVER_TIMEOUT_MS + (spec.container.healthcheck?.startPeriodNs ?? 0) / 1e6;
+  const deadlineMs = handoverDeadlineMs(task);
   if (isRunning(task) || hasNoNode || (loop?.count ?? 0) >= CRASH_LOOP_COUNT_MIN || nowMs >= deadlineMs) {
     return false;
   }

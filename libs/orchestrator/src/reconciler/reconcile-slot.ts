@@ -24,7 +24,7 @@ import {
   type SlotFacts,
 } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
-import { handoverTask } from './drain-handover.ts';
+import { handoverTask, movingTask } from './drain-handover.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
 import { wakeAt, type NewTask, type PlannedEvent, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
@@ -40,6 +40,11 @@ export interface SlotResult {
 export function reconcileSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan): SlotResult {
   if (isSteady(slot, input)) {
     return steadyResult(slot);
+  }
+  const moving = movingTask(slot, input);
+  if (moving !== undefined && evictionCauseOf(moving, input) === undefined) {
+    const result = steadyResult(slot);
+    return { ...result, facts: { ...result.facts, current: [moving] } };
   }
   const serving = handoverTask(slot, input, plan);
   return serving === undefined ? reconcileTasks(slot, input, plan) : handOver(slot, serving, input, plan);

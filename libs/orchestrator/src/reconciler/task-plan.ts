@@ -6,7 +6,7 @@ import type { SlotProgress } from './slot-progress.ts';
 export interface NewTask {
   /** 1-based; 0 for global services. */
   readonly slot: number;
-  /** Global services only. The scheduler validates this node and never chooses another. */
+  /** Set for global services and for moves. The scheduler validates this node and never chooses another. */
   readonly nodeId?: string;
   /** A `ready` task is prepared, and starts once {@link TaskPlan.start} lists it. */
   readonly desiredState: 'running' | 'ready';
@@ -14,6 +14,7 @@ export interface NewTask {
   readonly restarts?: NonNullable<Task['restarts']>;
   readonly loop?: CrashLoop;
   readonly generation?: number;
+  readonly replaces?: string;
   /** The run of a scheduled job, which can have several at a time. */
   readonly jobIteration?: number;
   /** Why the task does not start immediately. */

@@ -207,7 +207,7 @@ function hasNode(branch: Branch): boolean {
 }
 
 /** Returns a reader for `node.labels.x` or `engine.labels.x`. Nodes without the label form a separate group. */
-function attributeReader(preference: string): (info: NodeInfo) => string {
+export function attributeReader(preference: string): (info: NodeInfo) => string {
   const lower = preference.toLowerCase();
   for (const [prefix, field] of LABEL_PREFIXES) {
     if (lower.startsWith(prefix)) {

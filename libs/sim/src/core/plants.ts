@@ -116,3 +116,11 @@ export function isStacksPlant(text: string): text is StacksPlant {
 export function isSchedulesPlant(text: string): text is SchedulesPlant {
   return SCHEDULES_PLANTS.some((plant) => plant === text);
 }
+
+export const REBALANCE_PLANTS = ['moveIgnoresMounts', 'forgetMoveBudget', 'moveStopsFirst'] as const;
+
+export type RebalancePlant = (typeof REBALANCE_PLANTS)[number];
+
+export function isRebalancePlant(text: string): text is RebalancePlant {
+  return REBALANCE_PLANTS.some((plant) => plant === text);
+}

@@ -351,6 +351,7 @@ function summaryOf(container: SimContainer): Summary {
     image,
     labels,
     ports: [],
+    mounts: [],
     state: {
       status: state,
       pid: state === 'running' ? 7 : 0,

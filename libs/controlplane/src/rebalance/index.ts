@@ -1,0 +1,1 @@
+export { RebalanceController, type RebalancePorts } from './rebalance-controller.ts';

@@ -1,0 +1,100 @@
+import {
+  REBALANCE_LABEL,
+  hasAnonymousVolumes,
+  hasPeerDiscovery,
+  supports,
+  type Service,
+  type Task,
+} from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { hostModePorts } from '../allocator/ports.ts';
+import { isReplaceable } from '../tasks/restart-policy.ts';
+import { isActive, isRetired, isRunning } from '../tasks/slot.ts';
+import { isTaskCurrent } from '../tasks/spec-change.ts';
+import { serviceClaims } from '../volumes/claims.ts';
+
+/** Returns why no task of a service may move, as a reason code. */
+export function serviceStayReason(tx: ReadTx, service: Service): string | undefined {
+  const { mode, labels, task } = service.spec;
+  const label = labels?.[REBALANCE_LABEL];
+  if (mode.type !== 'replicated') {
+    return mode.type === 'global' ? 'global' : 'job';
+  }
+  if (service.stopped !== undefined) {
+    return 'notRunning';
+  }
+  // Older versions accepted any value.
+  if (label !== undefined && label !== 'true') {
+    return 'optedOut';
+  }
+  if (task.networks?.some(({ ipv4Address }) => ipv4Address !== undefined) === true) {
+    return 'staticAddress';
+  }
+  return (
+    dataReason(service) ??
+    (isReplaceable(service) ? undefined : 'noRestart') ??
+    (label === 'true' ? undefined : overlapReason(service, mode.replicas)) ??
+    (isUpdating(tx, service) ? 'updating' : undefined)
+  );
+}
+
+function dataReason(service: Service): string | undefined {
+  const { mounts = [] } = service.spec.task.container;
+  if (mounts.some(({ type }) => type === 'volume')) {
+    return 'volume';
+  }
+  const hasWritableBind = mounts.some(({ type, readOnly }) => type === 'bind' && readOnly !== true);
+  return hasWritableBind || serviceClaims(service).length > 0 ? 'hostData' : undefined;
+}
+
+const SLOT_TEMPLATE = /\{\{[^}]*\.Task\.Slot/;
+
+/** Returns the sign in the spec that a second task in a slot, or a different node, would do harm. */
+function overlapReason({ spec }: Service, replicas: number): string | undefined {
+  const order = spec.update?.order;
+  if (
+    hostModePorts(spec).length > 0 ||
+    spec.task.networks?.some(({ target }) => target === 'host') === true
+  ) {
+    return 'hostPort';
+  }
+  if (order === 'start-first') {
+    return undefined;
+  }
+  const { hostname = '', env = [] } = spec.task.container;
+  if (hasPeerDiscovery(spec) || SLOT_TEMPLATE.test(JSON.stringify([hostname, env]))) {
+    return 'identity';
+  }
+  return order === 'stop-first' && replicas === 1 ? 'singleton' : undefined;
+}
+
+function isUpdating(tx: ReadTx, service: Service): boolean {
+  const state = service.updateStatus?.state ?? 'completed';
+  return (
+    service.pendingDelete === true ||
+    (state !== 'completed' && state !== 'rollback_completed') ||
+    tx.tasksByService(service.id).some((task) => isActive(task) && !isTaskCurrent(service, task))
+  );
+}
+
+export const isServing = (task: Task | undefined): task is Task =>
+  task?.desiredState === 'running' && isRunning(task);
+
+/** Returns why a task of a movable service may not move, as a reason code. */
+export function taskStayReason(tx: ReadTx, task: Task): string | undefined {
+  const node = tx.get('node', task.nodeId ?? '');
+  const isAlone = tx
+    .tasksBySlot(task.serviceId, task.slot)
+    .every((other) => other.id === task.id || isRetired(other));
+  if (!isServing(task) || !isAlone) {
+    return 'notRunning';
+  }
+  if (hasAnonymousVolumes(task.status)) {
+    return 'imageVolume';
+  }
+  if (node?.status.state !== 'ready' || node.spec.availability !== 'active') {
+    return 'nodeInactive';
+  }
+  return supports(node, 'anonymousVolumeStatus') ? undefined : 'nodeOutdated';
+}

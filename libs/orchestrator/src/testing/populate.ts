@@ -1,0 +1,31 @@
+import { SESSION_LEVEL_LABEL, type ServiceSpec } from '@skep/model';
+
+import { createService } from '../control/service.ts';
+import { newTask } from '../reconciler/apply-task-plan.ts';
+import { TestStore } from './test-store.ts';
+
+/** Creates nodes with 4 CPUs in three zones, and puts each task on the node that `nodeOf` returns. */
+export function populate(nodeCount: number, specs: readonly ServiceSpec[], nodeOf: () => number): TestStore {
+  const store = new TestStore();
+  for (let index = 0; index < nodeCount; index += 1) {
+    const { id, description } = store.addNode(`n${String(index)}`, { labels: { zone: String(index % 3) } });
+    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: '9' } };
+    store.run((tx) => tx.patch('node', id, { description: description && { ...description, engine } }));
+  }
+  for (const spec of specs) {
+    store.run((tx) => {
+      createService(tx, spec, store);
+      const service = tx.byName('service', spec.name);
+      for (
+        let slot = 1;
+        service?.spec.mode.type === 'replicated' && slot <= service.spec.mode.replicas;
+        slot += 1
+      ) {
+        const planned = { slot, nodeId: `n${String(nodeOf())}`, desiredState: 'running' } as const;
+        const task = newTask(service, planned, { id: store.newId(), nowMs: 0 });
+        tx.create('task', { ...task, status: { ...task.status, state: 'running' } });
+      }
+    });
+  }
+  return store;
+}

@@ -1,0 +1,57 @@
+import type { Language } from './languages.ts';
+
+const text = (en: string, fr: string): Readonly<Record<Language, string>> => ({ en, fr });
+
+const REASONS: Readonly<Record<string, Readonly<Record<Language, string>>>> = {
+  placed: text('no better node is eligible', 'aucun meilleur nœud n’est éligible'),
+  global: text('global service', 'service global'),
+  job: text('job', 'job'),
+  optedOut: text('excluded by the label skep.rebalance', 'exclu par le label skep.rebalance'),
+  staticAddress: text('has a static IP address', 'a une adresse IP statique'),
+  volume: text('mounts a volume', 'monte un volume'),
+  hostData: text(
+    'has a writable bind mount or a data directory',
+    'a un bind mount en écriture ou un répertoire de données',
+  ),
+  imageVolume: text('its image declares a volume', 'son image déclare un volume'),
+  noRestart: text('the restart condition is none', 'la condition de redémarrage est none'),
+  hostPort: text('clients use the address of its node', 'les clients utilisent l’adresse de son nœud'),
+  identity: text(
+    'each slot has an identity and cannot run twice',
+    'chaque slot a une identité et ne peut pas s’exécuter deux fois',
+  ),
+  singleton: text(
+    'one replica with stop-first cannot run twice',
+    'un réplica unique en stop-first ne peut pas s’exécuter deux fois',
+  ),
+  updating: text('the service is being updated', 'le service est en cours de mise à jour'),
+  notRunning: text(
+    'the task is not running, or is being replaced',
+    'la tâche ne s’exécute pas ou est en cours de remplacement',
+  ),
+  nodeInactive: text('its node is not ready and active', 'son nœud n’est pas prêt et actif'),
+  nodeOutdated: text(
+    'its node needs a newer version of Skep',
+    'son nœud nécessite une version plus récente de Skep',
+  ),
+  earlierFailure: text('another move of the service failed', 'un autre déplacement du service a échoué'),
+  targetUnavailable: text(
+    'the new node cannot run the task',
+    'le nouveau nœud ne peut pas exécuter la tâche',
+  ),
+  budget: text('the hourly budget is used up', 'le budget horaire est épuisé'),
+  replaced: text(
+    'the service or its nodes changed during the move',
+    'le service ou ses nœuds ont changé pendant le déplacement',
+  ),
+  taskFailed: text('the new task failed', 'la nouvelle tâche a échoué'),
+  timeout: text(
+    'the new task did not become healthy in time',
+    'la nouvelle tâche n’est pas devenue saine à temps',
+  ),
+};
+
+/** Describes why a task stays on its node. Returns the code itself if it is unknown, such as one from a newer manager. */
+export function describeStayReason(code: string, language: Language): string {
+  return REASONS[code]?.[language] ?? code;
+}

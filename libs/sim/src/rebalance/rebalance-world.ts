@@ -1,0 +1,186 @@
+import { ControllerLoop } from '@skep/controlplane';
+import { RebalanceController } from '@skep/controlplane/rebalance';
+import { Prng } from '@skep/kernel';
+import {
+  SESSION_LEVEL,
+  SESSION_LEVEL_LABEL,
+  type Mount,
+  type NodeDescription,
+  type RebalanceRun,
+  type RebalanceSettings,
+  type Task,
+} from '@skep/model';
+import { rebalanceStateOf } from '@skep/orchestrator';
+import { Violation } from '@skep/orchestrator/checkers';
+import { updateNode } from '@skep/orchestrator/control/node';
+import { cancelRebalance, startRebalance } from '@skep/orchestrator/control/rebalance';
+import { createService } from '@skep/orchestrator/control/service';
+import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
+
+import { FastTime } from '../core/fast-time.ts';
+import type { RebalancePlant } from '../core/plants.ts';
+import { schedulePoisson } from '../core/poisson.ts';
+import type { Problem } from '../swarm/convergence.ts';
+import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
+import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
+import { SwarmWorld, type SwarmRun } from '../swarm/swarm-world.ts';
+import type { Command } from '../swarm/workload.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
+import { plantedPorts } from './rebalance-plants.ts';
+
+/** A run is shorter than an hour, so the hourly budget applies to all of it. */
+const SETTINGS: RebalanceSettings = { isAutomatic: true, maxConcurrent: 2, maxPerHour: 3, stableMs: 1000 };
+const DATA: Mount = { type: 'bind', source: '/srv', target: '/data' };
+
+/** A swarm scenario with frequent failovers. */
+export function drawRebalanceScenario(random: Prng): SwarmScenario {
+  return {
+    ...drawSwarmScenario(random.fork('swarm')),
+    managers: 3,
+    hosts: 3 + random.nextInt(2),
+    safetyMs: 60_000 + random.nextInt(20_000),
+    transferPerMinute: 2 + random.nextInt(4),
+    roleChangesPerMinute: 0,
+  };
+}
+
+/**
+ * Runs the swarm world with the automatic mode, while users drain nodes briefly, and start and cancel rebalances.
+ * @throws Violation when a property does not hold.
+ */
+export async function runRebalanceWorld(seed: number, plant?: RebalancePlant): Promise<SwarmRun> {
+  const extension = new RebalanceExtension(seed, plant);
+  const run = await extension.world.run();
+  return { ...extension.figures, ...run };
+}
+
+class RebalanceExtension implements WorldExtension {
+  readonly scenario: SwarmScenario;
+  readonly world: SwarmWorld;
+  readonly figures = { movesStarted: 0, automaticMoves: 0, movesCompleted: 0 };
+  readonly #random: Prng;
+  readonly #plant: RebalancePlant | undefined;
+  /** The run after the latest committed entry. */
+  #run: RebalanceRun | undefined;
+  #logIndex = 0;
+
+  constructor(seed: number, plant: RebalancePlant | undefined) {
+    const root = new Prng(seed);
+    this.scenario = drawRebalanceScenario(root.fork('rebalance scenario'));
+    this.#random = root.fork('rebalance users');
+    this.#plant = plant;
+    this.world = new SwarmWorld(seed, undefined, this);
+  }
+
+  engineOf(): NodeDescription['engine'] {
+    return { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
+  }
+
+  /** Writes the settings without validation, because the managers have not reported their levels yet. */
+  setUp(tx: WriteTx): void {
+    for (const [name, mounts] of [
+      ['web', []],
+      ['store', [DATA]],
+    ] as const) {
+      const task = { container: { image: 'good:1', mounts: [...mounts] } };
+      const mode = { type: 'replicated', replicas: 4 } as const;
+      createService(tx, { name, mode, task, update: { monitorNs: 1e9 } }, { newId: () => name });
+    }
+    for (const { id } of tx.list('cluster')) {
+      tx.patch('cluster', id, { rebalance: { settings: SETTINGS, startedAtMs: [], failures: [] } });
+    }
+  }
+
+  start(): void {
+    const { world } = this;
+    const random = this.#random;
+    const schedule = { queue: world.queue, random, isOn: () => world.isSafetyPhase };
+    const send = (command: Command): void => {
+      if (world.isSafetyPhase) {
+        world.guard(world.requests.command(command));
+      }
+    };
+    schedulePoisson(schedule, 6, () => {
+      const { nodeId } = random.pick(world.hosts);
+      send(setAvailability(nodeId, 'drain'));
+      world.queue.after(2000, () => send(setAvailability(nodeId, 'active')));
+    });
+    schedulePoisson(schedule, 6, () => {
+      const id = `run-${String(world.queue.nowMs)}`;
+      send(random.chance(0.3) ? cancelRebalance : (tx) => startRebalance(tx, {}, { newId: () => id }));
+    });
+  }
+
+  /** Only the intervals are shortened. The controller compares wall-clock times with those in the store. */
+  duties(parts: ManagerParts): Duties {
+    const { clock } = parts.ports;
+    const fast = new FastTime(this.world.queue, 10).ports(parts.ports).clock;
+    const ports = plantedPorts(this.#plant, {
+      ...parts.ports,
+      clock: { nowMs: () => clock.nowMs(), monotonicMs: () => fast.monotonicMs() },
+    });
+    return { leader: [new ControllerLoop(parts.ports, (term) => new RebalanceController(ports, term))] };
+  }
+
+  onApplied(tx: ReadTx, { logIndex, events }: AppliedEntry): void {
+    if (logIndex <= this.#logIndex) {
+      return;
+    }
+    this.#logIndex = logIndex;
+    const { run } = rebalanceStateOf(tx);
+    for (const event of events) {
+      if (event.kind === 'task' && event.new !== undefined) {
+        if (event.old === undefined) {
+          this.#checkStart(tx, event.new, run);
+        } else if (event.old.desiredState === 'running' && event.new.desiredState === 'shutdown') {
+          this.#checkStop(tx, event.new);
+        }
+      }
+    }
+    this.#run = run;
+  }
+
+  #checkStart(tx: ReadTx, { id, replaces }: Task, run: RebalanceRun | undefined): void {
+    if (replaces === undefined) {
+      return;
+    }
+    this.figures.movesStarted += 1;
+    this.figures.automaticMoves += Number(run?.isAutomatic === true);
+    if ((tx.get('task', replaces)?.spec.container.mounts ?? []).length > 0) {
+      throw new Violation('anytime_dataBoundTaskStays', `task ${id} replaces ${replaces}, which has data`);
+    }
+    const inFlight =
+      run?.moves.filter(({ state }) => state === 'starting' || state === 'stopping').length ?? 0;
+    if (inFlight > SETTINGS.maxConcurrent || this.figures.automaticMoves > SETTINGS.maxPerHour) {
+      const text = `${String(inFlight)} moves in flight, ${String(this.figures.automaticMoves)} automatic moves`;
+      throw new Violation('anytime_moveBudgetHolds', text);
+    }
+  }
+
+  /** Ignores tasks that have failed or were evicted, and the services that the workload updates. */
+  #checkStop(tx: ReadTx, { id, serviceId, slot, status }: Task): void {
+    const isMoving =
+      this.#run?.moves.some(({ taskId, state }) => taskId === id && state === 'starting') === true;
+    if (!isMoving || serviceId !== 'web' || status.state !== 'running' || status.reason !== undefined) {
+      return;
+    }
+    this.figures.movesCompleted += 1;
+    const tasks = tx.tasksBySlot(serviceId, slot);
+    if (!tasks.some((task) => task.desiredState === 'running' && task.status.state === 'running')) {
+      throw new Violation('anytime_movingSlotHasRunningTask', `task ${id} stops before its replacement runs`);
+    }
+  }
+
+  problem(): Problem | undefined {
+    return this.#run?.state === 'running'
+      ? { property: 'eventually_rebalanceEnds', text: `rebalance ${this.#run.id} is still running` }
+      : undefined;
+  }
+}
+
+function setAvailability(node: string, availability: 'active' | 'drain'): Command {
+  return (tx) => {
+    const found = tx.get('node', node);
+    return found && updateNode(tx, { node, spec: { ...found.spec, availability } });
+  };
+}
