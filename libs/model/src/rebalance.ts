@@ -65,7 +65,7 @@ export const RebalanceState = z.strictObject({
   run: RebalanceRun.optional(),
   /** When the automatic moves of the last hour started. */
   startedAtMs: z.array(z.int()),
-  /** Consecutive failed moves of a version of a service. */
+  /** Consecutive rebalances in which a move of a version of a service failed. */
   failures: z.array(
     z.strictObject({ serviceId: z.string(), specVersion: z.int(), count: z.int(), atMs: z.int() }),
   ),

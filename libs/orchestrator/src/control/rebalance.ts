@@ -180,7 +180,7 @@ function applyMoves(tx: WriteTx, before: RebalanceRun, transition: Transition): 
       startedAtMs.push(tx.nowMs);
     }
     if (move.state === 'failed' || move.state === 'completed') {
-      failures = withOutcome(tx, failures, move);
+      failures = withOutcome(tx, failures, move, before);
       recordMove(tx, move);
     }
     return applyMove(tx, move, transition.newId);
@@ -203,9 +203,12 @@ function withOutcome(
   tx: WriteTx,
   failures: RebalanceState['failures'],
   { serviceId, state }: TaskMove,
+  run: RebalanceRun,
 ): RebalanceState['failures'] {
   const others = failures.filter((each) => each.serviceId !== serviceId);
-  const count = (failures.find((each) => each.serviceId === serviceId)?.count ?? 0) + 1;
+  const last = failures.find((each) => each.serviceId === serviceId);
+  // Concurrent moves usually fail for the same reason, so a run counts once.
+  const count = last === undefined ? 1 : last.count + Number(last.atMs < run.startedAtMs);
   const specVersion = tx.get('service', serviceId)?.specVersion ?? 0;
   return state === 'failed' ? [...others, { serviceId, specVersion, count, atMs: tx.nowMs }] : others;
 }

@@ -155,6 +155,13 @@ describe('the automatic mode', () => {
     expect(planAutomatic(cluster.view, cluster.nowMs + HOUR_MS)).toHaveLength(1);
   });
 
+  test('counts the failures of one rebalance once', () => {
+    const cluster = new Skewed(aSpec('web', replicas(3)));
+    cluster.run((tx) => updateRebalanceSettings(tx, { isAutomatic: true, stableMs: 0 }));
+    expect(cluster.failAutomatic()).toBe(2);
+    expect(planAutomatic(cluster.view, cluster.nowMs + HOUR_MS)).toHaveLength(2);
+  });
+
   test('backs off after a failure, and gives up after three', () => {
     const cluster = new Skewed(aSpec('web', replicas(2)));
     cluster.run((tx) => updateRebalanceSettings(tx, { isAutomatic: true, stableMs: 0 }));
