@@ -84,6 +84,7 @@ export class Swarmd {
   #proxy: NodeProxy | undefined;
   #cgroup: ServiceCgroup | undefined;
   #upgrade: ManagerUpgrade | undefined;
+  #client: ReturnType<typeof managerClient> | undefined;
   #hostUpgrade: UpgradeFollower | undefined;
   #watchdog: Watchdog | undefined;
   #socketLink: string | undefined;
@@ -126,6 +127,7 @@ export class Swarmd {
       engine,
       networks,
       findClusterNetwork: (reference) => attachments.find(reference),
+      managerClient: () => this.#client,
       swarm: this.#swarm,
       node: membership,
       log: this.#log.child({ component: 'docker-api' }),
@@ -433,6 +435,7 @@ export class Swarmd {
         connect: () => client.connect(),
         log: this.#log.child({ component: 'upgrade' }),
       });
+    this.#client = client;
     this.#hostUpgrade = upgrade;
     this.#attachments?.joined(client, () => callbacks.state().nodeId);
     this.#worker = new Worker({

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
+import { mustCall } from '@skep/lab';
 import { expect, test } from 'vitest';
 
 import { LabFixture } from './lab-fixture.ts';
@@ -11,7 +12,11 @@ function writeStack(): string {
   const path = join(dirname(fixture.lab.host('h1').paths.apiSocket), 'housekeeping.yaml');
   const base = { image: fixture.image, command: ['sh', '-c', 'trap "exit 0" TERM; sleep 1000 & wait'] };
   const services = {
-    db: { ...base, volumes: ['data:/data'], deploy: { restart_policy: { condition: 'none' } } },
+    db: {
+      ...base,
+      volumes: ['data:/data'],
+      deploy: { restart_policy: { condition: 'none' }, placement: { constraints: ['node.role==worker'] } },
+    },
     web: { ...base, depends_on: ['db'], deploy: { mode: 'global' } },
   };
   writeFileSync(path, JSON.stringify({ services, volumes: { data: {} } }));
@@ -38,6 +43,12 @@ test(
     expect(await swarm('system', 'prune', '--dry-run', '--all', '--named-volumes', '--logs')).not.toContain(
       'house_',
     );
+    await fixture.docker('h2', 'volume', 'create', 'unused');
+    await fixture.docker('h2', 'container', 'prune', '--force');
+    const prune = { method: 'POST', path: '/volumes/prune?filters={"all":["true"]}' };
+    expect(await mustCall(fixture.lab.host('h2').paths.dockerSocket, prune)).toMatchObject({
+      VolumesDeleted: ['unused'],
+    });
 
     await swarm('stack', 'start', 'house');
     expect(await swarm('stack', 'ls')).toMatch(/house +2 +3\/3 /);

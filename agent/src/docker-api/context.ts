@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 
 import type { ProxySettings } from '@skep/io/proxy';
+import type { RpcClient } from '@skep/wire';
 
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { NetworkApi, NetworkDetails } from '../network/api/network-api.ts';
@@ -22,6 +23,8 @@ export interface DockerApiContext {
   readonly networks: NetworkApi;
   /** Looks up an attachable cluster network that does not exist on this host yet. */
   readonly findClusterNetwork?: (reference: string) => Promise<NetworkDetails | undefined>;
+  /** Returns the RPC client of this node, once it has connected to its cluster. */
+  readonly managerClient?: () => Pick<RpcClient, 'call'> | undefined;
   readonly swarm: SwarmApi;
   readonly node: NodeControl;
   readonly log: Logger;

@@ -101,7 +101,7 @@ test('a worker keeps what the leader does not release', async () => {
   expect(await holdLastCopy()()).toBe(false);
 });
 
-test('a volume prune on a manager keeps bound volumes, and all named ones without a leader', async () => {
+test('a volume prune on a worker keeps bound volumes, and all named ones without a leader', async () => {
   const volumes: VolumeApi = harness.engine.volumes;
   const all = await Promise.all(['bound', 'unused'].map((name) => volumes.create({ name })));
   const prune = vi.spyOn(volumes, 'prune');
@@ -109,8 +109,9 @@ test('a volume prune on a manager keeps bound volumes, and all named ones withou
     await harness.call('POST', `/volumes/prune?filters=${encodeURIComponent('{"all":["true"]}')}`);
     return all.filter((volume) => prune.mock.lastCall?.[0]?.isPrunable?.(volume)).map(({ name }) => name);
   };
-  const items = all.map(({ name }) => ({ name, state: name }));
-  const call = vi.spyOn(harness.swarm, 'call').mockResolvedValue({ items });
+  harness.node.current = { ...harness.node.current, isManager: false };
+  const call = vi.fn().mockResolvedValue({ names: ['bound'] });
+  Object.assign(harness.context, { managerClient: () => ({ call }) });
   expect(await pruned()).toEqual(['unused']);
   call.mockRejectedValue(new SwarmError('unavailable', 'no leader'));
   expect(await pruned()).toEqual([]);

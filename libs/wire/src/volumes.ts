@@ -21,6 +21,10 @@ export const VolumeReport = z.strictObject({
 });
 export type VolumeReport = z.infer<typeof VolumeReport>;
 
+/** Requests the names of the calling node's volumes that a service is bound to, running or not. */
+export const BoundVolumesRequest = z.object({ t: z.literal('boundVolumes') });
+export const BoundVolumesResponse = z.object({ t: z.literal('volumeNames'), names: z.array(z.string()) });
+
 /** Requests of the leader, as members of `HostRequest`. All are idempotent. */
 export const VOLUME_REQUESTS = [
   /** Looks for a data directory. */

@@ -1,5 +1,4 @@
 import { allPages, type ServiceView } from '@skep/contract';
-import { isSwarmError } from '@skep/kernel';
 import { imagesOf } from '@skep/model';
 import { familiarReference, parseReferenceParts } from '@skep/oci';
 
@@ -64,29 +63,20 @@ function isReferenceTo({ id, tags, manifestDigest }: ImageDetails, text: string)
     : digest === manifestDigest;
 }
 
-/**
- * Returns a predicate for the named volumes on this node that services are bound to. Without a leader, all count as
- * bound. On a worker none does, because it cannot read the bindings.
- */
+/** Returns a predicate for the named volumes on this node that services are bound to. Without a leader, all count as bound. */
 export async function boundVolumes({
   node,
-  swarm,
+  managerClient,
   log,
 }: DockerApiContext): Promise<(name: string) => boolean> {
-  const { isManager, nodeId } = await node.info();
-  if (!isManager) {
+  if ((await node.info()).state === 'inactive') {
     return () => false;
   }
-  try {
-    const { items } = await swarm.call('listVolumePlacements', { query: { node: [nodeId] } });
-    const bound = new Set(items.filter(({ state }) => state === 'bound').map(({ name }) => name));
-    return (name) => bound.has(name);
-  } catch (err: unknown) {
-    // A leader of an earlier version has no such endpoint, and no bindings.
-    if (isSwarmError(err, 'not_found')) {
-      return () => false;
-    }
-    log.warn({ err }, 'named volumes are not pruned, because their bindings could not be read');
-    return () => true;
-  }
+  const response = await managerClient?.()
+    ?.call('boundVolumes', {})
+    .catch((err: unknown) => {
+      log.warn({ err }, 'named volumes are not pruned, because their bindings could not be read');
+    });
+  const bound = new Set(response?.names);
+  return (name) => response === undefined || bound.has(name);
 }

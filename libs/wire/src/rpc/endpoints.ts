@@ -76,6 +76,7 @@ export const RPC_ENDPOINTS = {
     reconnects: true,
     failureLog: { component: 'images', level: 'debug', message: 'rejected an image request' },
   },
+  volumes: { ...ONE_REQUEST, path: '/volumes' },
   upgrade: { ...DEFAULTS, path: '/upgrade' },
   /** Served by the Raft thread. */
   membership: {

@@ -29,6 +29,7 @@ import {
   UpgradeReportRequest,
   UpgradeReportResponse,
 } from '../upgrade.ts';
+import { BoundVolumesRequest, BoundVolumesResponse } from '../volumes.ts';
 import { RPC_ENDPOINTS, type RpcEndpoint } from './endpoints.ts';
 import type { RetryPolicy } from './retry.ts';
 
@@ -135,6 +136,14 @@ export const RPC_TABLE = {
   findImage: call({ ...IMAGES, request: FindImageRequest, response: FindImageResponse }),
   resolveImage: call({ ...IMAGES, request: ResolveImageRequest, response: ResolveImageResponse }),
   spareImages: call({ ...IMAGES, request: SpareImagesRequest, response: SpareImagesResponse }),
+  boundVolumes: call({
+    endpoint: RPC_ENDPOINTS.volumes,
+    request: BoundVolumesRequest,
+    response: BoundVolumesResponse,
+    timeoutMs: 5_000,
+    // Older managers bind no volumes.
+    ifTooOld: { response: { t: 'volumeNames', names: [] } },
+  }),
   reportUpgrade: call({ ...UPGRADE, request: UpgradeReportRequest, response: UpgradeReportResponse }),
   /** Managers read from any manager. The handler restricts other nodes to the leader. */
   readPackage: call({
