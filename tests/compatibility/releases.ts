@@ -74,6 +74,12 @@ export const RELEASES: readonly Release[] = [
     unknownAgentFlags: [],
     unbundledPackages: [],
     raisedRoles: {},
-    knownDifferences: [NEWER_NAMES],
+    knownDifferences: [
+      NEWER_NAMES,
+      {
+        pattern: /^(planPrune|pruneHosts) response\.items\[\]\.kind: enum$/,
+        reason: 'a response has the newer kinds only if the request names them',
+      },
+    ],
   },
 ];
