@@ -33,9 +33,10 @@ import {
 } from './state/assignment-state.ts';
 import { adoptedStatus } from './task/adopted-status.ts';
 import { followHealth } from './task/follow-health.ts';
+import { observe } from './task/observe-container.ts';
 import { listTaskContainers, removeTaskContainer } from './task/task-containers.ts';
 import type { TaskNode } from './task/task-files.ts';
-import { TaskRunner, observe, type RunnerPorts } from './task/task-runner.ts';
+import { TaskRunner, type RunnerPorts } from './task/task-runner.ts';
 import { VolumeWriters } from './task/volume-writers.ts';
 import type { WorkerOptions, WorkerRuntime } from './worker-options.ts';
 

@@ -1,7 +1,7 @@
 import { compareTaskStates, type TaskStatus } from '@skep/model';
 
 import type { ContainerSummary } from '../../engine/api/container-api.ts';
-import { observe } from './task-runner.ts';
+import { observe } from './observe-container.ts';
 
 /** Advances the status to match an existing container, because the managers' status may be stale. */
 export function adoptedStatus(status: TaskStatus, container: ContainerSummary | undefined): TaskStatus {

@@ -16,8 +16,9 @@ import type {
 import type { ExecApi } from '../../engine/api/exec-api.ts';
 import type { ImageApi } from '../../engine/api/image-api.ts';
 import { ImagePuller } from '../pull/image-puller.ts';
+import { observe } from './observe-container.ts';
 import type { ObservedContainer } from './task-machine.ts';
-import { TaskRunner, hostPortsOf, observe, type RunnerPorts } from './task-runner.ts';
+import { TaskRunner, hostPortsOf, type RunnerPorts } from './task-runner.ts';
 import { VolumeWriters } from './volume-writers.ts';
 
 const log = pino({ level: 'silent' });

@@ -12,14 +12,10 @@ import {
   type TaskStatus,
 } from '@skep/model';
 
-import type {
-  ContainerApi,
-  ContainerSummary,
-  ExitStatus,
-  HealthState,
-} from '../../engine/api/container-api.ts';
+import type { ContainerApi, HealthState } from '../../engine/api/container-api.ts';
 import type { PublishedPort } from '../../engine/api/network-provider.ts';
 import type { ImagePuller } from '../pull/image-puller.ts';
+import { exited, observe } from './observe-container.ts';
 import { toContainerConfig } from './task-container.ts';
 import { injectedFilesOf, type TaskNode, type Payloads } from './task-files.ts';
 import { TaskHooks, type HookPorts } from './task-hooks.ts';
@@ -57,38 +53,6 @@ export interface RunnerPorts extends HookPorts {
   proxyReady?(): Promise<unknown> | undefined;
   report(taskId: string, status: TaskStatus): void;
   onRemoved(taskId: string): void;
-}
-
-const isAnonymousVolume = ({ type, name = '' }: ContainerSummary['mounts'][number]): boolean =>
-  type === 'volume' && /^[\da-f]{64}$/.test(name);
-
-/** Converts an engine listing to the input of the state machine. */
-export function observe(summary: ContainerSummary): ObservedContainer {
-  const { id, state } = summary;
-  switch (state.status) {
-    case 'created':
-      // A failed start is not retried, even if the error is the only record of it.
-      return state.error === '' ? { kind: 'created', id } : exited(summary);
-    case 'running':
-    case 'paused':
-    case 'restarting':
-      return {
-        kind: 'running',
-        id,
-        pid: state.pid,
-        health: state.health?.status ?? 'none',
-        ...(summary.mounts.some(isAnonymousVolume) ? { hasAnonymousVolumes: true } : {}),
-      };
-    case 'removing':
-    case 'exited':
-    case 'dead':
-      return exited(summary);
-  }
-}
-
-function exited({ id, state }: { id: string; state: Omit<ExitStatus, 'finishedAtMs'> }): ObservedContainer {
-  const { exitCode, isOomKilled, hasSurvivedOom = false, error } = state;
-  return { kind: 'exited', id, exitCode, isOomKilled: isOomKilled && !hasSurvivedOom, error };
 }
 
 /**
