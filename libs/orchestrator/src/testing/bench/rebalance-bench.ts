@@ -1,4 +1,4 @@
-import type { BenchFigure } from '@skep/kernel/testing';
+import { benchOptions, figureTable, type BenchFigure } from '@skep/kernel/testing';
 import type { Placement } from '@skep/model';
 
 import { planRebalance } from '../../rebalance/plan.ts';
@@ -9,6 +9,8 @@ import { aSpec } from '../test-store.ts';
 const NODES = 500;
 const TASKS = 10_000;
 const ROUNDS = 3;
+
+const flags = benchOptions() as { readonly json: boolean };
 
 function measure(work: string, replicas: number, emptyNodes: number, placement: Placement = {}): BenchFigure {
   const specs = Array.from({ length: TASKS / replicas }, (_, index) =>
@@ -38,4 +40,4 @@ const table = [
   }),
   measure('plan: 10 empty nodes that no task may use', 1, 10, { constraints: ['node.labels.zone==absent'] }),
 ];
-process.stdout.write(`${JSON.stringify({ table })}\n`);
+process.stdout.write(`${flags.json ? JSON.stringify({ table }) : figureTable(table)}\n`);
