@@ -100,3 +100,8 @@ describe('templates', () => {
     expect(() => compileTemplate(template)({})).toThrow(reason);
   });
 });
+
+test('counts the items of a loop that ends early', () => {
+  const template = compileTemplate('{{range 5}}{{range 300000}}{{break}}{{end}}{{end}}', { what: 'tag' });
+  expect(() => template({})).toThrow('too many evaluation steps');
+});

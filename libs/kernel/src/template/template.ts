@@ -128,8 +128,8 @@ class Execution {
       : value;
   }
 
-  #step(): void {
-    this.#steps += 1;
+  #step(count = 1): void {
+    this.#steps += count;
     if (this.#steps > STEPS_MAX) {
       throwTemplateProblem('too many evaluation steps');
     }
@@ -186,8 +186,9 @@ class Execution {
     if (items.length === 0) {
       return this.#run(node.otherwise, scope);
     }
+    // The items have a cost even if the loop ends early.
+    this.#step(items.length);
     for (const [key, data] of items) {
-      this.#step();
       const variables = new Variables(scope.variables);
       const [first, second] = node.names;
       if (first !== undefined) {
