@@ -83,6 +83,31 @@ describe('retained logs', () => {
   });
 });
 
+test('the list of ended tasks omits those whose node keeps no copy of the log', async () => {
+  const task = { container: { image: 'nginx' } };
+  const body = { name: 'web', task, mode: { type: 'global' } } as const;
+  const { item } = await server.local().call('createService', { body });
+  for (const value of ['true', 'false']) {
+    cluster.commit((tx) =>
+      tx.create('task', {
+        id: `disabled${value}`,
+        serviceId: item.id,
+        serviceName: 'web',
+        slot: 0,
+        nodeId: cluster.first.nodeId,
+        spec: { ...item.spec.task, logDriver: { name: 'syslog', options: { 'cache-disabled': value } } },
+        specVersion: item.specVersion,
+        startedAtMs: 1,
+        status: { state: 'complete', atMs: tx.nowMs, message: '' },
+        desiredState: 'shutdown',
+        networks: [],
+      }),
+    );
+  }
+  const { items } = await server.local().call('listEndedTasks', { query: {} });
+  expect(items.map(({ id }) => id)).toEqual(['disabledfalse']);
+});
+
 describe('log settings', () => {
   const patch = async (body: Record<string, unknown>) =>
     (await server.local().call('patchCluster', { body })).item;

@@ -189,6 +189,7 @@ export {
   compileLogPattern,
   compileLogTag,
   describeLogDriverProblem,
+  isLogReadable,
   logDriverProblem,
   syslogFacilityOf,
 } from './log-drivers.ts';

@@ -1,5 +1,6 @@
 import { closest, compileTemplate, errorMessage, parseBytes, parseDurationMs } from '@skep/kernel';
 
+import { parseBooleanOption } from './bridge-options.ts';
 import { truncate } from './host-requirement.ts';
 import { isRemoteLogDriver, logAddressOf, type RemoteLogDriver } from './log-address.ts';
 
@@ -189,6 +190,16 @@ export function logDriverProblem(driver: {
     };
   }
   return isRemoteLogDriver(name) ? receiverProblem(name, options) : undefined;
+}
+
+/** Whether the node keeps a copy of the log that `logs` can read. */
+export function isLogReadable(
+  logging: { readonly driver?: string | undefined; readonly options?: Options | undefined } = {},
+): boolean {
+  const { driver = '', options = {} } = logging;
+  return isRemoteLogDriver(driver)
+    ? parseBooleanOption(options['cache-disabled']) !== true
+    : driver !== 'none';
 }
 
 /** Formats a problem as one error message. */

@@ -5,6 +5,7 @@ import { toGoMode } from '@skep/buildkit';
 import { encodeFrame, isAtLeast, parseRequestTimeMs, type ApiVersion } from '@skep/docker-api';
 import { sleep } from '@skep/io/timers';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import { isLogReadable } from '@skep/model';
 
 import type {
   AttachedStreams,
@@ -12,7 +13,6 @@ import type {
   LogOptions,
   PathStat,
 } from '../../engine/api/container-api.ts';
-import { isLogReadable } from '../../engine/api/log-attributes.ts';
 import type { DockerApiContext } from '../context.ts';
 import { logDetails } from '../convert/log-details.ts';
 import { emptyStatsToDocker, statsToDocker, type DockerStats } from '../convert/stats-json.ts';

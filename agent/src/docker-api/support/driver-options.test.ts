@@ -1,8 +1,7 @@
 import { unwrap } from '@skep/kernel';
-import { isEncryptedNetwork, overlayOptionProblem } from '@skep/model';
+import { isEncryptedNetwork, isLogReadable, overlayOptionProblem } from '@skep/model';
 import { expect, test } from 'vitest';
 
-import { isLogReadable } from '../../engine/api/log-attributes.ts';
 import { resolveLogging } from '../../engine/container/config/log-config.ts';
 import { logLimits } from '../../engine/container/logs/log-rotation.ts';
 import { bufferBytesOf, storedLogOf } from '../../engine/container/logs/log-settings.ts';

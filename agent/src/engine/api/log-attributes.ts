@@ -1,13 +1,13 @@
 import { hostname } from 'node:os';
 import { runInNewContext } from 'node:vm';
 
-import { SwarmError } from '@skep/kernel';
-import { compileLogPattern, compileLogTag, isRemoteLogDriver, parseBooleanOption } from '@skep/model';
+import { SwarmError, isSwarmError } from '@skep/kernel';
+import { compileLogPattern, compileLogTag } from '@skep/model';
 
-import type { ContainerConfig, LoggingConfig } from './container-config.ts';
+import type { ContainerConfig } from './container-config.ts';
 
-/** A pattern with catastrophic backtracking must not block swarmd. */
-const MATCH_TIMEOUT_MS = 500;
+/** A pattern with catastrophic backtracking, or an expensive template, must not block swarmd. */
+const TIMEOUT_MS = 500;
 
 /** The parts of a container that log options can read. They include only what `docker inspect` shows. */
 export interface LoggedContainer {
@@ -54,14 +54,17 @@ function matchNames(option: string, text: string, names: readonly string[]): rea
     return [];
   }
   try {
-    const sandbox = { names, pattern: compileLogPattern(text) };
-    return runInNewContext('names.map((name) => pattern.test(name))', sandbox, {
-      timeout: MATCH_TIMEOUT_MS,
-    }) as boolean[];
+    const pattern = compileLogPattern(text);
+    return withTimeout(() => names.map((name) => pattern.test(name)));
   } catch (cause: unknown) {
     const message = `log opt '${option}' is invalid or too slow to match; use a simpler regular expression`;
     throw new SwarmError('invalid_argument', message, { cause });
   }
+}
+
+/** Interrupts synchronous work that takes too long. */
+function withTimeout<T>(work: () => T): T {
+  return runInNewContext('work()', { work }, { timeout: TIMEOUT_MS }) as T;
 }
 
 /** Expands the log option `tag`. The default is the short container ID. @throws SwarmError `invalid_argument` */
@@ -71,7 +74,7 @@ export function logTag({ id, name, imageId, createdAtMs, config, effective }: Lo
     return id.slice(0, 12);
   }
   const command = [...effective.entrypoint, ...effective.cmd];
-  return compileLogTag(template)({
+  const fields = {
     ID: id.slice(0, 12),
     FullID: id,
     Name: name,
@@ -89,12 +92,11 @@ export function logTag({ id, name, imageId, createdAtMs, config, effective }: Lo
     ContainerEntrypoint: command[0] ?? '',
     ContainerArgs: command.slice(1),
     ContainerCreated: new Date(createdAtMs).toISOString(),
-  });
-}
-
-/** Whether the node keeps a copy of the log that `logs` can read. */
-export function isLogReadable({ driver = '', options = {} }: LoggingConfig = {}): boolean {
-  return isRemoteLogDriver(driver)
-    ? parseBooleanOption(options['cache-disabled']) !== true
-    : driver !== 'none';
+  };
+  try {
+    return withTimeout(() => compileLogTag(template)(fields));
+  } catch (cause: unknown) {
+    const message = "log opt 'tag' is too slow to expand; use a simpler template";
+    throw isSwarmError(cause) ? cause : new SwarmError('invalid_argument', message, { cause });
+  }
 }

@@ -52,7 +52,8 @@ async function start(): Promise<RetainedLogs> {
     containers: {
       inspect: (id) =>
         Promise.resolve({
-          config: {},
+          config:
+            id === 'uncached' ? { logging: { driver: 'syslog', options: { 'cache-disabled': '1' } } } : {},
           state: { startedAtMs: id === 'unstarted' ? 0 : 1_000, finishedAtMs: 2_000, exitCode: 3 },
           labels: {
             'com.docker.swarm.service.id': `${id}-id`,
@@ -161,9 +162,10 @@ test('disk pressure evicts large logs, and a full disk evicts all without failin
   expect(readdirSync(directory)).toEqual([]);
 });
 
-test('nothing is retained for a container that never ran, with retention off, or after leaving', async () => {
+test('nothing is retained for a container that never ran or has no log, with retention off, or after leaving', async () => {
   const logs = await start();
   await logs.retain('unstarted', { id: 't1' });
+  await logs.retain('uncached', { id: 't0' });
   await logs.retain('web', { id: 't2' });
   logs.configure({ retention: { periodMs: 0, maxBytes: MIB } });
   await logs.retain('web', { id: 't3' });

@@ -7,6 +7,7 @@ import {
   DEFAULT_LOG_RETENTION,
   STACK_LABEL,
   describeLogRetention,
+  isLogReadable,
   sessionSupports,
   type LogSettings,
 } from '@skep/model';
@@ -202,7 +203,7 @@ export class RetainedLogs {
     const { containers, log } = this.#options;
     try {
       const container = await containers.inspect(containerId);
-      const hasLogs = container.state.startedAtMs > 0 && container.config.logging?.driver !== 'none';
+      const hasLogs = container.state.startedAtMs > 0 && isLogReadable(container.config.logging);
       if (hasLogs && this.#retention.periodMs > 0) {
         const metadata = this.#tasks.get(taskId) ?? metadataOf(container, taskId, version);
         const moveLogs = (directory: string): Promise<number> => containers.moveLogs(containerId, directory);

@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import { findRetainedLogs, type ControlPlane } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
-import { STACK_LABEL, isTerminalState, logSettingsOf, type Task } from '@skep/model';
+import { STACK_LABEL, isLogReadable, isTerminalState, logSettingsOf, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import { newestFirst, selectsService, type RetainedLogsFilter } from '@skep/wire';
 
@@ -88,5 +88,6 @@ function historyOf(
 
 function hasEndedWithLogs({ status, startedAtMs, spec }: Task): boolean {
   const hasRun = startedAtMs !== undefined || status.container?.exitCode !== undefined;
-  return isTerminalState(status.state) && hasRun && spec.logDriver?.name !== 'none';
+  const { name: driver, options } = spec.logDriver ?? {};
+  return isTerminalState(status.state) && hasRun && isLogReadable({ driver, options });
 }

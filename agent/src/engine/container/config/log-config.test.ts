@@ -75,3 +75,9 @@ test('rejects a pattern that would block the engine, and attributes that fit no 
   const large = container({ env: 'A' }, [`A=${'x'.repeat(40_000)}`]);
   expect(() => checkLogAttributes(large)).toThrow('more than 32 KiB');
 });
+
+test('rejects a tag that would block the engine', () => {
+  const tag = `{{$s := printf "%1000s" "x"}}${'{{$s = print $s $s}}'.repeat(11)}{{range 500}}{{$t := split $s ""}}{{end}}`;
+  expect(() => checkLogAttributes(container({ tag }))).toThrow("log opt 'tag' is too slow");
+  expect(() => checkLogAttributes(container({ tag: '{{range 9999999}}{{end}}' }))).toThrow('too many');
+});

@@ -3,11 +3,10 @@ import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import type { Logger } from 'pino';
 
 import { SwarmError } from '@skep/kernel';
-import { isRemoteLogDriver } from '@skep/model';
+import { isLogReadable, isRemoteLogDriver } from '@skep/model';
 
 import type { LogOptions, LogRecord } from '../../api/container-api.ts';
 import type { LogProblems } from '../../api/engine-api.ts';
-import { isLogReadable } from '../../api/log-attributes.ts';
 import { processStartTicks } from '../../runtime/oci-runtime.ts';
 import { closesLinesAtExit } from '../../runtime/program-versions.ts';
 import { isAlive, type ContainerEntry, type ContainerRecord } from '../../state/container-record.ts';
