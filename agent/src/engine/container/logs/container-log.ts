@@ -73,6 +73,7 @@ export class ContainerLog {
             spool.commit(name, position, [...this.#consumers.keys()]);
           }
         },
+        onDropped: (lines) => options.onDropped(name, lines),
         onIdle: () => this.#checkDone(),
       });
       this.#consumers.set(name, consumer);
@@ -87,7 +88,8 @@ export class ContainerLog {
 
   /** Whether the receiver lacks some of the output. */
   get isDelivering(): boolean {
-    return this.#consumers.has('receiver') && !this.spool.isConsumedBy('receiver');
+    const receiver = this.#consumers.get('receiver');
+    return receiver !== undefined && (receiver.hasBatch || !this.spool.isConsumedBy('receiver'));
   }
 
   get undeliveredBytes(): number {
@@ -128,7 +130,8 @@ export class ContainerLog {
       this.#tick();
     }
     const failing = consumers.find(({ error, stalledMs }) => error !== undefined || stalledMs > STALLED_MS);
-    const failure = failing && codeOf(failing.error);
+    const spoolFailure = this.spool.canReclaim ? undefined : 'HOLE_PUNCHING_UNSUPPORTED';
+    const failure = failing === undefined ? spoolFailure : codeOf(failing.error);
     if (failure !== undefined && failure !== this.failure) {
       const fields = { err: failing?.error, cause: failure, driver: this.origin.driver };
       this.#options.log.warn(fields, 'failed to write a container log; retrying');
@@ -196,6 +199,7 @@ export class ContainerLog {
       this.#consumers.forEach((consumer, name) => this.#dropExcess(name, consumer, bufferBytes));
       return;
     }
+    this.#limitFailingStore();
     if (writer === undefined) {
       return;
     }
@@ -217,12 +221,23 @@ export class ContainerLog {
   /** A burst that a healthy receiver will catch up with is not dropped. */
   #dropExcess(name: ConsumerName, consumer: SpoolConsumer, bufferBytes: number): void {
     const isSlow = name === 'receiver' && (consumer.error !== undefined || consumer.stalledMs > SLOW_MS);
-    const keptBytes = isSlow ? bufferBytes : Math.max(bufferBytes, BACKLOG_BYTES_MAX.receiver);
+    this.#skip(consumer, isSlow ? bufferBytes : Math.max(bufferBytes, BACKLOG_BYTES_MAX.receiver));
+  }
+
+  /** Drops the backlog that rotation would delete anyway. A spool that has filled the disk would otherwise stay. */
+  #limitFailingStore(): void {
+    const store = this.#consumers.get('store');
+    const capacityBytes = this.#options.sinks.get('store')?.capacityBytes;
+    if (store?.error !== undefined && capacityBytes !== undefined) {
+      this.#skip(store, Math.max(capacityBytes, BACKLOG_BYTES_MAX.store));
+    }
+  }
+
+  #skip(consumer: SpoolConsumer, keptBytes: number): void {
     if (consumer.backlogBytes > keptBytes && !this.#skipping.has(consumer)) {
       this.#skipping.add(consumer);
       consumer
         .skip(keptBytes)
-        .then((lines) => this.#options.onDropped(name, lines))
         .catch((err: unknown) => this.#options.log.debug({ err }, 'failed to drop log lines'))
         .finally(() => this.#skipping.delete(consumer));
     }

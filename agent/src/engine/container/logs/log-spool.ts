@@ -16,7 +16,7 @@ import { promisify } from 'node:util';
 import { z } from 'zod';
 
 import { isErrno } from '@skep/io/fs';
-import { callInBackground, errnoName } from '@skep/io/libc/errno';
+import { ERRNO, callInBackground, errnoName } from '@skep/io/libc/errno';
 import { fallocate } from '@skep/io/libc/file';
 import { tryParseJson } from '@skep/kernel';
 
@@ -58,9 +58,11 @@ export class LogSpool {
   size = 0;
   /** The container had stopped at the last {@link measure}. */
   isComplete = false;
+  /** False once the file system has rejected hole punching. The spool then grows without a limit. */
+  canReclaim = true;
   #path: string;
   #cursor: z.infer<typeof Cursor> = {};
-  /** The offset that all consumers have persisted. */
+  /** The offset that all consumers have processed. */
   #consumed = 0;
   #reclaimed = 0;
   #isReclaiming = false;
@@ -148,12 +150,11 @@ export class LogSpool {
   /** Persists the position of a consumer, and frees the output that none of `consumers` needs. */
   commit(name: ConsumerName, position: Position, consumers: readonly ConsumerName[]): void {
     this.#cursor[name] = position;
-    const offset = Math.min(...consumers.map((each) => this.position(each).offset));
-    if (this.#save()) {
-      this.#consumed = offset;
-      // The spool may be removed while its last hole is punched.
-      this.#reclaim().catch((error: unknown) => isErrno(error, 'ENOENT') || this.#onError(error));
-    }
+    // A full disk can prevent the save. The output is freed anyway, because a consumer skips holes.
+    this.#save();
+    this.#consumed = Math.min(...consumers.map((each) => this.position(each).offset));
+    // The spool may be removed while its last hole is punched.
+    this.#reclaim().catch((error: unknown) => isErrno(error, 'ENOENT') || this.#onError(error));
   }
 
   /** Ends the unfinished lines of the previous run. Call it only while conmon writes nothing. */
@@ -183,19 +184,18 @@ export class LogSpool {
     }
   }
 
-  /** Overwrites the first line in place, which needs no free space and no sync. Returns false on failure. */
-  #save(path = this.#cursorPath): boolean {
+  /** Overwrites the first line in place, which needs no free space and no sync. */
+  #save(path = this.#cursorPath): void {
     try {
       const line = Buffer.from(`${JSON.stringify(this.#cursor)}\n`);
       const fd = openSync(path, constants.O_WRONLY | constants.O_CREAT, 0o600);
       try {
-        return writeSync(fd, line, 0, line.length, 0) === line.length;
+        writeSync(fd, line, 0, line.length, 0);
       } finally {
         closeSync(fd);
       }
     } catch (error: unknown) {
       this.#onError(error);
-      return false;
     }
   }
 
@@ -218,6 +218,7 @@ export class LogSpool {
         offset - (offset % BLOCK_BYTES),
       );
       if (result !== 0) {
+        this.canReclaim &&= errno !== ERRNO.EOPNOTSUPP;
         throw new Error(`cannot free space in ${this.#path}: ${errnoName(errno)}`);
       }
     } finally {

@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, statSync, truncateSync, write } from 'node:fs';
 import { promisify } from 'node:util';
 
-import { shiftLogFiles } from './log-rotation.ts';
+import { hardLimit, shiftLogFiles } from './log-rotation.ts';
 import { hasLargeAttributes, type LogOrigin, type StoredLog } from './log-settings.ts';
 import type { Position } from './log-spool.ts';
 import { decodeBytes, type LogMessage } from './message-splitter.ts';
@@ -16,6 +16,7 @@ const append = promisify(write);
 /** Writes the files that `docker logs` and log shippers read, and rotates them by renaming. */
 export class LogStore implements LogSink {
   readonly batchBytes: number;
+  readonly capacityBytes: number | undefined;
   readonly backoff = { baseMs: 250, maxMs: 2000 };
   file: Position['file'];
   readonly #log: StoredLog;
@@ -29,6 +30,7 @@ export class LogStore implements LogSink {
     const { options, attributes, tag } = origin;
     const attrs = { ...attributes, ...(options['tag'] ? { tag } : {}) };
     this.batchBytes = (hasLargeAttributes(origin) ? 32 : 256) * 1024;
+    this.capacityBytes = log.limits && hardLimit(log.limits);
     this.#log = log;
     this.#attrs = Object.keys(attrs).length === 0 ? '' : `,"attrs":${JSON.stringify(attrs)}`;
     this.file = file;

@@ -100,9 +100,11 @@ export class MessageSplitter {
     return messages;
   }
 
-  /** Discards the unfinished lines. */
-  reset(): void {
+  /** Discards the unfinished lines. Returns how many of them had their newline already. */
+  reset(): number {
+    const ended = this.openLines().filter(({ hasBareNewline }) => hasBareNewline);
     this.#open.clear();
+    return ended.length;
   }
 
   #restore(open: readonly OpenLine[]): void {

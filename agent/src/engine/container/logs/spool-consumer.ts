@@ -16,6 +16,8 @@ export interface LogSink {
   /** How much of the spool makes one batch. It must exceed conmon's records of 8 KiB. */
   readonly batchBytes: number;
   readonly backoff: BackoffPolicy;
+  /** How much the sink keeps before it deletes the oldest messages, if it has a limit. */
+  readonly capacityBytes?: number | undefined;
   /** The log file and its size after the last complete batch. */
   readonly file?: Position['file'];
   enqueue(messages: readonly LogMessage[]): void;
@@ -30,6 +32,7 @@ interface ConsumerOptions {
   readonly position: Position;
   readonly closesLinesAtExit: boolean;
   readonly commit: (position: Position) => void;
+  readonly onDropped: (lines: number) => void;
   readonly onIdle: () => void;
 }
 
@@ -48,6 +51,9 @@ export class SpoolConsumer {
   #flush: Flush | undefined;
   /** When the sink got the batch that it still holds. */
   #batchAtMs: number | undefined;
+  #batchLines = 0;
+  /** The persisted position is beyond the batch that the sink holds, so a successor will not repeat it. */
+  #isBatchSkipped = false;
 
   constructor(options: ConsumerOptions) {
     this.#options = options;
@@ -63,6 +69,10 @@ export class SpoolConsumer {
   /** How long the sink has held its batch. */
   get stalledMs(): number {
     return this.#batchAtMs === undefined ? 0 : performance.now() - this.#batchAtMs;
+  }
+
+  get hasBatch(): boolean {
+    return this.#batchAtMs !== undefined;
   }
 
   get isIdle(): boolean {
@@ -85,24 +95,22 @@ export class SpoolConsumer {
     }
   }
 
-  /** Drops the oldest unread output, until at most `keptBytes` remain. Returns the number of dropped lines. */
-  skip(keptBytes: number): Promise<number> {
+  /** Drops the oldest unread output, until at most `keptBytes` remain. */
+  skip(keptBytes: number): Promise<void> {
     return this.#reading.run(async () => {
-      const { spool } = this.#options;
+      const { spool, onDropped } = this.#options;
       const target = spool.size - keptBytes;
-      let lines = 0;
-      while (this.#offset < target && !this.#closing.signal.aborted) {
+      while (this.#offset < target) {
         const text = await spool.read(this.#offset, SKIP_CHUNK_BYTES);
         const skipped = skipRecords(text, target - this.#offset);
-        if (skipped.bytes === 0) {
+        if (skipped.bytes === 0 || this.#closing.signal.aborted) {
           break;
         }
-        lines += skipped.lines;
         this.#offset += skipped.bytes;
-        this.#splitter.reset();
+        this.#isBatchSkipped = this.hasBatch;
+        onDropped(skipped.lines + this.#splitter.reset());
         this.#commit();
       }
-      return lines;
     });
   }
 
@@ -112,6 +120,10 @@ export class SpoolConsumer {
       await resolvesWithin(this.#running, CLOSE_TIMEOUT_MS);
     }
     this.#options.sink.close();
+    if (this.#isBatchSkipped) {
+      this.#isBatchSkipped = false;
+      this.#options.onDropped(this.#batchLines);
+    }
   }
 
   async #run(): Promise<void> {
@@ -136,20 +148,21 @@ export class SpoolConsumer {
   async #copyBatch(): Promise<void> {
     if (this.#batchAtMs === undefined) {
       this.#isWoken = false;
-      if (!(await this.#reading.run(() => this.#readBatch()))) {
-        return;
-      }
-      this.#batchAtMs = performance.now();
+      await this.#reading.run(() => this.#readBatch());
+    }
+    if (!this.hasBatch) {
+      return;
     }
     await this.#options.sink.flush();
     this.#batchAtMs = undefined;
+    this.#isBatchSkipped = false;
     this.#isWoken = true;
     this.#commit();
     this.#notify(this.#offset);
   }
 
-  /** Passes the next messages to the sink. Returns whether the position has changed. */
-  async #readBatch(): Promise<boolean> {
+  /** Passes the next messages to the sink. They are a batch if the position has changed. */
+  async #readBatch(): Promise<void> {
     const { spool, sink } = this.#options;
     const { size, isComplete } = spool;
     // The file is shorter only if someone has truncated it.
@@ -169,7 +182,10 @@ export class SpoolConsumer {
       this.#flush = undefined;
     }
     sink.enqueue(messages);
-    return length > 0 || messages.length > 0 || (isComplete && hadOpenLines);
+    if (length > 0 || messages.length > 0 || (isComplete && hadOpenLines)) {
+      this.#batchAtMs = performance.now();
+      this.#batchLines = messages.reduce((sum, { part }) => sum + (part?.isLast === false ? 0 : 1), 0);
+    }
   }
 
   #commit(): void {

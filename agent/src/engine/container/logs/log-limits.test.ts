@@ -1,0 +1,145 @@
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { ERRNO, callInBackground } from '@skep/io/libc/errno';
+import { until } from '@skep/kernel/testing';
+import { pino } from 'pino';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+
+import { ContainerLog } from './container-log.ts';
+import type { LogOrigin } from './log-settings.ts';
+import { LogSpool, type ConsumerName } from './log-spool.ts';
+import { LogStore } from './log-store.ts';
+import type { LogSink } from './spool-consumer.ts';
+
+vi.mock('@skep/io/libc/errno', { spy: true });
+
+const MIB = 1024 ** 2;
+const origin: LogOrigin = {
+  ...{ id: 'id', name: 'web', hostname: 'host', imageId: '', imageName: '', command: '', createdAtMs: 0 },
+  ...{ driver: 'json-file', options: {}, tag: 'tag', attributes: {} },
+};
+
+let directory = '';
+let log: ContainerLog;
+let dropped = 0;
+const at = (name: string): string => join(directory, name);
+const spoolBytes = (): number => statSync(at('spool')).blocks * 512;
+const record = (text: string, flag = 'F'): string =>
+  `2026-01-01T00:00:00.000000001+00:00 stdout ${flag} ${text}\n`;
+const output = (lines: number): void => appendFileSync(at('spool'), record('x'.repeat(8000)).repeat(lines));
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'skep-spool-'));
+  dropped = 0;
+});
+
+afterEach(async () => {
+  await log.close();
+  vi.mocked(callInBackground).mockReset();
+  rmSync(directory, { recursive: true });
+});
+
+function open(name: ConsumerName, sink: LogSink, options: LogOrigin['options'] = {}): void {
+  log = new ContainerLog({
+    origin: { ...origin, options },
+    spool: new LogSpool(at('spool'), () => undefined),
+    sinks: new Map([[name, sink]]),
+    closesLinesAtExit: true,
+    log: pino({ level: 'silent' }),
+    onDropped: (_consumer, lines) => (dropped += lines),
+    onDone: () => undefined,
+  });
+}
+
+function openStore(bytesMax?: number): void {
+  const limits = bytesMax === undefined ? undefined : { bytesMax, filesMax: 1 };
+  open('store', new LogStore({ path: at('log'), format: 'json', limits }, origin, undefined));
+}
+
+/** A receiver that is down, behind a buffer that is smaller than one line. */
+function openFailingReceiver(batchBytes: number): void {
+  const sink: LogSink = {
+    batchBytes,
+    backoff: { baseMs: 10, maxMs: 10 },
+    enqueue: () => undefined,
+    flush: () => Promise.reject(new Error('the receiver is down')),
+    close: () => undefined,
+  };
+  open('receiver', sink, { mode: 'non-blocking', 'max-buffer-size': '1k' });
+}
+
+/** Runs the periodic check until the condition holds. */
+const checkUntil = (isMet: () => boolean): Promise<void> =>
+  until(() => {
+    log.check();
+    return isMet();
+  });
+
+test('a full disk frees the spooled output that exceeds the size limit, and counts it', async () => {
+  output(2500);
+  openStore(MIB);
+  symlinkSync('/dev/full', at('log'));
+  symlinkSync('/dev/full', at('spool.cursor'));
+  await checkUntil(() => spoolBytes() < 9 * MIB);
+  rmSync(at('log'));
+  appendFileSync(at('spool'), record('last'));
+  await checkUntil(() => log.spool.isConsumedBy('store'));
+  expect(readFileSync(at('log'), 'utf8')).toContain('"last');
+  expect(dropped).toBeGreaterThan(1000);
+});
+
+test('a full disk drops no spooled output of an unlimited log', async () => {
+  output(1500);
+  openStore();
+  symlinkSync('/dev/full', at('log'));
+  await checkUntil(() => log.failure === 'ENOSPC');
+  log.check();
+  rmSync(at('log'));
+  await checkUntil(() => log.spool.isConsumedBy('store'));
+  expect(readFileSync(at('log'), 'utf8').split('\n')).toHaveLength(1501);
+});
+
+test('reports a file system without hole punching', async () => {
+  vi.mocked(callInBackground).mockResolvedValue({ result: -1, errno: ERRNO.EOPNOTSUPP });
+  output(100);
+  openStore(MIB);
+  await log.sync();
+  await checkUntil(() => log.failure !== undefined);
+  expect(log.failure).toBe('HOLE_PUNCHING_UNSUPPORTED');
+});
+
+test('counts the batch that a failing receiver still holds at the shutdown', async () => {
+  output(100);
+  openFailingReceiver(64 * 1024);
+  await checkUntil(() => log.spool.isConsumedBy('receiver'));
+  expect(log.isDelivering).toBe(true);
+  await log.close();
+  expect(dropped).toBe(100);
+});
+
+test('counts the lines of a drop that the shutdown interrupts', async () => {
+  output(1000);
+  openFailingReceiver(64 * 1024);
+  const commit = log.spool.commit.bind(log.spool);
+  const closed = new Promise<void>((resolve) => {
+    vi.spyOn(log.spool, 'commit').mockImplementation((...args) => {
+      commit(...args);
+      queueMicrotask(() => resolve(log.close()));
+    });
+  });
+  await checkUntil(() => log.spool.position('receiver').offset > 0);
+  await closed;
+  expect(dropped).toBe(log.spool.position('receiver').offset / record('x'.repeat(8000)).length);
+});
+
+test('counts a dropped line whose newline was written separately', async () => {
+  const line = record('text', 'P') + record('');
+  appendFileSync(at('spool'), line);
+  output(10);
+  openFailingReceiver(line.length);
+  await checkUntil(() => log.spool.isConsumedBy('receiver'));
+  await log.close();
+  expect(dropped).toBe(11);
+});
