@@ -46,6 +46,10 @@ describe('outside a swarm', () => {
     expect([response.status, response.json.message]).toEqual([503, NOT_A_MANAGER]);
   });
 
+  test('the host network is not in the swarm scope', async () => {
+    expect((await harness.call('GET', '/networks/host?scope=swarm')).status).toBe(404);
+  });
+
   test('rejects leave', async () => {
     const response = await harness.call('POST', '/swarm/leave');
     expect([response.status, response.json.message]).toEqual([503, 'This node is not part of a swarm']);
@@ -334,6 +338,20 @@ describe('services', () => {
     const task = (await harness.call('GET', '/tasks')).json[0];
     expect(task.NetworksAttachments[0].Network.Spec.Name).toBe('front');
   });
+
+  test.each(['host', 'bridge'])(
+    'finds the network %s in the swarm scope, as the docker CLI requires',
+    async (name) => {
+      const network = await harness.call('GET', `/networks/${name}?scope=swarm`);
+      expect(network.json).toMatchObject({ Name: name, Scope: 'swarm' });
+      const Networks = [{ Target: network.json.Id }];
+      const id = await createService({ ...SPEC, TaskTemplate: { ...SPEC.TaskTemplate, Networks } });
+      expect((await harness.call('GET', `/services/${id}`)).json.Spec.TaskTemplate.Networks).toEqual(
+        Networks,
+      );
+      expect((await harness.call('GET', `/networks/${name}`)).json.Scope).toBe('local');
+    },
+  );
 
   test('forwards registry credentials to the managers and never returns them', async () => {
     const auth = Buffer.from('{"username":"u","password":"hunter2"}').toString('base64url');

@@ -159,8 +159,9 @@ async function inspect(context: DockerApiContext, exchange: Exchange): Promise<v
   const networks = await allNetworks(context, true);
   const inScope = scope === undefined ? networks : networks.filter((network) => network.Scope === scope);
   const reference = exchange.param('id');
+  const predefined = scope === 'swarm' ? await predefinedInSwarm(context, networks, reference) : [];
   try {
-    const network = findNetwork(inScope, reference);
+    const network = findNetwork([...inScope, ...predefined], reference);
     const services = isVerbose ? (context.networks.listServices?.(network.Id) ?? []) : [];
     exchange.sendJson(
       200,
@@ -177,6 +178,26 @@ async function inspect(context: DockerApiContext, exchange: Exchange): Promise<v
     }
     exchange.sendJson(200, localNetworkToDocker(network, true));
   }
+}
+
+/**
+ * Returns the predefined network `name` in the swarm scope, where `docker service create --network host` looks for it.
+ * Its ID is its name, as in a service's spec, because `--network-rm` compares the two.
+ */
+async function predefinedInSwarm(
+  { node }: DockerApiContext,
+  networks: readonly DockerNetwork[],
+  name: string,
+): Promise<DockerNetwork[]> {
+  const matches = BUILT_IN.includes(name) ? networks.filter(({ Name }) => Name === name) : [];
+  // Earlier versions allowed a cluster network with such a name.
+  if (matches.length === 0 || matches.some(({ Scope }) => Scope === 'swarm')) {
+    return [];
+  }
+  const { state, isManager } = await node.info();
+  return state === 'active' && isManager
+    ? matches.map((network) => ({ ...network, Id: name, Scope: 'swarm', Containers: {} }))
+    : [];
 }
 
 async function create(context: DockerApiContext, exchange: Exchange): Promise<void> {
