@@ -407,9 +407,13 @@ function toExtractError(error: unknown, entry: TarEntry): SwarmError {
   }
   const code = failureCodeOf(error);
   const name = JSON.stringify(entry.path.slice(0, 300));
+  const reason =
+    code === 'EBUSY'
+      ? 'device or resource busy: the destination is a mount point, such as /etc/hosts or a config, and cannot be replaced'
+      : errorMessage(error);
   return code === 'ENOSPC' || code === 'EDQUOT'
-    ? noSpaceError(`${name} of a layer`, error)
-    : new SwarmError('invalid_argument', `cannot unpack ${name}: ${errorMessage(error)}`, {
+    ? noSpaceError(name, error)
+    : new SwarmError('invalid_argument', `cannot unpack ${name}: ${reason}`, {
         cause: error,
         temporary: false,
       });

@@ -1,0 +1,60 @@
+import { mkdtempSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir, userInfo } from 'node:os';
+import { join } from 'node:path';
+
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+
+import { TarReader } from '../../core/tar-reader.ts';
+import { encodeTarHeader, tarEnd, tarPadding } from '../../core/tar-writer.ts';
+import { ArchiveExtractor } from './extract-archive.ts';
+
+vi.mock(import('node:fs'), async (importOriginal) => {
+  const fs = await importOriginal();
+  return { ...fs, renameSync: vi.fn(fs.renameSync) };
+});
+
+const HEADER = encodeTarHeader({ path: 'hosts', type: 'file', sizeBytes: 3, mode: 0o644 });
+const ARCHIVE = [HEADER, Buffer.from('new'), tarPadding(3), tarEnd()];
+
+let root = '';
+
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'skep-extract-'));
+  writeFileSync(join(root, 'hosts'), 'old');
+});
+afterEach(() => rmSync(root, { recursive: true }));
+
+const contents = (): string[] => readdirSync(root).map((name) => readFileSync(join(root, name), 'utf8'));
+
+function extract(chunks: readonly Uint8Array[]): void {
+  const limits = { bytesMax: 100, entriesMax: 10 };
+  const extractor = new ArchiveExtractor({
+    root,
+    asLayer: false,
+    noOverwriteDirNonDir: true,
+    owner: userInfo(),
+    ...limits,
+  });
+  const reader = new TarReader(extractor);
+  try {
+    chunks.forEach((chunk) => reader.push(chunk));
+    reader.finish();
+  } finally {
+    extractor.abandon();
+  }
+}
+
+test('replaces a file only when its new content is complete', () => {
+  expect(() => extract([HEADER, Buffer.from('n')])).toThrow('malformed');
+  expect(contents()).toEqual(['old']);
+  extract(ARCHIVE);
+  expect(contents()).toEqual(['new']);
+});
+
+test('explains that a mounted file cannot be replaced, and leaves no temporary file', () => {
+  vi.mocked(renameSync).mockImplementationOnce(() => {
+    throw Object.assign(new Error('EBUSY: resource busy or locked'), { code: 'EBUSY' });
+  });
+  expect(() => extract(ARCHIVE)).toThrow(/"hosts": .* is a mount point/);
+  expect(contents()).toEqual(['old']);
+});
