@@ -20,7 +20,8 @@ export function parseLocation(text: string, paths: PlatformPath): Location {
 }
 
 /** Whether a path names a directory by its form: it ends with a separator or with `/.`. */
-export const namesDirectory = (path: string): boolean => /(?:^|\/)\.{1,2}$|\/$/.test(path);
+export const namesDirectory = (path: string, paths: PlatformPath): boolean =>
+  /(?:^|\/)\.{1,2}$|\/$/.test(path.replaceAll(paths.sep, '/'));
 
 interface CopyEnd {
   readonly path: string;
@@ -37,7 +38,7 @@ export interface CopyPlan {
 
 /** Applies the rules of `docker cp`. */
 export function planCopy(source: CopyEnd, { path, paths, isDirectory }: CopyEnd): CopyPlan {
-  if (source.isDirectory !== true && namesDirectory(source.path)) {
+  if (source.isDirectory !== true && namesDirectory(source.path, source.paths)) {
     throw new SwarmError('invalid_argument', `${source.path} is not a directory`);
   }
   if (isDirectory === true) {
@@ -47,7 +48,7 @@ export function planCopy(source: CopyEnd, { path, paths, isDirectory }: CopyEnd)
   if (source.isDirectory === true && isDirectory === false) {
     throw new SwarmError('invalid_argument', `cannot copy a directory to the file ${path}`);
   }
-  if (source.isDirectory !== true && namesDirectory(path)) {
+  if (source.isDirectory !== true && namesDirectory(path, paths)) {
     throw new SwarmError('not_found', `the directory ${path} does not exist; create it first`);
   }
   const normalized = paths.normalize(path);

@@ -1,4 +1,5 @@
 import {
+  chmodSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -11,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, posix } from 'node:path';
+import { join, posix, win32 } from 'node:path';
 
 import { TarReader, encodeTarHeader } from '@skep/oci/tar';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -78,10 +79,28 @@ test('keeps links and modes, except setuid', () => {
   writeFileSync(at('in/sub/run'), 'text', { mode: 0o4700 });
   linkSync(at('in/sub/run'), at('in/twin'));
   symlinkSync('sub/run', at('in/link'));
-  extract(packLocal(at('in'), 'src', { keepsOwners: false, onSkipped: () => undefined }));
+  extract(packLocal(at('in'), 'src', { keepsOwners: false, isWindows: false, onSkipped: () => undefined }));
   expect(readFileSync(at('out/twin'), 'utf8')).toBe('text');
   expect(statSync(at('out/sub/run'))).toMatchObject({ mode: 0o100700, nlink: 2 });
   expect(readlinkSync(at('out/link'))).toBe('sub/run');
+});
+
+test('converts the modes and links of Windows', () => {
+  mkdirSync(at('in'));
+  writeFileSync(at('in/file'), 'text');
+  chmodSync(at('in/file'), 0o666);
+  chmodSync(at('in'), 0o766);
+  symlinkSync('..\\in\\file', at('in/link'));
+  extract(packLocal(at('in'), 'src', { keepsOwners: false, isWindows: true, onSkipped: () => undefined }));
+  expect([statSync(at('out')).mode, statSync(at('out/file')).mode]).toEqual([0o40755, 0o100755]);
+  expect(readlinkSync(at('out/link'))).toBe('../in/file');
+});
+
+test('a final backslash names a directory only on Windows', () => {
+  const file = { path: '/a/f', paths: posix, isDirectory: false };
+  const destination = { path: 'new\\', isDirectory: undefined };
+  expect(() => planCopy(file, { ...destination, paths: win32 })).toThrow('does not exist');
+  expect(planCopy(file, { ...destination, paths: posix })).toEqual({ directory: '.', name: 'new\\' });
 });
 
 const parentLink: Entry = { path: 'src/up', type: 'symlink', linkPath: '..' };

@@ -125,7 +125,7 @@ async function statRemote(
 
 async function download(copy: Copy): Promise<void> {
   const { connection, options, task, remote, local, track } = copy;
-  const followsLink = options.followLink === true || namesDirectory(remote);
+  const followsLink = options.followLink === true || namesDirectory(remote, posix);
   const source = await statRemote(copy, posix.resolve('/', remote), followsLink);
   const read = async (path: string): Promise<AsyncIterable<Uint8Array>> =>
     track(
@@ -204,7 +204,7 @@ async function upload(copy: Copy): Promise<void> {
   if (lstatSync(local, { throwIfNoEntry: false }) === undefined) {
     throw new SwarmError('not_found', `${local} does not exist`);
   }
-  const path = options.followLink === true || namesDirectory(local) ? realpathSync(local) : local;
+  const path = options.followLink === true || namesDirectory(local, localPaths) ? realpathSync(local) : local;
   const source = lstatSync(path);
   if (!source.isFile() && !source.isDirectory() && !source.isSymbolicLink()) {
     throw new SwarmError(
@@ -220,7 +220,11 @@ async function upload(copy: Copy): Promise<void> {
     // A manager reports a missing directory only after it has received the archive.
     await statRemote(copy, directory, false);
   }
-  const archive = packLocal(path, name, { keepsOwners: options.archive === true, onSkipped: noteSkipped });
+  const archive = packLocal(path, name, {
+    keepsOwners: options.archive === true,
+    isWindows: process.platform === 'win32',
+    onSkipped: noteSkipped,
+  });
   await send(directory, track(archive, source.isFile() ? source.size : undefined));
 }
 

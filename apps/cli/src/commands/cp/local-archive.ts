@@ -10,6 +10,7 @@ const READ_BYTES = 256 * 1024;
 interface PackOptions {
   /** Otherwise root owns the entries. */
   readonly keepsOwners: boolean;
+  readonly isWindows: boolean;
   readonly onSkipped: (path: string) => void;
 }
 
@@ -28,7 +29,8 @@ function* packEntry(
   const owner = options.keepsOwners ? { uid: Number(stats.uid), gid: Number(stats.gid) } : { uid: 0, gid: 0 };
   const entry = {
     path: name,
-    mode: Number(stats.mode) & 0o7777,
+    // Windows reports 0666, also for directories. Like `docker cp`, make everything executable and not world-writable.
+    mode: options.isWindows ? (Number(stats.mode) & 0o755) | 0o111 : Number(stats.mode) & 0o7777,
     modifiedAtMs: Number(stats.mtimeMs),
     ...owner,
   };
@@ -42,7 +44,8 @@ function* packEntry(
       yield* packEntry(join(path, child), name === '' ? child : `${name}/${child}`, options);
     }
   } else if (stats.isSymbolicLink()) {
-    yield encodeTarHeader({ ...entry, type: 'symlink', linkPath: readLink(path) });
+    const target = options.isWindows ? readLink(path).replaceAll('\\', '/') : readLink(path);
+    yield encodeTarHeader({ ...entry, type: 'symlink', linkPath: target });
   } else if (linkPath !== undefined) {
     yield encodeTarHeader({ ...entry, type: 'link', linkPath });
   } else if (stats.isFile()) {
