@@ -23,11 +23,7 @@ export function registerStopAndStart(parent: Command): void {
       noteWarnings((await servicesOf(connection, stack)).flatMap(unfinishedUpdateWarning));
       const tasks = (): Promise<readonly Task[]> =>
         allPages((page) => client.call('listTasks', { query: { stack, ...page }, headers: LINEARIZABLE }));
-      await waitForTasksToStop(
-        connection,
-        { subject: stack, tasks: async () => (await tasks()).filter(({ oneOff }) => oneOff === undefined) },
-        options,
-      );
+      await waitForTasksToStop(connection, { subject: stack, tasks }, options);
       print(stack);
     });
   parent
