@@ -88,6 +88,15 @@ describe('placement', () => {
     expect(() => run(withDatabase().cluster, {})).toThrow('a second instance of db would write to data');
   });
 
+  test('rejects a second instance beside another one-off task', () => {
+    const { cluster } = withDatabase();
+    scale(cluster, 0);
+    const { id } = run(cluster, {});
+    expect(() => run(cluster, {})).toThrow(`while the one-off task ${id} uses it`);
+    cluster.run((tx) => tx.patch('task', id, { desiredState: 'shutdown' }));
+    expect(() => run(cluster, {})).not.toThrow();
+  });
+
   test('rejects old nodes and old managers', () => {
     const { cluster, home } = withDatabase();
     const { description } = cluster.view.get('node', home) ?? {};

@@ -82,15 +82,24 @@ function networksOf(tx: ReadTx, service: Service, allocator: AddressAllocator): 
   return attachments.value;
 }
 
-/** Without a command, the task would run the service's own program on data that a running replica has open. */
+/** Without a command, the task would run the service's own program on data that another instance has open. */
 function assertNoSecondWriter(tx: ReadTx, service: Service, { cmd = [], entrypoint }: OneOffOptions): void {
   const [claim] = cmd.length === 0 && entrypoint === undefined ? exclusiveClaims(service) : [];
-  if (claim !== undefined && tx.tasksByService(service.id).some(isAlive)) {
-    const { name } = service.spec;
-    throw invalidField(
-      'cmd',
-      `without a command, a second instance of ${name} would write to ${claim.name} while the service uses it: specify a command, or stop the service first`,
-    );
+  if (claim === undefined) {
+    return;
+  }
+  const problem = `without a command, a second instance of ${service.spec.name} would write to ${claim.name}`;
+  if (tx.tasksByService(service.id).some(isAlive)) {
+    const remedy = 'specify a command, or stop the service first';
+    throw invalidField('cmd', `${problem} while the service uses it: ${remedy}`);
+  }
+  // A stopping task is ignored: its client can have the exit code before the node has reported the end.
+  const other = tx
+    .list('task')
+    .find((task) => task.oneOff?.serviceId === service.id && isActive(task) && isAlive(task));
+  if (other !== undefined) {
+    const remedy = 'specify a command, or wait until that task has ended';
+    throw invalidField('cmd', `${problem} while the one-off task ${other.id} uses it: ${remedy}`);
   }
 }
 
