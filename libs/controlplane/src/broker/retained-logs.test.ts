@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Node } from '@skep/model';
-import type { ReadTx } from '@skep/store';
+import type { ReadTx, StoreEvent } from '@skep/store';
 import type { RetainedLogsFilter, RetainedLogsPage } from '@skep/wire';
 import { expect, test } from 'vitest';
 
@@ -84,4 +84,15 @@ test('a stream whose only node is down delivers the notice before it ends', () =
   stream.onClose(() => events.push('end'));
   stream.onItem(({ type }) => events.push(type));
   expect(events).toEqual(['notice', 'end']);
+});
+
+test('a removed one-off task does not make its node a holder of logs', () => {
+  const { retainedLogs } = cluster();
+  const task = { nodeId: 'n9', serviceName: 'web', spec: { container: {} }, status: { container: {} } };
+  const mayHaveAfter = (old: object) => {
+    retainedLogs.applied({ kind: 'task', id: 't1', old } as StoreEvent);
+    return retainedLogs.mayHave('n9', { ...NOTHING, services: ['web'] });
+  };
+  expect(mayHaveAfter({ ...task, serviceId: 't1', oneOff: { serviceId: 'web-id' } })).toBe(false);
+  expect(mayHaveAfter({ ...task, serviceId: 'web-id' })).toBe(true);
 });

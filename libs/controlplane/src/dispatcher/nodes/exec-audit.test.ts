@@ -33,3 +33,8 @@ test('names the container and node for a standalone container', () => {
     ],
   });
 });
+
+test('does not name a one-off task as a replica', () => {
+  const oneOff = { serviceId: 's1', actor: { name: 'user:ada', from: '', via: 'cli' } } as const;
+  expect(execEndAudit(ended, { ...reporter, task: { ...task, oneOff } })?.target.name).toBe('web.run');
+});

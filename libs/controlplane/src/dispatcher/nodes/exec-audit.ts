@@ -7,7 +7,7 @@ import type { AuditDraft } from '../../state/state-access.ts';
 interface Reporter {
   readonly nodeId: string;
   readonly node: string;
-  readonly task: Pick<Task, 'id' | 'nodeId' | 'serviceName' | 'slot'> | undefined;
+  readonly task: Pick<Task, 'id' | 'nodeId' | 'serviceName' | 'slot' | 'oneOff'> | undefined;
 }
 
 /** Returns the audit entry for the end of an exec session. Undefined if the task belongs to another node. */
@@ -33,7 +33,11 @@ export function execEndAudit(ended: ExecEnded, { nodeId, node, task }: Reporter)
   return task?.nodeId === nodeId
     ? {
         action: 'task.execEnd',
-        target: { kind: 'task', id: task.id, name: `${task.serviceName}.${String(task.slot)}` },
+        target: {
+          kind: 'task',
+          id: task.id,
+          name: `${task.serviceName}.${task.oneOff === undefined ? String(task.slot) : 'run'}`,
+        },
         detail,
       }
     : undefined;

@@ -36,7 +36,11 @@ export class RetainedLogIndex {
     if (event.kind === 'node') {
       this.#byNode.delete(event.id);
       this.#left.delete(event.id);
-    } else if (event.kind === 'task' && event.old?.status.container !== undefined) {
+    } else if (
+      event.kind === 'task' &&
+      event.old?.status.container !== undefined &&
+      event.old.oneOff === undefined
+    ) {
       const { nodeId = '', serviceId, serviceName: service, spec } = event.old;
       const services = this.#byNode.get(nodeId);
       if (services !== undefined && services.size < 2 * RETAINED_TASKS_MAX) {
