@@ -15,5 +15,5 @@ export function nodeName(node: Node): string {
 
 /** Returns a name such as `web.3`. Tasks of global services have the node instead of the slot. */
 export function taskName(task: Task): string {
-  return `${task.serviceName}.${slotKeyOf(task)}`;
+  return `${task.serviceName}.${task.oneOff === undefined ? slotKeyOf(task) : 'run'}`;
 }

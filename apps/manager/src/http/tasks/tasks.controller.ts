@@ -13,6 +13,7 @@ import { HostsService } from '../../agents/hosts.service.ts';
 import { Localized } from '../../core/localized.decorator.ts';
 import { findNode, taskName } from '../../core/lookup.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
+import { mask } from '../../masking/mask.ts';
 import { Handles, Input } from '../../request/endpoint.decorator.ts';
 import { listResponse } from '../../request/list-response.ts';
 import { hasLabel, isAny, toPage, type ListFacts } from '../../request/list.ts';
@@ -42,9 +43,7 @@ export class TasksController {
     });
     const nowMs = this.clock.nowMs();
     return listResponse(page, (task) =>
-      JSON.stringify(
-        withWhy(withoutClientAddress(task), taskProblem(taskFacts(task), nodeOf, nowMs), reader),
-      ),
+      JSON.stringify(withWhy(withoutClientData(task), taskProblem(taskFacts(task), nodeOf, nowMs), reader)),
     );
   }
 
@@ -54,7 +53,7 @@ export class TasksController {
   }
 
   #withWhy(tx: ReadTx, task: Task, reader: Reader): TaskView {
-    return withWhy(withoutClientAddress(task), problemOfTask(tx, task, this.clock.nowMs()), reader);
+    return withWhy(withoutClientData(task), problemOfTask(tx, task, this.clock.nowMs()), reader);
   }
 
   @Handles('getTaskProbes')
@@ -107,12 +106,15 @@ export class TasksController {
   }
 }
 
-/** The address of a client is for readers of the audit log only. */
-function withoutClientAddress(task: Task): Task {
+/**
+ * The address of a client is for readers of the audit log only. Its variables can be personal credentials, so they are
+ * masked for every role, regardless of the cluster's setting.
+ */
+function withoutClientData(task: Task): Task {
   const { oneOff } = task;
   return oneOff === undefined
     ? task
-    : { ...task, oneOff: { ...oneOff, actor: { ...oneOff.actor, from: '' } } };
+    : { ...task, oneOff: { ...mask(oneOff), actor: { ...oneOff.actor, from: '' } } };
 }
 
 function orNothing<T>(find: () => T): T[] {
