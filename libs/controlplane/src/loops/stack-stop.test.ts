@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { SCHEDULE_LABELS, STACK_LABEL, START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
-import { runNow } from '@skep/orchestrator/control/schedule';
+import { runNow, suspendSchedule } from '@skep/orchestrator/control/schedule';
 import { restartService, scaleService, updateService } from '@skep/orchestrator/control/service';
 import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
 
@@ -118,4 +118,29 @@ test('stops services that depend on each other', () => {
   cluster.until(() => cluster.running(b).length === 2);
   stop(cluster);
   expect([...cluster.running(a), ...cluster.running(b)]).toEqual([]);
+});
+
+test('keeps a schedule suspended', () => {
+  const cluster = setUp();
+  const id = add(cluster, 'cron', { mode: JOB, labels: { [SCHEDULE_LABELS.cron]: '* * * * * *' } });
+  cluster.run((tx) => suspendSchedule(tx, serviceOf(cluster, id), 'ada'));
+  stop(cluster);
+  start(cluster);
+  expect(serviceOf(cluster, id).schedule).toMatchObject({ runCount: 0, suspended: { by: 'ada' } });
+});
+
+test('keeps the dependency order across batches', () => {
+  const cluster = setUp();
+  const db = add(cluster, 'db');
+  const mode = { type: 'replicated', replicas: 0 } as const;
+  Array.from({ length: 100 }, (_, index) =>
+    add(cluster, `s${String(index)}`, { mode, ...after('db:started') }),
+  );
+  expect(cluster.run((tx) => stopStack(tx, 'shop', 'ada')).hasMore).toBe(true);
+  cluster.pass(1000);
+  expect(cluster.running(db)).toHaveLength(2);
+  expect(cluster.run((tx) => stopStack(tx, 'shop', 'ada'))).toEqual({ changed: ['db'], hasMore: false });
+  const first = cluster.run((tx) => startStack(tx, 'shop'));
+  expect([first.changed[0], first.hasMore]).toEqual(['db', true]);
+  expect(cluster.run((tx) => startStack(tx, 'shop')).changed).toHaveLength(1);
 });
