@@ -27,13 +27,18 @@ test('there are at least 12 templates, sorted by name', () => {
 });
 
 test.each([
-  ['nextcloud', 'entrypoint: [/cron.sh]'],
+  ['nextcloud', 'user: www-data\n    entrypoint: [php, -f, /var/www/html/cron.php]'],
   ['n8n', ' N8N_WEBHOOK_URL:'],
   ['matomo', 'MATOMO_DATABASE_PASSWORD_FILE:'],
   ['gitea', 'GITEA__service__DISABLE_REGISTRATION: "false"'],
   ['gitea', 'ALLOWED_HOST_LIST: external,private'],
 ])('%s has the setting that its upstream documentation requires: %s', (name, setting) => {
   expect(TEMPLATES.find((template) => template.name === name)?.source).toContain(setting);
+});
+
+test('periodic work uses a schedule, not a loop or a cron daemon', () => {
+  const looping = TEMPLATES.filter(({ source }) => /\b(?:sleep|crond|cron\.sh)\b/.test(source));
+  expect(looping.map(({ name }) => name)).toEqual([]);
 });
 
 const DOMAIN = { HTTPS_DOMAIN: 'app.test' };

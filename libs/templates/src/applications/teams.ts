@@ -58,18 +58,20 @@ export const nextcloud: Template = webApplication(
     depends_on:
       web:
         condition: service_healthy
-    entrypoint: [/cron.sh]
+    user: www-data
+    entrypoint: [php, -f, /var/www/html/cron.php]
 +   environment:
 +     OVERWRITEHOST: $HTTPS_DOMAIN
 +     OVERWRITEPROTOCOL: https
 +     OVERWRITECLIURL: https://$HTTPS_DOMAIN
     volumes:
       - files:/var/www/html
-    healthcheck:
-      test: [CMD, grep, -q, crond, /proc/1/cmdline]
-      interval: 1m
-      start_period: 1m
     deploy:
+      mode: replicated-job
+      labels:
+        skep.schedule: "*/5 * * * *"
+        # A long background job must not delay the others.
+        skep.schedule.concurrency: allow
       placement:
         constraints: [node.hostname == $NODE]
 
