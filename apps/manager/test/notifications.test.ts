@@ -284,6 +284,7 @@ test('a node failure fires once and resolves once across a failover', async () =
       update: (context, fn) => manager.update(context, fn),
       watch: (options) => manager.watch(options),
       usage: () => manager.usage(),
+      autoscalers: () => [],
       send: sendMessage,
       auditCredentialUse: (use) => credentialUses.push(use),
     });

@@ -80,5 +80,7 @@ export const ScheduleState = z.strictObject({
     .optional(),
   /** The last missed run. It outlasts `failure`, so that its alert is sent even if the next run succeeds at once. */
   missed: RunReference.optional(),
+  /** The last run that failed or timed out. It outlasts `failure` for the same reason. */
+  lastFailed: z.strictObject({ ...RunReference.shape, state: z.enum(['failed', 'timed-out']) }).optional(),
 });
 export type ScheduleState = z.infer<typeof ScheduleState>;

@@ -35,6 +35,11 @@ export const autoscaleEn = {
     'autoscale.invalid': 'Correct or remove the autoscaling labels.',
     'autoscale.unsupported': 'Upgrade all managers.',
   },
+  notices: {
+    autoscale: '{count} services cannot scale with their usage',
+    'over.autoscale': 'Autoscaling of {name} is back to normal',
+    'overAll.autoscale': 'Autoscaling of {count} services is back to normal',
+  },
   events: {
     'service.autoscaled':
       'Service {name} was scaled from {from} to {to} replicas to fit its autoscaling range.',

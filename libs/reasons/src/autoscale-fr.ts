@@ -41,6 +41,11 @@ export const autoscaleFr = {
     'autoscale.invalid': 'Corrigez ou retirez les labels d’autoscaling.',
     'autoscale.unsupported': 'Mettez tous les managers à niveau.',
   },
+  notices: {
+    autoscale: '{count} services ne peuvent pas s’adapter à leur utilisation',
+    'over.autoscale': 'L’autoscaling de {name} est revenu à la normale',
+    'overAll.autoscale': 'L’autoscaling de {count} services est revenu à la normale',
+  },
   events: {
     'service.autoscaled':
       'Le service {name} est passé de {from} à {to} réplicas pour respecter sa plage d’autoscaling.',

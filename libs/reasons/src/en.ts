@@ -419,6 +419,8 @@ export const en = {
     'volume.move-failed': '{count} volume moves failed',
     'volume.restore-failed': '{count} volume restores failed',
     nodeConditions: '{count} nodes need attention',
+    ...autoscaleEn.notices,
+    ...schedulesEn.notices,
     ...USAGE_EN.notices,
     'over.service': '{name} is healthy again',
     'over.rollout': 'Update of {name} is no longer stalled',

@@ -431,6 +431,8 @@ export const fr: Texts = {
     'volume.move-failed': '{count} déplacements de volume ont échoué',
     'volume.restore-failed': '{count} restaurations de volume ont échoué',
     nodeConditions: '{count} nœuds demandent une intervention',
+    ...autoscaleFr.notices,
+    ...schedulesFr.notices,
     ...USAGE_FR.notices,
     'over.service': '{name} est rétabli',
     'over.rollout': 'La mise à jour de {name} n’est plus bloquée',

@@ -18,6 +18,7 @@ export const schedulesEn = {
     'service.runInProgress': 'Check the tasks of the run.',
     'service.clockBehind': 'Check the clocks of the managers. If they are correct now, resume the schedule.',
   },
+  notices: { 'service.runMissed': '{count} scheduled jobs missed a run' },
   events: {
     'run.failed': 'Run {run} of {name} failed.',
     'run.timed-out': 'Run {run} of {name} timed out.',

@@ -21,6 +21,7 @@ export const schedulesFr = {
     'service.clockBehind':
       'Vérifiez les horloges des managers. Si elles sont désormais justes, reprenez la planification.',
   },
+  notices: { 'service.runMissed': '{count} jobs planifiés ont manqué une exécution' },
   events: {
     'run.failed': 'L’exécution {run} de {name} a échoué.',
     'run.timed-out': 'L’exécution {run} de {name} a dépassé son timeout.',

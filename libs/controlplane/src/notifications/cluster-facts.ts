@@ -4,7 +4,7 @@ import type { ReadTx } from '@skep/store';
 import { certificateExpiryMs } from '../ca/certificate-expiry.ts';
 import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
 import { serviceSummary } from '../state/service-summary.ts';
-import type { ClusterFacts } from './conditions.ts';
+import type { ClusterFacts } from './condition-types.ts';
 import { usageReadings } from './usage-conditions.ts';
 import { incidentOf, type VolumeEvent } from './volume-events.ts';
 
@@ -24,10 +24,7 @@ export function clusterFacts(
     diskOf: (nodeId) => usage.node(nodeId)?.figures,
     readings: usageReadings(tx, usage),
     thresholds: cluster?.alertThresholds,
-    isOpen: (key) => {
-      const sent = cluster?.notified?.things[key];
-      return sent !== undefined && sent.overMs === undefined;
-    },
+    sentOf: (key) => cluster?.notified?.things[key],
     caExpiryMs: cluster === undefined ? undefined : certificateExpiryMs(cluster.ca.certificatePem),
     domainCertificates: usedCertificates(tx, nowMs),
     backup:

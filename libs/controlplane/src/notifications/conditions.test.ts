@@ -3,7 +3,8 @@ import { expect, test } from 'vitest';
 import type { Node, Service } from '@skep/model';
 import { summarise } from '@skep/reasons';
 
-import { EVENT_MAX_AGE_MS, evaluateConditions, type ClusterFacts } from './conditions.ts';
+import type { ClusterFacts } from './condition-types.ts';
+import { EVENT_MAX_AGE_MS, evaluateConditions } from './conditions.ts';
 
 const NOW = 1_800_000_000_000;
 const DAY = 86_400_000;

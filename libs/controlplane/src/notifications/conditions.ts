@@ -2,21 +2,20 @@ import { formatBytes } from '@skep/kernel';
 import {
   DEFAULT_ALERT_THRESHOLDS,
   conditionOf,
-  type AlertThresholds,
-  type BackupRecord,
-  type NotificationKind,
+  type AutoscaleStatus,
   type NotificationSeverity,
 } from '@skep/model';
 import {
+  autoscaleFinding,
   certificateProblem,
   conditionFindings,
+  isAutoscaleProblem,
   isWaitingForLostVolume,
   nodeName,
   pausedBy,
   problemsOf,
   serviceProblem,
   stackOf,
-  type CertificateFacts,
   type Finding,
   type NodeFacts,
   type NodeLookup,
@@ -25,73 +24,8 @@ import {
   type SummarisedService,
 } from '@skep/reasons';
 
-import { exceeds, usageExcess, type UsageMetric, type UsageReading } from './usage-conditions.ts';
-
-/** The object that an alert is about. */
-export interface Subject {
-  readonly kind: NotificationKind;
-  readonly name: string;
-  readonly stack?: string | undefined;
-  /** Set for an alert about CPU or memory usage. */
-  readonly metric?: UsageMetric | undefined;
-}
-
-/** An alert condition that currently holds. */
-export interface Condition extends Subject {
-  /** Identifies the alert across evaluations and leaders. */
-  readonly key: string;
-  readonly severity: NotificationSeverity;
-  readonly finding: Finding;
-  /** How long the condition must hold before the alert fires. */
-  readonly holdMs: number;
-  /** Any evaluation at which the condition is clear or unknown restarts the hold time, so that short peaks do not add up. */
-  readonly isContinuous?: boolean;
-}
-
-export interface Evaluation {
-  readonly conditions: readonly Condition[];
-  /** Keys of conditions that cannot be evaluated now. Their alerts neither fire nor resolve. */
-  readonly indeterminate: ReadonlySet<string>;
-  /** Returns the subject of a key, or undefined if it was removed. */
-  readonly subjectOf: (key: string) => Subject | undefined;
-}
-
-/** The latest disk usage that a node reported. */
-export interface DiskFacts {
-  readonly diskBytes?: number | undefined;
-  readonly diskFreeBytes?: number | undefined;
-  readonly files?: number | undefined;
-  readonly filesFree?: number | undefined;
-}
-
-export interface ClusterFacts {
-  readonly nodes: readonly NodeFacts[];
-  readonly services: readonly SummarisedService[];
-  readonly diskOf: (nodeId: string) => DiskFacts | undefined;
-  readonly readings?: readonly UsageReading[];
-  readonly thresholds?: AlertThresholds | undefined;
-  /** Whether an alert was sent and is not resolved. */
-  readonly isOpen?: (key: string) => boolean;
-  readonly caExpiryMs: number | undefined;
-  /** The TLS certificates that domains use. */
-  readonly domainCertificates: readonly (CertificateFacts & { readonly id: string })[];
-  /** The newest scheduled backup and its missing parts. */
-  readonly backup:
-    | (Pick<BackupRecord, 'rev' | 'error'> & { readonly missing: readonly string[] })
-    | undefined;
-  /** The cluster was restored from a backup, and scheduled backups are paused. */
-  readonly isRecovering: boolean;
-  readonly incidents: readonly VolumeIncident[];
-  readonly nowMs: number;
-}
-
-/** A recent event that put the data of a volume at risk. */
-export interface VolumeIncident extends Omit<Subject, 'kind'> {
-  /** Identifies the event on every manager. */
-  readonly id: string;
-  readonly severity: NotificationSeverity;
-  readonly finding: Finding;
-}
+import type { ClusterFacts, Condition, Evaluation, Subject, VolumeIncident } from './condition-types.ts';
+import { exceeds, usageExcess, type UsageReading } from './usage-conditions.ts';
 
 /** Key prefix of one-time events, which are never resolved. */
 const EVENT_PREFIX = 'news:';
@@ -120,9 +54,15 @@ const DEGRADED_HOLD_MS = 5 * MINUTE_MS;
 /** The leader retries a failed issuance, and new DNS records take time to appear. */
 const ISSUANCE_HOLD_MS = 15 * MINUTE_MS;
 const RECOVERY_HOLD_MS = 60 * MINUTE_MS;
+const AUTOSCALE_HOLD_MS = 15 * MINUTE_MS;
+
+function isOpen({ sentOf }: ClusterFacts, key: string): boolean {
+  const sent = sentOf?.(key);
+  return sent !== undefined && sent.overMs === undefined;
+}
 
 export function evaluateConditions(facts: ClusterFacts): Evaluation {
-  const { nodes, services } = facts;
+  const { nodes, services, autoscalers = [] } = facts;
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const summaries = new Map(services.map((each) => [each.service.id, each]));
   // Only a leader evaluates, so there is a quorum.
@@ -131,9 +71,15 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
   const { thresholds = DEFAULT_ALERT_THRESHOLDS } = facts;
   const readings = (facts.readings ?? []).filter(({ subject }) => thresholds[`${subject.metric}Percent`] > 0);
   const usageSubjects = new Map(readings.map(({ key, subject }) => [key, subject]));
+  const current = problems.flatMap((each) => problemCondition(each, summaries, (id) => byId.get(id)) ?? []);
+  const currentKeys = new Set(current.map(({ key }) => key));
   return {
     conditions: [
-      ...problems.flatMap((problem) => problemCondition(problem, summaries, (id) => byId.get(id)) ?? []),
+      ...current,
+      ...services
+        .flatMap((each) => unreportedRun(each, facts) ?? [])
+        .filter(({ key }) => !currentKeys.has(key)),
+      ...autoscalers.flatMap((status) => autoscaleCondition(status, summaries.get(status.id)) ?? []),
       ...services.flatMap(({ service }) => rolloutEvent(service, facts.nowMs) ?? []),
       ...services.flatMap(({ service }) => missedRunEvent(service, facts.nowMs) ?? []),
       ...facts.incidents.map(incidentCondition),
@@ -151,18 +97,21 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
       // One alert per host: an unreachable manager implies its node.
       ...problems.flatMap((problem) => (problem.kind === 'manager' ? `node:${problem.node.id}` : [])),
       ...facts.domainCertificates.flatMap(({ id, state }) => (state === 'pending' ? `tls:${id}` : [])),
+      ...autoscalers
+        .filter(({ state }) => state === 'measuring' || state === 'updating')
+        .map(({ id }) => `autoscale:${id}`),
       ...services.filter(isUnsettled).map(({ service }) => `service:${service.id}`),
     ]),
     subjectOf: (key) => {
       const [kind = '', id = ''] = key.split(':');
       const node = byId.get(id);
-      const found = summaries.get(id);
+      const subject = activeSubject(summaries.get(id));
       switch (kind) {
         case 'service':
         case 'rollout':
-          return found === undefined || found.summary.state.family === 'off'
-            ? undefined
-            : { kind, ...serviceSubject(found.service) };
+          return subject && { kind, ...subject };
+        case 'autoscale':
+          return subject && { kind: 'service', ...subject, metric: kind };
         case 'node':
         case 'manager':
         case 'disk':
@@ -190,6 +139,13 @@ function isUnsettled({ summary: { state } }: SummarisedService): boolean {
 
 function serviceSubject({ spec }: ServiceFacts): Omit<Subject, 'kind'> {
   return { name: spec.name, stack: stackOf(spec.labels) };
+}
+
+/** Returns undefined for a service that is removed or off, which has no alerts. */
+function activeSubject(found: SummarisedService | undefined): Omit<Subject, 'kind'> | undefined {
+  return found === undefined || found.summary.state.family === 'off'
+    ? undefined
+    : serviceSubject(found.service);
 }
 
 function problemCondition(
@@ -265,6 +221,47 @@ function serviceHoldMs({ code }: Finding, { culprit }: Extract<Problem, { kind: 
 /** The kind is `service`, so that existing channels and their stack filters receive it. */
 function incidentCondition({ id, ...incident }: VolumeIncident): Condition {
   return { ...incident, key: `${EVENT_PREFIX}volume:${id}`, kind: 'service', holdMs: 0 };
+}
+
+/** A later run can succeed before the next evaluation. The condition of a failed run therefore holds until it is sent. */
+function unreportedRun(
+  { service, summary }: SummarisedService,
+  { sentOf, nowMs }: ClusterFacts,
+): Condition | undefined {
+  const { lastFailed } = service.schedule ?? {};
+  if (lastFailed === undefined || summary.state.family === 'off') {
+    return undefined;
+  }
+  const { number, state, atMs } = lastFailed;
+  const key = `service:${service.id}`;
+  const sent = sentOf?.(key);
+  const isReported = sent?.severity === 'error' && (sent.overMs ?? Infinity) >= atMs;
+  const code = state === 'failed' ? 'service.runFailed' : 'service.runTimedOut';
+  const finding = { code, params: { self: service.spec.name, run: String(number) }, sinceMs: atMs };
+  return isReported || Math.abs(nowMs - atMs) > EVENT_MAX_AGE_MS
+    ? undefined
+    : { key, kind: 'service', ...serviceSubject(service), severity: 'error', finding, holdMs: 0 };
+}
+
+function autoscaleCondition(
+  status: AutoscaleStatus,
+  found: SummarisedService | undefined,
+): Condition | undefined {
+  const subject = activeSubject(found);
+  // A user who paused an update needs no alert.
+  const isPaused = found !== undefined && pausedBy(found.service) !== undefined;
+  if (subject === undefined || isPaused || !isAutoscaleProblem(status)) {
+    return undefined;
+  }
+  return {
+    key: `autoscale:${status.id}`,
+    kind: 'service',
+    ...subject,
+    metric: 'autoscale',
+    severity: 'warning',
+    finding: autoscaleFinding(status),
+    holdMs: AUTOSCALE_HOLD_MS,
+  };
 }
 
 /** Returns the one-time event for the last missed run of a scheduled job. */
@@ -357,12 +354,10 @@ function domainCertificateCondition(
   };
 }
 
-function usageCondition(
-  reading: UsageReading,
-  { thresholds = DEFAULT_ALERT_THRESHOLDS, isOpen }: ClusterFacts,
-): Condition | undefined {
+function usageCondition(reading: UsageReading, facts: ClusterFacts): Condition | undefined {
+  const { thresholds = DEFAULT_ALERT_THRESHOLDS } = facts;
   const { key, subject } = reading;
-  const params = usageExcess(reading, thresholds, isOpen?.(key) === true);
+  const params = usageExcess(reading, thresholds, isOpen(facts, key));
   const common = {
     ...subject,
     key,
@@ -373,10 +368,8 @@ function usageCondition(
   return params && { ...common, finding: { code: `usage.${subject.metric}`, params } };
 }
 
-function diskCondition(
-  node: NodeFacts,
-  { diskOf, thresholds = DEFAULT_ALERT_THRESHOLDS, isOpen }: ClusterFacts,
-): Condition | 'unknown' | undefined {
+function diskCondition(node: NodeFacts, facts: ClusterFacts): Condition | 'unknown' | undefined {
+  const { diskOf, thresholds = DEFAULT_ALERT_THRESHOLDS } = facts;
   if (conditionOf(node, 'diskPressure') !== undefined) {
     return undefined;
   }
@@ -392,7 +385,7 @@ function diskCondition(
     holdMs: thresholds.durationMs,
   } as const;
   const isFull = (free: number, size: number): boolean =>
-    size > 0 && exceeds((100 * (size - free)) / size, thresholds.diskPercent, isOpen?.(common.key) === true);
+    size > 0 && exceeds((100 * (size - free)) / size, thresholds.diskPercent, isOpen(facts, common.key));
   const diskFinding = (code: string, free: string, size: string): Finding => ({
     code,
     params: { self: name, node: name, free, size },

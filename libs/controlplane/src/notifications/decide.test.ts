@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { NotificationState } from '@skep/model';
 
-import type { Condition, Evaluation } from './conditions.ts';
+import type { Condition, Evaluation } from './condition-types.ts';
 import { HOURLY_MAX, decide, type Notice, type Observations } from './decide.ts';
 
 const SECOND = 1000;

@@ -2,13 +2,8 @@ import { backoffMs, defined } from '@skep/kernel';
 import type { NotificationKind, NotificationSeverity, NotificationState, SentAlert } from '@skep/model';
 import type { Finding } from '@skep/reasons';
 
-import {
-  EVENT_MAX_AGE_MS,
-  isOneTimeEvent,
-  type Condition,
-  type Evaluation,
-  type Subject,
-} from './conditions.ts';
+import type { Condition, Evaluation, Subject } from './condition-types.ts';
+import { EVENT_MAX_AGE_MS, isOneTimeEvent } from './conditions.ts';
 
 /** The hourly rate limit. Lower severities may use only a share of it, which reserves the rest for errors. */
 export const HOURLY_MAX = 30;

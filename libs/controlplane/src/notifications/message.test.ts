@@ -87,3 +87,12 @@ test('escapes control characters in names', () => {
   expect([message.cluster, message.objects[0]?.name]).toEqual([escaped, escaped]);
   expect(plainText(message)).not.toContain('\u001b');
 });
+
+test('the title of several missed runs names them', () => {
+  const items = ['a', 'b'].map((name) => ({
+    name,
+    finding: { code: 'service.runMissed', params: { self: name, run: '1' } },
+  }));
+  const { title } = renderMessage({ ...notice, state: 'news', items }, envelope, readerFor('en'));
+  expect(title).toBe('2 scheduled jobs missed a run');
+});

@@ -117,18 +117,20 @@ function formatText(notices: NoticeTexts, key: string, params: Readonly<Record<s
 const UNREACHABLE_NODE_CODES: ReadonlySet<string> = new Set(['node.down', 'node.unknown']);
 
 function usageTitle({ state, kind = 'service', items }: Notice, notices: NoticeTexts): string {
-  const key = state === 'over' ? `overAll.usage.${kind}` : `usage.${kind}`;
+  const topic = items[0]?.metric === 'autoscale' ? 'autoscale' : `usage.${kind}`;
+  const key = state === 'over' ? `overAll.${topic}` : topic;
   return formatText(notices, key, { count: String(items.length) });
 }
 
 function groupTitle({ state, kind = 'service', items }: Notice, notices: NoticeTexts): string {
   // All items of a one-time event have the same code.
   const code = items[0]?.finding?.code ?? '';
-  const eventKey = code.startsWith('volume.')
-    ? code
-    : code === 'service.rolledBack'
-      ? 'rolledBack'
-      : 'updated';
+  const eventKey =
+    code.startsWith('volume.') || code === 'service.runMissed'
+      ? code
+      : code === 'service.rolledBack'
+        ? 'rolledBack'
+        : 'updated';
   // A node with a condition still responds.
   const hasConditions =
     kind === 'node' && items.some(({ finding }) => !UNREACHABLE_NODE_CODES.has(finding?.code ?? ''));

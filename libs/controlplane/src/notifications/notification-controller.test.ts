@@ -47,6 +47,7 @@ function setUp(update: () => Promise<unknown>) {
     view: (fn) => fn(tx),
     update: update as NotificationPorts['update'],
     watch: vi.fn(),
+    autoscalers: () => [],
     usage: () => ({
       node: () => undefined,
       task: () => undefined,

@@ -1,5 +1,5 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
-import type { NotificationChannel, NotificationState } from '@skep/model';
+import type { AutoscaleStatus, NotificationChannel, NotificationState } from '@skep/model';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotified } from '@skep/orchestrator/control/notification';
 
@@ -26,6 +26,7 @@ export interface NotificationPorts
   extends ControllerPorts, Pick<ControlPlane, 'view' | 'update' | 'watch' | 'usage'> {
   readonly hostname: string;
   readonly newId: () => string;
+  readonly autoscalers: () => readonly AutoscaleStatus[];
   /** Makes one delivery attempt. Rejects with an error whose message is shown to users. */
   readonly send: (
     destination: NotificationChannel['place'],
@@ -112,7 +113,7 @@ export class NotificationController implements Controller {
     ]);
     const hasReceiver = (notice: Notice): boolean => receiversOf(notice, channels).length > 0;
     const decision = decide(
-      evaluateConditions(facts),
+      evaluateConditions({ ...facts, autoscalers: this.#ports.autoscalers() }),
       { notified, observations: this.#observations },
       nowMs,
       hasReceiver,

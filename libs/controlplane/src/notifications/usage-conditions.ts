@@ -80,7 +80,7 @@ function serviceReadings(tx: ReadTx, { id, spec }: ServiceFacts, view: UsageView
       key: `${metric}:${id}`,
       subject: { kind: 'service', name: spec.name, stack: stackOf(spec.labels), metric },
       usage: known.sort((a, b) => b.used / b.total - a.used / a.total)[0],
-      isComplete: known.length > 0 && known.length === samples.length,
+      isComplete: known.length === samples.length,
     };
   };
   const cpu = (task: Task) =>

@@ -5,7 +5,8 @@ import type { EventRecord, Service } from '@skep/model';
 import { summarise, type TaskFacts } from '@skep/reasons';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
-import { EVENT_MAX_AGE_MS, evaluateConditions, type ClusterFacts } from './conditions.ts';
+import type { ClusterFacts } from './condition-types.ts';
+import { EVENT_MAX_AGE_MS, evaluateConditions } from './conditions.ts';
 import { decide, type AlertState } from './decide.ts';
 import { renderMessage, type Message } from './message.ts';
 import { readerFor } from './utc-reader.ts';

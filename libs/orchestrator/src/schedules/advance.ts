@@ -62,7 +62,9 @@ function withOutcome(state: ScheduleState, { number, state: outcome }: JobRun, a
     return {
       ...state,
       failure: { number, state: outcome, atMs },
-      ...(outcome === 'missed' ? { missed: { number, atMs } } : {}),
+      ...(outcome === 'missed'
+        ? { missed: { number, atMs } }
+        : { lastFailed: { number, state: outcome, atMs } }),
     };
   }
   return outcome === 'succeeded' && number > (failure?.number ?? 0) ? rest : state;

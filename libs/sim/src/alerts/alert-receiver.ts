@@ -52,8 +52,10 @@ export class AlertReceiver {
     this.#checkTransitions(message);
   }
 
-  #checkTransitions({ state, kind, objects }: Message): void {
-    for (const { name } of objects.filter(({ code }) => kind === 'disk' || code === 'volume.removed')) {
+  #checkTransitions({ state, kind, title, objects }: Message): void {
+    // A resolved message has no code, so only its title distinguishes high usage from a node that was down.
+    const isThreshold = kind === 'disk' || (kind === 'node' && title.includes(' usage'));
+    for (const { name } of objects.filter(({ code }) => isThreshold || code === 'volume.removed')) {
       const transition = `${state} ${name}`;
       if (this.#transitions.has(transition)) {
         throw new Violation('anytime_oneAlertPerIncident', `a second "${state}" message about ${name}`);

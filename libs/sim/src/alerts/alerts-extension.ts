@@ -18,7 +18,7 @@ import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import { AlertReceiver } from './alert-receiver.ts';
 
-/** A disk alert fires after 10 simulated seconds and resolves after 2. */
+/** A threshold alert fires after 10 simulated seconds and resolves after 2. */
 const SPEED = 60;
 const CHANNEL = 'ops';
 const SENT_PREFIX = `Sent to ${CHANNEL}: `;
@@ -26,8 +26,12 @@ const VOLUME_EVENTS_PER_MINUTE = 4;
 /** Fewer than the attempts after which the controller drops a message. */
 const FAILURES_PER_MESSAGE_MAX = 3;
 
-/** The disk of a node fills up once per run, and stays full until its alert is committed. */
-interface DiskIncident {
+const RESOURCES = ['disk', 'cpu', 'memory'] as const;
+type Resource = (typeof RESOURCES)[number];
+
+/** One resource of each node is exhausted once per run, and stays so until its alert is committed. */
+interface Incident {
+  readonly resource: Resource;
   readonly startMs: number;
   endMs?: number;
   isResolved?: boolean;
@@ -47,7 +51,7 @@ export class AlertsExtension implements ControllersExtension {
   readonly #context: ExtensionContext;
   readonly #time: FastTime;
   readonly #receiver = new AlertReceiver();
-  readonly #incidents = new Map<string, DiskIncident>();
+  readonly #incidents = new Map<string, Incident>();
   /** The latest term of each manager. */
   readonly #terms = new Map<string, LeaderTerm>();
   /** Failed attempts by message ID. */
@@ -72,9 +76,12 @@ export class AlertsExtension implements ControllersExtension {
   }
 
   start(): void {
-    const { world, random } = this.#context;
-    for (const { nodeId } of world.hosts) {
+    const { world, random, plant } = this.#context;
+    // The seeds in plants.itest.ts were found with full disks. Other alerts have another timing.
+    const resources: readonly Resource[] = plant === undefined ? RESOURCES : ['disk'];
+    for (const [index, { nodeId }] of world.hosts.entries()) {
       this.#incidents.set(nodeId, {
+        resource: resources[index % resources.length] ?? 'disk',
         startMs: world.queue.nowMs + random.nextInt(world.scenario.safetyMs - 30_000),
       });
     }
@@ -114,6 +121,7 @@ export class AlertsExtension implements ControllersExtension {
         return result;
       },
       usage: () => this.#usage,
+      autoscalers: () => [],
       send: (_destination, _credentials, message) => this.#send(manager, message),
       auditCredentialUse: () => undefined,
     });
@@ -148,10 +156,21 @@ export class AlertsExtension implements ControllersExtension {
     route: () => undefined,
     requests: () => undefined,
     node: (nodeId) => {
-      const { startMs = Infinity, endMs = Infinity } = this.#incidents.get(nodeId) ?? {};
+      const { resource, startMs = Infinity, endMs = Infinity } = this.#incidents.get(nodeId) ?? {};
       const { nowMs } = this.#context.world.queue;
-      const diskFreeBytes = nowMs >= startMs && nowMs < endMs ? 1 : 50;
-      return { atMs: 0, everyMs: 10_000, figures: { diskBytes: 100, diskFreeBytes }, perSecond: {} };
+      const free = (of: Resource): number => (of === resource && nowMs >= startMs && nowMs < endMs ? 1 : 50);
+      return {
+        atMs: 0,
+        everyMs: 10_000,
+        figures: {
+          diskBytes: 100,
+          diskFreeBytes: free('disk'),
+          memoryBytes: 100,
+          memoryFreeBytes: free('memory'),
+          cpus: 100,
+        },
+        perSecond: { cpuSecondsTotal: 100 - free('cpu') },
+      };
     },
   };
 
@@ -191,7 +210,7 @@ export class AlertsExtension implements ControllersExtension {
     const events = history.flatMap(({ record }) => (record.type === 'event' ? record : []));
     sentTitles(events).forEach((title) => this.#receiver.onRecorded(title));
     for (const [nodeId, incident] of this.#incidents) {
-      const alert = tx.cluster()?.notified?.things[`disk:${nodeId}`];
+      const alert = tx.cluster()?.notified?.things[`${incident.resource}:${nodeId}`];
       if (alert !== undefined) {
         incident.endMs ??= world.queue.nowMs + random.nextInt(30_000);
         incident.isResolved = alert.overMs !== undefined;
@@ -204,7 +223,7 @@ export class AlertsExtension implements ControllersExtension {
     if (open !== undefined) {
       return {
         property: 'eventually_alertsResolve',
-        text: `the disk alert of ${open[0]} has not fired and resolved`,
+        text: `the ${open[1].resource} alert of ${open[0]} has not fired and resolved`,
       };
     }
     const [title] = [...this.#terms.values()].flatMap((term) => (term.isRunning() ? term.undelivered : []));

@@ -4,5 +4,9 @@ import { AutoscalersController } from './autoscalers.controller.ts';
 import { AutoscalersService } from './autoscalers.service.ts';
 
 /** Runs the autoscaler and serves its status. */
-@Module({ controllers: [AutoscalersController], providers: [AutoscalersService] })
+@Module({
+  controllers: [AutoscalersController],
+  providers: [AutoscalersService],
+  exports: [AutoscalersService],
+})
 export class AutoscaleModule {}

@@ -4,7 +4,7 @@ import type { RequestOf, ResponseOf } from '@skep/contract';
 import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
 import { AutoscaleController } from '@skep/controlplane/autoscale';
 import { SwarmError } from '@skep/kernel';
-import { hasAutoscaleLabels, type Service } from '@skep/model';
+import { hasAutoscaleLabels, type AutoscaleStatus, type Service } from '@skep/model';
 import { resolveService } from '@skep/orchestrator/control/resolve';
 import { autoscaleFinding, explainFinding, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
@@ -43,6 +43,13 @@ export class AutoscalersService {
 
   get(ref: string, reader: Reader): View {
     return this.controlPlane.view((tx) => this.#view(tx, resolveService(tx, ref), reader));
+  }
+
+  /** Returns the status of every autoscaled service. It is empty on a follower. */
+  statuses(): AutoscaleStatus[] {
+    return this.controlPlane.view((tx) =>
+      tx.list('service').flatMap((service) => this.#loop.current?.statusOf(tx, service) ?? []),
+    );
   }
 
   #view(tx: ReadTx, service: Service, reader: Reader): View {

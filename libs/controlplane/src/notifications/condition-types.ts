@@ -1,0 +1,78 @@
+import type {
+  AlertThresholds,
+  AutoscaleStatus,
+  BackupRecord,
+  NotificationKind,
+  NotificationSeverity,
+  SentAlert,
+} from '@skep/model';
+import type { CertificateFacts, Finding, NodeFacts, SummarisedService } from '@skep/reasons';
+
+import type { UsageMetric, UsageReading } from './usage-conditions.ts';
+
+/** The object that an alert is about. */
+export interface Subject {
+  readonly kind: NotificationKind;
+  readonly name: string;
+  readonly stack?: string | undefined;
+  /** Set for an alert about CPU or memory usage, or about autoscaling. It selects the title. */
+  readonly metric?: UsageMetric | 'autoscale' | undefined;
+}
+
+/** An alert condition that currently holds. */
+export interface Condition extends Subject {
+  /** Identifies the alert across evaluations and leaders. */
+  readonly key: string;
+  readonly severity: NotificationSeverity;
+  readonly finding: Finding;
+  /** How long the condition must hold before the alert fires. */
+  readonly holdMs: number;
+  /** Any evaluation at which the condition is clear or unknown restarts the hold time, so that short peaks do not add up. */
+  readonly isContinuous?: boolean;
+}
+
+export interface Evaluation {
+  readonly conditions: readonly Condition[];
+  /** Keys of conditions that cannot be evaluated now. Their alerts neither fire nor resolve. */
+  readonly indeterminate: ReadonlySet<string>;
+  /** Returns the subject of a key, or undefined if it was removed. */
+  readonly subjectOf: (key: string) => Subject | undefined;
+}
+
+/** The latest disk usage that a node reported. */
+interface DiskFacts {
+  readonly diskBytes?: number | undefined;
+  readonly diskFreeBytes?: number | undefined;
+  readonly files?: number | undefined;
+  readonly filesFree?: number | undefined;
+}
+
+export interface ClusterFacts {
+  readonly nodes: readonly NodeFacts[];
+  readonly services: readonly SummarisedService[];
+  readonly diskOf: (nodeId: string) => DiskFacts | undefined;
+  readonly readings?: readonly UsageReading[];
+  readonly thresholds?: AlertThresholds | undefined;
+  readonly autoscalers?: readonly AutoscaleStatus[];
+  /** Returns the record of an alert that was sent. */
+  readonly sentOf?: (key: string) => SentAlert | undefined;
+  readonly caExpiryMs: number | undefined;
+  /** The TLS certificates that domains use. */
+  readonly domainCertificates: readonly (CertificateFacts & { readonly id: string })[];
+  /** The newest scheduled backup and its missing parts. */
+  readonly backup:
+    | (Pick<BackupRecord, 'rev' | 'error'> & { readonly missing: readonly string[] })
+    | undefined;
+  /** The cluster was restored from a backup, and scheduled backups are paused. */
+  readonly isRecovering: boolean;
+  readonly incidents: readonly VolumeIncident[];
+  readonly nowMs: number;
+}
+
+/** A recent event that put the data of a volume at risk. */
+export interface VolumeIncident extends Omit<Subject, 'kind'> {
+  /** Identifies the event on every manager. */
+  readonly id: string;
+  readonly severity: NotificationSeverity;
+  readonly finding: Finding;
+}

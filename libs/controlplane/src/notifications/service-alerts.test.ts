@@ -1,0 +1,90 @@
+import { expect, test } from 'vitest';
+
+import type { AutoscaleStatus } from '@skep/model';
+import { setNotified } from '@skep/orchestrator/control/notification';
+import { runNow } from '@skep/orchestrator/control/schedule';
+import { scaleService } from '@skep/orchestrator/control/service';
+
+import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
+import { deploy, setUp } from '../loops/testing/cluster-helpers.ts';
+import { aSpec, type MiniCluster } from '../loops/testing/mini-cluster.ts';
+import { clusterFacts } from './cluster-facts.ts';
+import { evaluateConditions } from './conditions.ts';
+import { decide, type Observations } from './decide.ts';
+import { renderMessage } from './message.ts';
+import { readerFor } from './utc-reader.ts';
+
+const MEMORY_BYTES = 100 * 1024 ** 2;
+const USAGE: UsageView = {
+  node: () => undefined,
+  task: () => ({ atMs: 0, everyMs: 10_000, figures: { memoryBytes: MEMORY_BYTES }, perSecond: {} }),
+  route: () => undefined,
+  requests: () => undefined,
+};
+
+/** Returns a function that evaluates the alerts once a minute, and returns the titles of the messages. */
+function monitor(cluster: MiniCluster) {
+  let observations: Observations = new Map();
+  cluster.run((tx) => setNotified(tx, { things: {}, sentMs: [] }));
+  return (minutes: number, autoscalers: AutoscaleStatus[] = []): string[] =>
+    Array.from({ length: minutes }).flatMap(() => {
+      cluster.pass(60_000);
+      const { nowMs } = cluster;
+      const tx = cluster.store.view();
+      const facts = { ...clusterFacts(tx, USAGE, [], nowMs), caExpiryMs: undefined, autoscalers };
+      const state = { notified: tx.cluster()?.notified, observations };
+      const { notified, notices, ...rest } = decide(evaluateConditions(facts), state, nowMs);
+      ({ observations } = rest);
+      if (notified !== undefined) {
+        cluster.run((writable) => setNotified(writable, notified));
+      }
+      return notices.map(
+        (each) => renderMessage(each, { id: '', atMs: 0, cluster: '' }, readerFor('en')).title,
+      );
+    });
+}
+
+test('a failed run raises one alert, even if a later run succeeds before the evaluation', () => {
+  const cluster = setUp(1);
+  const titles = monitor(cluster);
+  const id = deploy(cluster, {
+    name: 'job',
+    labels: { 'skep.schedule': 'manual' },
+    mode: { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 },
+    task: { container: { image: 'job' }, restart: { condition: 'none' } },
+  });
+  const run = (endsAs: 'failed' | 'complete'): void => {
+    cluster.images.set('job', { endsAs });
+    cluster.run((tx) => runNow(tx, tx.get('service', id)!, 'ada'));
+    cluster.pass(1000);
+  };
+  run('failed');
+  run('complete');
+  expect(titles(20)).toEqual(['job: Run 1 of job failed.', 'job is healthy again']);
+  run('failed');
+  expect(titles(1)).toEqual([expect.stringContaining('Run 3 of job failed.')]);
+  run('complete');
+  expect(titles(20)).toEqual(['job is healthy again']);
+});
+
+test('an autoscaler that stays at its maximum raises an alert, which only complete metrics resolve', () => {
+  const cluster = setUp(1);
+  const titles = monitor(cluster);
+  const services = ['web', 'api'].map((name) => ({ name, id: deploy(cluster, aSpec(name, 2)) }));
+  const all = (state: string): AutoscaleStatus[] =>
+    services.map((each) => ({ ...each, state, replicas: 2, max: 2, recommended: 5, metrics: [] }));
+  expect(titles(15, all('atMaximum'))).toEqual([]);
+  expect(titles(1, all('atMaximum'))).toEqual(['2 services cannot scale with their usage']);
+  expect(titles(10, all('measuring'))).toEqual([]);
+  expect(titles(3, all('stable'))).toEqual(['Autoscaling of 2 services is back to normal']);
+});
+
+test('the memory alert of a service resolves when it has no task left', () => {
+  const cluster = setUp(1);
+  const titles = monitor(cluster);
+  const task = { container: { image: 'web' }, resources: { limits: { memoryBytes: MEMORY_BYTES } } };
+  const id = deploy(cluster, aSpec('web', 1, { task }));
+  expect(titles(11)).toEqual([expect.stringContaining('100% of its memory limit')]);
+  cluster.run((tx) => scaleService(tx, { service: id, replicas: 0 }));
+  expect(titles(3)).toEqual(['Memory usage of web is back to normal']);
+});
