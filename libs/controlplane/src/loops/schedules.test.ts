@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { START_AFTER_LABEL, type JobRun, type Service, type ServiceSpec } from '@skep/model';
+import { isBusy } from '@skep/orchestrator/control/redeploy';
 import {
   describeSchedule,
   resumeSchedule,
@@ -74,6 +75,8 @@ function setUpJob(spec: ServiceSpec) {
         nodes: [],
         services: [{ service: service(), summary: summary() }],
         diskOf: () => undefined,
+        // Earlier failures count as reported.
+        sentOf: () => ({ atMs: 0, severity: 'error' }),
         caExpiryMs: undefined,
         domainCertificates: [],
         backup: undefined,
@@ -240,6 +243,12 @@ describe('changes', () => {
     expect(job.runs()).toMatchObject([
       { state: 'succeeded', trigger: 'manual', by: 'user:ada', taskCount: 1 },
     ]);
+  });
+
+  test('the image watch does not wait for a run, which may always be in progress', () => {
+    const job = setUpJob(jobSpec('slow', { concurrency: 'allow' }));
+    job.cluster.pass(5 * MINUTE_MS);
+    expect(isBusy(job.cluster.store.view(), job.service())).toBe(false);
   });
 
   test('a suspension survives a deploy, and its ticks are not caught up', () => {

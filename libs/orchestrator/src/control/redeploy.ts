@@ -63,10 +63,11 @@ function decideUnpinned({ trigger, service, image, running }: RedeployFacts): Re
 
 /**
  * Whether the image watch must wait: an update, a rollback or a run of a job is in progress, or a user paused it. An
- * update that failures paused does not count, because the next image may be the fix.
+ * update that failures paused does not count, because the next image may be the fix. Neither does the run of a
+ * scheduled job, which an update does not interrupt.
  */
-export function isBusy(tx: ReadTx, { id, jobIteration, updateStatus }: Service): boolean {
-  if (jobIteration !== undefined) {
+export function isBusy(tx: ReadTx, { id, jobIteration, schedule, updateStatus }: Service): boolean {
+  if (jobIteration !== undefined && schedule === undefined) {
     return tx
       .tasksByService(id)
       .some((task) => task.jobIteration === jobIteration && !isTerminalState(task.status.state));
