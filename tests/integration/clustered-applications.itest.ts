@@ -35,8 +35,10 @@ beforeAll(async () => {
   await fixture.swarmOk('h1', `build --tag ${IMAGE}`, context);
 });
 
-afterAll(() => {
+afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
+  // They use the stack's network, which prevents the removal of the stack.
+  await fixture.swarm('h1', 'service rm writer sick');
 });
 
 function deploy(edit: (text: string) => string = (text) => text): Promise<string> {

@@ -84,7 +84,7 @@ test('edits cluster settings, confirms the autolock key, and rotates a join toke
 }) => {
   await openLive(page, '/settings/cluster');
   await expect(page.getByText('Certificate (PEM)', { exact: true })).toBeVisible();
-  await page.getByRole('button', { name: 'Edit' }).click();
+  await page.getByRole('button', { name: 'Edit', exact: true }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel('Task history limit').fill('many');
   await expect(dialog.getByText('Enter an integer from 0 to 10000.')).toBeVisible();
