@@ -166,3 +166,19 @@ test('copies to and from the volume of an ended task, and keeps owners with --ar
   expect(readFileSync(at('copy'), 'utf8')).toBe('result\n');
   expect(statSync(at('copy'))).toMatchObject({ uid: 5, gid: 6 });
 });
+
+test.each([
+  ['host', 'has'],
+  ['none', 'lacks'],
+])('a task on the network %s %s the addresses of its node', async (network) => {
+  const name = `on-${network}`;
+  await fixture.dockerOk(
+    'h1',
+    `service create --detach --name ${name} --network ${network} --stop-signal KILL --constraint node.hostname==h1`,
+    ...[fixture.image, 'sleep', '1000'],
+  );
+  await fixture.waitReplicas('h1', name, '1/1');
+  const addresses = await fixture.swarmOk('h1', `exec ${name} ip -o -4 address`);
+  expect(addresses.includes(` ${fixture.lab.host('h1').paths.address}/`)).toBe(network === 'host');
+  expect(addresses.trim().split('\n').length === 1).toBe(network === 'none');
+});

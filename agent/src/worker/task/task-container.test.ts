@@ -234,3 +234,8 @@ describe('toContainerConfig', () => {
     expect(config.stopTimeoutSeconds).toBe(3);
   });
 });
+
+test.each(['host', 'none'])('a task on the network %s gets that network mode', (target) => {
+  const config = toContainerConfig(task({}, {}, { networks: [{ target }] }), node, nothing);
+  expect(config.network).toEqual({ mode: target });
+});

@@ -3,6 +3,7 @@ import {
   effectiveStopGraceNs,
   expandTemplate,
   isBindPropagation,
+  isPredefinedNetwork,
   taskNameOf,
   type BindPropagation,
   type ContainerSpec,
@@ -155,8 +156,10 @@ function toNetwork(task: Task): NetworkConfig {
         hostPort: publishedPort === 0 ? undefined : publishedPort,
       }),
     );
+  // The allocator creates no attachment for a predefined network.
+  const predefined = task.spec.networks?.find(({ target }) => isPredefinedNetwork(target))?.target;
   return defined<NetworkConfig>({
-    mode: attachments[0]?.network,
+    mode: attachments[0]?.network ?? predefined,
     attachments: attachments.length === 0 ? undefined : attachments,
     publications: publications.length === 0 ? undefined : publications,
     dns:
