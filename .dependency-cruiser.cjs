@@ -149,6 +149,7 @@ const folderLayers = {
   ],
   'apps/manager/src/http': [
     'accounts',
+    'autoscale',
     'backups',
     'builds',
     'certificates',
@@ -163,7 +164,6 @@ const folderLayers = {
     'services',
     'stacks',
     'redeploy',
-    'autoscale',
     'rebalance',
     'tasks',
     'upgrade',
