@@ -81,6 +81,12 @@ describe.each(VARIANTS)('$title', ({ template, given }) => {
     }
   });
 
+  test('limits the duration of its scheduled jobs', () => {
+    for (const { labels = {} } of result.ok ? result.stack.services : []) {
+      expect('skep.schedule.timeout' in labels).toBe('skep.schedule' in labels);
+    }
+  });
+
   test('never runs two tasks on one volume', () => {
     const services = result.ok ? result.stack.services : [];
     const withVolumes = services.filter(({ task }) =>

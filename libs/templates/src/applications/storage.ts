@@ -131,24 +131,38 @@ export const postgres: Template = {
   dump:
     image: postgres:17.12-alpine
     init: true
+    # The image's stop signal is SIGINT, which the shell defers until pg_dump exits.
+    stop_signal: SIGTERM
     depends_on:
       db:
         condition: service_healthy
-    entrypoint: [sh, -c]
+    environment:
+      PGHOST: db
+      PGUSER: app
+    # Only a complete dump gets its final name and expires the old ones.
     command:
+      - sh
+      - -ec
       - |
-        export PGPASSWORD="$$(cat /run/secrets/password)"
-        name="/dumps/$$(date +%F).dump"
-        pg_dump -h db -U app -Fc -f "$$name.part" app && mv "$$name.part" "$$name" &&
-          find /dumps -name '*.dump' -mtime +7 -delete
-    secrets: [password]
+        rm -f /dumps/*.part
+        name="/dumps/$$(date -u +%FT%H%M%SZ).dump"
+        pg_dump -Fc -f "$$name.part" app
+        mv "$$name.part" "$$name"
+        echo "created $$name"
+        find /dumps -name '*.dump' -mtime +7 -exec rm {} +
+    secrets:
+      - source: password
+        target: env:PGPASSWORD
     volumes:
       - dumps:/dumps
+    # Replaces the anonymous volume of the image, which the job does not use.
+    tmpfs: [/var/lib/postgresql/data]
     deploy:
       mode: replicated-job
       labels:
         skep.schedule: "0 3 * * *"
         skep.schedule.deadline: 12h
+        skep.schedule.timeout: 6h
       placement:
         constraints: [node.hostname == $NODE]
 

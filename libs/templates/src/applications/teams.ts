@@ -58,6 +58,9 @@ export const nextcloud: Template = webApplication(
     depends_on:
       web:
         condition: service_healthy
+    init: true
+    # The image's stop signal is meant for Apache, and PHP ignores it.
+    stop_signal: SIGTERM
     user: www-data
     entrypoint: [php, -f, /var/www/html/cron.php]
 +   environment:
@@ -72,6 +75,7 @@ export const nextcloud: Template = webApplication(
         skep.schedule: "*/5 * * * *"
         # A long background job must not delay the others.
         skep.schedule.concurrency: allow
+        skep.schedule.timeout: 6h
       placement:
         constraints: [node.hostname == $NODE]
 
