@@ -59,6 +59,7 @@ export function deployService(
       name: spec.name,
     };
   }
+  assertSameMode(existing, spec);
   const fromFile = withAutoscaledReplicas(
     withForceUpdate(withImage(stamped, image), existing),
     existing.spec,
@@ -72,6 +73,16 @@ export function deployService(
     name: spec.name,
     ...(isUnchanged ? { desired: fromFile } : {}),
   };
+}
+
+/** Extends Docker's message, which names no remedy. */
+function assertSameMode({ spec: current }: Service, { name, mode }: ServiceSpec): void {
+  if (current.mode.type !== mode.type) {
+    throw new SwarmError(
+      'unimplemented',
+      `service mode change is not allowed (from ${current.mode.type} to ${mode.type}); run "swarm service rm ${name}", which keeps its named volumes, and deploy again`,
+    );
+  }
 }
 
 /** A new service is not restarted after exit code 0. One that is already restarted after any exit keeps that policy. */

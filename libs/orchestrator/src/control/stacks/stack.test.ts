@@ -96,7 +96,7 @@ describe('stacks', () => {
       services: [aSpec('demo_web'), aSpec('demo_db', { mode: { type: 'global' } })],
     };
     expect(store.errorOf((tx) => deployStack(tx, changed, store))).toBe(
-      'unimplemented: service mode change is not allowed',
+      'unimplemented: service mode change is not allowed (from replicated to global); run "swarm service rm demo_db", which keeps its named volumes, and deploy again',
     );
     expect(store.store.digest()).toBe(before);
   });
