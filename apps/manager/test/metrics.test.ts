@@ -115,6 +115,21 @@ test('exports node and service states, and omits cluster metrics without a leade
   cluster.commit((tx) =>
     [up, down].flatMap((nodeId) => createTasks(tx, { service: 'web', nodeId, count: 1 })),
   );
+  cluster.commit((tx) => {
+    const { id: serviceId = '' } = tx.byName('service', 'web') ?? {};
+    tx.create('task', {
+      id: 'one-off',
+      serviceId: 'one-off',
+      serviceName: 'web',
+      oneOff: { serviceId, actor: { name: 'user:ada', from: '', via: 'cli' } },
+      slot: 1,
+      spec: { container: { image: 'busybox:1' } },
+      specVersion: 1,
+      status: { state: 'failed', atMs: tx.nowMs, message: '' },
+      desiredState: 'running',
+      networks: [],
+    });
+  });
 
   const series = await scrape();
   expect(Object.fromEntries(series)).toMatchObject({

@@ -105,8 +105,10 @@ function serviceSamples(tx: ReadTx): Sample[] {
   ];
 }
 
+/** One-off tasks are excluded: a failed command of a user must not trigger an alert on failed tasks. */
 function taskSamples(tx: ReadTx): Sample[] {
-  const counts = tally(tx.list('task').map(({ status }) => status.state));
+  const tasks = tx.list('task').filter(({ oneOff }) => oneOff === undefined);
+  const counts = tally(tasks.map(({ status }) => status.state));
   return TaskState.options.map((state) => ({
     name: 'skep_tasks',
     labels: { state },

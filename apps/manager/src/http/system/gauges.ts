@@ -43,7 +43,7 @@ const GAUGES = {
   skep_service_replicas_running: ['Number of running tasks of the service.', 'service'],
   skep_services_short: ['Number of services with fewer running tasks than desired.'],
   skep_service_updates: ['Number of services by the state of their last update.', 'state'],
-  skep_tasks: ['Number of tasks by state, including finished tasks in the task history.', 'state'],
+  skep_tasks: ['Number of tasks by state, including the task history and excluding one-off tasks.', 'state'],
   skep_store_objects: ['Number of objects in the replicated store.', 'kind'],
   skep_backup_last_success_timestamp_seconds: [
     'Time of the last successful scheduled backup, in seconds since the Unix epoch.',
