@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 
+import { SwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
-import { waitForTasksToStop } from './task-stop.ts';
+import { tasksOfRemoved, waitForTasksToStop } from './task-stop.ts';
 
 /** A cluster whose node n2 is down. */
 const connection = {
@@ -21,5 +22,26 @@ describe('tasks on a node that is down', () => {
     await expect(
       waitForTasksToStop(connection, { subject: 'worker-2', tasks }, { quiet: true }),
     ).rejects.toThrow('worker-2: waiting for 1 task to stop on worker-2 (down)');
+  });
+});
+
+describe('the tasks of a removed service', () => {
+  async function idsWith(listOneOff: () => Promise<unknown>): Promise<string[]> {
+    const call = (_operation: string, { query }: { query: { oneOff?: boolean } }) =>
+      query.oneOff === true ? listOneOff() : Promise.resolve({ items: [{ id: 'replica', serviceId: 's1' }] });
+    const list = tasksOfRemoved({ client: { call } } as unknown as Connection, [
+      { id: 's1', spec: { name: 'web' } },
+    ]);
+    return (await list()).map(({ id }) => id);
+  }
+
+  test('include its one-off tasks, but not those of a new service with the same name', async () => {
+    const items = ['s1', 's2'].map((serviceId) => ({ id: `run-${serviceId}`, oneOff: { serviceId } }));
+    expect(await idsWith(() => Promise.resolve({ items }))).toEqual(['replica', 'run-s1']);
+  });
+
+  test('are listed by a manager that has no one-off tasks', async () => {
+    const error = new SwarmError('invalid_argument', 'unknown field oneOff');
+    expect(await idsWith(() => Promise.reject(error))).toEqual(['replica']);
   });
 });

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { SwarmError } from '@skep/kernel';
-import { isTerminalState, type Task } from '@skep/model';
+import { SwarmError, isSwarmError } from '@skep/kernel';
+import { isTerminalState, originServiceIdOf, type Task } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
 import { note } from '../terminal/output.ts';
@@ -79,7 +79,10 @@ async function downNodeNames(
   );
 }
 
-/** Lists the tasks of removed services. Queries by task name, because the services no longer resolve. */
+/**
+ * Lists the tasks of removed services, including one-off tasks. Queries by task name, because the services no longer
+ * resolve.
+ */
 export function tasksOfRemoved(
   { client }: Connection,
   services: readonly { readonly id: string; readonly spec: { readonly name: string } }[],
@@ -87,7 +90,26 @@ export function tasksOfRemoved(
   const ids = new Set(services.map(({ id }) => id));
   const name = services.map(({ spec }) => `${spec.name}.`);
   return async () => {
-    const { items } = await client.call('listTasks', { query: { name, limit: 10_000 } });
-    return items.filter(({ serviceId }) => ids.has(serviceId));
+    const tasks = await listWithOneOffTasks(client, { name });
+    return tasks.filter((task) => ids.has(originServiceIdOf(task)));
   };
+}
+
+/** Lists the tasks that match a filter, including the one-off tasks, which the API returns separately. */
+export async function listWithOneOffTasks(
+  client: Connection['client'],
+  filter: { readonly name: string[] } | { readonly node: string[] },
+): Promise<readonly Task[]> {
+  const query = { ...filter, limit: 10_000 };
+  const pages = await Promise.all([
+    client.call('listTasks', { query }),
+    client.call('listTasks', { query: { ...query, oneOff: true } }).catch((error: unknown) => {
+      // Managers up to 0.2.0 reject the parameter, and have no one-off tasks.
+      if (isSwarmError(error, 'invalid_argument')) {
+        return { items: [] };
+      }
+      throw error;
+    }),
+  ]);
+  return pages.flatMap(({ items }) => items);
 }

@@ -6,7 +6,7 @@ import { terminalReader } from '../../terminal/locale.ts';
 import { note, noteWarnings, print, type ListOptions } from '../../terminal/output.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import { findFirstProblem, formatProblem } from '../../wait/slot-problems.ts';
-import { waitForTasksToStop } from '../../wait/task-stop.ts';
+import { listWithOneOffTasks, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { collect, type Command } from '../command.ts';
 import { toQuery } from '../filters.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
@@ -147,8 +147,7 @@ function registerDrain(node: Command): void {
     .waitOptions('for the tasks to stop')
     .handle<DrainOptions>(async ({ connection, options, args }) => {
       await (options.moveVolumes === true ? drainWithVolumes : drainTasks)(connection, args, options);
-      const tasks = async () =>
-        (await connection.client.call('listTasks', { query: { node: [...args], limit: 10_000 } })).items;
+      const tasks = () => listWithOneOffTasks(connection.client, { node: [...args] });
       await waitForTasksToStop(connection, { subject: args.join(', '), tasks }, options);
       args.forEach((name) => print(`${name} ${options.detach === true ? 'draining' : 'drained'}`));
       await warnOnUnschedulable(connection);
