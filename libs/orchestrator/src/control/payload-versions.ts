@@ -1,5 +1,14 @@
-import { isTerminalState, type Config, type Secret, type TaskSpec } from '@skep/model';
+import {
+  compareTaskStates,
+  originServiceIdOf,
+  type Config,
+  type Secret,
+  type Task,
+  type TaskSpec,
+} from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
+
+import { isActive, isAlive } from '../tasks/slot.ts';
 
 export type PayloadKind = 'secret' | 'config';
 
@@ -24,11 +33,27 @@ export function retirePayload(tx: WriteTx, kind: PayloadKind, payload: Secret | 
 
 /** Whether a previous spec or a live task still references a secret or config. */
 export function isStillReferenced(tx: ReadTx, kind: PayloadKind, id: string): boolean {
-  return tx.list('service').some(({ id: serviceId, previousSpec }) => {
-    const live = tx.tasksByService(serviceId).filter(({ status }) => !isTerminalState(status.state));
-    const specs = [previousSpec?.task, ...live.map(({ spec }) => spec)];
-    return specs.some((task) => task !== undefined && hasPayload(task, kind, id));
+  return (
+    tx.list('service').some(({ previousSpec }) => previousSpec && hasPayload(previousSpec.task, kind, id)) ||
+    liveTasksUsing(tx, kind, id).length > 0
+  );
+}
+
+/**
+ * Returns a one-off task or a task of a scheduled job that needs a secret or config to start. An update of the service
+ * does not replace these tasks, so they would wait for a removed object until they time out.
+ */
+export function startingRunUsing(tx: ReadTx, kind: PayloadKind, id: string): Task | undefined {
+  return liveTasksUsing(tx, kind, id).find((task) => {
+    const service = tx.get('service', originServiceIdOf(task));
+    const isRun = task.oneOff !== undefined || service?.schedule !== undefined;
+    const isStarting = isActive(task) && compareTaskStates(task.status.state, 'running') < 0;
+    return isRun && isStarting && service !== undefined && service.pendingDelete !== true;
   });
+}
+
+function liveTasksUsing(tx: ReadTx, kind: PayloadKind, id: string): Task[] {
+  return tx.list('task').filter((task) => isAlive(task) && hasPayload(task.spec, kind, id));
 }
 
 function hasPayload({ container }: TaskSpec, kind: PayloadKind, id: string): boolean {

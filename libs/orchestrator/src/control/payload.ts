@@ -11,7 +11,7 @@ import {
 import { servicesReferencing, type WriteTx } from '@skep/store';
 
 import { assertVersion, invalidField, type ControlEnv } from './env.ts';
-import type { PayloadKind } from './payload-versions.ts';
+import { startingRunUsing, type PayloadKind } from './payload-versions.ts';
 import { resolvePayload } from './resolve.ts';
 
 const BYTES_MAX = { secret: SECRET_BYTES_MAX, config: CONFIG_BYTES_MAX } as const;
@@ -69,6 +69,14 @@ export function removePayload(tx: WriteTx, kind: PayloadKind, ref: string): Secr
       'invalid_argument',
       `${kind} '${payload.spec.name}' is in use by the following ${names.length === 1 ? 'service' : 'services'}: ${names.join(', ')}`,
       { details: { services: names } },
+    );
+  }
+  const task = startingRunUsing(tx, kind, payload.id);
+  if (task !== undefined) {
+    throw new SwarmError(
+      'invalid_argument',
+      `${kind} '${payload.spec.name}' is in use by task ${task.id} of ${task.serviceName}, which has not started yet; try again when it is running or has ended`,
+      { details: { services: [task.serviceName] } },
     );
   }
   tx.remove(kind, payload.id, { version: payload.version });
