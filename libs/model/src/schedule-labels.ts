@@ -18,7 +18,7 @@ export const SCHEDULE_DEFAULTS = { timeZone: 'UTC', concurrency: 'forbid', deadl
 /** A last tick that is further in the future than this was recorded with a wrong clock. */
 const CLOCK_AHEAD_MS = 600_000;
 
-/** Whether the schedule stands still, because the clock was set back and no tick runs twice. */
+/** Whether the schedule is waiting, because the clock was set back and no tick runs twice. */
 export function isAheadOfClock(
   { lastTickMs = 0 }: { readonly lastTickMs?: number | undefined },
   nowMs: number,

@@ -88,7 +88,7 @@ describe('placement', () => {
     expect(() => run(withDatabase().cluster, {})).toThrow('a second instance of db would write to data');
   });
 
-  test('rejects a second instance beside another one-off task', () => {
+  test('rejects a second instance while another one-off task runs', () => {
     const { cluster } = withDatabase();
     scale(cluster, 0);
     const { id } = run(cluster, {});

@@ -12,7 +12,7 @@ const ONE_OFF_LABEL = 'skep.one-off';
 
 /**
  * Returns the spec of a one-off task: the service's, without anything that attracts traffic or supervises a server.
- * It reserves no CPU or memory, so it fits beside the service's own task and never keeps a replacement off its node.
+ * It reserves no CPU or memory, so it fits on the node of the service's task and never blocks a replacement.
  */
 export function oneOffSpecOf({ spec }: Service, options: OneOffOptions): TaskSpec {
   const { container, resources, networks, placement } = spec.task;

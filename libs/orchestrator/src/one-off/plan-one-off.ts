@@ -94,7 +94,7 @@ export function outcomeOf(tx: ReadTx, task: Task): string {
   const { state, container, err } = task.status;
   const exitCode = container?.exitCode;
   const isStopped = state === 'shutdown' || isAlive(task);
-  // The node stops a task by itself when the stream to the client ends.
+  // Without a stop reason, the node stopped the task because the stream to the client ended.
   const cause = isStopped ? `stopped because ${stopMessageOf(task) ?? STOP_REASONS.gone}` : undefined;
   const parts = [
     exitCode === undefined ? (err ?? 'no exit code') : `exit code ${String(exitCode)}`,

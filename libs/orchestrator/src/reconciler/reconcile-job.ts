@@ -101,7 +101,7 @@ export function reconcileGlobalJob(input: ReconcileInput & { readonly nodes: rea
 
 type JobInput = ReconcileInput & { readonly nodes: () => readonly Node[] };
 
-/** Reconciles one run of a scheduled job as a job of its own. Tasks of other runs in the input are stopped. */
+/** Reconciles one run of a scheduled job as a separate job. Tasks of other runs in the input are stopped. */
 export function reconcileRun(input: JobInput, jobIteration: number): TaskPlan {
   const run = { ...input, service: { ...input.service, jobIteration } };
   const plan =
