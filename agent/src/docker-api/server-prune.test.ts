@@ -116,3 +116,16 @@ test('a volume prune on a worker keeps bound volumes, and all named ones without
   call.mockRejectedValue(new SwarmError('unavailable', 'no leader'));
   expect(await pruned()).toEqual([]);
 });
+
+test('a volume prune without "all" keeps an anonymous volume that a service mounts by name', async () => {
+  const volumes: VolumeApi = harness.engine.volumes;
+  const volume = await volumes.create({});
+  const prune = vi.spyOn(volumes, 'prune');
+  const isPrunable = async (names: string[]): Promise<boolean | undefined> => {
+    Object.assign(harness.context, { managerClient: () => ({ call: () => Promise.resolve({ names }) }) });
+    await harness.call('POST', '/volumes/prune');
+    return prune.mock.lastCall?.[0]?.isPrunable?.(volume);
+  };
+  expect(await isPrunable([volume.name])).toBe(false);
+  expect(await isPrunable([])).toBe(true);
+});

@@ -293,6 +293,7 @@ export {
   VolumeStorage,
   VolumeTransfer,
   VolumeUser,
+  isAnonymousVolumeName,
   isDataDirectory,
   isTransferActive,
   volumeIdOf,
@@ -342,7 +343,6 @@ export {
 export {
   PlannedMove,
   REBALANCE_DEFAULTS,
-  REBALANCE_LABEL,
   REBALANCE_MOVES_MAX,
   RebalancePlan,
   RebalanceRun,
@@ -350,4 +350,5 @@ export {
   RebalanceState,
   TaskMove,
 } from './rebalance.ts';
+export { REBALANCE_LABEL, rebalanceChoiceOf, type RebalanceChoice } from './rebalance-label.ts';
 export { STARTED_WITH_ANONYMOUS_VOLUMES, hasAnonymousVolumes } from './legacy-status.ts';

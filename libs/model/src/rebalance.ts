@@ -1,8 +1,5 @@
 import { z } from 'zod';
 
-/** On a service: `false` keeps its tasks in place, and `true` declares that two tasks of a slot may overlap. */
-export const REBALANCE_LABEL = 'skep.rebalance';
-
 /** The maximum number of moves in one rebalance. */
 export const REBALANCE_MOVES_MAX = 250;
 

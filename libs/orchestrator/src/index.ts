@@ -93,6 +93,7 @@ export {
   unsearchedDirectories,
   type Inventory,
 } from './volumes/inventory.ts';
+export { neededVolumeNames, volumeNeeds, type VolumeNeed } from './volumes/needed-volumes.ts';
 export {
   assertNotInTransfer,
   canTransfer,
@@ -110,4 +111,6 @@ export {
 } from './volumes/transfer-steps.ts';
 export { VolumeIndex, isFailoverEnabled } from './volumes/volume-index.ts';
 export { copyNodeState } from './volumes/wait-reasons.ts';
+export { isOverlay } from './allocator/ipam.ts';
+export { hasMeshPorts } from './allocator/ports.ts';
 export { volumeWarnings } from './volumes/warnings.ts';

@@ -21,7 +21,7 @@ export const VolumeReport = z.strictObject({
 });
 export type VolumeReport = z.infer<typeof VolumeReport>;
 
-/** Requests the names of the calling node's volumes that a service is bound to, running or not. */
+/** Requests the names of the volumes that a prune on the calling node must keep. */
 export const BoundVolumesRequest = z.object({ t: z.literal('boundVolumes') });
 export const BoundVolumesResponse = z.object({ t: z.literal('volumeNames'), names: z.array(z.string()) });
 

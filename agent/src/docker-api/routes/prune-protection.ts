@@ -3,6 +3,7 @@ import { imagesOf } from '@skep/model';
 import { familiarReference, parseReferenceParts } from '@skep/oci';
 
 import type { ImageDetails } from '../../engine/api/image-api.ts';
+import type { VolumeDetails } from '../../volume/local/volume-api.ts';
 import type { DockerApiContext } from '../context.ts';
 
 /**
@@ -63,12 +64,12 @@ function isReferenceTo({ id, tags, manifestDigest }: ImageDetails, text: string)
     : digest === manifestDigest;
 }
 
-/** Returns a predicate for the named volumes on this node that services are bound to. Without a leader, all count as bound. */
-export async function boundVolumes({
+/** Returns a predicate for the volumes that a service or its rollback needs. Without a leader, all named ones count. */
+export async function neededVolumes({
   node,
   managerClient,
   log,
-}: DockerApiContext): Promise<(name: string) => boolean> {
+}: DockerApiContext): Promise<(volume: VolumeDetails) => boolean> {
   if ((await node.info()).state === 'inactive') {
     return () => false;
   }
@@ -77,6 +78,6 @@ export async function boundVolumes({
     .catch((err: unknown) => {
       log.warn({ err }, 'named volumes are not pruned, because their bindings could not be read');
     });
-  const bound = new Set(response?.names);
-  return (name) => response === undefined || bound.has(name);
+  const needed = new Set(response?.names);
+  return ({ name, isAnonymous }) => (response === undefined ? !isAnonymous : needed.has(name));
 }

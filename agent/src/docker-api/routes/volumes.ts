@@ -13,7 +13,7 @@ import type { DockerApiContext } from '../context.ts';
 import { volumeLabels, volumeToDocker } from '../convert/volume-json.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
-import { boundVolumes } from './prune-protection.ts';
+import { neededVolumes } from './prune-protection.ts';
 
 export function volumeRoutes(context: DockerApiContext): Route[] {
   const { volumes } = context.engine;
@@ -64,13 +64,12 @@ async function prune(context: DockerApiContext, exchange: Exchange): Promise<voi
   const filters = exchange.filters(['label', 'label!', 'all']);
   // Since API 1.42, only anonymous volumes are pruned unless `all` is set.
   const isAll = booleanFilter(filters, 'all') ?? !isAtLeast(exchange.version, 42);
-  const isBound = isAll ? await boundVolumes(context) : undefined;
+  const isNeeded = await neededVolumes(context);
   const pruned = await context.engine.volumes.prune({
     all: isAll,
     isPrunable: (volume) => {
       const labels = volumeLabels(volume);
-      const isProtected = !volume.isAnonymous && isBound?.(volume.name) === true;
-      return !isProtected && matchesLabels(filters, labels) && lacksLabels(filters, labels);
+      return !isNeeded(volume) && matchesLabels(filters, labels) && lacksLabels(filters, labels);
     },
   });
   exchange.sendJson(200, {

@@ -1,8 +1,10 @@
+import { isAnonymousVolumeName } from '@skep/model';
+
 import type { ContainerSummary, ExitStatus } from '../../engine/api/container-api.ts';
 import type { ObservedContainer } from './task-machine.ts';
 
 const isAnonymousVolume = ({ type, name = '' }: ContainerSummary['mounts'][number]): boolean =>
-  type === 'volume' && /^[\da-f]{64}$/.test(name);
+  type === 'volume' && isAnonymousVolumeName(name);
 
 /** Converts an engine listing to the input of the state machine. */
 export function observe(summary: ContainerSummary): ObservedContainer {

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 
 import { processTimers } from '@skep/io/timers';
-import { VolumeIndex } from '@skep/orchestrator';
+import { neededVolumeNames } from '@skep/orchestrator';
 
 import { notLeader } from '../leadership/leader-errors.ts';
 import { serveRpc, type RpcHandlers } from '../transport/rpc-server.ts';
@@ -27,7 +27,7 @@ export function serveChannels(components: ManagerComponents, log: Logger): void 
     spareImages: (request, { nodeId }) => images.spare(request, nodeId),
     boundVolumes: (_request, { nodeId }) => ({
       t: 'volumeNames',
-      names: components.view((tx) => new VolumeIndex(tx).boundOn(nodeId)),
+      names: components.view((tx) => neededVolumeNames(tx, nodeId)),
     }),
     reportUpgrade: (request, { nodeId }) => upgrades.server.report(request, nodeId),
     readPackage: (request, { nodeId }) => upgrades.server.readPackage(request, nodeId),

@@ -96,14 +96,6 @@ export class VolumeIndex {
     return [...found];
   }
 
-  /** The names of a node's volumes that a service is bound to. */
-  boundOn(nodeId: string): string[] {
-    return this.tx
-      .list('volume')
-      .filter((copy) => copy.nodeId === nodeId && this.boundServices(copy).length > 0)
-      .map(({ name }) => name);
-  }
-
   /** Whether a slot mounts a copy under the current spec of its service. */
   mounts(service: Service, slot: number, copy: Volume): boolean {
     const claims = claimsOf(service, { spec: service.spec.task, slot }, this.#identity(copy));

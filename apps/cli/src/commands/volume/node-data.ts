@@ -1,6 +1,6 @@
 import type { VolumePlacementView } from '@skep/contract';
 import { errorMessage, isSwarmError } from '@skep/kernel';
-import { isNodeLocal, volumeStorageOf } from '@skep/model';
+import { isAnonymousVolumeName, isNodeLocal, volumeStorageOf } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { hostInfo } from '../../connection/host-info.ts';
@@ -106,7 +106,7 @@ interface EngineContainer {
 async function hostWarning(connection: Connection): Promise<string[]> {
   const volumes = (await listEngineVolumes(connection)).filter(
     ({ Name, Options, Labels }) =>
-      !/^[\da-f]{64}$/.test(Name) && isNodeLocal({ storage: volumeStorageOf(Options ?? {}, Labels ?? {}) }),
+      !isAnonymousVolumeName(Name) && isNodeLocal({ storage: volumeStorageOf(Options ?? {}, Labels ?? {}) }),
   );
   const names = new Set(volumes.map(({ Name }) => Name));
   const containers = (await connection.engine('GET', '/containers/json')) as readonly EngineContainer[];

@@ -1,7 +1,6 @@
 import { neededImages } from '@skep/controlplane';
 import { unpackTexts } from '@skep/controlplane/stacks';
-import { imagesOf, volumeIdOf } from '@skep/model';
-import { VolumeIndex } from '@skep/orchestrator';
+import { imagesOf } from '@skep/model';
 import { describeSchedule } from '@skep/orchestrator/control/schedule';
 import type { ReadTx } from '@skep/store';
 import type { HostImage } from '@skep/wire';
@@ -37,22 +36,6 @@ export function imageNeeds(tx: ReadTx): ImageNeed {
     const isInRevision = manifest !== undefined && texts.some((text) => text.includes(manifest));
     return user ?? (isInRevision ? 'a rollback of a stack' : undefined);
   };
-}
-
-/** The names of the existing services that are bound to the copy of a volume on a node. */
-export function servicesBoundTo(tx: ReadTx, nodeId: string, name: string): string[] {
-  const copy = tx.get('volume', volumeIdOf(nodeId, name));
-  const services = copy === undefined ? [] : new VolumeIndex(tx).boundServices(copy);
-  return services.filter(({ pendingDelete }) => pendingDelete !== true).map(({ spec }) => spec.name);
-}
-
-/** Returns the volume sources that services mount or would mount after a rollback, whether or not they have tasks. */
-export function serviceVolumes(tx: ReadTx): string[] {
-  return tx
-    .list('service')
-    .flatMap(({ spec, previousSpec = spec }) => [spec, previousSpec])
-    .flatMap(({ task }) => task.container.mounts ?? [])
-    .flatMap(({ type, source }) => (type === 'volume' && source !== undefined ? source : []));
 }
 
 /** Returns the IDs of the tasks in the task history and in the run history of scheduled jobs. */

@@ -10,9 +10,8 @@ const ALL: PruneOptions = {
   kinds: ['container', 'image', 'volume'],
   withNamed: true,
   serviceImages: [],
-  serviceVolumes: [],
   imageNeed: () => undefined,
-  boundServices: () => [],
+  volumeNeed: () => undefined,
   historyTaskIds: new Set(),
 };
 
@@ -77,10 +76,12 @@ test('keeps named volumes by default, and images that a service references', () 
   expect(names(planPruneOf(at, content, options))).toEqual(['old:1', 'f00']);
 });
 
-test('keeps the volume of a service without running tasks', () => {
-  const volumes = ['shop_data', 'slot-1', 'slot', 'old', 'web-data'].map((name) => volume(name, []));
-  const options = { ...ALL, serviceVolumes: ['shop_data', 'slot-{{.Task.Slot}}', '{{.Service.Name}}-data'] };
-  expect(names(planPruneOf(at, { containers: [], images: [], volumes }, options))).toEqual(['slot', 'old']);
+test('keeps the named and anonymous volumes that a service needs', () => {
+  const volumes = [volume('data', []), volume('old', []), volume('f00', [], true)];
+  const volumeNeed = (_nodeId: string, name: string) => (name === 'old' ? undefined : 'needed');
+  expect(names(planPruneOf(at, { containers: [], images: [], volumes }, { ...ALL, volumeNeed }))).toEqual([
+    'old',
+  ]);
 });
 
 test.each([
@@ -96,13 +97,6 @@ test.each([
 ])('the reference %s matches the image: %s', (reference, isMatch) => {
   const tags = ['nginx:latest', 'registry:5000/team/app:latest'];
   expect(namesOf({ tags, digests: ['nginx@sha256:aa'] }).includes(displayName(reference))).toBe(isMatch);
-});
-
-test('keeps an anonymous volume that a service mounts by name', () => {
-  const content = { containers: [], images: [], volumes: [volume('f00', [], true), volume('ba5', [], true)] };
-  expect(names(planPruneOf(at, content, { ...ALL, serviceVolumes: ['f00', '{{.Task.Name}}'] }))).toEqual([
-    'ba5',
-  ]);
 });
 
 test('keeps tagged images that no registry has, on request', () => {

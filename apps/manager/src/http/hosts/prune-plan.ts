@@ -1,5 +1,6 @@
 import type { PruneItem } from '@skep/contract';
 import { defined } from '@skep/kernel';
+import type { VolumeNeed } from '@skep/orchestrator';
 import type { HostContainer, HostImage, ContainerReference, HostResponse, HostVolume } from '@skep/wire';
 
 import type { NodeRef } from '../../agents/hosts.service.ts';
@@ -25,11 +26,8 @@ export interface PruneOptions {
   readonly historyTaskIds: ReadonlySet<string>;
   /** Images that services reference. They are kept even on nodes without a task. */
   readonly serviceImages: readonly string[];
-  /** Volume sources in current and previous service specs. They are kept, so that a database scaled to zero keeps its data. */
-  readonly serviceVolumes: readonly string[];
   readonly imageNeed: ImageNeed;
-  /** The services that are bound to a volume on a node. */
-  readonly boundServices: (nodeId: string, volume: string) => readonly string[];
+  readonly volumeNeed: VolumeNeed;
 }
 
 /**
@@ -52,9 +50,8 @@ export function planPruneOf(at: NodeRef, content: HostContent, options: PruneOpt
   const volumes = content.volumes.filter(
     ({ name, usedBy, isAnonymous }) =>
       isFree(usedBy) &&
-      options.boundServices(at.nodeId, name).length === 0 &&
       (isAnonymous || options.withNamed) &&
-      !isMounted({ name, isAnonymous }, options.serviceVolumes),
+      options.volumeNeed(at.nodeId, name) === undefined,
   );
   const sizes = new Map(
     content.usage?.containers.map((each) => [each.id, each.writableBytes + each.logBytes]),
@@ -103,20 +100,6 @@ function cacheAndLogs(
 
 function isLocalOnly({ tags, digests, isInRegistry = digests.length > 0 }: HostImage): boolean {
   return tags.length > 0 && !isInRegistry;
-}
-
-/** A template is expanded per task, so only its prefix and suffix can be matched. It never names an anonymous volume. */
-export function isMounted(
-  { name, isAnonymous }: Pick<HostVolume, 'name' | 'isAnonymous'>,
-  sources: readonly string[],
-): boolean {
-  return sources.some((source) => {
-    const template = source.indexOf('{{');
-    return template < 0 || isAnonymous
-      ? name === source
-      : name.startsWith(source.slice(0, template)) &&
-          name.endsWith(source.slice(source.lastIndexOf('}}') + 2));
-  });
 }
 
 function isLeftOver({ state, taskId }: HostContainer): boolean {

@@ -4,6 +4,7 @@ import type { MissingNode, Permission, PruneItem, RequestOf, ResponseOf } from '
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 import { imagesOf, supports } from '@skep/model';
+import { volumeNeeds } from '@skep/orchestrator';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
 import { assertAccess, deployerPermissionsIn } from '../../access/authorization.ts';
@@ -11,8 +12,8 @@ import { HOST_WORK_MS, HostsService, type NodeRef } from '../../agents/hosts.ser
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { diskUsageOf } from './disk-usage.ts';
-import { historyTaskIds, imageNeeds, serviceVolumes, servicesBoundTo } from './prune-needs.ts';
-import { isMounted, planPruneOf, type HostContent, type PruneOptions } from './prune-plan.ts';
+import { historyTaskIds, imageNeeds } from './prune-needs.ts';
+import { planPruneOf, type HostContent, type PruneOptions } from './prune-plan.ts';
 
 /** Released clients know only these kinds. */
 const DEFAULT_KINDS = ['container', 'image', 'volume'] as const;
@@ -109,12 +110,11 @@ export class PruneController {
   #protections(): Omit<PruneOptions, 'kinds' | 'withNamed'> {
     return {
       imageNeed: this.hosts.view(imageNeeds),
-      boundServices: (nodeId, volume) => this.hosts.view((tx) => servicesBoundTo(tx, nodeId, volume)),
+      volumeNeed: this.hosts.view(volumeNeeds),
       historyTaskIds: this.hosts.view(historyTaskIds),
       serviceImages: this.hosts.view((tx) =>
         tx.list('service').flatMap(({ spec }) => imagesOf(spec.task.container)),
       ),
-      serviceVolumes: this.hosts.view(serviceVolumes),
     };
   }
 
@@ -197,15 +197,9 @@ export class PruneController {
   }
 
   async #removeVolume(work: Work, volume: string): Promise<void> {
-    const [service] = this.hosts.view((tx) => servicesBoundTo(tx, work.nodeId, volume));
-    if (service !== undefined) {
-      throw new SwarmError('failed_precondition', `service ${service} is bound to this volume`);
-    }
-    // The engine names anonymous volumes with 64 hexadecimal digits.
-    if (
-      isMounted({ name: volume, isAnonymous: /^[\da-f]{64}$/.test(volume) }, this.hosts.view(serviceVolumes))
-    ) {
-      throw new SwarmError('failed_precondition', 'a service or its rollback mounts this volume');
+    const need = this.hosts.view(volumeNeeds)(work.nodeId, volume);
+    if (need !== undefined) {
+      throw new SwarmError('failed_precondition', need);
     }
     await this.#send(work, { ask: 'removeVolume', volume });
   }

@@ -1,0 +1,55 @@
+import { isAnonymousVolumeName, volumeIdOf } from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { VolumeIndex } from './volume-index.ts';
+
+/** Returns why no prune may remove a volume of a node, or undefined if no service needs it. */
+export type VolumeNeed = (nodeId: string, name: string) => string | undefined;
+
+/** Protects the volumes that services mount or would mount after a rollback, whether or not they have tasks. */
+export function volumeNeeds(tx: ReadTx): VolumeNeed {
+  const index = new VolumeIndex(tx);
+  const boundTo = new Map(
+    tx
+      .list('volume')
+      .map((copy) => [
+        copy.id,
+        index.boundServices(copy).find(({ pendingDelete }) => pendingDelete !== true),
+      ]),
+  );
+  const sources = mountedSources(tx);
+  return (nodeId, name) => {
+    const service = boundTo.get(volumeIdOf(nodeId, name));
+    if (service !== undefined) {
+      return `service ${service.spec.name} is bound to this volume`;
+    }
+    return sources.some((source) => matches(source, name))
+      ? 'a service or its rollback mounts this volume'
+      : undefined;
+  };
+}
+
+/** Returns the names that a prune on a node must keep. Nodes do not report anonymous volumes, so the specs add names. */
+export function neededVolumeNames(tx: ReadTx, nodeId: string): string[] {
+  const need = volumeNeeds(tx);
+  const reported = tx.list('volume').flatMap((copy) => (copy.nodeId === nodeId ? copy.name : []));
+  const literal = mountedSources(tx).filter((source) => !source.includes('{{'));
+  return [...new Set([...reported, ...literal])].filter((name) => need(nodeId, name) !== undefined);
+}
+
+function mountedSources(tx: ReadTx): string[] {
+  const sources = tx
+    .list('service')
+    .flatMap(({ spec, previousSpec = spec }) => [spec, previousSpec])
+    .flatMap(({ task }) => task.container.mounts ?? [])
+    .flatMap(({ type, source }) => (type === 'volume' && source !== undefined ? source : []));
+  return [...new Set(sources)];
+}
+
+/** A template is expanded per task, so only its prefix and suffix can be matched. It never names an anonymous volume. */
+function matches(source: string, name: string): boolean {
+  const template = source.indexOf('{{');
+  return template < 0 || isAnonymousVolumeName(name)
+    ? name === source
+    : name.startsWith(source.slice(0, template)) && name.endsWith(source.slice(source.lastIndexOf('}}') + 2));
+}
