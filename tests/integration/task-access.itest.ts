@@ -181,4 +181,5 @@ test.each([
   const addresses = await fixture.swarmOk('h1', `exec ${name} ip -o -4 address`);
   expect(addresses.includes(` ${fixture.lab.host('h1').paths.address}/`)).toBe(network === 'host');
   expect(addresses.trim().split('\n').length === 1).toBe(network === 'none');
+  await fixture.swarmOk('h1', `service update --detach --rebalance false ${name}`);
 });

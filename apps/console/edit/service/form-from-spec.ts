@@ -2,6 +2,7 @@ import { isDeepEqual } from '@skep/kernel/deep-equal';
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import type { FileTarget, ServiceSpec } from '@skep/model';
 import { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from '@skep/model/peer-discovery';
+import { REBALANCE_LABEL, rebalanceChoiceOf } from '@skep/model/rebalance-label';
 import { SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 
 import { bytesText, cpusText, durationText } from '../changes/value-text.ts';
@@ -18,6 +19,7 @@ const FORM_MODES = {
 /** The labels that have their own field, apart from routes. */
 const FIELD_LABELS: readonly string[] = [
   PEER_DISCOVERY_LABEL,
+  REBALANCE_LABEL,
   SCHEDULE_LABELS.cron,
   SCHEDULE_LABELS.timeZone,
 ];
@@ -88,6 +90,7 @@ export function fromSpec(spec: ServiceSpec, networkName: (target: string) => str
     networks: (networks ?? []).map(({ target }) => networkName(target)),
     peerDiscovery: hasPeerDiscovery(spec),
     constraints: (placement?.constraints ?? []).join('\n'),
+    rebalance: rebalanceChoiceOf(spec.labels),
     update: updateOf(spec.update),
     restart: restart?.condition ?? 'any',
     labels: Object.entries(others)

@@ -33,6 +33,13 @@ test('preserves peer discovery, secret variables, and the owner and mode of secr
   expect(toSpec(opened).spec).toEqual(spec);
 });
 
+test('shows the label skep.rebalance in its field, and an unknown value as excluded', () => {
+  const { spec } = toSpec(form({ rebalance: 'true' }));
+  expect(spec.labels).toEqual({ 'skep.rebalance': 'true' });
+  expect(fromSpec(spec, String)).toMatchObject({ rebalance: 'true', labels: '' });
+  expect(fromSpec({ ...spec, labels: { 'skep.rebalance': 'no' } }, String).rebalance).toBe('false');
+});
+
 test('builds a minimal spec from an image alone', () => {
   const { spec, errors } = toSpec(form({}));
   expect(errors).toEqual([]);

@@ -1,5 +1,6 @@
 import type { ServiceSpec } from '@skep/model';
 import { PEER_DISCOVERY_LABEL } from '@skep/model/peer-discovery';
+import { REBALANCE_LABEL, type RebalanceChoice } from '@skep/model/rebalance-label';
 import { isRouteLabel } from '@skep/model/route-labels';
 import { SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 
@@ -54,6 +55,7 @@ export interface ServiceForm {
   readonly secrets: readonly PayloadRow[];
   readonly configs: readonly PayloadRow[];
   readonly constraints: string;
+  readonly rebalance: RebalanceChoice;
   readonly healthCommand: string;
   readonly healthInterval: string;
   readonly healthRetries: string;
@@ -86,6 +88,7 @@ export const EMPTY_FORM: ServiceForm = {
   secrets: [],
   configs: [],
   constraints: '',
+  rebalance: 'default',
   healthCommand: '',
   healthInterval: '',
   healthRetries: '',
@@ -395,6 +398,9 @@ export function toSpec(form: ServiceForm): {
     ...labelsOfRoutes(form.routes),
     ...scheduleLabelsOf(form),
     ...(form.peerDiscovery ? { [PEER_DISCOVERY_LABEL]: 'true' } : {}),
+    ...(form.mode === 'replicated' && form.rebalance !== 'default'
+      ? { [REBALANCE_LABEL]: form.rebalance }
+      : {}),
   };
   const routeError = routeErrorOf(form.routes);
   if (routeError !== undefined) {

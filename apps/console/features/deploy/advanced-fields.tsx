@@ -5,6 +5,8 @@ import { useSearchParams } from 'next/navigation';
 import { useEffect, useRef, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { REBALANCE_CHOICES } from '@skep/model/rebalance-label';
+
 import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { useRows } from '../../live/live.tsx';
 import type { FormPart } from '../../navigation/pages.ts';
@@ -134,14 +136,9 @@ export function AdvancedFields({ form, change, errors, text, mark }: AdvancedFie
         />
       </Section>
       <PayloadsSection form={form} change={change} errors={errors} />
-      <Section
-        part="placement"
-        title={t('sections.placement')}
-        summary={join(...form.constraints.split('\n'))}
-        isInvalid={hasError('constraints')}
-      >
+      <PlacementSection form={form} change={change} errors={errors}>
         {area('constraints', 'node.labels.zone == east')}
-      </Section>
+      </PlacementSection>
       <Section
         part="health"
         title={t('sections.health')}
@@ -270,11 +267,38 @@ function PayloadsSection({ form, change, errors }: PartProps) {
   );
 }
 
+function PlacementSection({ form, change, errors, children }: PartProps & { readonly children: ReactNode }) {
+  const t = useTranslations('deploy');
+  const join = useSummary();
+  const isReplicated = form.mode === 'replicated';
+  const isSet = isReplicated && form.rebalance !== 'default';
+  return (
+    <Section
+      part="placement"
+      title={t('sections.placement')}
+      summary={join(...form.constraints.split('\n'), isSet ? t(`rebalanceChoices.${form.rebalance}`) : '')}
+      isInvalid={errors.constraints !== undefined}
+    >
+      {children}
+      {isReplicated ? (
+        <SelectField
+          label={t('fields.rebalance')}
+          hint={t(`rebalanceText.${form.rebalance}`)}
+          value={form.rebalance}
+          values={REBALANCE_CHOICES}
+          name={(key) => t(`rebalanceChoices.${key}`)}
+          onChange={(rebalance) => change({ rebalance })}
+        />
+      ) : null}
+    </Section>
+  );
+}
+
 function UpdateSection({ form, change, errors }: PartProps) {
   const t = useTranslations('deploy');
   const join = useSummary();
   const isJob = form.mode === 'job';
-  // In the form, `any` stands for the default, which is `on-failure` for a job.
+  // In the form, `any` means the default, which is `on-failure` for a job.
   const restart = isJob && form.restart === 'any' ? 'on-failure' : form.restart;
   return (
     <Section

@@ -1,7 +1,7 @@
 import {
-  REBALANCE_LABEL,
   hasAnonymousVolumes,
   hasPeerDiscovery,
+  rebalanceChoiceOf,
   supports,
   type Service,
   type Task,
@@ -17,15 +17,14 @@ import { serviceClaims } from '../volumes/claims.ts';
 /** Returns why no task of a service may move, as a reason code. */
 export function serviceStayReason(tx: ReadTx, service: Service): string | undefined {
   const { mode, labels, task } = service.spec;
-  const label = labels?.[REBALANCE_LABEL];
+  const choice = rebalanceChoiceOf(labels);
   if (mode.type !== 'replicated') {
     return mode.type === 'global' ? 'global' : 'job';
   }
   if (service.stopped !== undefined) {
     return 'notRunning';
   }
-  // Older versions accepted any value.
-  if (label !== undefined && label !== 'true') {
+  if (choice === 'false') {
     return 'optedOut';
   }
   if (task.networks?.some(({ ipv4Address }) => ipv4Address !== undefined) === true) {
@@ -34,7 +33,7 @@ export function serviceStayReason(tx: ReadTx, service: Service): string | undefi
   return (
     dataReason(service) ??
     (isReplaceable(service) ? undefined : 'noRestart') ??
-    (label === 'true' ? undefined : overlapReason(service, mode.replicas)) ??
+    (choice === 'true' ? undefined : overlapReason(service, mode.replicas)) ??
     (isUpdating(tx, service) ? 'updating' : undefined)
   );
 }

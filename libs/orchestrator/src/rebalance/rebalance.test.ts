@@ -192,6 +192,18 @@ describe('a task stays', () => {
     expect(plan.staying.at(-1)).toMatchObject({ service: 'x', reason });
   });
 
+  test('if its service becomes a stop-first singleton after the plan', () => {
+    const pinned = aSpec('pinned', { ...replicas(4), labels: { 'skep.rebalance': 'false' } });
+    const cluster = new Skewed(aSpec('x'), pinned);
+    cluster.run((tx) => startRebalance(tx, {}, cluster));
+    cluster.run((tx) =>
+      updateService(tx, { service: 'x', spec: aSpec('x', { update: { order: 'stop-first' } }) }),
+    );
+    cluster.step();
+    expect(cluster.moves).toMatchObject([{ service: 'x', state: 'skipped', reason: 'singleton' }]);
+    expect(cluster.moves[0]?.newTaskId).toBeUndefined();
+  });
+
   test('if its image declares a volume', () => {
     const cluster = new Skewed(aSpec('web', replicas(2)));
     cluster.view

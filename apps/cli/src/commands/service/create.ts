@@ -9,6 +9,7 @@ import { collect, type Command } from '../command.ts';
 import { applyImageWatch } from './image-watch.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { applyPeerDiscovery } from './peer-discovery.ts';
+import { applyRebalance } from './rebalance-flag.ts';
 import { addScheduleFlags, applyScheduleFlags, type ScheduleFlags } from './schedule-flags.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
@@ -89,7 +90,10 @@ export function toSpec(image: string, args: readonly string[], flags: CreateFlag
     applyListFlags(applyScheduleFlags(base, flags), { ...all, host: hosts }, { add: '' }),
     flags.peerDiscovery,
   );
-  const spec = changeCapabilities(applyImageWatch(withLists, flags.imageWatch), flags);
+  const spec = changeCapabilities(
+    applyRebalance(applyImageWatch(withLists, flags.imageWatch), flags.rebalance),
+    flags,
+  );
   return { ...spec, task: applyTaskFlags(spec.task, flags) };
 }
 

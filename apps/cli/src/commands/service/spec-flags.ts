@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import type { TaskSpec, UpdateConfig } from '@skep/model';
+import type { RebalanceChoice, TaskSpec, UpdateConfig } from '@skep/model';
 
 import {
   parseBytesFlag,
@@ -32,6 +32,7 @@ export interface SpecFlags extends UpdateConfigFlags {
   readonly reserveMemory?: string;
   readonly reserveCpu?: string;
   readonly replicasMaxPerNode?: string;
+  readonly rebalance?: RebalanceChoice;
   readonly restartCondition?: string;
   readonly restartDelay?: string;
   readonly restartMaxAttempts?: string;
@@ -73,6 +74,10 @@ export function addSpecFlags(command: Command): Command {
     .option('--reserve-memory <bytes>', 'memory reservation, such as 64m')
     .option('--reserve-cpu <cpus>', 'CPU reservation, such as 0.5')
     .option('--replicas-max-per-node <count>', 'maximum number of tasks per node (default: unlimited)')
+    .option(
+      '--rebalance <default|true|false>',
+      'false excludes the service from rebalancing; true allows moves even with stop-first or host ports',
+    )
     .option('--restart-condition <none|on-failure|any>', 'restart policy (default: any)')
     .option('--restart-delay <duration>', 'delay between restart attempts (default: 5s)')
     .option('--restart-max-attempts <count>', 'maximum number of restart attempts (default: unlimited)')
@@ -103,6 +108,10 @@ export function addSpecFlags(command: Command): Command {
     .option('--cap-drop <capability>', 'drop a Linux capability (repeatable)', collect)
     .option('--log-driver <name>', 'logging driver')
     .option('--log-opt <key=value>', 'set a logging driver option (repeatable)', collect);
+  return addUpdateConfigFlags(command);
+}
+
+function addUpdateConfigFlags(command: Command): Command {
   for (const [phase, what] of [
     ['update', 'an update'],
     ['rollback', 'a rollback'],

@@ -1,6 +1,12 @@
 import type { ResponseOf } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
-import { hasAutoscaleLabels, nextCount, type ServiceMode, type ServiceSpec } from '@skep/model';
+import {
+  hasAutoscaleLabels,
+  isPredefinedNetwork,
+  nextCount,
+  type ServiceMode,
+  type ServiceSpec,
+} from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { parseCount, splitWords } from '../../flags/parse.ts';
@@ -10,6 +16,7 @@ import { collect, type Command } from '../command.ts';
 import { applyImageWatch } from './image-watch.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { applyPeerDiscovery } from './peer-discovery.ts';
+import { applyRebalance } from './rebalance-flag.ts';
 import { addScheduleFlags, applyScheduleFlags, type ScheduleFlags } from './schedule-flags.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
@@ -61,7 +68,8 @@ async function updateService(
   }
   const before = await client.call('getService', { params });
   const ids = new Map<string, string>();
-  for (const { target } of before.spec.task.networks ?? []) {
+  const targets = (before.spec.task.networks ?? []).map(({ target }) => target);
+  for (const target of targets.filter((each) => !isPredefinedNetwork(each))) {
     const network = await client.call('getNetwork', { params: { network: target } });
     ids.set(network.spec.name, network.id);
   }
@@ -89,7 +97,10 @@ export function applyUpdateFlags(
     ),
     flags.peerDiscovery,
   );
-  const next = changeCapabilities(applyImageWatch(withLists, flags.imageWatch), flags);
+  const next = changeCapabilities(
+    applyRebalance(applyImageWatch(withLists, flags.imageWatch), flags.rebalance),
+    flags,
+  );
   const { task } = next;
   const container = {
     ...task.container,
