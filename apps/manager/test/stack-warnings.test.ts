@@ -119,3 +119,22 @@ volumes: {one: {external: true}, two: {external: true}}`);
     ),
   ]);
 });
+
+test('warns that the network host is ignored with a port in the routing mesh', async () => {
+  const messages = async (port: string) =>
+    (await plan(`services: {web: {image: a, network_mode: host, ports: [${port}]}}`)).warnings
+      .filter(({ code }) => code === 'network_ignored')
+      .map(({ message }) => message);
+  expect(await messages('"8080:80"')).toEqual([
+    'shop_web: the network host is ignored; to use it, remove the ports in the routing mesh',
+  ]);
+  expect(await messages('{target: 80, published: 80, mode: host}')).toEqual([]);
+});
+
+test('warns that the network none is ignored with an overlay network', async () => {
+  await admin.call('createNetwork', { body: { name: 'back', driver: 'overlay' } });
+  const task = { container: { image: 'a' }, networks: [{ target: 'none' }, { target: 'back' }] };
+  const spec = { name: 'isolated', task, mode: { type: 'global' as const } };
+  const message = 'isolated: the network none is ignored; to use it, remove the overlay network back';
+  expect((await admin.call('createService', { body: spec })).warnings).toEqual([message]);
+});

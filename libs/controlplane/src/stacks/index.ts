@@ -9,7 +9,7 @@ export { mergeTextEdit } from './spec-merge.ts';
 export { unpackTexts } from './stack-snapshot.ts';
 export { StackDeployer, type DeployResult } from './stack-deployer.ts';
 export type { Requester, StackAuthorizer, StackPorts } from './stack-ports.ts';
-export { socketWarnings } from './stack-warnings.ts';
+export { ignoredNetworkWarnings, socketWarnings } from './stack-warnings.ts';
 export {
   assertNoBlockers,
   volumeProblems,

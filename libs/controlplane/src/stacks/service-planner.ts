@@ -8,6 +8,7 @@ import type { WriteTx } from '@skep/store';
 import { dryRunWithReview, toBlockers } from './dry-run.ts';
 import { toPlan, toPlanAction } from './plan-builder.ts';
 import type { Requester, SpecMask, StackPorts } from './stack-ports.ts';
+import { ignoredNetworkWarnings } from './stack-warnings.ts';
 
 type ServiceRequest = Exclude<PlanRequest, { kind: 'stack' }>;
 
@@ -51,7 +52,12 @@ export class ServicePlanner<C extends Requester> {
         const action = toAction(tx, change);
         const isForecastWaiting = action.waiting !== undefined;
         const problems = this.#ports.images.volumes.problems(tx, [{ ...change, isForecastWaiting }]);
-        return { action, ...problems, warnings: [...problems.warnings, ...replicaWarnings(request, change)] };
+        const networks = request.kind === 'service' ? ignoredNetworkWarnings(tx, change.after.spec) : [];
+        return {
+          action,
+          ...problems,
+          warnings: [...problems.warnings, ...networks, ...replicaWarnings(request, change)],
+        };
       });
       return toPlan({
         baseRev,

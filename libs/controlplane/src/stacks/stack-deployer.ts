@@ -31,7 +31,7 @@ import { StackBatches, fitsInBatches } from './stack-batches.ts';
 import { stackBlockers, stackError } from './stack-errors.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 import { StackSources, isManaged, type DesiredStack } from './stack-sources.ts';
-import { orderWarnings, socketWarnings } from './stack-warnings.ts';
+import { ignoredNetworkWarnings, orderWarnings, socketWarnings } from './stack-warnings.ts';
 import { assertNoBlockers, type ServiceUpdate, type VolumeProblems } from './volume-problems.ts';
 
 type DeployBody = RequestOf<'deployStack'>['body'];
@@ -331,10 +331,11 @@ export class StackDeployer<C extends Requester> {
       after === undefined || after === old ? [] : [after.spec],
     );
     const sockets = socketWarnings(changed, tx.list('node').length);
+    const networks = changed.flatMap((spec) => ignoredNetworkWarnings(tx, spec));
     return {
       stack: result.stack,
       actions,
-      warnings: [...sockets, ...addressWarnings(tx, stack.name), ...builds],
+      warnings: [...sockets, ...networks, ...addressWarnings(tx, stack.name), ...builds],
       volumes,
     };
   }

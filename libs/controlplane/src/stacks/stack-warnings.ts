@@ -1,6 +1,8 @@
 import { listNames, mergeServices } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
+import { hasMeshPorts, isOverlay } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 /** Volume warnings that describe no risk to data. */
 const HARMLESS: ReadonlySet<string> = new Set([
@@ -55,4 +57,23 @@ export function socketWarnings(services: readonly ServiceSpec[], nodeCount: numb
   return nodeCount > 1 && names.length > 0
     ? [{ path: 'task.placement', code: 'docker_socket', message }]
     : [];
+}
+
+/**
+ * The routing mesh and overlay networks take precedence over the networks `host` and `none`. Docker Swarm accepts such a
+ * spec too, but its tasks fail to start.
+ */
+export function ignoredNetworkWarnings(tx: ReadTx, spec: ServiceSpec): FieldProblem[] {
+  const targets = (spec.task.networks ?? []).map(({ target }) => target);
+  const ignored = targets.find((target) => target === 'host' || target === 'none');
+  const overlays = targets.flatMap((target) => tx.get('network', target)?.spec ?? []).filter(isOverlay);
+  const causes = [
+    ...(hasMeshPorts(spec) ? ['the ports in the routing mesh'] : []),
+    ...overlays.map(({ name }) => `the overlay network ${name}`),
+  ].join(' and ');
+  if (ignored === undefined || causes === '') {
+    return [];
+  }
+  const message = `${spec.name}: the network ${ignored} is ignored; to use it, remove ${causes}`;
+  return [{ path: 'task.networks', code: 'network_ignored', message }];
 }

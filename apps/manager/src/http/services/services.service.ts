@@ -12,7 +12,7 @@ import {
   type AuditDetail,
   type ServiceChange,
 } from '@skep/controlplane/audit';
-import { assertNoBlockers } from '@skep/controlplane/stacks';
+import { assertNoBlockers, ignoredNetworkWarnings } from '@skep/controlplane/stacks';
 import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
 import { ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
 import { ignoredReplicasWarnings } from '@skep/orchestrator/control/autoscale';
@@ -246,7 +246,9 @@ export class ServicesService {
         const builds = isAboutImage(command, replaced)
           ? this.pins.outdatedBuild(tx, replaced.after.spec)
           : [];
-        const messages = [...problems.warnings, ...builds].map(({ message }) => message);
+        const networks =
+          command.action === 'service.scale' ? [] : ignoredNetworkWarnings(tx, replaced.after.spec);
+        const messages = [...problems.warnings, ...networks, ...builds].map(({ message }) => message);
         return { ...replaced, warnings: [...(replaced.warnings ?? []), ...messages] };
       },
     );
