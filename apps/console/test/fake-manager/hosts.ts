@@ -128,6 +128,12 @@ export class FakeHosts {
         }));
       case 'files':
         return { files: host.files.list(request.path), isCut: false };
+      case 'diskUsage':
+        return {
+          containers: [],
+          buildCache: { count: 0, sizeBytes: 0, reclaimableBytes: 0 },
+          retainedLogs: [],
+        };
       case 'probes':
         return this.#probes();
       case 'startContainer':
