@@ -15,7 +15,7 @@ const inspect = (stored: ServiceSpec): DockerServiceSpec =>
   serviceToDocker({ id: 'a', version: 1, createdAtMs: 0, updatedAtMs: 0, specVersion: 1, spec: stored }).Spec;
 const isScale = (sent: DockerServiceSpec): boolean => isManualScale(sent.Labels, serviceSpecFromDocker(sent));
 
-test('tells "docker service scale" from "docker service update" and "docker stack deploy"', () => {
+test('distinguishes "docker service scale" from "docker service update" and "docker stack deploy"', () => {
   const read = inspect({ ...spec, labels });
   const Mode = { Replicated: { Replicas: 1 } };
   expect([{ ...read, Mode }, read, { ...read, Mode, Labels: labels }].map(isScale)).toEqual([

@@ -22,7 +22,7 @@ export function isStartingPeer({ isServing, aliases }: WireEndpoint): boolean {
   return !isServing && aliases !== undefined;
 }
 
-/** Returns the labels that stand for a task's slot, in lower case. Its name is `<service>.<slot or node ID>.<task ID>`. */
+/** Returns the labels that identify a task's slot, in lower case. Its name is `<service>.<slot or node ID>.<task ID>`. */
 export function slotLabelsOf({ taskName, nodeId }: WireEndpoint, nodes: SlotNodes): string[] {
   const slot = taskName.split('.').at(-2) ?? '';
   if (slot !== nodeId) {

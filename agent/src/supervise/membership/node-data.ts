@@ -73,7 +73,7 @@ export function newNodeData(options: NodeDataOptions): {
     log: log.child({ component: 'data-path' }),
   });
   const retainedLogs = new RetainedLogs({
-    // The engine's directory may be a filesystem of its own.
+    // The engine's directory may be a separate filesystem.
     directory: join(options.dataRoot, 'engine', 'retained-logs'),
     containers: engine.containers,
     hasDiskPressure: () => options.conditions.list().some(({ kind }) => kind === 'diskPressure'),

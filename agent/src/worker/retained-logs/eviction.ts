@@ -45,7 +45,7 @@ function fit(entries: readonly Entry[], limit: number, costOf: (entry: Entry) =>
   const evicted = new Set<Entry>();
   while (excess > 0) {
     const usage = nextToPay(services, limit, costOf);
-    // An entry that exceeds the limit by itself goes in any case, so the older ones of its service may stay.
+    // An entry that alone exceeds the limit is always evicted, so the older ones of its service may stay.
     const index = usage?.entries.findIndex((entry) => costOf(entry) > limit) ?? -1;
     const [entry] = usage?.entries.splice(Math.max(0, index), 1) ?? [];
     if (usage === undefined || entry === undefined) {

@@ -74,7 +74,7 @@ export class VolumeWriters {
         return true;
       }
     }
-    // A one-off task runs beside the service's own tasks, so it never delays them.
+    // A one-off task runs concurrently with the service's tasks, so it never delays them.
     return this.#ports
       .stoppingTasks()
       .some((task) => task.oneOff === undefined && this.#sourcesOf(task).some(overlaps));

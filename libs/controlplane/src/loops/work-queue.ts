@@ -63,13 +63,10 @@ function unblocksReplacement(before: Task | undefined, after: Task | undefined):
   );
 }
 
-/** Whether only the state of rebalancing has changed, which happens at each step of a move and affects no service. */
-function isRebalanceProgress(before: Cluster | undefined, after: Cluster | undefined): boolean {
+/** Whether a cluster change can affect services. Metadata and the state of rebalancing cannot. */
+function affectsServices(before: Cluster | undefined, after: Cluster | undefined): boolean {
   const ignored = { rebalance: 0, version: 0, updatedAtMs: 0, changedFrom: 0 };
-  return (
-    !isDeepEqual(before?.rebalance, after?.rebalance) &&
-    isDeepEqual({ ...before, ...ignored }, { ...after, ...ignored })
-  );
+  return !isDeepEqual({ ...before, ...ignored }, { ...after, ...ignored });
 }
 
 /** The pseudo slot number for the update of a service. Real slots start at 1. */
@@ -154,7 +151,7 @@ export class WorkQueue {
           this.#onNetwork(tx, event.id);
           break;
         case 'cluster':
-          if (!isRebalanceProgress(event.old, event.new)) {
+          if (affectsServices(event.old, event.new)) {
             tx.list('service').forEach(({ id }) => this.services.add(id));
             this.isRetryDue = true;
           }

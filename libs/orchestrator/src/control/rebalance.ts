@@ -24,8 +24,7 @@ import { changedFromOf, invalidField, type ControlEnv } from './env.ts';
 import { resolveService } from './resolve.ts';
 
 /** Validates the label `skep.rebalance`. A value that the stored service already has passes. */
-export function assertRebalanceLabel(tx: ReadTx, spec: ServiceSpec, ownId = ''): void {
-  const before = tx.get('service', ownId)?.spec;
+export function assertRebalanceLabel(spec: ServiceSpec, before: ServiceSpec | undefined): void {
   const isMisplaced = (each?: ServiceSpec): boolean =>
     each?.task.container.labels?.[REBALANCE_LABEL] !== undefined;
   if (isMisplaced(spec) && !isMisplaced(before)) {

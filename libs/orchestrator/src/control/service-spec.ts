@@ -38,13 +38,14 @@ import { assertStaticAddresses } from './static-addresses.ts';
  * @throws SwarmError `invalid_argument` with Swarm's message and the path of the field.
  */
 export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string): ServiceSpec {
+  const stored = ownId === undefined ? undefined : tx.get('service', ownId);
   assertMounts(spec.task);
   assertContainer(spec.task);
   assertPlacement(spec.task);
   assertMode(spec);
-  assertLogDriver(spec.task, ownId === undefined ? undefined : tx.get('service', ownId)?.spec.task);
-  assertImageWatch(tx, spec, ownId === undefined ? undefined : tx.get('service', ownId)?.spec);
-  assertSchedule(tx, spec, ownId === undefined ? undefined : tx.get('service', ownId));
+  assertLogDriver(spec.task, stored?.spec.task);
+  assertImageWatch(tx, spec, stored?.spec);
+  assertSchedule(tx, spec, stored);
   assertPorts(spec);
   if (spec.endpoint?.ports?.some(({ hostIp }) => hostIp !== undefined) === true) {
     assertManagersSupport(tx, 'staticAddresses', 'ports published on a specific host IP');
@@ -60,7 +61,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   }
   assertMeshLabels(spec);
   assertPeerDiscovery(tx, spec);
-  assertRebalanceLabel(tx, spec, ownId);
+  assertRebalanceLabel(spec, stored?.spec);
   assertPortsFree(tx, spec, ownId);
   if (needsIngress(spec) && ingressNetwork(tx) === undefined) {
     throw new SwarmError(
@@ -73,7 +74,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   const resolved = { ...spec, task: resolvePayloads(tx, task) };
   assertSecretVariables(tx, resolved.task.container);
   assertRoutes(tx, resolved, ownId);
-  assertAutoscale(tx, resolved, ownId === undefined ? undefined : tx.get('service', ownId)?.spec);
+  assertAutoscale(tx, resolved, stored?.spec);
   return resolved;
 }
 
