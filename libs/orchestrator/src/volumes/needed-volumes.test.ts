@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { updateService } from '../control/service.ts';
+import { removeService, updateService } from '../control/service.ts';
 import { VolumeCluster, mount, withMounts } from '../testing/volume-cluster.ts';
 import { neededVolumeNames, volumeNeeds } from './needed-volumes.ts';
 
@@ -29,4 +29,12 @@ test('an anonymous volume is needed only if a service mounts it by name', () => 
   cluster.deploy(idle('db', mounted), idle('kv', '{{.Task.Name}}'));
   expect(volumeNeeds(cluster.view)('a', 'b'.repeat(64))).toBeUndefined();
   expect(neededVolumeNames(cluster.view, 'a')).toEqual([mounted]);
+});
+
+test('a removed service needs no volume while its tasks stop', () => {
+  const cluster = new VolumeCluster();
+  cluster.deploy(withMounts('db', [mount('data')]));
+  cluster.run((tx) => removeService(tx, 'db'));
+  expect(cluster.view.list('service')).toMatchObject([{ pendingDelete: true }]);
+  expect(neededVolumeNames(cluster.view, cluster.view.list('task')[0]?.nodeId ?? '')).toEqual([]);
 });

@@ -40,6 +40,7 @@ export function neededVolumeNames(tx: ReadTx, nodeId: string): string[] {
 function mountedSources(tx: ReadTx): string[] {
   const sources = tx
     .list('service')
+    .filter(({ pendingDelete }) => pendingDelete !== true)
     .flatMap(({ spec, previousSpec = spec }) => [spec, previousSpec])
     .flatMap(({ task }) => task.container.mounts ?? [])
     .flatMap(({ type, source }) => (type === 'volume' && source !== undefined ? source : []));
