@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -43,4 +43,14 @@ test('rejects an upload that ends within a named context', async () => {
   await expect(
     toEngineRequest({ contexts: [{ name: 'a', sizeBytes: 5 }] }, inputOf('aa'), scratch),
   ).rejects.toThrow('the upload ended 3 bytes before the end of the context a');
+});
+
+test('creates no file after it has failed, when the caller removes the directory', async () => {
+  for (let attempt = 0; attempt < 20; attempt++) {
+    const directory = join(scratch, `attempt-${attempt}`);
+    await toEngineRequest({ contexts: [{ name: 'a', sizeBytes: 5 }] }, inputOf('aa'), directory).catch(
+      () => undefined,
+    );
+    expect(existsSync(join(directory, '0'))).toBe(true);
+  }
 });

@@ -1,8 +1,7 @@
-import { createReadStream, createWriteStream } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
 
 import { SwarmError, defined } from '@skep/kernel';
 import type { BuildOptions } from '@skep/model';
@@ -35,7 +34,7 @@ export async function toEngineRequest(
     } else {
       const path = join(scratch, String(index));
       await mkdir(scratch, { recursive: true, mode: 0o700 });
-      await pipeline(take(input, context), createWriteStream(path));
+      await writeFile(path, take(input, context));
       named.push([
         context.name,
         { kind: 'archive', archive: Readable.from(readLater(path), { objectMode: false }) },

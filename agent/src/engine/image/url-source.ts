@@ -1,10 +1,10 @@
 import { lookup } from 'node:dns/promises';
-import { createWriteStream, createReadStream } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import type { LookupFunction } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { sendRequest } from '@skep/io/http';
@@ -57,7 +57,7 @@ export async function fetchSource(
         yield chunk;
       }
     };
-    await pipeline(response, bounded, createWriteStream(to.path, { mode: 0o600 }), { signal });
+    await pipeline(response, bounded, (chunks) => writeFile(to.path, chunks, { mode: 0o600 }), { signal });
     return { modifiedAtMs: Date.parse(response.headers['last-modified'] ?? '') || 0 };
   } catch (cause: unknown) {
     if (to.signal.aborted) {

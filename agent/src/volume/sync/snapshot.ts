@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { createReadStream, createWriteStream } from 'node:fs';
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { addAbortSignal, type Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -236,7 +236,9 @@ class Snapshot {
           for (const volume of this.#volumes) {
             signal.throwIfAborted();
             this.#capture = this.#ports.sync.capture(volume);
-            await pipeline(this.#capture, checkSpace, createWriteStream(volume.spoolPath), { signal });
+            await pipeline(this.#capture, checkSpace, (chunks) => writeFile(volume.spoolPath, chunks), {
+              signal,
+            });
           }
           // The containers may have been thawed before the last read.
           signal.throwIfAborted();
