@@ -1,4 +1,4 @@
-import { SESSION_LEVEL, type Service, type Task } from '@skep/model';
+import { SESSION_LEVEL, Task, type Service } from '@skep/model';
 import { expect, test } from 'vitest';
 
 import { toWireService, toWireTask } from './wire-objects.ts';
@@ -49,5 +49,19 @@ test('omits the fields that older agents would reject', () => {
     expect(toWireTask(task, { service: known, sessionLevel: 4 }).spec).toEqual({
       container: { image: 'web' },
     });
+  }
+});
+
+test('sends an agent only the task fields of 0.1.0, because released agents reject all others', () => {
+  const released =
+    `id version createdAtMs updatedAtMs serviceId serviceName slot nodeId spec specVersion labels status
+    desiredState networks endpointPorts assignedGenericResources jobIteration startAfterMs startedAtMs endedAtMs restarts
+    requestId`.split(/\s+/);
+  // The scheduler keeps one-off tasks away from older nodes.
+  const fields = Object.keys(Task.shape).filter((field) => field !== 'oneOff');
+  const task = { ...Object.fromEntries(fields.map((field) => [field, 1])), spec: { container: {} } } as Task;
+  for (const sessionLevel of [0, SESSION_LEVEL]) {
+    const sent = toWireTask(task, { service: undefined, sessionLevel });
+    expect(Object.keys(sent).sort()).toEqual(released.sort());
   }
 });

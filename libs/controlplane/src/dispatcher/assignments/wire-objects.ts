@@ -131,7 +131,13 @@ export function toWireService(
 
 /** Converts a task for an agent with the given session level, with the service's current stop settings. */
 export function toWireTask(
-  { loop: _ofManagers, generation: _generation, replaces: _replaces, ...task }: Task,
+  {
+    loop: _ofManagers,
+    generation: _generation,
+    replaces: _replaces,
+    isInterrupted: _isInterrupted,
+    ...task
+  }: Task,
   { service, sessionLevel }: { readonly service: Service | undefined; readonly sessionLevel: number },
 ): Task {
   const { container, networks } = task.spec;
