@@ -27,6 +27,8 @@ const OPTIONAL = [
   '@nestjs/mongoose',
 ];
 
+const TARGET = { bundle: true, platform: 'node', target: 'node24', logLevel: 'warning', metafile: true };
+
 const SHEBANG = '#!/usr/bin/env node';
 /**
  * Without `--`, Node also consumes its own flags, such as --env-file, after the script name. The larger young generation
@@ -60,7 +62,7 @@ const PROGRAMS = {
     entries: { swarm: 'src/main.ts', 'machine-gate': 'src/machine/guest-main.ts' },
     shebang: SHEBANG_WITH_SEPARATOR,
     // Startup time counts for every command.
-    plugins: () => [lazyPackages(/^(undici|protobufjs)$/), withoutZodLocales],
+    plugins: (inputs) => [lazyPackages(/^(undici|protobufjs|yaml)$/, inputs), withoutZodLocales],
   },
 };
 
@@ -86,19 +88,40 @@ const withoutZodLocales = {
     onLoad({ filter: /zod\/v4\/locales\/index\.js$/ }, () => ({ contents: 'export {};' })),
 };
 
-/** Evaluates CommonJS packages on the first use of an export, instead of at startup. */
-const lazyPackages = (filter) => ({
+/**
+ * Compiles and evaluates CommonJS packages on the first use of an export, instead of at startup. Each package is embedded
+ * as a string, which V8 scans much faster than code. The packages' files are added to `inputs`.
+ */
+const lazyPackages = (filter, inputs) => ({
   name: 'lazy-packages',
   setup: ({ onResolve, onLoad }) => {
-    onResolve({ filter }, ({ path, importer, kind }) =>
-      kind === 'import-statement' ? { path, namespace: 'lazy', pluginData: importer } : undefined,
-    );
-    onLoad({ filter, namespace: 'lazy' }, ({ path, pluginData: importer }) => {
-      const names = JSON.stringify(Object.keys(createRequire(importer)(path)));
-      const descriptor = `{ enumerable: true, get: () => require(${JSON.stringify(path)})[name] }`;
+    onResolve({ filter }, ({ path, importer }) => ({ path, namespace: 'lazy', pluginData: importer }));
+    onLoad({ filter, namespace: 'lazy' }, async ({ path, pluginData: importer }) => {
+      const requireFrom = createRequire(importer);
+      const { outputFiles, metafile } = await build({
+        ...TARGET,
+        entryPoints: [requireFrom.resolve(path)],
+        absWorkingDir: ROOT,
+        format: 'cjs',
+        minifyWhitespace: true,
+        legalComments: 'none',
+        write: false,
+      });
+      inputs.push(...Object.keys(metafile.inputs).map((input) => resolve(ROOT, input)));
       return {
-        contents: `for (const name of ${names}) Object.defineProperty(exports, name, ${descriptor});`,
-        resolveDir: join(importer, '..'),
+        contents: `
+          let loaded;
+          function load() {
+            const inner = { exports: {} };
+            const { compileFunction } = process.getBuiltinModule('node:vm');
+            compileFunction(${JSON.stringify(outputFiles[0].text)}, ['module', 'exports', 'require'], {
+              filename: ${JSON.stringify(path)},
+            })(inner, inner.exports, process.getBuiltinModule);
+            return inner.exports;
+          }
+          for (const name of ${JSON.stringify(Object.keys(requireFrom(path)))}) {
+            Object.defineProperty(exports, name, { enumerable: true, get: () => (loaded ??= load())[name] });
+          }`,
       };
     });
   },
@@ -131,21 +154,22 @@ export async function bundle(name, { root = ROOT, version } = {}) {
   rmSync(outdir, { recursive: true, force: true });
   const isRelease = version !== undefined;
   const shebang = isRelease ? '' : `${program.shebang ?? SHEBANG}\n`;
+  const embedded = [];
   const { metafile } = await build({
+    ...TARGET,
     entryPoints: Object.fromEntries(
       Object.entries(program.entries).map(([entry, path]) => [entry, join(source, path)]),
     ),
     absWorkingDir: source,
     outdir,
     outExtension: { '.js': '.mjs' },
-    bundle: true,
     splitting: program.isSplit ?? false,
-    platform: 'node',
-    target: 'node24',
     format: 'esm',
-    logLevel: 'warning',
-    metafile: true,
-    plugins: [withoutNodeForge, ...(program.plugins?.() ?? []), ...(isRelease ? [cliVersion(version)] : [])],
+    plugins: [
+      withoutNodeForge,
+      ...(program.plugins?.(embedded) ?? []),
+      ...(isRelease ? [cliVersion(version)] : []),
+    ],
     external: [...NATIVE, ...OPTIONAL],
     // CommonJS dependencies inside an ES module still call require.
     banner: {
@@ -170,7 +194,8 @@ export async function bundle(name, { root = ROOT, version } = {}) {
   }
   return Object.keys(metafile.inputs)
     .filter((path) => !path.startsWith('lazy:'))
-    .map((path) => resolve(source, path));
+    .map((path) => resolve(source, path))
+    .concat(embedded);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {

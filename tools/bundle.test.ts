@@ -15,7 +15,9 @@ afterAll(() => {
 });
 
 test('a release bundle reports its version and has no shebang', { timeout: 120_000 }, async () => {
-  await bundle('cli', { root, version: '9.8.7' });
+  const inputs = await bundle('cli', { root, version: '9.8.7' });
+  // The list of licences comes from the inputs.
+  expect(inputs).toContainEqual(expect.stringContaining('node_modules/undici/'));
   const program = join(root, 'apps/cli/dist/swarm.mjs');
   expect(readFileSync(program, 'utf8')).toMatch(/^import /);
   expect(statSync(program).mode & 0o111).toBe(0);
