@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 
+import { pipeTracked } from '@skep/io/buffer-gc';
 import { openRequest } from '@skep/io/http';
 import { errorMessage } from '@skep/kernel';
 
@@ -39,7 +40,7 @@ export function proxyRequest(
   upstream.once('response', (response) => {
     outgoing.writeHead(response.statusCode ?? 502, response.headers);
     response.on('error', (error) => outgoing.destroy(error));
-    response.pipe(outgoing);
+    pipeTracked(response, outgoing);
   });
   upstream.on('error', (error) => {
     if (outgoing.headersSent) {
@@ -53,7 +54,7 @@ export function proxyRequest(
     }
   });
   outgoing.on('close', () => upstream.destroy());
-  incoming.pipe(upstream);
+  pipeTracked(incoming, upstream);
 }
 
 /** Proxies a WebSocket: forwards the handshake, then pipes raw bytes in both directions. */
@@ -75,8 +76,8 @@ export function proxyUpgrade(
     }
     upstream.write(`${lines.join('\r\n')}\r\n\r\n`);
     upstream.write(head);
-    upstream.pipe(client);
-    client.pipe(upstream);
+    pipeTracked(upstream, client);
+    pipeTracked(client, upstream);
   });
   const end = (): void => {
     upstream.destroy();

@@ -1,3 +1,4 @@
+import type { Readable, Writable } from 'node:stream';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
@@ -23,6 +24,17 @@ export function trackStreamedBytes(bytes: number): void {
 /** Like {@link trackStreamedBytes}, for a relay: TLS, WebSocket framing and CBOR each make a copy of the data. */
 export function trackRelayedBytes(bytes: number): void {
   trackStreamedBytes(4 * bytes);
+}
+
+/**
+ * Like `source.pipe(target)`, with a minor GC every 2 MB. With 4 MB, the copies of an HTTP response still force full GCs
+ * in a process with a small heap.
+ */
+export function pipeTracked(source: Readable, target: Writable): void {
+  source.pipe(target);
+  source.on('data', (chunk: Buffer) => {
+    trackStreamedBytes(8 * chunk.length);
+  });
 }
 
 /** The manager and the CLI start without `--expose-gc`. The flag applies to new contexts. */

@@ -1,6 +1,6 @@
 import { PassThrough, Transform, Writable, type Readable } from 'node:stream';
 
-import { trackStreamedBytes } from '@skep/oci/confined';
+import { trackStreamedBytes } from '@skep/io/buffer-gc';
 
 import { THREAD_CHUNK_BYTES } from './record-output.ts';
 

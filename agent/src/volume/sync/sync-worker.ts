@@ -2,10 +2,11 @@ import { createHmac, randomUUID } from 'node:crypto';
 import { closeSync, openSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { trackStreamedBytes } from '@skep/io/buffer-gc';
 import { errnoOf, isDiskFull } from '@skep/io/fs';
 import { chrootThread } from '@skep/io/syscalls';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
-import { ConfinedWorker, trackStreamedBytes } from '@skep/oci/confined';
+import { ConfinedWorker } from '@skep/oci/confined';
 import type { TreeRecord } from '@skep/wire';
 import { TreeRecordReader, decodeTreeEntry } from '@skep/wire/tree-codec';
 

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 
-import { trackStreamedBytes, packArchive } from '@skep/oci/confined';
+import { trackStreamedBytes } from '@skep/io/buffer-gc';
+import { packArchive } from '@skep/oci/confined';
 
 import type { FileJobs } from './file-job.ts';
 

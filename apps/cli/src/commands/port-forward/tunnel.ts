@@ -11,7 +11,7 @@ import { socketRejection } from '../../connection/socket-rejection.ts';
 import { onSilence } from '../task/process-relay.ts';
 
 const BUFFERED_BYTES_MAX = 1024 * 1024;
-/** A paused WebSocket cannot read the manager's pings, so it sends pongs by itself. */
+/** A paused WebSocket cannot read the manager's pings, so it sends unsolicited pongs. */
 const PONG_INTERVAL_MS = 5000;
 
 /** Opens the WebSocket for one connection. @throws SwarmError if the manager rejects it. */

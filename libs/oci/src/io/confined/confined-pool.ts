@@ -1,5 +1,6 @@
 import type { Readable, Writable } from 'node:stream';
 import { Worker } from 'node:worker_threads';
+import { trackStreamedBytes } from '@skep/io/buffer-gc';
 import { SwarmError, errorMessage, isSwarmError, fromErrorRecord } from '@skep/kernel';
 import { CHUNK_WINDOW, type FromWorker, type ToWorker } from './confined-messages.ts';
 
@@ -143,6 +144,7 @@ export class ConfinedPool<Job> {
             feeder.credit();
             return;
           case 'chunk':
+            trackStreamedBytes(message.bytes.length);
             hooks.output?.write(message.bytes);
             grantCredit(worker, hooks.output);
             return;
@@ -232,6 +234,7 @@ class InputFeeder {
         return;
       }
       this.#credits -= 1;
+      trackStreamedBytes(this.#transfersInput ? 0 : 2 * chunk.length);
       send(this.#worker, { kind: 'chunk', bytes: chunk }, this.#transfersInput ? [chunk.buffer] : []);
     }
     if (!this.#stopped()) {
