@@ -77,6 +77,42 @@ async function portForward(swarm: readonly string[]): Promise<BenchFigure[]> {
   }
 }
 
+/** Runs a command, and returns its last peak memory before it ended. */
+async function runSampled(work: string, [program = '', ...args]: readonly string[]): Promise<BenchFigure> {
+  const child = spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit'] });
+  let peak = peakMemory(work, child.pid);
+  const timer = setInterval(() => {
+    const sample = peakMemory(work, child.pid);
+    // A process that has ended reports no memory.
+    peak = Number.isNaN(sample.value) ? peak : sample;
+  }, 100);
+  const [code] = (await once(child, 'exit').finally(() => clearInterval(timer))) as [number | null];
+  if (code !== 0) {
+    throw new Error(`${work} failed with the exit code ${String(code)}`);
+  }
+  return peak;
+}
+
+async function copyBothWays(
+  name: string,
+  cli: readonly string[],
+  target: string,
+  goal?: string,
+): Promise<BenchFigure[]> {
+  const local = join(folder, 'file');
+  const figures: BenchFigure[] = [];
+  const copy = async (work: string, ...paths: string[]): Promise<void> => {
+    const transfer = async (): Promise<unknown> =>
+      figures.push(await runSampled(work, [...cli, 'cp', ...paths]));
+    figures.push(await throughput(work, transfer, goal));
+  };
+  await copy(`${name} cp from a task`, `${target}:/tmp/file`, local);
+  assertComplete(statSync(local).size);
+  await copy(`${name} cp to a task`, local, `${target}:/tmp/copy`);
+  rmSync(local);
+  return figures;
+}
+
 async function measure(lab: Lab): Promise<BenchFigure[]> {
   const [manager, worker] = [lab.host('h1'), lab.host('h2')];
   const swarm = [CLI, '--host', `unix://${manager.paths.apiSocket}`];
@@ -98,32 +134,17 @@ async function measure(lab: Lab): Promise<BenchFigure[]> {
   const container = (await must([...docker, 'ps', '--quiet', '--filter', 'name=app'])).trim();
   const memory = (when: string): BenchFigure[] => [
     peakMemory(`manager, ${when}`, manager.manager?.pid),
-    peakMemory(`agent, ${when}`, worker.agent?.pid),
+    peakMemory(`agent of the manager, ${when}`, manager.agent?.pid),
+    peakMemory(`agent of the task, ${when}`, worker.agent?.pid),
   ];
   const figures = memory('before');
-  const local = join(folder, 'file');
-  for (const [name, cli, target, goal] of [
-    ['swarm', swarm, 'app', GOAL],
-    ['peer: docker', docker, container, undefined],
-  ] as const) {
-    figures.push(
-      await throughput(
-        `${name} cp from a task`,
-        () => must([...cli, 'cp', `${target}:/tmp/file`, local]),
-        goal,
-      ),
-    );
-    assertComplete(statSync(local).size);
-    figures.push(
-      await throughput(
-        `${name} cp to a task`,
-        () => must([...cli, 'cp', local, `${target}:/tmp/copy`]),
-        goal,
-      ),
-    );
-    rmSync(local);
-  }
-  return [...figures, ...(await portForward(swarm)), await plainRelay(), ...memory('after')];
+  figures.push(
+    ...(await copyBothWays('swarm', swarm, 'app', GOAL)),
+    ...(await portForward(swarm)),
+    ...memory('after'),
+  );
+  figures.push(...(await copyBothWays('peer: docker', docker, container)), await plainRelay());
+  return figures;
 }
 
 try {
