@@ -6,7 +6,7 @@ import { endpointTable } from './apps/console/tools/endpoint-table.ts';
 
 /** Test files that leak module or process state. Each runs in a separate process. */
 const ISOLATED = [
-  'agent/src/engine/container/logs/log-limits.test.ts',
+  'agent/src/engine/container/logs/{log-limits,log-store,drivers/log-forwarder}.test.ts',
   'apps/cli/src/commands/{why/why,engine/image-push}.test.ts',
   'apps/console/ui/format/wall-time.test.ts',
   'libs/oci/src/io/archive/extract-archive.test.ts',

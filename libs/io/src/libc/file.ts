@@ -12,6 +12,10 @@ export const pipe2 = bind('int pipe2(_Out_ int *ends, int flags)');
 export const memfdCreate = bind('int memfd_create(const char *name, unsigned int flags)');
 export const mknod = bind('int mknod(const char *path, unsigned int mode, unsigned long device)');
 
+export const renameat2 = bind(
+  'int renameat2(int olddirfd, const char *oldpath, int newdirfd, const char *newpath, unsigned int flags)',
+);
+
 export const statx = bind(
   'int statx(int dirfd, const char *path, int flags, unsigned int mask, void *result)',
 );

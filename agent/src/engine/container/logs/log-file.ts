@@ -95,8 +95,8 @@ export class LogFile {
 
   /** Whether `path` names another file. While it names nothing, conmon still writes to the rotated file. */
   async isReplacedAt(path: string): Promise<boolean> {
-    const named = await stat(path).catch(() => undefined);
-    return named !== undefined && named.ino !== this.inode;
+    const inode = await inodeAt(path);
+    return inode !== undefined && inode !== this.inode;
   }
 
   close(): Promise<void> {
@@ -114,7 +114,9 @@ export async function openLogFiles(path: string): Promise<LogFile[]> {
     for (let number = 0, missing = 0; number <= ROTATED_MAX && missing < 2; number += 1) {
       const file = await LogFile.open(number === 0 ? path : `${path}.${String(number)}`);
       missing = file === undefined ? missing + 1 : 0;
-      if (files.some(({ inode }) => inode === file?.inode)) {
+      // During a rotation, the next file is briefly named `log.1`.
+      const isNext = number === 1 && file !== undefined && file.inode === (await inodeAt(path));
+      if (isNext || files.some(({ inode }) => inode === file?.inode)) {
         await file?.close();
       } else if (file !== undefined) {
         files.unshift(file);
@@ -125,6 +127,10 @@ export async function openLogFiles(path: string): Promise<LogFile[]> {
     throw error;
   }
   return files;
+}
+
+async function inodeAt(path: string): Promise<number | undefined> {
+  return (await stat(path).catch(() => undefined))?.ino;
 }
 
 export async function closeLogFiles(files: readonly LogFile[]): Promise<void> {

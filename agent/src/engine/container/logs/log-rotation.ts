@@ -1,7 +1,8 @@
-import { createReadStream, createWriteStream, existsSync } from 'node:fs';
+import { closeSync, createReadStream, createWriteStream, existsSync, openSync } from 'node:fs';
 import { open, rename, rm, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 
+import { renameat2 } from '@skep/io/libc/file';
 import { parseBytes } from '@skep/kernel';
 
 import type { LoggingConfig } from '../../api/container-config.ts';
@@ -22,6 +23,8 @@ const LOCAL_DEFAULTS: LogLimits = { bytesMax: 20 * 1024 ** 2, filesMax: 5 };
 /** Delay before checking a log again after a rotation. */
 const RECHECK_MS = 50;
 const NEWLINE = 0x0a;
+const AT_FDCWD = -100;
+const RENAME_EXCHANGE = 2;
 const LINE_SEARCH_BYTES = 64 * 1024;
 
 /** Returns the limits of a container's log, or undefined if it is unlimited. */
@@ -126,17 +129,50 @@ async function rotateLog(log: ContainerLog, limits: LogLimits): Promise<boolean>
 }
 
 /** Frees the name `path`: it becomes `path.1` and so on, and the file beyond `filesMax` is deleted. */
-export async function shiftLogFiles(path: string, filesMax: number): Promise<void> {
-  const oldest = Math.min(filesMax - 1, ROTATED_MAX);
-  if (oldest < 1) {
-    await rm(path, { force: true });
-    return;
+async function shiftLogFiles(path: string, filesMax: number): Promise<void> {
+  await shiftRotatedFiles(path, filesMax);
+  await retire(path, filesMax);
+}
+
+/**
+ * Like {@link shiftLogFiles}, but atomically leaves an empty file at `path`. Fluent Bit looks for the new file when it
+ * sees the rename, and otherwise only a minute later.
+ */
+export async function replaceLogFile(path: string, filesMax: number, mode: number): Promise<void> {
+  await shiftRotatedFiles(path, filesMax);
+  const previous = rotated({ path }, 1);
+  if (!exchangeWithNewFile(path, previous, mode)) {
+    await rm(previous, { force: true });
+    await retire(path, filesMax);
+  } else if (filesMax === 1) {
+    await rm(previous, { force: true });
   }
+}
+
+/** Frees the name `path.1`. */
+async function shiftRotatedFiles(path: string, filesMax: number): Promise<void> {
+  const oldest = Math.max(1, Math.min(filesMax - 1, ROTATED_MAX));
   await rm(rotated({ path }, oldest), { force: true });
   for (let number = oldest - 1; number >= 1; number -= 1) {
     await rename(rotated({ path }, number), rotated({ path }, number + 1)).catch(() => undefined);
   }
-  await rename(path, rotated({ path }, 1));
+}
+
+function retire(path: string, filesMax: number): Promise<void> {
+  return filesMax > 1 ? rename(path, rotated({ path }, 1)) : rm(path, { force: true });
+}
+
+/**
+ * Returns false on a full disk, and on a file system without `RENAME_EXCHANGE`. It is synchronous, because
+ * `openLogFiles` relies on that.
+ */
+function exchangeWithNewFile(path: string, other: string, mode: number): boolean {
+  try {
+    closeSync(openSync(other, 'wx', mode));
+  } catch {
+    return false;
+  }
+  return renameat2(AT_FDCWD, path, AT_FDCWD, other, RENAME_EXCHANGE) === 0;
 }
 
 const rotated = ({ path }: Pick<ContainerLog, 'path'>, number: number): string => `${path}.${String(number)}`;

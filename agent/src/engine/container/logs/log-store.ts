@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, statSync, truncateSync, write } from 'node:fs';
 import { promisify } from 'node:util';
 
-import { hardLimit, shiftLogFiles } from './log-rotation.ts';
+import { hardLimit, replaceLogFile } from './log-rotation.ts';
 import { hasLargeAttributes, type LogOrigin, type StoredLog } from './log-settings.ts';
 import type { Position } from './log-spool.ts';
 import { decodeBytes, type LogMessage } from './message-splitter.ts';
@@ -68,11 +68,11 @@ export class LogStore implements LogSink {
       const fd = openSync(path, 'a', FILE_MODE);
       try {
         const { size, ino } = fstatSync(fd);
-        const room = (limits?.bytesMax ?? Infinity) - size;
-        if (limits !== undefined && room <= 0 && !this.#isInLine) {
-          await shiftLogFiles(path, limits.filesMax);
+        const bytesLeft = (limits?.bytesMax ?? Infinity) - size;
+        if (limits !== undefined && bytesLeft <= 0 && !this.#isInLine) {
+          await replaceLogFile(path, limits.filesMax, FILE_MODE);
         } else {
-          const bytes = size + (await this.#write(fd, room));
+          const bytes = size + (await this.#write(fd, bytesLeft));
           this.file = this.#unwritten.length === 0 ? { inode: ino, bytes } : this.file;
         }
       } finally {
@@ -85,10 +85,11 @@ export class LogStore implements LogSink {
     this.#unwritten = Buffer.alloc(0);
   }
 
-  /** Writes the lines that start within `room`. Returns the number of bytes. */
-  async #write(fd: number, room: number): Promise<number> {
+  /** Writes the lines that start within `bytesLeft`. Returns the number of bytes. */
+  async #write(fd: number, bytesLeft: number): Promise<number> {
     const data = this.#unwritten;
-    const length = room >= data.length ? data.length : data.indexOf(NEWLINE, Math.max(0, room - 1)) + 1;
+    const length =
+      bytesLeft >= data.length ? data.length : data.indexOf(NEWLINE, Math.max(0, bytesLeft - 1)) + 1;
     const { bytesWritten } = await append(fd, data, 0, length);
     this.#isInLine = bytesWritten < length;
     // An empty slice would keep the batch in memory.
