@@ -51,6 +51,8 @@ export interface ContainerConfig {
   readonly network?: NetworkConfig;
   readonly namespaces?: NamespaceConfig;
   readonly logging?: LoggingConfig;
+  /** For a task: `logging` is the cluster's default, which only an administrator can set. */
+  readonly hasClusterLogging?: boolean;
   /** Run a small init as process 1 that forwards signals and reaps children. */
   readonly init?: boolean;
   readonly readOnlyRootfs?: boolean;

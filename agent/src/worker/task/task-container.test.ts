@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
-import type { ContainerSpec, Task, TaskSpec } from '@skep/model';
+import { logSettingsOf, type ContainerSpec, type Task, type TaskSpec } from '@skep/model';
+import { LOG_SETTINGS_ID } from '@skep/wire';
 
 import { toContainerConfig } from './task-container.ts';
 import type { Payloads } from './task-files.ts';
@@ -48,6 +49,15 @@ describe('toContainerConfig', () => {
       'com.docker.swarm.task.id': 't1',
       'com.docker.swarm.task.name': 'web.3.t1',
     });
+  });
+
+  test("marks the cluster's log driver, but not the same driver in a service", () => {
+    const driver = { name: 'fluentd', options: { 'fluentd-address': 'logs.test' } };
+    const logSettings = new Map([[LOG_SETTINGS_ID, { ...logSettingsOf(undefined), driver }]]);
+    const isMarked = (spec: Partial<TaskSpec>): boolean | undefined =>
+      toContainerConfig(task({}, {}, spec), node, { ...nothing, logSettings }).hasClusterLogging;
+    expect(isMarked({})).toBe(true);
+    expect(isMarked({ logDriver: driver })).toBeUndefined();
   });
 
   test('lists the assigned generic resources in the environment', () => {

@@ -248,6 +248,7 @@ export function toContainerConfig(task: Task, node: TaskNode, payloads: Payloads
     network: toNetwork(task),
     logging:
       logDriver === undefined ? undefined : defined({ driver: logDriver.name, options: logDriver.options }),
+    hasClusterLogging: task.spec.logDriver === undefined && logDriver !== undefined ? true : undefined,
     init: container.init,
     readOnlyRootfs: container.readOnly,
   });

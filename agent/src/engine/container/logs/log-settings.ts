@@ -28,6 +28,8 @@ export const LogOrigin = z.object({
   createdAtMs: z.number(),
   driver: z.string(),
   options: z.record(z.string(), z.string()),
+  /** The driver and its options were the cluster's default when the task's container was created. */
+  isClusterDefault: z.boolean().optional(),
   tag: z.string(),
   attributes: z.record(z.string(), z.string()),
 });
@@ -54,6 +56,7 @@ export function originOf(record: ContainerRecord, onError: (error: unknown) => v
     createdAtMs,
     driver: config.logging?.driver ?? 'json-file',
     options: config.logging?.options ?? {},
+    isClusterDefault: config.hasClusterLogging,
   };
   try {
     return { ...origin, tag: logTag(record), attributes: logAttributes(record) };

@@ -17,7 +17,6 @@ const SOCK_CLOEXEC = 0o2000000;
 const FULL_QUEUE_BACKOFF = { baseMs: 1, maxMs: 100 };
 
 /** UDP has no flow control, so a backlog is sent in bursts that fit a receiver's default socket buffer. */
-const BURST_DATAGRAMS = 64;
 const BURST_INTERVAL_MS = 1;
 /** How long a new socket waits for the ICMP error of a closed port. */
 const SETTLE_MS = 250;
@@ -72,11 +71,13 @@ export class UnixDatagramConnection implements LogConnection {
 export class UdpConnection implements LogConnection {
   readonly #socket: Socket;
   readonly #connected: Promise<void>;
+  readonly #burstDatagrams: number;
   #error: Error | undefined;
   #isSettled = false;
   #isClosed = false;
 
-  constructor({ address, family }: LookupAddress, port: number) {
+  constructor({ address, family }: LookupAddress, port: number, burstDatagrams: number) {
+    this.#burstDatagrams = burstDatagrams;
     this.#socket = createSocket(family === 6 ? 'udp6' : 'udp4');
     this.#connected = new Promise((resolve) => {
       this.#socket.once('connect', resolve).once('close', resolve);
@@ -95,7 +96,7 @@ export class UdpConnection implements LogConnection {
   async send({ packets }: Batch): Promise<void> {
     await this.#connected;
     while (packets.length > 0 && !this.isBroken) {
-      const burst = packets.slice(0, BURST_DATAGRAMS);
+      const burst = packets.slice(0, this.#burstDatagrams);
       await Promise.all(burst.map((packet) => this.#sendOne(packet)));
       await sleep(this.#isSettled ? BURST_INTERVAL_MS : SETTLE_MS);
       this.#isSettled = true;

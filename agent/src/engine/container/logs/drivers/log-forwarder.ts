@@ -24,6 +24,8 @@ const RETRY_MS_MAX = 5000;
 const TLS_FILE_BYTES_MAX = 1024 ** 2;
 /** Each datagram costs a system call, so a smaller batch keeps the event loop responsive. */
 const BATCH_BYTES = { datagram: 32 * 1024, stream: 256 * 1024 };
+/** A GELF receiver drains its socket more slowly, because it decompresses and parses each message. */
+const UDP_BURST_DATAGRAMS = { syslog: 64, gelf: 16 };
 
 type RemoteOrigin = LogOrigin & { readonly driver: RemoteLogDriver };
 
@@ -35,11 +37,8 @@ export function openForwarder(origin: RemoteOrigin, node: NodeLogging | undefine
       ? { protocol: 'unixgram', path: node.journalSocket }
       : present(logAddressOf(driver, options), 'the validated log address');
   const option = `${driver}-address`;
-  return new LogForwarder(
-    origin,
-    address,
-    origin.service !== undefined && options[option] !== node?.options[option],
-  );
+  const isDefault = origin.isClusterDefault === true || options[option] === node?.options[option];
+  return new LogForwarder(origin, address, origin.service !== undefined && !isDefault);
 }
 
 class LogForwarder implements LogSink {
@@ -53,7 +52,7 @@ class LogForwarder implements LogSink {
   #connection: LogConnection | undefined;
   #isClosed = false;
 
-  /** @param isRestricted the address comes from a service, and not from the node's own settings. */
+  /** @param isRestricted the address comes from a service, and not from the default of the cluster or the node. */
   constructor(origin: RemoteOrigin, address: LogAddress, isRestricted: boolean) {
     const isStream = address.protocol === 'tcp' || address.protocol === 'tls' || origin.driver === 'fluentd';
     this.batchBytes = BATCH_BYTES[isStream && !hasLargeAttributes(origin) ? 'stream' : 'datagram'];
@@ -111,7 +110,8 @@ class LogForwarder implements LogSink {
     const { protocol, host, port } = address;
     const addresses = await resolveReceiver(host, this.#isRestricted);
     if (protocol === 'udp') {
-      return new UdpConnection(present(addresses[0], 'a resolved address'), port);
+      const burst = UDP_BURST_DATAGRAMS[this.#origin.driver === 'gelf' ? 'gelf' : 'syslog'];
+      return new UdpConnection(present(addresses[0], 'a resolved address'), port, burst);
     }
     const lookup: LookupFunction = (_host, _options, callback) => setImmediate(callback, null, addresses);
     const target = { host, port, lookup, autoSelectFamily: true };
