@@ -204,7 +204,7 @@ export class ContainerLog {
       return;
     }
     const behind = [...this.#consumers].filter(([name, { backlogBytes, error }]) => {
-      // A container that is being stopped gets room to log its shutdown.
+      // A container that is being stopped gets a higher limit, so that it can log its shutdown.
       const share = (writer.isStopping() ? 2 : 1) - (this.#behind.includes(name) ? HYSTERESIS : 0);
       // On a full disk, conmon discards the output, and a blocked container would gain nothing.
       return backlogBytes > share * BACKLOG_BYTES_MAX[name] && (name === 'receiver' || error === undefined);

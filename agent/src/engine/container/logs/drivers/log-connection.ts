@@ -9,7 +9,7 @@ import type { Batch } from './log-encoder.ts';
 export interface LogConnection {
   /** The receiver has closed it. */
   readonly isBroken: boolean;
-  /** Resolves once the batch has arrived, as far as the protocol can tell. */
+  /** Resolves once the batch is delivered, as far as the protocol confirms delivery. */
   send(batch: Batch): Promise<void>;
   close(): void;
 }
