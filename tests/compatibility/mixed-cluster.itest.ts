@@ -57,6 +57,17 @@ describe.each(RELEASES)('a cluster of three $version managers', (release) => {
     expect(await readAllContainers()).toEqual(original.containers);
   }
 
+  /** Asserts that the log of a container that the release started still grows, and has each line once. */
+  async function expectLogging(): Promise<void> {
+    const readLines = async (): Promise<string[]> => (await fixture.dockerOk('h1', 'logs alone')).split('\n');
+    const { length } = await readLines();
+    await vi.waitFor(async () => {
+      const lines = await readLines();
+      expect(lines.length).toBeGreaterThan(length);
+      expect(lines).toEqual(lines.map((_, index) => String(index + 1)));
+    }, EVENTUALLY);
+  }
+
   async function expectLeader(name: string): Promise<void> {
     const { members } = (await get(host(name), '/api/v1/cluster/raft')) as ResponseOf<'getRaft'>;
     expect(members.find(({ isLeader }) => isLeader)?.name).toBe(name);
@@ -180,6 +191,7 @@ describe.each(RELEASES)('a cluster of three $version managers', (release) => {
     await programs.h1.switchToToday();
     await programs.h2.switchToToday();
     await expectIntact();
+    await expectLogging();
     const script =
       'test "$(cat /text /run/secrets/word /data/file)" = "$0" -a "$(wget -qO- http://web/)" = "$0"';
     await fixture.dockerOk(

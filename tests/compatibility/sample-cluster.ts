@@ -29,7 +29,10 @@ export async function createResources(host: Host): Promise<void> {
 export const RESOURCE_FLAGS =
   '--network front --secret word --config source=text,target=/text --mount type=volume,source=data,target=/data';
 
-/** Creates the global service `web` with two revisions, a stack without tasks, and the container `alone` on h1. */
+/**
+ * Creates the global service `web` with two revisions, a stack without tasks, and the container `alone` on h1, which
+ * logs consecutive numbers.
+ */
 export async function createWorkloads(fixture: LabFixture): Promise<void> {
   const docker = (...args: readonly string[]): Promise<string> => fixture.dockerOk('h1', ...args);
   for (const { paths } of fixture.lab.hosts) {
@@ -52,7 +55,8 @@ export async function createWorkloads(fixture: LabFixture): Promise<void> {
   await fixture.waitReplicas('h1', 'web', `${count}/${count}`, EVENTUALLY.timeout);
   await docker('service update --detach --label-add a=b web');
   await docker('node update --label-add zone=a', `h${count}`);
-  await docker('run --detach --name alone --restart always', fixture.image, 'sleep', '9999');
+  const counter = 'while :; do echo $((i += 1)); sleep 0.5; done';
+  await docker('run --detach --name alone --restart always', fixture.image, 'sh', '-c', counter);
   await mustCall(fixture.lab.host('h1').paths.apiSocket, {
     method: 'PUT',
     path: '/api/v1/stacks/shop',
