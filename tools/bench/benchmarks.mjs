@@ -136,6 +136,12 @@ const SINGLE = {
       layers: integer('number of layers', 5),
     },
   },
+  'job-start': {
+    entry: 'docker-dev/bench/job-start-bench.ts',
+    summary: 'Measure the start latency of 1,000 hourly jobs with real containers',
+    needsRoot: true,
+    options: { json, schedules: integer('number of scheduled jobs', 1000), ticks: integer('minutes to measure', 2) },
+  },
   run: {
     entry: 'docker-dev/bench/run-bench.ts',
     summary: 'Measure the time that "swarm run" adds to a program, and its parts',
