@@ -9,7 +9,6 @@ const ISOLATED = [
   'agent/src/engine/container/logs/{log-limits,log-store,drivers/log-forwarder}.test.ts',
   'apps/cli/src/commands/{why/why,engine/image-push}.test.ts',
   'apps/console/ui/format/wall-time.test.ts',
-  'libs/oci/src/io/archive/extract-archive.test.ts',
 ];
 
 const IGNORED = ['**/node_modules/**', '**/dist/**', '**/out/**', '**/.next/**'];

@@ -10,7 +10,11 @@ import { mustCall } from '../lab/local-api.ts';
 import { withTemporaryLab } from './temporary-lab.ts';
 
 /** Benchmarks hourly jobs with real containers: the time from a tick to the running task, and the leader's CPU usage. */
-const flags = benchOptions() as { readonly json: boolean; readonly schedules: number; readonly ticks: number };
+const flags = benchOptions() as {
+  readonly json: boolean;
+  readonly schedules: number;
+  readonly ticks: number;
+};
 const MINUTE_MS = 60_000;
 /** The part of each minute in which no job runs. */
 const IDLE = { fromMs: 15_000, untilMs: 55_000 };
@@ -38,7 +42,9 @@ async function createJobs(socket: string, image: string): Promise<void> {
 /** Returns the start latency of each job that was due at a tick. */
 function latenciesOf(socket: string, tickMs: number): Promise<number[]> {
   const minute = new Date(tickMs).getUTCMinutes();
-  const due = Array.from({ length: flags.schedules }, (_, index) => index).filter((index) => index % 60 === minute);
+  const due = Array.from({ length: flags.schedules }, (_, index) => index).filter(
+    (index) => index % 60 === minute,
+  );
   return Promise.all(
     due.map(async (index) => {
       const path = `/api/v1/tasks?service=job-${String(index)}`;

@@ -140,7 +140,11 @@ const SINGLE = {
     entry: 'docker-dev/bench/job-start-bench.ts',
     summary: 'Measure the start latency of 1,000 hourly jobs with real containers',
     needsRoot: true,
-    options: { json, schedules: integer('number of scheduled jobs', 1000), ticks: integer('minutes to measure', 2) },
+    options: {
+      json,
+      schedules: integer('number of scheduled jobs', 1000),
+      ticks: integer('minutes to measure', 2),
+    },
   },
   run: {
     entry: 'docker-dev/bench/run-bench.ts',

@@ -220,6 +220,22 @@ test('restarts until the retry limit with on-failure, and until stopped with alw
   await fixture.remove(failing, always);
 });
 
+test.each([
+  ['a file', '/etc', { path: 'hosts', type: 'file', content: 'new' }],
+  ['a symbolic link', '/etc', { path: 'hosts', type: 'symlink', linkPath: 'x' }],
+  ['a file in place of a directory', '/', { path: 'tmpfs', type: 'file', content: 'new' }],
+] as const)(
+  'rejects a copy of %s onto a mount point, which would detach the mount',
+  async (_title, path, entry) => {
+    const id = await fixture.start({ ...sleeper, mounts: [{ type: 'tmpfs', target: '/tmpfs' }] });
+    await fixture.inside(id, 'echo kept | tee /tmpfs/a >/etc/hosts');
+    const copy = fixture.engine.containers.putArchive(id, path, Readable.from([buildTar([entry])]));
+    await expect(copy).rejects.toThrow('is a mount point');
+    expect(await fixture.inside(id, 'cat /tmpfs/a /etc/hosts')).toBe('kept\nkept\n');
+    await fixture.remove(id);
+  },
+);
+
 test('copies files to and from running and stopped containers without escaping the root', async () => {
   const { containers } = fixture.engine;
   const id = await fixture.start({ ...sleeper, mounts: [{ type: 'tmpfs', target: '/tmpfs' }] });

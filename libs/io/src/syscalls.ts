@@ -1,6 +1,15 @@
 import { SwarmError } from '@skep/kernel';
 import { ERRNO, callInBackground, errnoName, lastErrno } from './libc/errno.ts';
-import { lgetxattr, llistxattr, lsetxattr, mknod, syncfs } from './libc/file.ts';
+import {
+  AT_FDCWD,
+  AT_SYMLINK_NOFOLLOW,
+  lgetxattr,
+  llistxattr,
+  lsetxattr,
+  mknod,
+  statx,
+  syncfs,
+} from './libc/file.ts';
 import { chdir, chroot, fchdir, unshare } from './libc/mount.ts';
 import { rawPath, type RawPath } from './raw-path.ts';
 
@@ -10,6 +19,7 @@ import { rawPath, type RawPath } from './raw-path.ts';
  */
 
 const CLONE_FS = 0x200;
+const STATX_ATTR_MOUNT_ROOT = 0x2000n;
 const XATTR_BYTES_MAX = 65536;
 
 export const S_IFIFO = 0o010000;
@@ -45,6 +55,13 @@ export function decodeDevice(device: number): { major: number; minor: number } {
     major: Number(((wide >> 8n) & 0xfffn) | ((wide >> 32n) & ~0xfffn)),
     minor: Number((wide & 0xffn) | ((wide >> 12n) & ~0xffn)),
   };
+}
+
+/** Whether a file or directory is mounted at a path. Always false before Linux 5.8. */
+export function isMountPoint(path: string): boolean {
+  const stat = Buffer.alloc(256);
+  check(statx(AT_FDCWD, cPath(path), AT_SYMLINK_NOFOLLOW, 0, stat), 'statx', path);
+  return (stat.readBigUInt64LE(8) & STATX_ATTR_MOUNT_ROOT) !== 0n;
 }
 
 /** lsetxattr(2). */

@@ -1,11 +1,11 @@
 import { closeSync } from 'node:fs';
 
 import { errnoName } from '@skep/io/libc/errno';
+import { AT_FDCWD } from '@skep/io/libc/file';
 import { mountSetattr, moveMount, openTree } from '@skep/io/libc/mount';
 import { SwarmError } from '@skep/kernel';
 
 // ID-mapped mounts (mount_setattr(2)) show the same files with other owners, without a change on disk.
-const AT_FDCWD = -100;
 const AT_EMPTY_PATH = 0x1000;
 const OPEN_TREE_CLONE = 1;
 const O_CLOEXEC = 0o2000000;

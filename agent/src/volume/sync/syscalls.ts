@@ -26,8 +26,6 @@ const getxattr = byFileRef(libc.fgetxattr, libc.lgetxattr);
 const setxattr = byFileRef(libc.fsetxattr, libc.lsetxattr);
 const removexattr = byFileRef(libc.fremovexattr, libc.lremovexattr);
 
-const AT_FDCWD = -100;
-const AT_SYMLINK_NOFOLLOW = 0x100;
 const AT_EMPTY_PATH = 0x1000;
 const STATX_BASIC_STATS = 0x7ff;
 const SEEK_DATA = 3;
@@ -116,7 +114,7 @@ export function statFile(file: FileRef): FileStat | undefined {
   const result =
     typeof file === 'number'
       ? libc.statx(file, EMPTY_STRING, AT_EMPTY_PATH, STATX_BASIC_STATS, statBuffer)
-      : libc.statx(AT_FDCWD, cPath(file), AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, statBuffer);
+      : libc.statx(libc.AT_FDCWD, cPath(file), libc.AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, statBuffer);
   if (result < 0) {
     const code = errnoName();
     if (VANISHED.has(code)) {
@@ -160,7 +158,7 @@ export function setMtime(file: FileRef, mtimeNs: bigint): void {
   const result =
     typeof file === 'number'
       ? libc.futimens(file, times)
-      : libc.utimensat(AT_FDCWD, cPath(file), times, AT_SYMLINK_NOFOLLOW);
+      : libc.utimensat(libc.AT_FDCWD, cPath(file), times, libc.AT_SYMLINK_NOFOLLOW);
   if (result < 0) {
     throw systemError('utimensat');
   }

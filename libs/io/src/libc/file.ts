@@ -1,6 +1,9 @@
 /** Files, descriptors and extended attributes. A path is a string, or a Buffer that ends with a zero byte. */
 import { bind, bindSyscall } from './bind.ts';
 
+export const AT_FDCWD = -100;
+export const AT_SYMLINK_NOFOLLOW = 0x100;
+
 export const openat = bind('int openat(int dirfd, const char *path, int flags, unsigned int mode)');
 export const openat2 = bindSyscall(437, 'int dirfd, const char *path, const void *how, size_t size');
 export const close = bind('int close(int fd)');

@@ -2,7 +2,7 @@ import { closeSync, createReadStream, createWriteStream, existsSync, openSync } 
 import { open, rename, rm, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 
-import { renameat2 } from '@skep/io/libc/file';
+import { AT_FDCWD, renameat2 } from '@skep/io/libc/file';
 import { parseBytes } from '@skep/kernel';
 
 import type { LoggingConfig } from '../../api/container-config.ts';
@@ -23,7 +23,6 @@ const LOCAL_DEFAULTS: LogLimits = { bytesMax: 20 * 1024 ** 2, filesMax: 5 };
 /** Delay before checking a log again after a rotation. */
 const RECHECK_MS = 50;
 const NEWLINE = 0x0a;
-const AT_FDCWD = -100;
 const RENAME_EXCHANGE = 2;
 const LINE_SEARCH_BYTES = 64 * 1024;
 

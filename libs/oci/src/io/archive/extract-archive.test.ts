@@ -1,17 +1,12 @@
-import { mkdtempSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { TarReader } from '../../core/tar-reader.ts';
 import { encodeTarHeader, tarEnd, tarPadding } from '../../core/tar-writer.ts';
 import { ArchiveExtractor } from './extract-archive.ts';
-
-vi.mock(import('node:fs'), async (importOriginal) => {
-  const fs = await importOriginal();
-  return { ...fs, renameSync: vi.fn(fs.renameSync) };
-});
 
 const HEADER = encodeTarHeader({ path: 'hosts', type: 'file', sizeBytes: 3, mode: 0o644 });
 const ARCHIVE = [HEADER, Buffer.from('new'), tarPadding(3), tarEnd()];
@@ -49,12 +44,4 @@ test('replaces a file only when its new content is complete', () => {
   expect(contents()).toEqual(['old']);
   extract(ARCHIVE);
   expect(contents()).toEqual(['new']);
-});
-
-test('explains that a mounted file cannot be replaced, and leaves no temporary file', () => {
-  vi.mocked(renameSync).mockImplementationOnce(() => {
-    throw Object.assign(new Error('EBUSY: resource busy or locked'), { code: 'EBUSY' });
-  });
-  expect(() => extract(ARCHIVE)).toThrow(/"hosts": .* is a mount point/);
-  expect(contents()).toEqual(['old']);
 });

@@ -19,7 +19,7 @@ import {
 } from 'node:fs';
 import { errnoOf } from '@skep/io/fs';
 import { rawPath } from '@skep/io/raw-path';
-import { S_IFBLK, S_IFCHR, S_IFIFO, makeNode, setXattr } from '@skep/io/syscalls';
+import { S_IFBLK, S_IFCHR, S_IFIFO, isMountPoint, makeNode, setXattr } from '@skep/io/syscalls';
 import { SwarmError, errorMessage, unwrap } from '@skep/kernel';
 import { capabilityToHost } from '../../core/file-capability.ts';
 import { toHostId, toHostOwner, type IdMap } from '../../core/id-map.ts';
@@ -216,6 +216,7 @@ export class ArchiveExtractor implements TarSink {
     }
     this.#ensureParent(path);
     if (entry.type === 'file' && !this.#options.asLayer && this.#lstat(path)?.isFile() === true) {
+      this.#assertNotMounted(path);
       // The existing file stays intact until its replacement is complete.
       const temporary = `${path.slice(0, path.lastIndexOf('/') + 1)}.skep-${randomUUID()}`;
       const fd = openSync(rawPath(this.#absolute(temporary)), 'wx', 0o600);
@@ -274,6 +275,7 @@ export class ArchiveExtractor implements TarSink {
     if (existing.isDirectory() && willBeDirectory) {
       return true;
     }
+    this.#assertNotMounted(path);
     rmSync(rawPath(this.#absolute(path)), { recursive: true, force: true });
     this.#knownDirectories.clear();
     this.#knownDirectories.add('');
@@ -283,6 +285,16 @@ export class ArchiveExtractor implements TarSink {
       }
     }
     return false;
+  }
+
+  /** The kernel lets a thread of another mount namespace replace a mount point, and then detaches the mount. */
+  #assertNotMounted(path: string): void {
+    if (!this.#options.asLayer && isMountPoint(this.#absolute(path))) {
+      throw new SwarmError(
+        'invalid_argument',
+        `cannot replace ${JSON.stringify(path)}: device or resource busy: it is a mount point; copy to another path, or change the source of the mount`,
+      );
+    }
   }
 
   #makeHardLink(entry: TarEntry, path: string): void {
@@ -407,13 +419,9 @@ function toExtractError(error: unknown, entry: TarEntry): SwarmError {
   }
   const code = failureCodeOf(error);
   const name = JSON.stringify(entry.path.slice(0, 300));
-  const reason =
-    code === 'EBUSY'
-      ? 'device or resource busy: the destination is a mount point, such as /etc/hosts or a config, and cannot be replaced'
-      : errorMessage(error);
   return code === 'ENOSPC' || code === 'EDQUOT'
     ? noSpaceError(name, error)
-    : new SwarmError('invalid_argument', `cannot unpack ${name}: ${reason}`, {
+    : new SwarmError('invalid_argument', `cannot unpack ${name}: ${errorMessage(error)}`, {
         cause: error,
         temporary: false,
       });
