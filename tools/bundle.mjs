@@ -30,11 +30,14 @@ const OPTIONAL = [
 const TARGET = { bundle: true, platform: 'node', target: 'node24', logLevel: 'warning', metafile: true };
 
 const SHEBANG = '#!/usr/bin/env node';
+/** As in packaging/bin/swarm. */
+const ENABLE_COMPILE_CACHE =
+  '[ ! -O "$HOME" ] || export NODE_COMPILE_CACHE="${NODE_COMPILE_CACHE-${XDG_CACHE_HOME:-$HOME/.cache}/skep}"';
 /**
  * Without `--`, Node also consumes its own flags, such as --env-file, after the script name. The larger young generation
  * avoids garbage collections during the startup.
  */
-const SHEBANG_WITH_SEPARATOR = '#!/bin/sh\n":" //; exec node --min-semi-space-size=32 -- "$0" "$@"';
+const SHEBANG_WITH_SEPARATOR = `#!/bin/sh\n":" //; ${ENABLE_COMPILE_CACHE}; exec node --min-semi-space-size=32 -- "$0" "$@"`;
 
 const PROGRAMS = {
   agent: {

@@ -31,6 +31,10 @@ Options without a value also accept \`=true\` and \`=false\`, as in \`swarm serv
 \`list\` is an alias of \`ls\`, and \`remove\` is an alias of \`rm\`.`;
 
 const OTHER_VARIABLES = [
+  [
+    '`XDG_CACHE_HOME`',
+    'Base directory of the compiled code in `skep`, which speeds up the start and is safe to delete (default: `~/.cache`)',
+  ],
   ['`XDG_CONFIG_HOME`', 'Base directory of the contexts file (default: `~/.config`)'],
   [
     '`XDG_DATA_HOME`',
