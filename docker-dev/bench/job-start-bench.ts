@@ -35,7 +35,7 @@ async function createJobs(socket: string, image: string): Promise<void> {
       mode: { type: 'replicated-job' },
       task: { container: { image, command: ['sleep', '2'] } },
     };
-    await mustCall(socket, { method: 'POST', path: '/api/v1/services', body: { spec } });
+    await mustCall(socket, { method: 'POST', path: '/api/v1/services', body: spec });
   }
 }
 
