@@ -32,7 +32,7 @@ async function createJobs(socket: string, image: string): Promise<void> {
     const spec = {
       name: `job-${String(index)}`,
       labels: { 'skep.schedule': `${String(index % 60)} * * * *` },
-      mode: { type: 'replicated-job' },
+      mode: { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 },
       task: { container: { image, command: ['sleep', '2'] } },
     };
     await mustCall(socket, { method: 'POST', path: '/api/v1/services', body: spec });
