@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { build } from 'esbuild';
+import { build, transform } from 'esbuild';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
@@ -65,7 +65,11 @@ const PROGRAMS = {
     entries: { swarm: 'src/main.ts', 'machine-gate': 'src/machine/guest-main.ts' },
     shebang: SHEBANG_WITH_SEPARATOR,
     // Startup time counts for every command.
-    plugins: (inputs) => [lazyPackages(/^(undici|protobufjs|yaml)$/, inputs), withoutZodLocales],
+    plugins: (inputs) => [
+      lazyPackages(/^(undici|protobufjs|yaml)$/, inputs),
+      lazyExports(/^@skep\/(contract|model)$/),
+      withoutZodLocales,
+    ],
   },
 };
 
@@ -125,6 +129,32 @@ const lazyPackages = (filter, inputs) => ({
           for (const name of ${JSON.stringify(Object.keys(requireFrom(path)))}) {
             Object.defineProperty(exports, name, { enumerable: true, get: () => (loaded ??= load())[name] });
           }`,
+      };
+    });
+  },
+});
+
+/** Evaluates each module that an index file re-exports on the first use of its exports. Building schemas is slow. */
+const lazyExports = (filter) => ({
+  name: 'lazy-exports',
+  setup: ({ onResolve, onLoad }) => {
+    onResolve({ filter }, ({ path }) => ({ path, namespace: 'lazy-exports' }));
+    onLoad({ filter, namespace: 'lazy-exports' }, async ({ path: specifier }) => {
+      const path = createRequire(import.meta.url).resolve(specifier);
+      const { code } = await transform(readFileSync(path, 'utf8'), { loader: 'ts', minifyWhitespace: true });
+      const getters = code.split(';').flatMap((statement) => {
+        const [, names, from] = /^export\{([\w,]*)\}from("[^"]+")$/.exec(statement) ?? [];
+        if (from === undefined && statement.trim() !== '') {
+          throw new Error(`${path} may contain only "export { name } from": ${statement}`);
+        }
+        return (names?.match(/\w+/g) ?? []).map(
+          (name) => `get ${name}() { return require(${from}).${name}; }`,
+        );
+      });
+      // The getters are on the prototype, because esbuild copies own properties for each importer.
+      return {
+        contents: `module.exports = Object.create({ ${getters.join(',\n')} });`,
+        resolveDir: join(path, '..'),
       };
     });
   },
@@ -196,7 +226,7 @@ export async function bundle(name, { root = ROOT, version } = {}) {
     chmodSync(join(outdir, `${entry}.mjs`), 0o755);
   }
   return Object.keys(metafile.inputs)
-    .filter((path) => !path.startsWith('lazy:'))
+    .filter((path) => !path.startsWith('lazy'))
     .map((path) => resolve(source, path))
     .concat(embedded);
 }

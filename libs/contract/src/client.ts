@@ -1,7 +1,7 @@
 import { SwarmError, VERSION, isDeepEqual, tryParseJson } from '@skep/kernel';
 
+import { API_PREFIX } from './api-prefix.ts';
 import {
-  API_PREFIX,
   ENDPOINTS,
   type BodyOf,
   type Endpoints,

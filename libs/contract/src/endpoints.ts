@@ -31,9 +31,6 @@ import { volumePlacementEndpoints } from './endpoints/volume-placements.ts';
 import { volumeTransferEndpoints } from './endpoints/volume-transfers.ts';
 import { volumeEndpoints } from './endpoints/volumes.ts';
 
-/** The prefix of every endpoint path. */
-export const API_PREFIX = '/api/v1';
-
 export type Endpoints = typeof sessionEndpoints &
   typeof clusterEndpoints &
   typeof backupEndpoints &

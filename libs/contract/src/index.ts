@@ -20,8 +20,8 @@ export {
   type Endpoint,
   type Method,
 } from './schemas/endpoint.ts';
+export { API_PREFIX } from './api-prefix.ts';
 export {
-  API_PREFIX,
   ENDPOINTS,
   type BodyOf,
   type Endpoints,

@@ -3,7 +3,8 @@ import { z } from 'zod';
 
 import { ClusterSpec, NetworkSpec, Node, NodeSpec, Network, ServiceSpec, Task, TaskSpec } from '@skep/model';
 
-import { API_PREFIX, ENDPOINTS } from './endpoints.ts';
+import { API_PREFIX } from './api-prefix.ts';
+import { ENDPOINTS } from './endpoints.ts';
 import { RegistryLoginView, ServiceRequest } from './endpoints/registries.ts';
 import { UpgradePlanView, UpgradeView } from './endpoints/upgrade.ts';
 import { Bytes, NoBody, NoContent, type Endpoint } from './schemas/endpoint.ts';

@@ -127,7 +127,8 @@ export function connect(target: Target): Connection {
     target,
     bytes,
     stream: async (operation, input) => jsonLines(await bytes(operation, input)),
-    client: createClient(transport, headers),
+    // A command that only opens a WebSocket does not build the schemas of the endpoints.
+    client: { call: (operation, ...input) => createClient(transport, headers).call(operation, ...input) },
     openSocket: (path) => openSocket(target, `${API_PREFIX}${path}`, headers),
     local: target.kind === 'socket' ? jsonClient(send) : requireLocalSocket,
     localFile: target.kind === 'socket' ? sendFile : requireLocalSocket,

@@ -1,0 +1,2 @@
+/** The prefix of every endpoint path. */
+export const API_PREFIX = '/api/v1';
