@@ -63,6 +63,12 @@ test('one node pulls from the registry, and the others fetch the image from that
   expect(find(second, 'app', { failedNodes: ['n1'] })).toEqual({ t: 'registry' });
 });
 
+test('a waiting node retries soon at first, because the check of a tag takes only milliseconds', () => {
+  find(connectionOf('n1'), 'app');
+  const responses = Array.from({ length: 6 }, () => find(connectionOf('n2'), 'app'));
+  expect(responses).toEqual([100, 200, 400, 800, 1000, 1000].map((afterMs) => ({ t: 'wait', afterMs })));
+});
+
 test('lists nodes that are still downloading after the node that has the image', () => {
   // These nodes serve images but have none yet.
   ['n1', 'n2'].forEach((id) => {

@@ -1,4 +1,4 @@
-import { SwarmError, formatHostPort, hostOf, type Clock } from '@skep/kernel';
+import { SwarmError, backoffMs, formatHostPort, hostOf, type Clock } from '@skep/kernel';
 import type { Node } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
@@ -16,6 +16,8 @@ import { copiesFor, platformName } from './tag-resolution.ts';
 
 /** The retry delay for a node that must wait. */
 const WAIT_MS = 1_000;
+/** A node that waits for another node's pull retries sooner at first: most pulls only confirm a tag. */
+const PULL_WAIT = { baseMs: 100, maxMs: WAIT_MS };
 
 export interface ImagePorts {
   readonly clock: Clock;
@@ -31,6 +33,8 @@ export interface ImagePorts {
 interface ImageConnection {
   readonly id: number;
   readonly nodeId: string;
+  /** The number of `wait` responses so far. */
+  waits: number;
   /** The image, as the key of its registry pull lease. */
   key?: string | undefined;
   /** The transfer from another node that is in progress. */
@@ -79,7 +83,7 @@ export class ImageService {
     const { id } = channel;
     let connection = this.#connections.get(id);
     if (connection === undefined) {
-      connection = { id, nodeId };
+      connection = { id, nodeId, waits: 0 };
       this.#connections.set(id, connection);
       channel.onClose(() => {
         this.#connections.delete(id);
@@ -136,7 +140,8 @@ export class ImageService {
     const { nodeId } = connection;
     switch (decision.do) {
       case 'wait':
-        return { t: 'wait', afterMs: WAIT_MS };
+        connection.waits += 1;
+        return { t: 'wait', afterMs: backoffMs(connection.waits - 1, PULL_WAIT) };
       case 'pullFromRegistry':
         if (decision.isForAll) {
           const before = copies.find((copy) => copy.nodeId === nodeId)?.image.manifest;
