@@ -246,6 +246,9 @@ describe('supported settings', () => {
 
   test('attaches to the host network', () => {
     expect(read(web('network_mode: host')).stack?.services[0]?.task.networks).toEqual([{ target: 'host' }]);
+    expect(read('services: {web: {image: a, network_mode: host, networks: [default]}}').messages).toEqual([
+      expect.stringMatching(/^warning .* networks is ignored/),
+    ]);
     const old = `${web('networks: [h]')}networks: {h: {external: {name: host}}}\n`;
     expect(read(old).stack?.services[0]?.task.networks?.[0]?.target).toBe('host');
   });

@@ -27,6 +27,10 @@ export function toAttachments(
   const path: DocumentPath = ['services', key];
   const mode = service.network_mode;
   if (mode === 'host' || mode === 'none') {
+    if ((service.networks?.size ?? 0) > 0) {
+      const message = `networks is ignored, because network_mode is ${mode}; remove one of them`;
+      context.report({ severity: 'warning', path: [...path, 'networks'], message });
+    }
     return [{ target: mode }];
   }
   if (mode !== undefined && !['bridge', 'default', ''].includes(mode)) {
