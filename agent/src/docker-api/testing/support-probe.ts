@@ -126,7 +126,8 @@ export async function probe(endpoint: string, request: ProbeRequest): Promise<Ou
     engine.images.list = () => Promise.resolve(images);
     const prunable: Record<string, unknown> = {
       images: images[0],
-      volumes: engine.volumes.volumes.get('seeded'),
+      // Without the filter `all`, the engine offers only anonymous volumes.
+      volumes: { ...engine.volumes.volumes.get('seeded'), isAnonymous: true },
     };
     const calls = record(harness, { isPrunable: prunable[kind], credentials: 'docker.io' });
     const path = pattern.replaceAll(/\{.*?\}/g, refs[kind] ?? 'seeded');
