@@ -1,10 +1,8 @@
 import { PEER_DISCOVERY_LABEL, type ServiceSpec } from '@skep/model';
 
+import { changeLabels } from './change-labels.ts';
+
 /** Sets the label for `--peer-discovery`, or removes it for `--no-peer-discovery`. */
 export function applyPeerDiscovery(spec: ServiceSpec, isEnabled: boolean | undefined): ServiceSpec {
-  if (isEnabled === undefined) {
-    return spec;
-  }
-  const { [PEER_DISCOVERY_LABEL]: _previous, ...labels } = spec.labels ?? {};
-  return { ...spec, labels: isEnabled ? { ...labels, [PEER_DISCOVERY_LABEL]: 'true' } : labels };
+  return changeLabels(spec, { [PEER_DISCOVERY_LABEL]: isEnabled === true ? 'true' : isEnabled });
 }

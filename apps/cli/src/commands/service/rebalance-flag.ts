@@ -1,10 +1,8 @@
 import { REBALANCE_LABEL, type RebalanceChoice, type ServiceSpec } from '@skep/model';
 
+import { changeLabels } from './change-labels.ts';
+
 /** Sets the label for `--rebalance`, or removes it for the value `default`. */
 export function applyRebalance(spec: ServiceSpec, choice: RebalanceChoice | undefined): ServiceSpec {
-  if (choice === undefined) {
-    return spec;
-  }
-  const { [REBALANCE_LABEL]: _previous, ...labels } = spec.labels ?? {};
-  return { ...spec, labels: choice === 'default' ? labels : { ...labels, [REBALANCE_LABEL]: choice } };
+  return changeLabels(spec, { [REBALANCE_LABEL]: choice === 'default' ? false : choice });
 }

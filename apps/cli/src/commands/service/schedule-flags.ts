@@ -1,6 +1,7 @@
 import { SCHEDULE_DEFAULTS, SCHEDULE_LABELS, type ServiceSpec } from '@skep/model';
 
 import type { Command } from '../command.ts';
+import { changeLabels } from './change-labels.ts';
 
 export interface ScheduleFlags {
   readonly schedule?: string;
@@ -33,15 +34,11 @@ export function addScheduleFlags(command: Command): Command {
 
 /** Sets the schedule labels. The manager validates them. */
 export function applyScheduleFlags(spec: ServiceSpec, flags: ScheduleFlags): ServiceSpec {
-  const changes = Object.entries({
+  return changeLabels(spec, {
     [SCHEDULE_LABELS.cron]: flags.schedule,
     [SCHEDULE_LABELS.timeZone]: flags.scheduleTimezone,
     [SCHEDULE_LABELS.concurrency]: flags.scheduleConcurrency,
     [SCHEDULE_LABELS.deadline]: flags.scheduleDeadline,
     [SCHEDULE_LABELS.timeout]: flags.scheduleTimeout,
-  }).filter(([, value]) => value !== undefined);
-  const labels = Object.entries({ ...spec.labels, ...Object.fromEntries(changes) }).filter(
-    (label): label is [string, string] => typeof label[1] === 'string',
-  );
-  return changes.length === 0 ? spec : { ...spec, labels: Object.fromEntries(labels) };
+  });
 }
