@@ -1,4 +1,4 @@
-import { isAnonymousVolumeName, volumeIdOf } from '@skep/model';
+import { isAnonymousVolumeName, volumeIdOf, type Volume } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { VolumeIndex } from './volume-index.ts';
@@ -6,16 +6,17 @@ import { VolumeIndex } from './volume-index.ts';
 /** Returns why no prune may remove a volume of a node, or undefined if no service needs it. */
 export type VolumeNeed = (nodeId: string, name: string) => string | undefined;
 
-/** Protects the volumes that services mount or would mount after a rollback, whether or not they have tasks. */
-export function volumeNeeds(tx: ReadTx): VolumeNeed {
+/**
+ * Protects the volumes that services mount or would mount after a rollback, whether or not they have tasks.
+ * @param copies - the stored copies of all volumes that the caller will check.
+ */
+export function volumeNeeds(tx: ReadTx, copies: readonly Volume[] = tx.list('volume')): VolumeNeed {
   const index = new VolumeIndex(tx);
   const boundTo = new Map(
-    tx
-      .list('volume')
-      .map((copy) => [
-        copy.id,
-        index.boundServices(copy).find(({ pendingDelete }) => pendingDelete !== true),
-      ]),
+    copies.map((copy) => [
+      copy.id,
+      index.boundServices(copy).find(({ pendingDelete }) => pendingDelete !== true),
+    ]),
   );
   const sources = mountedSources(tx);
   return (nodeId, name) => {
@@ -31,8 +32,9 @@ export function volumeNeeds(tx: ReadTx): VolumeNeed {
 
 /** Returns the names that a prune on a node must keep. Nodes do not report anonymous volumes, so the specs add names. */
 export function neededVolumeNames(tx: ReadTx, nodeId: string): string[] {
-  const need = volumeNeeds(tx);
-  const reported = tx.list('volume').flatMap((copy) => (copy.nodeId === nodeId ? copy.name : []));
+  const copies = tx.list('volume').filter((copy) => copy.nodeId === nodeId);
+  const need = volumeNeeds(tx, copies);
+  const reported = copies.map(({ name }) => name);
   const literal = mountedSources(tx).filter((source) => !source.includes('{{'));
   return [...new Set([...reported, ...literal])].filter((name) => need(nodeId, name) !== undefined);
 }

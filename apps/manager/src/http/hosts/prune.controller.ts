@@ -3,7 +3,7 @@ import { Controller, Inject } from '@nestjs/common';
 import type { MissingNode, Permission, PruneItem, RequestOf, ResponseOf } from '@skep/contract';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
-import { imagesOf, supports } from '@skep/model';
+import { imagesOf, supports, volumeIdOf } from '@skep/model';
 import { volumeNeeds } from '@skep/orchestrator';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
@@ -197,7 +197,10 @@ export class PruneController {
   }
 
   async #removeVolume(work: Work, volume: string): Promise<void> {
-    const need = this.hosts.view(volumeNeeds)(work.nodeId, volume);
+    const need = this.hosts.view((tx) => {
+      const copy = tx.get('volume', volumeIdOf(work.nodeId, volume));
+      return volumeNeeds(tx, copy === undefined ? [] : [copy])(work.nodeId, volume);
+    });
     if (need !== undefined) {
       throw new SwarmError('failed_precondition', need);
     }
