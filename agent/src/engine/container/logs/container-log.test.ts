@@ -1,18 +1,21 @@
 import {
   appendFileSync,
+  mkdirSync,
   mkdtempSync,
   readFileSync,
   readdirSync,
   rmSync,
   statSync,
   symlinkSync,
+  truncateSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { until } from '@skep/kernel/testing';
 import { pino } from 'pino';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { ContainerLog } from './container-log.ts';
 import { toUtc } from './log-reader.ts';
@@ -139,16 +142,97 @@ test('drops the newline that newer versions of conmon add at the exit', async ()
   expect(texts()).toEqual(['a\n', 'b']);
 });
 
-test('repeats no line that was written just before a crash', async () => {
+/** Stops the store as a crash would, just before its `nth` position is persisted. Returns false if it finishes first. */
+async function crashAt(nth: number, settings: Partial<StoredLog> = {}): Promise<boolean> {
+  const log = open(settings);
+  const commit = log.spool.commit.bind(log.spool);
+  let count = 0;
+  log.spool.commit = (...args) => {
+    count += 1;
+    if (count >= nth) {
+      throw new Error('crash');
+    }
+    commit(...args);
+  };
+  await log.sync();
+  await log.close();
+  return count >= nth;
+}
+
+describe('stores each line once after a crash', () => {
+  const lines = Array.from({ length: 20 }, (_, index) => `${String(index)}\n`);
+  const allTexts = (): string[] =>
+    readdirSync(directory)
+      .filter((name) => name.startsWith('log'))
+      .sort()
+      .reverse()
+      .flatMap((name) => texts(name));
+
+  /** Runs `scenario` with a crash at each persisted position in turn. */
+  async function atEachCrash(scenario: (nth: number) => Promise<boolean>, expected: string[]): Promise<void> {
+    for (let nth = 1, hasCrashed = true; hasCrashed; nth += 1) {
+      rmSync(directory, { recursive: true });
+      mkdirSync(directory);
+      hasCrashed = await scenario(nth);
+      expect(allTexts(), `crash at position ${String(nth)}`).toEqual(expected);
+    }
+  }
+
+  test.each([
+    ['in the first batch', undefined],
+    ['during a rotation, also a second time', { bytesMax: 300, filesMax: 9 }],
+  ])('%s', (_, limits) =>
+    atEachCrash(async (nth) => {
+      output(lines.join(''));
+      const hasCrashed = await crashAt(nth, { limits });
+      await crashAt(3, { limits });
+      await open({ limits }).sync();
+      return hasCrashed;
+    }, lines),
+  );
+
+  test.each([
+    ['in a later batch', (): void => undefined, ['first\n', ...lines]],
+    ['in a log that a user has truncated', (): void => truncateSync(at('log')), lines],
+    ['in a log that a user has deleted', (): void => rmSync(at('log')), lines],
+  ])('%s', (_, change, expected) =>
+    atEachCrash(async (nth) => {
+      output('first\n');
+      await open().sync();
+      change();
+      output(lines.join(''));
+      const hasCrashed = await crashAt(nth);
+      await open().sync();
+      return hasCrashed;
+    }, expected),
+  );
+
+  test('while it ends the unfinished lines of a run', () =>
+    atEachCrash(
+      async (nth) => {
+        output('first\nlast words');
+        const running = run(open());
+        await consumed(running);
+        await running.close();
+        const hasCrashed = await crashAt(nth);
+        await open().sync();
+        return hasCrashed;
+      },
+      ['first\n', 'last words'],
+    ));
+});
+
+test('keeps the stored lines whose output was freed while the cursor could not be saved', async () => {
   output('1\n');
   await open().sync();
   const cursor = readFileSync(at('spool.cursor'));
   output('2\n');
   await open().sync();
-  rmSync(at('spool.cursor'));
-  appendFileSync(at('spool.cursor'), cursor);
+  writeFileSync(at('spool.cursor'), cursor);
+  writeFileSync(at('spool'), Buffer.alloc(statSync(at('spool')).size));
+  output('3\n');
   await open().sync();
-  expect(texts()).toEqual(['1\n', '2\n']);
+  expect(texts()).toEqual(['1\n', '2\n', '3\n']);
 });
 
 test('skips holes and damaged records', async () => {

@@ -192,13 +192,11 @@ export class LogCollector {
     });
     const sinks = this.#forwarderOf(origin);
     if (isLogReadable(record.config.logging)) {
-      const { offset, file } = spool.position('store');
-      const store = new LogStore(storedLogOf(record, paths), origin, file);
+      const store = new LogStore(storedLogOf(record, paths), origin, spool.position('store').file);
       // On a full disk, the first batch creates the file.
       this.#attempt(record.id, () => {
-        if (spool.holds(offset)) {
-          store.rollBack();
-        } else if (isNewRun) {
+        store.rollBack();
+        if (isNewRun) {
           store.create();
         }
       });

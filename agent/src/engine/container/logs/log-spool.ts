@@ -36,7 +36,9 @@ const readAt = promisify(read);
 const Position = z.object({
   offset: z.int().min(0),
   open: z.array(OpenLine),
-  /** The log file and its size at that offset. */
+  /** The number of messages after that offset that the consumer has already written. */
+  written: z.int().min(0).optional(),
+  /** The log file and its size after those messages. What follows in the file will be written again. */
   file: z.object({ inode: z.number(), bytes: z.int() }).optional(),
 });
 export type Position = z.infer<typeof Position>;
@@ -84,6 +86,11 @@ export class LogSpool {
         this.#save();
       }
     }
+    const { offset, open } = this.position('store');
+    // If a full disk has prevented a save, the stored log has the only copy of the output after the cursor.
+    if (offset < this.size ? this.#isFreed(offset) : open.length === 0) {
+      this.#cursor.store &&= { offset, open };
+    }
   }
 
   get path(): string {
@@ -114,21 +121,6 @@ export class LogSpool {
   isConsumedBy(name: ConsumerName): boolean {
     const { offset, open } = this.position(name);
     return offset === this.size && open.length === 0;
-  }
-
-  /** Whether the output at `offset` exists and has not been freed. */
-  holds(offset: number): boolean {
-    if (offset >= this.size) {
-      return false;
-    }
-    const fd = openSync(this.#path, 'r');
-    try {
-      const byte = Buffer.alloc(1);
-      readSync(fd, byte, 0, 1, offset);
-      return byte[0] !== 0;
-    } finally {
-      closeSync(fd);
-    }
   }
 
   /** Returns up to `bytesMax` of the measured output as Latin-1. */
@@ -181,6 +173,17 @@ export class LogSpool {
       rmSync(this.#cursorPath, { force: true });
     } catch (error: unknown) {
       this.#onError(error);
+    }
+  }
+
+  #isFreed(offset: number): boolean {
+    const fd = openSync(this.#path, 'r');
+    try {
+      const byte = Buffer.alloc(1);
+      readSync(fd, byte, 0, 1, offset);
+      return byte[0] === 0;
+    } finally {
+      closeSync(fd);
     }
   }
 

@@ -35,7 +35,7 @@ async function rotate(filesMax: number, count: number): Promise<void> {
   store.enqueue(
     Array.from({ length: count }, (_, n) => ({ stream: 'stdout', time: TIME, bytes: String(n) })),
   );
-  await store.flush();
+  await store.flush(() => undefined);
 }
 
 const contents = (): string[] =>

@@ -22,9 +22,9 @@ export class LogStore implements LogSink {
   readonly #log: StoredLog;
   /** The JSON between the stream and the time of an entry. */
   readonly #attrs: string;
-  #unwritten: Buffer = Buffer.alloc(0);
-  /** A short write has left the file in the middle of a line. */
-  #isInLine = false;
+  /** The batch, with one line per message. */
+  #batch: Buffer = Buffer.alloc(0);
+  #writtenBytes = 0;
 
   constructor(log: StoredLog, origin: LogOrigin, file: Position['file']) {
     const { options, attributes, tag } = origin;
@@ -58,44 +58,58 @@ export class LogStore implements LogSink {
         ? `{"log":"${escapeJson(bytes)}${hasNewline ? '\\n' : ''}","stream":"${stream}"${this.#attrs},"time":"${time}"}\n`
         : `${time} ${stream} ${hasNewline ? 'F' : 'P'} ${bytes}\n`;
     }
-    this.#unwritten = Buffer.from(text, isJson ? 'utf8' : 'latin1');
+    this.#batch = Buffer.from(text, isJson ? 'utf8' : 'latin1');
+    this.#writtenBytes = 0;
   }
 
-  async flush(): Promise<void> {
+  async flush(checkpoint: (written: number) => void): Promise<void> {
     const { path, limits } = this.#log;
-    while (this.#unwritten.length > 0) {
+    const batch = this.#batch;
+    while (this.#writtenBytes < batch.length) {
       // The file is opened for each batch: an idle container holds no descriptor, and users truncate logs.
       const fd = openSync(path, 'a', FILE_MODE);
       try {
         const { size, ino } = fstatSync(fd);
+        const isInLine = this.#writtenBytes > 0 && batch[this.#writtenBytes - 1] !== NEWLINE;
+        // A rollback can undo a write only if the file and its size were persisted first.
+        if (!isInLine && (ino !== this.file?.inode || size !== this.file.bytes)) {
+          this.file = { inode: ino, bytes: size };
+          checkpoint(countLines(batch.subarray(0, this.#writtenBytes)));
+        }
         const bytesLeft = (limits?.bytesMax ?? Infinity) - size;
-        if (limits !== undefined && bytesLeft <= 0 && !this.#isInLine) {
+        if (limits !== undefined && bytesLeft <= 0 && !isInLine) {
           await replaceLogFile(path, limits.filesMax, FILE_MODE);
         } else {
-          const bytes = size + (await this.#write(fd, bytesLeft));
-          this.file = this.#unwritten.length === 0 ? { inode: ino, bytes } : this.file;
+          const bytes = await appendLines(fd, batch.subarray(this.#writtenBytes), bytesLeft);
+          this.#writtenBytes += bytes;
+          this.file = this.#writtenBytes === batch.length ? { inode: ino, bytes: size + bytes } : this.file;
         }
       } finally {
         closeSync(fd);
       }
     }
+    this.close();
   }
 
+  /** Frees the batch. */
   close(): void {
-    this.#unwritten = Buffer.alloc(0);
+    this.#batch = Buffer.alloc(0);
   }
+}
 
-  /** Writes the lines that start within `bytesLeft`. Returns the number of bytes. */
-  async #write(fd: number, bytesLeft: number): Promise<number> {
-    const data = this.#unwritten;
-    const length =
-      bytesLeft >= data.length ? data.length : data.indexOf(NEWLINE, Math.max(0, bytesLeft - 1)) + 1;
-    const { bytesWritten } = await append(fd, data, 0, length);
-    this.#isInLine = bytesWritten < length;
-    // An empty slice would keep the batch in memory.
-    this.#unwritten = bytesWritten === data.length ? Buffer.alloc(0) : data.subarray(bytesWritten);
-    return bytesWritten;
+/** Writes the lines that start within `bytesLeft`. Returns the number of bytes. */
+async function appendLines(fd: number, data: Buffer, bytesLeft: number): Promise<number> {
+  const length =
+    bytesLeft >= data.length ? data.length : data.indexOf(NEWLINE, Math.max(0, bytesLeft - 1)) + 1;
+  return (await append(fd, data, 0, length)).bytesWritten;
+}
+
+function countLines(data: Buffer): number {
+  let count = 0;
+  for (let end = data.indexOf(NEWLINE); end !== -1; end = data.indexOf(NEWLINE, end + 1)) {
+    count += 1;
   }
+  return count;
 }
 
 function escapeJson(bytes: string): string {

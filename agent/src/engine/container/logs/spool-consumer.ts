@@ -18,11 +18,14 @@ export interface LogSink {
   readonly backoff: BackoffPolicy;
   /** How much the sink keeps before it deletes the oldest messages, if it has a limit. */
   readonly capacityBytes?: number | undefined;
-  /** The log file and its size after the last complete batch. */
+  /** The log file and its size after the last complete batch or checkpoint. */
   readonly file?: Position['file'];
   enqueue(messages: readonly LogMessage[]): void;
-  /** Writes the batch. After a failure, the next call continues with what is not known to have arrived. */
-  flush(): Promise<void>;
+  /**
+   * Writes the batch. After a failure, the next call continues with what is not known to have arrived. `checkpoint`
+   * persists {@link file}, with the number of the batch's messages that are written.
+   */
+  flush(checkpoint: (written: number) => void): Promise<void>;
   close(): void;
 }
 
@@ -45,6 +48,8 @@ export class SpoolConsumer {
   readonly #reading = new Mutex();
   readonly #closing = new AbortController();
   #waiters: { readonly offset: number; readonly resolve: () => void }[] = [];
+  /** The position after the last batch or skip. */
+  #committed: Position;
   #offset: number;
   #running: Promise<void> | undefined;
   #isWoken = false;
@@ -52,11 +57,14 @@ export class SpoolConsumer {
   /** When the sink got the batch that it still holds. */
   #batchAtMs: number | undefined;
   #batchLines = 0;
+  /** The messages that a successor would read again from the same position. Unfinished lines may grow meanwhile. */
+  #repeatableMessages = 0;
   /** The persisted position is beyond the batch that the sink holds, so a successor will not repeat it. */
   #isBatchSkipped = false;
 
   constructor(options: ConsumerOptions) {
     this.#options = options;
+    this.#committed = options.position;
     this.#offset = options.position.offset;
     this.#splitter = new MessageSplitter(options.position.open, options.closesLinesAtExit);
   }
@@ -153,7 +161,7 @@ export class SpoolConsumer {
     if (!this.hasBatch) {
       return;
     }
-    await this.#options.sink.flush();
+    await this.#options.sink.flush((written) => this.#checkpoint(written));
     this.#batchAtMs = undefined;
     this.#isBatchSkipped = false;
     this.#isWoken = true;
@@ -175,6 +183,8 @@ export class SpoolConsumer {
     const length = isDamaged ? text.length : complete;
     const hadOpenLines = this.#splitter.openLines().length > 0;
     const messages = this.#splitter.add(length > complete ? `${text}\n` : text);
+    messages.splice(0, this.#committed.written ?? 0);
+    this.#repeatableMessages = messages.length;
     this.#offset += length;
     const flush = isComplete ? 'exit' : this.#flush;
     if (isAtEnd && flush !== undefined) {
@@ -190,7 +200,14 @@ export class SpoolConsumer {
 
   #commit(): void {
     const { file } = this.#options.sink;
-    this.#options.commit({ offset: this.#offset, open: this.#splitter.openLines(), file });
+    this.#committed = { offset: this.#offset, open: this.#splitter.openLines(), file };
+    this.#options.commit(this.#committed);
+  }
+
+  #checkpoint(writtenOfBatch: number): void {
+    const { written = 0 } = this.#committed;
+    const added = this.#isBatchSkipped ? 0 : Math.min(writtenOfBatch, this.#repeatableMessages);
+    this.#options.commit({ ...this.#committed, written: written + added, file: this.#options.sink.file });
   }
 
   #notify(offset: number): void {

@@ -37,7 +37,7 @@ async function sendAsTask(hasClusterLogging: boolean): Promise<string> {
     server.close();
   });
   sink.enqueue([MESSAGE]);
-  await sink.flush();
+  await sink.flush(() => undefined);
   return (await received).toString('latin1');
 }
 
@@ -61,6 +61,6 @@ test('GELF over UDP pauses after 16 datagrams', async () => {
   });
   vi.mocked(sleep).mockClear();
   sink.enqueue(Array.from({ length: 64 }, () => MESSAGE));
-  await sink.flush();
+  await sink.flush(() => undefined);
   expect(sleep).toHaveBeenCalledTimes(4);
 });
