@@ -8,6 +8,8 @@ import { withoutLabels } from './format.ts';
 export class VolumeDeclarations {
   readonly #stackName: string;
   readonly #declared = new Map<string, object | null>();
+  /** Names by key, to detect collisions: an external `data` and the stack's `shop_data` both map to `data`. */
+  readonly #names = new Map<string, string>();
 
   constructor(stackName: string) {
     this.#stackName = stackName;
@@ -18,10 +20,14 @@ export class VolumeDeclarations {
     const isOwned = labels?.[STACK_LABEL] === this.#stackName;
     const scopedKey = isOwned ? keyInStack(this.#stackName, source) : undefined;
     const isScoped = scopedKey !== undefined && scopedKey !== '';
-    const key = isScoped ? scopedKey : source;
+    let key = isScoped ? scopedKey : source;
+    while ((this.#names.get(key) ?? source) !== source) {
+      key += '_';
+    }
+    this.#names.set(key, source);
     const options = driver?.options ?? {};
     const definition = defined<object>({
-      name: isScoped ? undefined : source,
+      name: isScoped && key === scopedKey ? undefined : source,
       external: isOwned ? undefined : true,
       driver: driver?.name,
       driver_opts: Object.keys(options).length === 0 ? undefined : options,
