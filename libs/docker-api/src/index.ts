@@ -29,6 +29,7 @@ export {
   DockerHostConfig,
 } from './container-create.ts';
 export { carryOverNativeFields } from './carry-over.ts';
+export { convertComposeProject } from './compose-project/convert-project.ts';
 export {
   CONFIG_DEFAULTS,
   HOST_CONFIG_DEFAULTS,
